@@ -28,6 +28,10 @@ internal static class CallReplies
     /// <summary>A group has not reached the level that the call needs.</summary>
     public static InvocationReply NotEnabled(string operation, int level) => NotEnabled(operation, $"level {level}");
 
+    /// <summary>No leader of a group has answered, and no command was sent.</summary>
+    public static InvocationReply NoLeader(GroupId group, string? trouble) =>
+        NotDone(CallStatus.Unavailable, "unavailable", Unavailable(group, trouble).Message) with { RetryAfterMs = RetryAfterUnavailableMs };
+
     /// <summary>The composition has removed the operation.</summary>
     public static InvocationReply RemovedOperation(string operation, string reason) =>
         NotDone(CallStatus.RemovedOperation, "removed-operation", $"Operation '{operation}' was removed: {reason}");

@@ -130,7 +130,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
 
     private async ValueTask<InvocationReply> CallIfEnabledAsync(
         InvocationRequest request, OperationPlan plan, WaitingTry? attempt, PlanRun run, RequestIdentity identity, long start, CancellationToken cancellationToken) =>
-        await _early.RefuseAsync(plan, run) is { } refusal
+        await _early.RefuseAsync(plan, run, GetDeadline(request, attempt, start), cancellationToken) is { } refusal
             ? Measured(plan, refusal, start)
             : await CallAsync(request, plan, attempt, run, identity, start, cancellationToken);
 
@@ -154,8 +154,12 @@ internal sealed class CallRunner : IInvoker, IServiceReader
                 _session.Id, sequence, acknowledgedBelow, expiresAtMs, retention, IsCallerSession: false, IsRepeatable: false);
         }
 
-        return RunAsync(plan, run, progress, identity, request.AgeMsMax, start, attempt?.Deadline ?? Environment.TickCount64 + timeoutMs, cancellationToken);
+        return RunAsync(plan, run, progress, identity, request.AgeMsMax, start, GetDeadline(request, attempt, start), cancellationToken);
     }
+
+    // The time that a call has waited for the levels of its groups counts too.
+    private long GetDeadline(InvocationRequest request, WaitingTry? attempt, long start) =>
+        attempt?.Deadline ?? Environment.TickCount64 + _options.GetTimeoutMs(request.TimeoutMs) - (long)Stopwatch.GetElapsedTime(start).TotalMilliseconds;
 
     /// <summary>Binds the arguments and makes the call's identity, or says why the call is refused.</summary>
     private InvocationReply? Refuse(

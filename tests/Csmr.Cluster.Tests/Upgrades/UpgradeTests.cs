@@ -68,6 +68,25 @@ public sealed class UpgradeTests
         Task<InvocationReply> TransferAsync() => cluster.CallAsync("transfer", """{"from": "anna", "to": "carl", "amount": 300}""");
     }
 
+    /// <summary>After an outage, a gateway may start before the replicas. Clients repeat a call that is unavailable, but none that is not enabled.</summary>
+    [Fact]
+    public async Task Gateway_ThatHasHeardOfNoLevel_SaysThatTheGroupIsUnavailable()
+    {
+        const string Transfer = """{"from": "anna", "to": "carl", "amount": 300}""";
+        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(UndoneCallTests.Manifest));
+        await cluster.UntilUpgradeAsync(static status => status.IsFinished);
+        Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put", """{"key": "anna", "value": 1000}""")).Status);
+        await Task.WhenAll(cluster.Plan.Nodes.Append("gateway").Select(cluster.StopSiloAsync));
+        await cluster.StartSiloAsync("gateway");
+
+        var early = await cluster.CallAsync("transfer", Transfer, timeoutMs: 300);
+        Assert.Equal((CallStatus.Unavailable, Certainty.NotDone, "unavailable"), (early.Status, early.Certainty, early.Code));
+
+        var patient = cluster.CallAsync("transfer", Transfer, timeoutMs: 60_000);
+        await Task.WhenAll(cluster.Plan.Nodes.Select(cluster.StartSiloAsync));
+        Assert.Contains("\"from\":700", Encoding.UTF8.GetString((await patient).Body), StringComparison.Ordinal);
+    }
+
     /// <summary>The silo takes its directory for one that an older program has made.</summary>
     private static void HaveOldData(ISiloBuilder silo) =>
         silo.Services.AddSingleton<ISiloLevel>(static services => new OldData(services.GetService<ReplicaPorts>()?.Level?.Invoke() ?? new SiloLevelInMemory()));
