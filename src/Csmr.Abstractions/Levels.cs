@@ -64,6 +64,9 @@ public static class Levels
     /// <summary>Operations that list locks, and operations that count or remove the keys of a range of <c>kv</c>.</summary>
     public const int RangesOfKeys = 7;
 
+    /// <summary>An operation that lists keys can ask a group for those that it still has, after others were moved away.</summary>
+    public const int ListsMovedKeys = 7;
+
     /// <summary>The built-in machines of manifests with <c>apiVersion: csmr/v2</c>. With <c>csmr/v1</c>, they behave as at <see cref="First"/>.</summary>
     public const int SecondManifestVersion = 7;
 }

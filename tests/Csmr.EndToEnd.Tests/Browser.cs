@@ -18,6 +18,7 @@ internal sealed class Browser : IAsyncDisposable
     {
         var chromium = Environment.GetEnvironmentVariable("CSMR_CHROMIUM") ?? (File.Exists("/usr/bin/chromium") ? "/usr/bin/chromium" : null);
         Assert.SkipWhen(chromium is null, "Chromium is not installed (scripts/test installs it)");
+        Assertions.SetDefaultExpectTimeout(30_000);
         _playwright ??= await Playwright.CreateAsync();
         _browser ??= await _playwright.Chromium.LaunchAsync(new BrowserTypeLaunchOptions
         {

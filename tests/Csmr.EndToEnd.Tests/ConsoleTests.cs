@@ -25,6 +25,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
           doors: {machine: lock}
           parcels: {machine: queue}
           history: {machine: log}
+          places: {machine: registry}
         compose:
           api:
             extend: store
@@ -35,7 +36,14 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
                   - {id: taken, call: store.add, with: {key: $in.from, amount: {$negative: $in.amount}, minimum: 0}}
                   - {id: given, call: more.add, with: {key: $in.to, amount: $in.amount}}
                 return: {from: $taken.value, to: $given.value}
-        expose: [api, doors, parcels, history]
+              wipe-payer:
+                in: {}
+                steps:
+                  - {id: gone, call: more.delete, with: {key: payer}}
+          instances:
+            add:
+              - {from: places, only: [register]}
+        expose: [api, doors, parcels, history, instances]
         """;
 
     private HttpClient Http => surroundings.Server.Http;
@@ -107,6 +115,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
         Assert.Empty(complaints);
 
         await page.ClickAsync("text=Read again");
+        await Assertions.Expect(page.Locator("tbody")).ToContainTextAsync("newer");
         await page.ClickAsync("tbody button >> text=<img");
         await page.FillAsync(".answer textarea", "\"mine\"");
         await page.ClickAsync("button:text-is('Save')");
@@ -141,21 +150,14 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
     [Fact]
     public async Task DeadJob_IsPutBackByAClick_AndALockIsReleased()
     {
-        var job = (await CallAsync("enqueue", new { queue = "mail", body = "letter" })).GetProperty("result").GetInt64();
-        for (var attempt = 0; attempt < 10; attempt++)
-        {
-            var taken = await CallAsync("take", new { queue = "mail", leaseSeconds = 60 });
-            if (taken.GetProperty("result").ValueKind == JsonValueKind.Null)
-            {
-                break;
-            }
-
-            await CallAsync("abandon", new { queue = "mail", job, token = taken.GetProperty("token").GetInt64() });
-        }
-
+        await AddDeadJobAsync("mail");
+        await AddDeadJobAsync("mail");
         var page = await surroundings.OpenAsync("#/data/parcels", []);
         await page.ClickAsync("tbody button >> text=mail");
-        await page.ClickAsync("text=Put back");
+        await page.ClickAsync("text=Remove … >> nth=0");
+        await page.ClickAsync("dialog >> text=Remove job");
+        await Assertions.Expect(page.Locator(".tiles div").Last).ToHaveTextAsync("1 dead");
+        await page.PressAsync("button:text-is('Put back')", "Enter");
         await Assertions.Expect(page.Locator(".tiles div").First).ToHaveTextAsync("1 ready");
         await page.ClickAsync("text=All queues");
         await Assertions.Expect(page.Locator("tbody tr")).ToHaveTextAsync(new Regex(@"mail\s*1\s*0", RegexOptions.None, TimeSpan.FromSeconds(1)));
@@ -185,13 +187,95 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
         await page.FillAsync("dialog input", "web");
         await Assertions.Expect(restore).ToBeDisabledAsync();
         await page.FillAsync("dialog input", "webshop");
-        await restore.ClickAsync();
+        await Assertions.Expect(restore).ToBeEnabledAsync();
+        await page.Keyboard.PressAsync("Enter");
         await Assertions.Expect(page.Locator(".notice")).ToContainTextAsync("is being restored");
 
         // The state of before is kept in a checkpoint of its own.
         await Assertions.Expect(page.Locator("tbody >> text=Download")).ToHaveCountAsync(2);
         await WaitForAsync(async () => (await CallAsync("get", new { key = "restored" })).GetProperty("result").GetString() == "before");
         await page.Context.CloseAsync();
+    }
+
+    [Fact]
+    public async Task Lock_ShowsTheClientsThatWait()
+    {
+        await CallAsync("acquire", new { key = "lift", owner = "anna" });
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/v1/acquire") { Content = JsonContent.Create(new { key = "lift", owner = Hostile }) };
+        request.Headers.Add("Csmr-Wait-While", "none");
+        request.Headers.Add("Csmr-Timeout-Ms", "60000");
+        var page = await surroundings.OpenAsync("#/data/doors", []);
+        await page.CheckAsync("text=Follow changes");
+        await page.ClickAsync("tbody button >> text=lift");
+        var waiting = Http.SendAsync(request, TestContext.Current.CancellationToken);
+        await Assertions.Expect(page.Locator(".waiters li")).ToContainTextAsync("hit'\">\\u202egnp");
+
+        await CallAsync("release", new { key = "lift", owner = "anna" });
+        using var answer = await waiting;
+        await Assertions.Expect(page.Locator(".answer")).ToContainTextAsync("No client waits");
+        await Assertions.Expect(page.Locator("tbody")).ToContainTextAsync("\\u202egnp");
+        await page.Context.CloseAsync();
+    }
+
+    [Fact]
+    public async Task Log_ShowsItsNewestEntryFirst_AndTheRegistryItsInstances()
+    {
+        // The two long entries do not fit one answer.
+        foreach (var entry in new[] { new string('a', 600_000), new string('b', 600_000), "newest" })
+        {
+            await CallAsync("append", new { entry });
+        }
+
+        await CallAsync("register", new { key = "search/a", value = "port 8080", leaseSeconds = 600 });
+        var page = await surroundings.OpenAsync("#/data/history", []);
+        await Assertions.Expect(page.Locator("tbody tr")).ToContainTextAsync(["newest", "bbb", "aaa"]);
+        await page.ClickAsync(".tabs >> text=places");
+        await Assertions.Expect(page.Locator("tbody tr")).ToContainTextAsync(["port 8080"]);
+        await page.Context.CloseAsync();
+    }
+
+    [Fact]
+    public async Task Keys_AreListedInPages_AndOneIsDeletedOnceIfItsAnswerIsLost()
+    {
+        await Task.WhenAll(Enumerable.Range(100, 130).Select(number => CallAsync("put", new { key = $"page/{number}", value = number })));
+        var page = await surroundings.OpenAsync("#/data/store", []);
+        await page.FillAsync("input[type=search]", "page/");
+        await Assertions.Expect(page.Locator("tbody th").Last).ToHaveTextAsync("page/199");
+        await page.ClickAsync("text=Show 100 more");
+        await Assertions.Expect(page.Locator("tbody tr")).ToHaveCountAsync(130);
+
+        await page.RouteAsync("**/delete", static async route =>
+        {
+            await route.FetchAsync();
+            await route.AbortAsync();
+        }, new PageRouteOptions { Times = 1 });
+        await page.ClickAsync("tbody button >> text=page/229");
+        await page.ClickAsync("text=Delete …");
+        await page.ClickAsync("dialog >> text=Delete key");
+        await Assertions.Expect(page.Locator(".notice")).ToHaveTextAsync("page/229 is deleted");
+        await page.Context.CloseAsync();
+    }
+
+    /// <summary>The only operation that calls <c>more.delete</c> would delete another key than the chosen one.</summary>
+    [Fact]
+    public async Task Operation_WithArgumentsOfItsOwn_IsNotOfferedForAKey()
+    {
+        await CallAsync("put", new { key = "giver", value = 1 });
+        await CallAsync("transfer", new { from = "giver", to = "taker", amount = 1 });
+        var page = await surroundings.OpenAsync("#/data/more", []);
+        await page.ClickAsync("tbody button >> text=taker");
+        await Assertions.Expect(page.Locator(".answer pre")).ToHaveTextAsync("1");
+        Assert.Equal(0, await page.Locator(".answer button").CountAsync());
+        await page.Context.CloseAsync();
+    }
+
+    private async Task AddDeadJobAsync(string queue)
+    {
+        var job = (await CallAsync("enqueue", new { queue, body = "letter" })).GetProperty("result").GetInt64();
+        while (await CallAsync("take", new { queue, leaseSeconds = 60 }) is var taken && taken.GetProperty("result").ValueKind != JsonValueKind.Null)
+        {
+            await CallAsync("abandon", new { queue, job, token = taken.GetProperty("token").GetInt64() });
+        }
     }
 
     private static async Task FillAsync(IPage page, params (string Name, string Text)[] values)

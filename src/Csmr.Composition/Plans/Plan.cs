@@ -222,6 +222,9 @@ public sealed record StepPlan
     /// <summary>Whether the machine has keys, which may have been moved to other groups. The step is refused if it misses some.</summary>
     public bool HasMovableKeys { get; init; }
 
+    /// <summary>For the only step of a plan that lists keys: lists just those that are at this location. Null to list all.</summary>
+    public KeyLocation? OnlyAt { get; init; }
+
     /// <summary>The position of the step's item if the step is repeated for the items of a list, starting at 1; otherwise 0.</summary>
     public int Item { get; init; }
 

@@ -147,7 +147,7 @@ public sealed class PlanRun : IEvaluationScope
         call = default;
         if (_isPlain)
         {
-            return _next == 0 && Send(0, KeyLocation.Find(_locations, _plan.Steps[0].Router.Route(_arguments), _plan.Steps[0].Operation, _arguments), _arguments, out call);
+            return _next == 0 && Send(0, _plan.Steps[0].OnlyAt ?? KeyLocation.Find(_locations, _plan.Steps[0].Router.Route(_arguments), _plan.Steps[0].Operation, _arguments), _arguments, out call);
         }
 
         for (; _next < Call.PlanSteps.Count; _next++)

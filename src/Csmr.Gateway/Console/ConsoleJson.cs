@@ -8,6 +8,8 @@ namespace Csmr.Gateway.Console;
 /// <summary>Writes the answers of the console's routes.</summary>
 internal static class ConsoleJson
 {
+    private const int WaitersMax = 100;
+
     public static void WriteOverview(Utf8JsonWriter json, Plan plan, ClusterDiagnosis now, string silo, int skip, int limit)
     {
         json.WriteStartObject();
@@ -140,15 +142,44 @@ internal static class ConsoleJson
         json.WriteEndObject();
     }
 
+    public static void WriteWaiters(Utf8JsonWriter json, IReadOnlyList<Waiter> waiters)
+    {
+        json.WriteStartObject();
+        json.WriteNumber("count"u8, waiters.Count);
+        json.WriteStartArray("waiters"u8);
+        foreach (var (owner, waitedMs) in waiters.Take(WaitersMax))
+        {
+            json.WriteStartObject();
+            json.WriteString("owner"u8, owner);
+            json.WriteNumber("waitedMs"u8, waitedMs);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+        json.WriteEndObject();
+    }
+
     public static void WriteCaller(Utf8JsonWriter json, Plan plan, Principal? principal, bool hasAccessControl)
     {
         json.WriteStartObject();
         json.WriteString("name"u8, principal?.Name);
         json.WriteBoolean("accessControl"u8, hasAccessControl);
         WriteNames(json, "areas", AdministrationArea.All.Where(area => principal?.MayAdminister(area) != false));
-        WriteNames(json, "operations", plan.Operations.Where(operation => operation.RemovedReason is null && principal?.MayCall(operation.Name) != false).Select(static operation => operation.Name));
+        OperationPlan[] allowed = [.. plan.Operations.Where(operation => operation.RemovedReason is null && principal?.MayCall(operation.Name) != false)];
+        WriteNames(json, "operations", allowed.Select(static operation => operation.Name));
+        WriteNames(json, "direct", allowed.Where(IsDirect).Select(static operation => operation.Name));
+        json.WriteBoolean("transactions"u8, plan.AllowsTransactions);
         json.WriteEndObject();
     }
+
+    /// <summary>
+    /// Whether the console may call an operation in place of its first step: the step gets the caller's arguments under their own names. An operation with further steps must have the
+    /// step's name, as a put with an audit entry has.
+    /// </summary>
+    private static bool IsDirect(OperationPlan operation) =>
+        operation.Steps is [{ When: null } step, ..] && (operation.Steps.Count == 1 || operation.Name == step.Operation.Name)
+        && operation.Parameters.Select(static parameter => parameter.Name).SequenceEqual(step.Operation.Parameters.Select(static parameter => parameter.Name), StringComparer.Ordinal)
+        && step.Arguments.Index().All(static argument => argument.Item is ArgumentExpression given && given.Index == argument.Index);
 
     private static void Write(Utf8JsonWriter json, Plan plan, DiagnosedGroup group)
     {

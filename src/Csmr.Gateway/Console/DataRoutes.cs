@@ -10,13 +10,20 @@ using Csmr.Grains.Routing;
 namespace Csmr.Gateway.Console;
 
 /// <summary>
-/// The route that reads the data of one group, also of a service that the composition does not expose. So it needs the permission for everything, and is recorded in the audit log.
+/// The routes that read the data of one group, also of a service that the composition does not expose. So they need the permission for everything, and are recorded in the audit log.
 /// </summary>
 internal static class DataRoutes
 {
-    public static void Map(IEndpointRouteBuilder routes, Plan plan, IServiceReader reader, RestOptions options) => routes
-        .MapPost("/v1/groups/{group}/data/{operation}", context => MemberRoutes.ServeAsync(context, plan, group => AnswerAsync(context, group, reader, options)))
-        .RequireAdministration(AdministrationArea.Everything);
+    public static void Map(IEndpointRouteBuilder routes, Plan plan, IServiceReader reader, IClusterHistory history, RestOptions options)
+    {
+        var data = routes.MapGroup("/v1/groups/{group}").RequireAdministration(AdministrationArea.Everything);
+        data.MapPost("/data/{operation}", context => MemberRoutes.ServeAsync(context, plan, group => AnswerAsync(context, group, reader, options)));
+        data.MapRead("/waiters", context => MemberRoutes.ServeAsync(context, plan, async group =>
+        {
+            var waiters = await history.GetWaitersAsync(group, context.Request.Query["key"].ToString());
+            await JsonAnswer.WriteAsync(context, json => ConsoleJson.WriteWaiters(json, waiters));
+        }));
+    }
 
     private static async Task AnswerAsync(HttpContext context, GroupId group, IServiceReader reader, RestOptions options)
     {
@@ -33,7 +40,8 @@ internal static class DataRoutes
         }
 
         var operation = RequestedNames.FromPath(context, "operation");
-        var reply = await reader.ReadAsync(group, operation, arguments, context.RequestAborted);
+        GroupId? at = context.Request.Query["at"] is [{ Length: > 0 } holder] ? new GroupId(holder) : null;
+        var reply = await reader.ReadAsync(group, operation, arguments, at, context.RequestAborted);
         await (reply.Status == CallStatus.Done
             ? JsonAnswer.WriteAsync(context, reply.Body)
             : ProblemWriter.WriteAsync(context, reply.Status == CallStatus.UnknownOperation

@@ -70,7 +70,7 @@ public static class CsmrRestExtensions
             ConsoleRoutes.Map(app, plan, view, history, options, app.Services.GetService<TimeProvider>() ?? TimeProvider.System);
             if (app.Services.GetService<IServiceReader>() is { } reader)
             {
-                DataRoutes.Map(app, plan, reader, options);
+                DataRoutes.Map(app, plan, reader, history, options);
             }
         }
 

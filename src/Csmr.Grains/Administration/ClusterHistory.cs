@@ -36,29 +36,36 @@ internal sealed class ClusterHistory(ClusterEvents events, ILocalSiloDetails sel
     /// <inheritdoc/>
     public IReadOnlyList<ClusterEvent> GetEvents(int countMax) => events.GetLatest(countMax);
 
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<Waiter>> GetWaitersAsync(GroupId group, string key)
+    {
+        var answers = await Task.WhenAll(ListSilos().Select(silo => AskAsync(silo, new KeeperQuestion(KeeperSubject.Waiters, group.Name, Key: key))));
+        return [.. answers.SelectMany(static answer => answer?.Read<Waiter>() ?? []).OrderByDescending(static waiter => waiter.WaitedMs)];
+    }
+
+    private IEnumerable<string> ListSilos() =>
+        membership.CurrentSnapshot.Members.Values.Where(static member => member.Status == SiloStatus.Active).Select(static member => member.Name).Distinct(StringComparer.Ordinal);
+
     private async Task<CallFigures> AskAsync()
     {
-        var others = membership.CurrentSnapshot.Members.Values
-            .Where(member => member.Status == SiloStatus.Active && !string.Equals(member.Name, self.Name, StringComparison.Ordinal))
-            .Select(static member => member.Name)
-            .Distinct(StringComparer.Ordinal);
-        var answers = await Task.WhenAll(others.Select(AskAsync));
+        var others = ListSilos().Where(silo => !string.Equals(silo, self.Name, StringComparison.Ordinal));
+        var answers = await Task.WhenAll(others.Select(async silo => (Silo: silo, History: (await AskAsync(silo, new KeeperQuestion(KeeperSubject.Calls)))?.Content)));
         var nowMs = clock.GetUtcNow().ToUnixTimeMilliseconds();
         var steps = CallHistory.Merge(answers.Select(static answer => answer.History).OfType<byte[]>().Prepend(CallHistory.OfProcess.Pack()), nowMs);
         return new CallFigures(CallHistory.StepMs, nowMs, steps, [.. answers.Where(static answer => answer.History is null).Select(static answer => answer.Silo).Order(StringComparer.Ordinal)]);
     }
 
-    private async Task<(string Silo, byte[]? History)> AskAsync(string silo)
+    private async Task<KeeperAnswer?> AskAsync(string silo, KeeperQuestion question)
     {
         try
         {
-            var answer = await grains.GetGrain<IKeeperGrain>(ReplicaKey.OfSilo(silo)).AskAsync(new KeeperQuestion(KeeperSubject.Calls));
-            return (silo, answer.Refusal is null ? answer.Content : null);
+            var answer = await grains.GetGrain<IKeeperGrain>(ReplicaKey.OfSilo(silo)).AskAsync(question);
+            return answer.Refusal is null ? answer : null;
         }
         catch (Exception)
         {
             // The silo is not reached, or its release does not know the question.
-            return (silo, null);
+            return null;
         }
     }
 }

@@ -56,6 +56,9 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         _description = new Lazy<byte[]>(() => OperationsJson.Describe(plan));
     }
 
+    /// <inheritdoc cref="WaitingCalls.FindWaiters"/>
+    public Waiter[] FindWaiters(GroupId group, string key) => _waiting.FindWaiters(group, key);
+
     /// <inheritdoc/>
     public byte[] Describe() => _offered.Now is var offered && offered.IsWhole ? _description.Value : OperationsJson.Describe(offered.Plan);
 
@@ -78,8 +81,8 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     }
 
     /// <inheritdoc/>
-    public ValueTask<InvocationReply> ReadAsync(GroupId group, string operation, byte[] arguments, CancellationToken cancellationToken = default) =>
-        InvokeAsync(new InvocationRequest { Operation = operation, Arguments = arguments }, _reads.Find(group, operation), null, cancellationToken);
+    public ValueTask<InvocationReply> ReadAsync(GroupId group, string operation, byte[] arguments, GroupId? at, CancellationToken cancellationToken = default) =>
+        InvokeAsync(new InvocationRequest { Operation = operation, Arguments = arguments }, _reads.Find(group, operation, at), null, cancellationToken);
 
     private ValueTask<InvocationReply> InvokeAsync(InvocationRequest request, OperationPlan? plan, string? caller, CancellationToken cancellationToken) =>
         request.WaitWhile is null ? InvokeAsync(request, plan, caller, null, cancellationToken) : new(WaitAsync(request, plan, caller, cancellationToken));

@@ -16,8 +16,15 @@ internal sealed class GroupReads(Plan plan)
     /// <summary>Finds the operation of a group's machine.</summary>
     /// <param name="group">The group.</param>
     /// <param name="operation">The operation's name.</param>
+    /// <param name="at">For an operation that lists keys: the group that has a part of them after a move; null for all keys.</param>
     /// <returns>The operation; null if there is none, or if it may change something.</returns>
-    public OperationPlan? Find(GroupId group, string operation) =>
+    public OperationPlan? Find(GroupId group, string operation, GroupId? at) => Find(group, operation) switch
+    {
+        { Steps: [{ Operation.KeyParameters: [] } step] } list when at is { } holder => list with { Steps = [step with { OnlyAt = new KeyLocation(group, holder, Epoch: 1) }] },
+        var other => other,
+    };
+
+    private OperationPlan? Find(GroupId group, string operation) =>
         plan.Group(group) is { } planned && planned.Machine.Definition.Find(operation) is { } found && (found.Access == OperationAccess.Read || found.ChangesNothing)
             ? _made.GetOrAdd(
                 (group, found),

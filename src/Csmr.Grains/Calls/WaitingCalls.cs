@@ -1,7 +1,10 @@
+using System.Collections.Concurrent;
 using Csmr.Client;
 using Csmr.Composition.Programs;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
+using Csmr.Grains.Routing;
+using Csmr.Replication.Keys;
 
 namespace Csmr.Grains.Calls;
 
@@ -27,7 +30,23 @@ internal sealed class WaitingCalls(GroupClient groups, GatewayOptions options, T
     // Leases end without a write, and a silo that has lost its connection to a group may have missed a change. (In a fair queue, the group tells the first caller now and then.)
     private static readonly TimeSpan LookAgainSoon = TimeSpan.FromSeconds(1);
 
+    // The last try of each call, by the token that ends the call.
+    private readonly ConcurrentDictionary<CancellationToken, (WaitingTry Try, long Since)> _waiting = new();
     private int _count;
+
+    /// <summary>Finds the calls that wait at this silo to take a key, such as a lock.</summary>
+    /// <param name="group">The key's original group.</param>
+    /// <param name="key">The key.</param>
+    /// <returns>The calls.</returns>
+    public Waiter[] FindWaiters(GroupId group, string key) =>
+    [
+        .. from call in _waiting.Values
+           from touched in call.Try.Touched
+           where (MovedKeyCall.TryRead(touched.Invocation, out var moved) ? moved.OriginalGroup : touched.Group) == group
+           let step = Read(touched.Invocation, groups[group].Group.Machine.Definition)
+           where step is { Operation: { Takes: not TakenPart.None, KeyParameters: [var name] } } && step[name] == Value.Of(key)
+           select new Waiter(step.Operation.IndexOf("owner") is >= 0 and var owner && !step[owner].IsNull ? step[owner].ToString() : null, Environment.TickCount64 - call.Since),
+    ];
 
     /// <summary>Makes a call until its answer is another one, the call has changed state, or its time is over.</summary>
     /// <param name="request">The call.</param>
@@ -48,6 +67,12 @@ internal sealed class WaitingCalls(GroupClient groups, GatewayOptions options, T
         }
     }
 
+    private static Invocation? Read(byte[] packed, MachineDefinition machine)
+    {
+        var reader = new WireReader(MovedKeyCall.Unwrap(packed));
+        return Invocation.Read(ref reader, machine);
+    }
+
     private async Task<InvocationReply> WaitAsync(InvocationRequest request, Func<WaitingTry, ValueTask<InvocationReply>> call, CancellationToken cancellationToken)
     {
         var timeoutMs = options.GetTimeoutMs(request.TimeoutMs);
@@ -61,6 +86,8 @@ internal sealed class WaitingCalls(GroupClient groups, GatewayOptions options, T
         }
         finally
         {
+            _waiting.TryRemove(source.Token, out _);
+
             // The next caller in the same queue hears of changes from now on.
             await source.CancelAsync();
         }
@@ -80,6 +107,7 @@ internal sealed class WaitingCalls(GroupClient groups, GatewayOptions options, T
             if (!attempt.HasWritten && IsNamed(request.WaitWhile!, reply, attempt))
             {
                 unwanted = reply with { IsUnwanted = true };
+                _waiting[over] = (attempt, since);
             }
             else if (unwanted is null || !HasChangedNothing(reply, attempt))
             {

@@ -77,7 +77,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         }
 
         // Watches must not change the outcome, since other replicas may have none.
-        var outcome = Run(invocation, originalGroup, context, isRead);
+        var outcome = Run(invocation, originalGroup, context, isRead, AsksForRemainingKeys(packed, invocation, originalGroup));
         if (Written is not null && invocation.Operation is { Access: OperationAccess.Update, ChangesNothing: false } && outcome is { IsDone: true, IsNegative: false })
         {
             Written.Add(new StateWrite(GetFootprint(invocation, originalGroup), invocation.Operation.Takes == TakenPart.All));
@@ -86,12 +86,16 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         return outcome;
     }
 
-    private Outcome Run(Invocation invocation, GroupId originalGroup, in ApplyContext context, bool isRead)
+    /// <summary>Whether the caller of a list knows that keys were moved, and asks each group for those that it has.</summary>
+    private bool AsksForRemainingKeys(ReadOnlyMemory<byte> packed, Invocation invocation, GroupId originalGroup) =>
+        MovedKeyCall.IsPacked(packed.Span) && originalGroup == self && factory.Level >= Levels.ListsMovedKeys && invocation.Operation is { Access: OperationAccess.Read } or { ChangesNothing: true };
+
+    private Outcome Run(Invocation invocation, GroupId originalGroup, in ApplyContext context, bool isRead, bool isForRemainingKeys)
     {
         try
         {
             return IsGroupOperation(invocation) ? ExecuteGroupOperation(invocation, context)
-                : FindMachine(invocation, originalGroup) is { } machine ? invocation.Operation.AnswerAsOf(machine.Apply(invocation, context), factory.Version)
+                : (isForRemainingKeys ? _machine : FindMachine(invocation, originalGroup)) is { } machine ? invocation.Operation.AnswerAsOf(machine.Apply(invocation, context), factory.Version)
                 : Outcome.Refused(TransferOperations.KeysMoved, $"Keys of group '{originalGroup}' live in other groups now, and '{invocation.Operation.Name}' is not about one of them alone.");
         }
 #pragma warning disable CA1031 // Whatever a user's machine throws must not stop the group.

@@ -70,6 +70,41 @@ export async function send(path, options = {}) {
 /** Reads a JSON document. @param {string} path */
 export const read = async path => (await send(path)).json();
 
+/** Reads the overview with all groups. The gateway sends them in pages. */
+export async function readAllGroups() {
+  const now = await read('/v1/overview?limit=500');
+  for (let skip = 500; skip < now.groupCount; skip += 500) {
+    now.groups.push(...(await read(`/v1/overview?limit=500&skip=${skip}`)).groups);
+  }
+
+  return now;
+}
+
+/** A new idempotency key. */
+export const newKey = () => `console-${crypto.getRandomValues(new BigUint64Array(2)).join('-')}`;
+
+/**
+ * Calls an operation. While its outcome is unknown, the call is sent again with the same key, so it is executed once at most.
+ * @param {string} path @param {string} body @param {() => boolean} goesOn is called after each try with an unknown outcome
+ */
+export async function call(path, body, goesOn) {
+  const headers = { 'Content-Type': 'application/json', 'Idempotency-Key': newKey() };
+  for (let tries = 1; ; tries++) {
+    try {
+      return await send(path, { method: 'POST', headers, body });
+    } catch (cause) {
+      // If a repetition is not served, the first try may still have been executed. A proxy's error says nothing about the outcome.
+      const isUnknown = cause instanceof NoAnswer || (cause.body?.outcome === 'unknown' && cause.body.type !== 'urn:csmr:problem:expired')
+        || (cause.status >= 500 && !cause.body.outcome) || (tries > 1 && [429, 503].includes(cause.status));
+      if (!isUnknown || !goesOn()) {
+        throw cause;
+      }
+
+      await new Promise(resolve => setTimeout(resolve, 1000 * Math.min(8, tries)));
+    }
+  }
+}
+
 /** Reads documents again and again while the tab is visible. A failure makes the next tries rarer: after 1, 2, 4, then every 8 seconds. */
 export class Poll {
   #timer = 0;

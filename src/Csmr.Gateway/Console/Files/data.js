@@ -1,19 +1,15 @@
 // The data of the services: keys, locks, queues, logs and registrations. It is read from the groups themselves, so services that are not exposed are shown too. It is changed
 // by the operations that the composition exposes, with the caller's own rights.
 import { html, nothing } from './lit.js';
-import { Problem, read, send } from './api.js';
-import { parse, show, visible } from './json.js';
+import { call, read } from './api.js';
+import { fits, parse, show, visible } from './json.js';
+import { look, pageOf, readPage } from './lists.js';
 import { Part, clock, count, head, some } from './parts.js';
 import { ask, tell } from './question.js';
 
-const pageOf = 100;
+const tabsMax = 12;
 const keptMax = 2000;
 const followEveryMs = 2000;
-
-/** Reads from one group. @param {string} group @param {string} operation @param {object} [values] */
-const look = async (group, operation, values = {}) => parse(await (await send(`/v1/groups/${encodeURIComponent(group)}/data/${operation}`, {
-  method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(values),
-})).text());
 
 /** The part of a JSON text that fits one line. @param {unknown} value */
 const brief = value => show(value).slice(0, 300).replace(/\s+/g, ' ');
@@ -21,7 +17,7 @@ const brief = value => show(value).slice(0, 300).replace(/\s+/g, ' ');
 const when = ms => ms === null || ms === undefined ? 'until it is released' : `ends at ${clock(Number(ms))}`;
 
 class Data extends Part {
-  static properties = { me: { attribute: false }, path: {}, services: { state: true }, items: { state: true }, find: { state: true }, chosen: { state: true }, text: { state: true }, fault: { state: true }, more: { state: true }, queue: { state: true }, follows: { state: true } };
+  static properties = { me: { attribute: false }, path: {}, services: { state: true }, items: { state: true }, find: { state: true }, chosen: { state: true }, text: { state: true }, fault: { state: true }, more: { state: true }, queue: { state: true }, follows: { state: true }, waiting: { state: true } };
 
   constructor() {
     super();
@@ -36,10 +32,8 @@ class Data extends Part {
   async connectedCallback() {
     super.connectedCallback();
     try {
-      const [{ groups }, { operations }] = await Promise.all([read('/v1/overview?limit=500'), read('/v1/operations')]);
-      this.operations = operations;
-      this.services = [...Map.groupBy(groups, group => group.service)].map(([name, own]) => ({ name, machine: own[0].machine, groups: own.map(group => group.group).sort() }))
-        .sort((one, other) => one.name < other.name ? -1 : 1);
+      const [{ services }, { operations }] = await Promise.all([read('/v1/composition'), read('/v1/operations')]);
+      [this.operations, this.services] = [operations, services];
     } catch (cause) {
       this.fault = cause.message;
     }
@@ -74,9 +68,18 @@ class Data extends Part {
     return this.services.find(service => service.name === this.path) ?? this.services[0];
   }
 
-  /** The exposed operation that only calls one of the service's own, if the caller may call it. @param {string} operation */
+  /** The exposed operation that passes its arguments on to one of the service's own, if the caller may call it. @param {string} operation */
   #exposed(operation) {
-    return this.operations.find(({ name, steps }) => steps.length === 1 && steps[0].operation === operation && steps[0].groups.some(group => this.service.groups.includes(group)) && this.me.operations.includes(name));
+    return this.operations.find(({ name, steps: [first] }) => this.me.direct.includes(name) && first.operation === operation && first.groups.some(group => this.service.groups.includes(group)));
+  }
+
+  /** Calls an operation once at most, and returns its answer. @param {string} path @param {string} body */
+  async #call(path, body) {
+    const answer = await call(path, body, () => {
+      tell('The gateway has not said whether it was done. The console asks again.', true);
+      return this.isConnected;
+    });
+    return answer.json();
   }
 
   /** Reads the next page. Partitions are read together, and their items put in order. */
@@ -84,18 +87,17 @@ class Data extends Part {
     const { service, find } = this;
     const last = isNext ? this.items.at(-1)?.key : undefined;
     try {
-      const pages = await Promise.all(service.groups.map(group => this.#page(service.machine, group, find, last)));
+      const { items, isMore } = await readPage(service, this.services, find, last);
       if (service !== this.service || find !== this.find) {
         return;
       }
 
-      const found = pages.flatMap(page => page.items).sort((one, other) => one.key < other.key ? -1 : one.key > other.key ? 1 : 0);
       const before = this.follows && !isNext && this.items.length ? new Map(this.items.map(item => [item.key, show(item)])) : undefined;
-      this.items = [...isNext ? this.items : [], ...found.slice(0, pageOf)].slice(-keptMax);
+      this.items = [...isNext ? this.items : [], ...items].slice(-keptMax);
       this.fresh = new Set(before ? this.items.filter(item => before.get(item.key) !== show(item)).map(item => item.key) : []);
       this.#renew();
-      this.more = found.length > pageOf || pages.some(page => page.isMore);
-      this.fault = undefined;
+      [this.more, this.fault] = [isMore, undefined];
+      await this.#findWaiters();
     } catch (cause) {
       this.fault = cause.message;
     }
@@ -109,44 +111,21 @@ class Data extends Part {
     }
   }
 
-  async #page(machine, group, prefix, last) {
-    const limit = { limit: pageOf };
-    switch (machine) {
-      case 'kv': {
-        // The next possible key after the last one, in the order of the service.
-        const { result, next } = await look(group, 'range', { ...limit, ...prefix && { prefix }, ...last !== undefined && { from: `${last}\u0000` } });
-        return { isMore: next !== null, items: result.map(item => ({ ...item, group })) };
+  /** Asks the gateways for the calls that wait for the chosen lock. */
+  async #findWaiters() {
+    const { chosen } = this;
+    if (chosen && this.service.machine === 'lock') {
+      const found = await read(`/v1/groups/${encodeURIComponent(chosen.group)}/waiters?key=${encodeURIComponent(chosen.key)}`);
+      if (chosen.key === this.chosen?.key) {
+        this.waiting = found;
       }
-
-      case 'lock':
-      case 'registry': {
-        const { result, next } = await look(group, 'list', { ...limit, ...prefix && { prefix }, ...last !== undefined && { after: last } });
-        return { isMore: next !== null, items: result.map(item => ({ ...item, group })) };
-      }
-
-      case 'log': {
-        const { result: start, end } = await look(group, 'bounds');
-        const first = Math.max(Number(start), Number(end) - pageOf + 1);
-        const entries = Number(end) < first ? [] : (await look(group, 'retrieve', { first, last: Number(end) })).result;
-        return { isMore: false, items: entries.map((value, i) => ({ key: first + i, value, group })).reverse() };
-      }
-
-      case 'queue':
-        try {
-          const { result, next } = await look(group, 'queues', { ...limit, ...prefix && { prefix }, ...last !== undefined && { after: last } });
-          return { isMore: next !== null, items: result.map(({ queue, ...numbers }) => ({ key: queue, ...numbers, group })) };
-        } catch (cause) {
-          // With apiVersion csmr/v1, queues are not listed. They are found by name.
-          if (cause instanceof Problem && cause.status === 404) {
-            return { isMore: false, items: [] };
-          }
-
-          throw cause;
-        }
-
-      default:
-        return { isMore: false, items: [] };
     }
+  }
+
+  #waiters() {
+    const { count: number, waiters } = this.waiting;
+    return html`<h2>${number ? `${some(number, 'client')} ${number === 1 ? 'waits' : 'wait'}` : 'No client waits'}</h2>
+      ${number ? html`<ol class="waiters">${waiters.map(({ owner, waitedMs }) => html`<li><span class="code">${visible(owner ?? 'no name')}</span> <span class="quiet">for ${count(waitedMs / 1000)} s</span></li>`)}</ol>` : nothing}`;
   }
 
   render() {
@@ -157,7 +136,8 @@ class Data extends Part {
     const { service } = this;
     document.title = `${service.name} · data`;
     return html`${head('Data', '')}
-      <nav class="tabs" aria-label="Services">${this.services.map(one => html`<a href="#/data/${encodeURIComponent(one.name)}" aria-current=${one === service ? 'true' : nothing}>${one.name} <small>${one.machine}</small></a>`)}</nav>
+      ${this.services.length > tabsMax ? html`<div class="tabs"><select aria-label="Service" @change=${event => { location.hash = `#/data/${encodeURIComponent(event.target.value)}`; }}>${this.services.map(one => html`
+        <option value=${one.name} ?selected=${one === service}>${one.name} (${one.machine})</option>`)}</select></div>` : html`<nav class="tabs" aria-label="Services">${this.services.map(one => html`<a href="#/data/${encodeURIComponent(one.name)}" aria-current=${one === service ? 'true' : nothing}>${one.name} <small>${one.machine}</small></a>`)}</nav>`}
       ${this.fault ? html`<p class="bad" role="alert">${this.fault}</p>` : nothing}
       ${service.machine === 'queue' ? this.#queue() : ['kv', 'lock', 'registry', 'log'].includes(service.machine) ? this.#list(service)
         : html`<p class="quiet">The console does not know how to show a state machine of the type ${service.machine}. Call its operations instead.</p>`}`;
@@ -165,7 +145,7 @@ class Data extends Part {
 
   #list(service) {
     const heads = { kv: ['Key', 'Value', 'Version'], lock: ['Lock', 'Held by', 'Lease'], registry: ['Name', 'Value', ''], log: ['Entry', 'Content', ''] }[service.machine];
-    const row = { kv: item => [item.key, brief(item.value), count(Number(item.version))], lock: item => [item.key, item.owner ?? 'nobody named', when(item.expiresAtMs)], registry: item => [item.key, brief(item.value), ''], log: item => [count(item.key), brief(item.value), ''] }[service.machine];
+    const row = { kv: item => [item.key, brief(item.value), count(Number(item.version))], lock: item => [item.key, visible(item.owner ?? 'no name'), when(item.expiresAtMs)], registry: item => [item.key, brief(item.value), ''], log: item => [count(item.key), brief(item.value), ''] }[service.machine];
     return html`<div class="panel split data">
       <div>
         <form class="tools" @submit=${event => { event.preventDefault(); this.#load(); }}>
@@ -187,7 +167,8 @@ class Data extends Part {
   }
 
   #choose(item) {
-    this.chosen = item;
+    [this.chosen, this.waiting] = [item, undefined];
+    this.#findWaiters().catch(cause => { this.fault = cause.message; });
     this.text = item.value === undefined ? undefined : show(item.value);
     // On a phone, the details are below the list.
     this.updateComplete.then(() => this.querySelector('.answer').scrollIntoView({ block: 'nearest' }));
@@ -195,15 +176,16 @@ class Data extends Part {
 
   #detail(service) {
     const { chosen } = this;
-    const save = service.machine === 'kv' && this.#exposed('cas');
+    const save = service.machine === 'kv' && fits(chosen.value) && (this.#exposed('cas') || (this.me.transactions && this.#exposed('get') && this.#exposed('put')));
     const remove = service.machine === 'kv' && this.#exposed('delete');
     const release = service.machine === 'lock' && this.#exposed('release');
     return html`<h2 class="code">${visible(String(chosen.key))}</h2>
       <p class="quiet">${chosen.version === undefined ? '' : `Version ${count(Number(chosen.version))}, in `}${chosen.group}${chosen.owner ? `, held by ${visible(chosen.owner)}, ${when(chosen.expiresAtMs)}` : ''}</p>
       ${this.text === undefined ? nothing : save ? html`<label class="field"><span>Value, as JSON</span><textarea rows="10" spellcheck="false" .value=${this.text} @input=${event => { this.text = event.target.value; }}></textarea></label>` : html`<pre>${this.text}</pre>`}
       ${save ? html`<p class="quiet">It is saved only if the key still has version ${count(Number(chosen.version))}. So you never overwrite what you have not seen.</p>` : nothing}
+      ${service.machine === 'lock' && this.waiting ? this.#waiters() : nothing}
       <div class="actions">
-        ${save ? html`<button class="first" @click=${() => this.#save(save, chosen)}>Save</button>` : nothing}
+        ${save ? html`<button class="first" @click=${() => this.#save(chosen)}>Save</button>` : nothing}
         ${remove ? html`<button class="plain danger" @click=${() => this.#run(remove, { key: chosen.key }, `${chosen.key} is deleted`, { title: `Delete ${chosen.key}?`, text: 'The key and its value are gone for everybody. Only a checkpoint can bring them back.', verb: 'Delete key' })}>Delete …</button>` : nothing}
         ${release ? html`<button class="plain danger" @click=${() => this.#run(release, { key: chosen.key, ...chosen.owner && { owner: chosen.owner }, token: chosen.token }, `${chosen.key} is free`, { title: `Release ${chosen.key}?`, text: `${chosen.owner ?? 'Its holder'} may still be at work, and does not notice at once. Writes with its old token are refused where the token is checked.`, verb: 'Release lock' })}>Release …</button>` : nothing}
       </div>`;
@@ -216,8 +198,7 @@ class Data extends Part {
     }
 
     try {
-      const known = Object.fromEntries(Object.entries(values).filter(([name]) => operation.arguments.some(argument => argument.name === name)));
-      const { result } = await (await send(`/v1/services/${operation.service}/${operation.name}`, { method: 'POST', headers: { 'Content-Type': 'application/json', 'Idempotency-Key': `console-${Date.now()}-${Math.random()}` }, body: JSON.stringify(known) })).json();
+      const { result } = await this.#call(`/v1/services/${operation.service}/${operation.name}`, JSON.stringify(values));
       tell(result === false ? 'Nothing was changed: it is not as you saw it any more.' : done, result === false);
       this.chosen = undefined;
     } catch (cause) {
@@ -228,7 +209,7 @@ class Data extends Part {
   }
 
   // The value goes out as it was typed, so that whole numbers keep all their digits.
-  async #save(operation, { key, version }) {
+  async #save({ key, version }) {
     try {
       JSON.parse(this.text);
     } catch (cause) {
@@ -237,18 +218,33 @@ class Data extends Part {
     }
 
     try {
-      const answer = await send(`/v1/services/${operation.service}/${operation.name}`, {
-        method: 'POST', headers: { 'Content-Type': 'application/json', 'Idempotency-Key': `console-${Date.now()}-${Math.random()}` }, body: `{"key":${JSON.stringify(key)},"value":${this.text},"expectedVersion":${version}}`,
-      });
-      const { result, version: now } = await answer.json();
-      tell(result ? `${key} is saved` : `${key} has a newer version, ${count(now)}. Read it again before you save. Your text is still here.`, !result);
-      if (result) {
-        this.chosen = { ...this.chosen, version: now };
+      const [typed, now] = [this.text, await this.#write(key, version)];
+      tell(now ? `${key} is saved` : `${key} has a newer version. Read it again before you save. Your text is still here.`, !now);
+      if (now) {
+        this.chosen = this.chosen?.key === key ? { ...this.chosen, value: parse(typed), version: now } : this.chosen;
         await this.#load();
       }
     } catch (cause) {
       tell(cause.message, true);
     }
+  }
+
+  /** Writes the typed value if the key still has a version. Without 'cas', a transaction checks that. @returns {Promise<number | undefined>} the new version */
+  async #write(key, version) {
+    const [cas, get, put] = ['cas', 'get', 'put'].map(name => this.#exposed(name));
+    const values = `{"key":${JSON.stringify(key)},"value":${this.text},"expectedVersion":${version}}`;
+    if (cas) {
+      const answer = await this.#call(`/v1/services/${cas.service}/${cas.name}`, values);
+      return answer.result ? answer.version : undefined;
+    }
+
+    const steps = [
+      { id: 'seen', call: get.name, with: { key: '$in.key' }, require: { equals: ['$seen.version', '$in.expectedVersion'] } },
+      { id: 'put', call: put.name, with: { key: '$in.key', value: '$in.value' } },
+      { id: 'now', call: get.name, with: { key: '$in.key' } },
+    ];
+    return this.#call('/v1/transactions', `{"in":${values},"steps":${JSON.stringify(steps)}}`)
+      .then(({ result }) => result.now.version, cause => cause.body?.code === 'step.not-met' ? undefined : Promise.reject(cause));
   }
 
   #queue() {

@@ -1,6 +1,6 @@
 // What operators do: checkpoints, members of groups, moves of keys, the end of an upgrade. Everything that runs shows its progress.
 import { html, nothing } from './lit.js';
-import { Poll, read, send } from './api.js';
+import { Poll, newKey, read, readAllGroups, send } from './api.js';
 import { Part, clock, count, head, list, mark, some } from './parts.js';
 import { ask, tell } from './question.js';
 
@@ -45,7 +45,7 @@ class Operate extends Part {
 
   async #load() {
     const [now, upgrade, { jobs }, { checkpoints }] = await Promise.all([
-      read('/v1/overview?limit=500'),
+      readAllGroups(),
       read('/v1/upgrade'),
       this.mayKeep ? read('/v1/jobs') : { jobs: [] },
       this.mayKeep ? read('/v1/checkpoints').catch(cause => ({ checkpoints: cause.message })) : {},
@@ -77,6 +77,7 @@ class Operate extends Part {
 
     return html`${head('Operate', this.mayKeep && this.mayChange ? '' : `To ${[!this.mayKeep && 'see checkpoints', !this.mayChange && 'change groups'].filter(Boolean).join(' or ')}, ${this.me.name} needs a role with the area ${list([!this.mayKeep && 'checkpoints', !this.mayChange && 'members'].filter(Boolean))}.`)}
       ${this.fault ? html`<p class="bad" role="status">${this.fault} The figures are of the last answer.</p>` : nothing}
+      ${this.busy ? html`<p class="quiet" role="status"><progress aria-label="The cluster makes the change"></progress> The cluster makes the change …</p>` : nothing}
       ${this.mayKeep ? html`${this.#running()}${this.#kept()}` : nothing}
       <div class="columns">${this.#members()}<div>${this.mayChange ? this.#moves() : nothing}${this.#upgrade()}</div></div>`;
   }
@@ -140,7 +141,7 @@ class Operate extends Part {
     if (isSure) {
       await this.#change(`${kept.checkpoint} is being restored`, async () => {
         await this.#finish(await (await this.#post('/v1/checkpoints')).json());
-        await this.#post(`/v1/checkpoints/${encodeURIComponent(kept.checkpoint)}/restore`, {}, { 'Idempotency-Key': `console-${Date.now()}-${Math.random()}` });
+        await this.#post(`/v1/checkpoints/${encodeURIComponent(kept.checkpoint)}/restore`, {}, { 'Idempotency-Key': newKey() });
       });
     }
   }

@@ -1,11 +1,10 @@
 // The operations: each with a form for its arguments. A call shows what each of its steps did, and where.
 import { html, live, nothing } from './lit.js';
-import { NoAnswer, Problem, read, send } from './api.js';
+import { call, read } from './api.js';
 import { parse, show, visible } from './json.js';
 import { Part, count, head } from './parts.js';
 import './picture.js';
 
-const pauseMs = 1000;
 const states = { done: 'done', skipped: 'skipped', 'not-reached': 'not reached', refused: 'refused', faulted: 'failed', undone: 'taken back' };
 
 /** The text of a JSON value for an argument. @param {any} argument @param {string} text */
@@ -131,23 +130,19 @@ class Operations extends Part {
       return;
     }
 
-    const headers = { 'Content-Type': 'application/json', ...operation.access === 'update' ? { 'Idempotency-Key': crypto.randomUUID?.() ?? `console-${Date.now()}-${Math.random()}` } : {} };
-    const call = { operation, isOpen: true, tries: 0 };
-    this.call = call;
-    while (call.isOpen && this.isConnected && this.call?.operation === operation) {
-      try {
-        const answer = await send(`/v1/services/${operation.service}/${operation.name}?explain=true`, { method: 'POST', headers, body });
-        const { steps, ...result } = parse(await answer.text());
-        const times = Object.fromEntries([...(answer.headers.get('Server-Timing') ?? '').matchAll(/\bs(\d+);dur=([\d.]+)/g)].map(([, step, ms]) => [step - 1, ms]));
-        Object.assign(call, { isOpen: false, result, steps, times });
-      } catch (cause) {
-        const isUnknown = cause instanceof NoAnswer || (cause instanceof Problem && cause.body.outcome === 'unknown' && cause.body.type !== 'urn:csmr:problem:expired');
-        Object.assign(call, isUnknown ? { tries: call.tries + 1 } : { isOpen: false, cause, steps: cause.body?.steps });
-        if (isUnknown) {
-          this.requestUpdate();
-          await new Promise(resolve => setTimeout(resolve, pauseMs * Math.min(8, call.tries)));
-        }
-      }
+    const made = { operation, isOpen: true, tries: 0 };
+    this.call = made;
+    try {
+      const answer = await call(`/v1/services/${operation.service}/${operation.name}?explain=true`, body, () => {
+        made.tries++;
+        this.requestUpdate();
+        return this.isConnected && this.call === made;
+      });
+      const { steps, ...result } = parse(await answer.text());
+      const times = Object.fromEntries([...(answer.headers.get('Server-Timing') ?? '').matchAll(/\bs(\d+);dur=([\d.]+)/g)].map(([, step, ms]) => [step - 1, ms]));
+      Object.assign(made, { isOpen: false, result, steps, times });
+    } catch (cause) {
+      Object.assign(made, { isOpen: false, cause, steps: cause.body?.steps });
     }
 
     this.requestUpdate();

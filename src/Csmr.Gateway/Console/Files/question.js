@@ -1,5 +1,6 @@
 // Questions before something is lost, and short notices after something was done.
 import { html, nothing } from './lit.js';
+import { visible } from './json.js';
 import { Part } from './parts.js';
 
 class Question extends Part {
@@ -13,11 +14,11 @@ class Question extends Part {
     const { title, text, losses = [], word, verb } = this.question;
     return html`<dialog class="question" aria-labelledby="question" @close=${event => this.#end(event.target.returnValue === 'yes')}>
       <form method="dialog">
-        <h2 id="question">${title}</h2>
-        <p class="quiet">${text}</p>
+        <h2 id="question">${visible(title)}</h2>
+        <p class="quiet">${visible(text)}</p>
         ${losses.length ? html`<ul class="losses">${losses.map(loss => html`<li>${loss}</li>`)}</ul>` : nothing}
         ${word ? html`<label class="field"><span>To go on, type <b>${word}</b></span><input autocomplete="off" spellcheck="false" autofocus @input=${event => { this.typed = event.target.value; }}></label>` : nothing}
-        <div class="actions end"><button value="no" ?autofocus=${!word}>Cancel</button><button class="first danger" value="yes" ?disabled=${word && this.typed !== word}>${verb}</button></div>
+        <div class="actions end"><button type="button" ?autofocus=${!word} @click=${() => this.querySelector('dialog').close()}>Cancel</button><button class="first danger" value="yes" ?disabled=${word && this.typed !== word}>${verb}</button></div>
       </form></dialog>`;
   }
 
@@ -46,7 +47,7 @@ export function tell(text, isBad = false) {
   const notice = document.createElement('div');
   notice.className = `notice ${isBad ? 'is-bad' : ''}`;
   notice.setAttribute('role', isBad ? 'alert' : 'status');
-  notice.textContent = text;
+  notice.textContent = visible(text);
   notice.addEventListener('click', () => notice.remove());
   document.body.append(notice);
   setTimeout(() => notice.remove(), isBad ? 15_000 : 5_000);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Csmr.Grains.Calls;
 using Csmr.Grains.Checkpoints;
 using Csmr.Replication.Ports;
 
@@ -10,7 +11,7 @@ namespace Csmr.Grains.Administration.Checkpoints;
 /// <param name="Id">The checkpoint or the job; null for all, or for a new name.</param>
 /// <param name="Services">The services of a new checkpoint.</param>
 /// <param name="Into">The services to restore.</param>
-/// <param name="Key">The idempotency key of a restore.</param>
+/// <param name="Key">The idempotency key of a restore, or the key that calls wait for.</param>
 /// <param name="Sha256">The hash that the checkpoint must have. Another checkpoint may have got its name since the first piece was read.</param>
 /// <param name="Offset">The first byte of the piece.</param>
 [GenerateSerializer, Immutable, Alias("csmr.KeeperQuestion")]
@@ -36,6 +37,9 @@ internal enum KeeperSubject
 
     /// <summary>The calls at the gateways of the silo's process (<see cref="CallHistory"/>).</summary>
     Calls = 7,
+
+    /// <summary>The calls that wait at the silo to take a key. The question's id is the group.</summary>
+    Waiters = 8,
 }
 
 /// <summary>A silo's answer.</summary>
@@ -70,7 +74,8 @@ internal sealed record KeeperAnswer(
 
 /// <summary>Answers for this silo: to its own gateway directly, and to other gateways through <see cref="KeeperGrain"/>.</summary>
 /// <param name="own">The checkpoints and jobs of this silo.</param>
-internal sealed class CheckpointKeeper(ICheckpoints own)
+/// <param name="calls">Its calls.</param>
+internal sealed class CheckpointKeeper(ICheckpoints own, CallRunner calls)
 {
     private const int PieceBytes = 1 << 20;
 
@@ -104,6 +109,7 @@ internal sealed class CheckpointKeeper(ICheckpoints own)
         KeeperSubject.Restore => KeeperAnswer.Pack([own.Restore(question.Id!, question.Into, question.Key)]),
         KeeperSubject.Delete => own.Store?.Delete(question.Id!) == true ? [] : throw NotThere(question.Id!),
         KeeperSubject.Calls => CallHistory.OfProcess.Pack(),
+        KeeperSubject.Waiters => KeeperAnswer.Pack(calls.FindWaiters(new GroupId(question.Id!), question.Key!)),
         KeeperSubject.Read => Read(question.Id!, question.Sha256, question.Offset),
         _ => throw new JobRefusedException(JobRefusal.Unreachable, "this silo is of an older release, which does not know the request"),
     };
