@@ -67,6 +67,12 @@ public static class Levels
     /// <summary>An operation that lists keys can ask a group for those that it still has, after others were moved away.</summary>
     public const int ListsMovedKeys = 7;
 
+    /// <summary>Values of <c>kv</c> can have a time to live.</summary>
+    public const int ValuesExpire = 7;
+
+    /// <summary>Operations of <c>kv</c> that take a list of keys, and the one that lists keys without their values.</summary>
+    public const int SeveralKeys = 7;
+
     /// <summary>The built-in machines of manifests with <c>apiVersion: csmr/v2</c>. With <c>csmr/v1</c>, they behave as at <see cref="First"/>.</summary>
     public const int SecondManifestVersion = 7;
 }

@@ -118,6 +118,9 @@ public sealed record OperationDefinition
     /// </summary>
     public TakenPart Takes { get; init; }
 
+    /// <summary>Whether only the group's leader calls it (<see cref="ITimedStateMachine"/>). Manifests and clients do not see it.</summary>
+    public bool IsInternal { get; init; }
+
     /// <summary>The arguments, in order; optional ones last.</summary>
     public IReadOnlyList<ParameterDefinition> Parameters { get; init; } = [];
 

@@ -44,6 +44,16 @@ internal sealed class Group
         }
     }
 
+    /// <summary>Executes the updates that are due without a call, as a leader does.</summary>
+    /// <param name="timeMs">The time.</param>
+    public void ExecuteDue(long timeMs)
+    {
+        foreach (var due in (_machine as ITimedStateMachine)?.FindDue(timeMs).ToArray() ?? [])
+        {
+            Apply(due, timeMs, SessionId.None, out _);
+        }
+    }
+
     /// <summary>Saves the state.</summary>
     /// <returns>The state.</returns>
     public byte[] Save()

@@ -22,7 +22,7 @@ internal sealed class MachineRoom(Plan plan, TimeProvider time)
     /// <returns>What became of it.</returns>
     public Execution Execute(OperationPlan operation, Value[] arguments, CallOptions options, SessionId session)
     {
-        _timeMs = Math.Max(_timeMs, time.GetUtcNow().ToUnixTimeMilliseconds());
+        Advance();
         var (run, slots, effects) = (new PlanRun(operation, arguments), new long[operation.Steps.Count], new Effects());
         while (run.TryNext(out var step))
         {
@@ -59,6 +59,15 @@ internal sealed class MachineRoom(Plan plan, TimeProvider time)
             HasWritten = effects.HasWritten,
             IsUnwanted = options.WaitWhile == AnswerTag.None && result.Code == ProgramRun.NotMet && !effects.HasWritten,
         };
+    }
+
+    private void Advance()
+    {
+        _timeMs = Math.Max(_timeMs, time.GetUtcNow().ToUnixTimeMilliseconds());
+        foreach (var group in _groups.Values)
+        {
+            group.ExecuteDue(_timeMs);
+        }
     }
 
     private static Execution Answer(OperationPlan operation, PlanRun run, Outcome result, CallOptions options, bool hasWritten, string requestId, StepReply[] steps)

@@ -166,6 +166,18 @@ internal sealed class GroupClient : IDisposable
         }
     }
 
+    /// <summary>Sends a command to one group, and does not repeat it if the group refuses it.</summary>
+    /// <param name="group">The group, of the plan.</param>
+    /// <param name="command">The command.</param>
+    /// <param name="retention">For how long it may be executed and its result is kept.</param>
+    /// <param name="limit">How long to wait for an answer.</param>
+    /// <returns>What became of it.</returns>
+    public async Task<GroupResult> SendOnceAsync(GroupId group, Command command, ResultRetention retention, TimeSpan limit)
+    {
+        var pending = _groups[group].Send(command, retention, Environment.TickCount64 + (long)limit.TotalMilliseconds, CancellationToken.None);
+        return (await pending.Task).AfterTries(pending.MayHaveRun);
+    }
+
     /// <summary>Has a command executed by several groups: by all, or by none.</summary>
     /// <param name="build">Makes the request for the groups that are known to have the keys. Called again when keys were moved: then no group executes the request of before.</param>
     /// <param name="deadline">When the caller wants an answer (<see cref="Environment.TickCount64"/>).</param>

@@ -39,6 +39,9 @@ internal sealed class ExecutionQueue(
     /// <summary>The memory of the long answers that are kept for repetitions, in bytes.</summary>
     public long KeptBytes { get; private set; }
 
+    /// <summary>The earliest time at which the state machine has work without a call.</summary>
+    public long DueAtMs { get; private set; } = long.MaxValue;
+
     /// <summary>Queues a snapshot that replaces the state, behind all entries in the queue.</summary>
     /// <param name="slot">Its slot.</param>
     public void Restore(Slot slot)
@@ -164,7 +167,7 @@ internal sealed class ExecutionQueue(
             using var span = CallTrace.StartExecution(FindTrace(work), pending.Group, work.Deliveries.Count > 0 ? work.Deliveries[0].Slot.Number : 0);
             var result = await replica.ExecuteAsync(work);
             span?.Stop();
-            (AppliedUpTo, KeptBytes, _hasWaitingWriters) = (result.AppliedUpTo, result.KeptBytes, result.HasWaitingWriters);
+            (AppliedUpTo, KeptBytes, DueAtMs, _hasWaitingWriters) = (result.AppliedUpTo, result.KeptBytes, result.DueAtMs, result.HasWaitingWriters);
             foreach (var (token, replies) in result.Answers)
             {
                 pending.Complete(token, GroupReply.Answered(replies, result.TimeMs, result.IsCrowded));

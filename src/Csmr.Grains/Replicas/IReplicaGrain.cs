@@ -29,6 +29,12 @@ internal interface IReplicaGrain : IGrainWithStringKey
     [Alias("PackOutgoing"), ResponseTimeout("00:05:00")]
     Task<byte[]> PackOutgoingAsync(string to, long after);
 
+    /// <summary>Packs the first updates that are due without a call (<see cref="ITimedStateMachine"/>).</summary>
+    /// <param name="nowMs">The group's time.</param>
+    /// <returns>The packed invocations.</returns>
+    [Alias("PackDue"), ResponseTimeout("00:05:00")]
+    Task<byte[][]> PackDueAsync(long nowMs);
+
     /// <summary>Lists the atomic calls that are not finished.</summary>
     /// <param name="nowMs">The group's time. It is later than that of the last entry.</param>
     /// <returns>Their number, and the oldest ones.</returns>
@@ -116,6 +122,10 @@ internal sealed class ExecutionResult
     /// <summary>Whether a caller waits to change state (<see cref="FairWatchQueues"/>).</summary>
     [Id(4)]
     public bool HasWaitingWriters { get; set; }
+
+    /// <summary>The earliest time at which the state machine has work without a call.</summary>
+    [Id(5)]
+    public long DueAtMs { get; set; } = long.MaxValue;
 }
 
 /// <summary>The state of a replica at one slot. Passed by reference within one silo.</summary>

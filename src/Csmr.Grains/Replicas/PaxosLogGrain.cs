@@ -45,6 +45,7 @@ internal sealed partial class PaxosLogGrain(LocalReplicas local, SiloMap silos, 
     private EffectRunner? _runner;
     private PeerLinks? _peers;
     private OutboxSender? _outboxes;
+    private DueSender? _due;
     private SnapshotScheduler? _snapshots;
     private MemberChanges? _members;
     private LevelRaiser? _levelRaiser;
@@ -185,6 +186,7 @@ internal sealed partial class PaxosLogGrain(LocalReplicas local, SiloMap silos, 
             _executor = isWitness ? null : GrainFactory.GetGrain<IReplicaGrain>(this.GetPrimaryKeyString());
             _outboxes = new OutboxSender(_executor!, groups, batch => _ = ProposeNowAsync(batch), clock);
             _execution = new ExecutionQueue(_executor!, _pending, OnExecuted, Fail);
+            _due = new DueSender(_group.Id, _executor!, groups, () => _isServing && ReferenceEquals(node, _node) && node.TimeMs >= _execution.DueAtMs ? node.TimeMs : null, clock);
             _peers = new PeerLinks(node, _group.Id, local.Silo, silos, GrainFactory, clock);
             _snapshots = new SnapshotScheduler(node, _group, local, _executor, () => _execution.AppliedUpTo, StepOwn, clock);
             var transfer = new SnapshotTransfer(_group, local, _peers, StepOwn, _snapshots.Request);
@@ -236,6 +238,7 @@ internal sealed partial class PaxosLogGrain(LocalReplicas local, SiloMap silos, 
             _placement!.Tick(node.Status);
             _outboxes!.Tick(_isServing);
             _execution!.Tick();
+            _due!.Tick();
             _members!.Tick();
             _levelRaiser!.Tick();
             local.Cuts.Expire();

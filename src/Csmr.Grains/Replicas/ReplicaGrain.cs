@@ -18,6 +18,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
 {
     private const int ChannelBytesMax = 256 << 10;
     private const int PendingListedMax = 100;
+    private const int DueAtOnceMax = 512;
 
     private readonly List<byte[]> _replies = [];
     private ReplicatedMachine _machine = null!;
@@ -96,6 +97,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         result.IsCrowded = _machine.IsCrowded;
         result.KeptBytes = _machine.KeptBytes;
         result.HasWaitingWriters = _watches.HasWaitingWriters;
+        result.DueAtMs = _machine.FindDueTime();
         return result;
     }
 
@@ -108,6 +110,9 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
 
     /// <inheritdoc/>
     public Task<byte[]> PackOutgoingAsync(string to, long after) => Task.FromResult(_machine.PackOutgoing(new GroupId(to), after, ChannelBytesMax));
+
+    /// <inheritdoc/>
+    public Task<byte[][]> PackDueAsync(long nowMs) => Task.FromResult(_machine.PackDue(nowMs, DueAtOnceMax));
 
     /// <inheritdoc/>
     public Task<PendingStatus> PendingAsync(long nowMs)

@@ -44,8 +44,12 @@ internal sealed class KeyLocations(GroupId self, Func<IStateMachine> create, lon
     /// <summary>Finds the location of a key; null if it is unknown.</summary>
     public KeyRangeLocation? Find(GroupId originalGroup, string key) => _groups.TryGetValue(originalGroup.Name, out var known) ? known.Ranges.Find(key) : originalGroup == self ? AllOwnKeys : null;
 
+    /// <summary>The state machines for received keys, with their original groups.</summary>
+    public IEnumerable<(GroupId OriginalGroup, IStateMachine Machine)> Received =>
+        _groups.Where(static originalGroup => originalGroup.Value.ReceivedMachine is not null).Select(static originalGroup => (new GroupId(originalGroup.Key), originalGroup.Value.ReceivedMachine!));
+
     /// <summary>The state machines for received keys.</summary>
-    public IEnumerable<IStateMachine> ReceivedMachines => _groups.Values.Select(static originalGroup => originalGroup.ReceivedMachine).OfType<IStateMachine>();
+    public IEnumerable<IStateMachine> ReceivedMachines => Received.Select(static received => received.Machine);
 
     /// <summary>Finds the state machine for the received keys of another group; null if there are none.</summary>
     public IStateMachine? FindReceivedMachine(GroupId originalGroup) => _groups.GetValueOrDefault(originalGroup.Name)?.ReceivedMachine;

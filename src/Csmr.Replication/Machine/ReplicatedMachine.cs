@@ -189,6 +189,12 @@ public sealed class ReplicatedMachine
     /// <returns>The footprint; nothing if the invocation cannot be executed, everything if the machine cannot tell.</returns>
     public Footprint GetFootprint(ReadOnlyMemory<byte> invocation) => _executor.GetFootprint(invocation);
 
+    /// <inheritdoc cref="Executor.FindDueTime"/>
+    public long FindDueTime() => _executor.FindDueTime();
+
+    /// <inheritdoc cref="Executor.PackDue"/>
+    public byte[][] PackDue(long nowMs, int countMax) => _executor.PackDue(nowMs, countMax);
+
     /// <summary>Finds the state of a request.</summary>
     /// <param name="id">The request.</param>
     /// <returns>Its answer, or <see cref="CommandReplyKind.Waiting"/>; null if the request is unknown.</returns>

@@ -2,17 +2,25 @@ using System.Buffers;
 
 namespace Csmr.Services.KeyValue;
 
-/// <summary>The snapshot of a store: format, version of the last restore (only in format 2), revision, number of keys, then key, version and value of each key, sorted by key.</summary>
+/// <summary>
+/// The snapshot of a store: format, version of the last restore (not in format 1), revision, number of keys, then key, version and value of each key, sorted by key.
+/// Format 3 goes on with the number of keys that expire, and key, end and length of each.
+/// </summary>
 internal static class KvCodec
 {
     private const byte Format = 1;
     private const byte RestoredFormat = 2;
+    private const byte ExpiringFormat = 3;
+
+    // The item of a key that expires begins with this byte and the expiry. No version is 0.
+    private const byte ExpiryMark = 0;
 
     public static void Write(KvState state, IBufferWriter<byte> output)
     {
         var writer = new WireWriter();
-        writer.Byte(state.Restored == 0 ? Format : RestoredFormat);
-        if (state.Restored > 0)
+        var format = state.Expiries.Count > 0 ? ExpiringFormat : state.Restored > 0 ? RestoredFormat : Format;
+        writer.Byte(format);
+        if (format != Format)
         {
             writer.VarUInt((ulong)state.Restored);
         }
@@ -27,6 +35,17 @@ internal static class KvCodec
             SnapshotFormat.FlushPiece(writer, output);
         }
 
+        if (format == ExpiringFormat)
+        {
+            writer.VarUInt((ulong)state.Expiries.Count);
+            foreach (var (key, expiry) in state.Expiries.All)
+            {
+                writer.String(key.Text);
+                Write(expiry, writer);
+                SnapshotFormat.FlushPiece(writer, output);
+            }
+        }
+
         writer.MoveTo(output);
     }
 
@@ -38,13 +57,19 @@ internal static class KvCodec
         foreach (var entry in state.From(from).TakeWhile(entry => StateItems.IsBefore(entry.Key, to)))
         {
             writer.Clear();
+            if (state.Expiries.Count > 0 && state.Expiries.Find(entry.Key) is { } expiry)
+            {
+                writer.Byte(ExpiryMark);
+                Write(expiry, writer);
+            }
+
             writer.VarUInt((ulong)entry.Version);
             writer.Raw(entry.Value.Span);
             yield return new StateItem(entry.Key, writer.ToArray());
         }
     }
 
-    public static void Take(StateItem item, KvState state)
+    public static void Take(StateItem item, KvState state, int machineVersion)
     {
         if (item.Key is null)
         {
@@ -53,22 +78,31 @@ internal static class KvCodec
         }
 
         var reader = new WireReader(item.Body);
+        KvExpiry? expiry = null;
+        if (machineVersion >= Levels.ValuesExpire && item.Body.Span is [ExpiryMark, ..])
+        {
+            reader.Byte();
+            expiry = ReadExpiry(ref reader);
+        }
+
         var version = SnapshotFormat.Positive(ref reader);
         SnapshotFormat.Require(version <= state.Revision, "a version is above the revision");
         SnapshotFormat.Require(!state.Entries.TryGet(item.Key, out _) && item.Body.Length > reader.Position, "a key is there twice, or has no value");
         state.Entries.Set(item.Key, version, item.Body[reader.Position..].ToArray());
+        state.Expiries.Set(item.Key, expiry);
     }
 
     /// <summary>Reads a snapshot.</summary>
-    /// <param name="snapshot">The bytes from <see cref="Write"/>.</param>
-    /// <param name="mayBeRestored">Whether the machine's version gives restored keys a new version.</param>
+    /// <param name="snapshot">The bytes from <see cref="Write(KvState, IBufferWriter{byte})"/>.</param>
+    /// <param name="machineVersion">The machine's version, which decides the formats that it knows.</param>
     /// <exception cref="WireFormatException">The bytes are not a snapshot.</exception>
-    public static KvState Read(ReadOnlyMemory<byte> snapshot, bool mayBeRestored)
+    public static KvState Read(ReadOnlyMemory<byte> snapshot, int machineVersion)
     {
         var reader = new WireReader(snapshot);
-        var isRestored = mayBeRestored && snapshot.Span is [RestoredFormat, ..];
-        SnapshotFormat.Require(ref reader, isRestored ? RestoredFormat : Format);
-        var restored = isRestored ? SnapshotFormat.Positive(ref reader) : 0;
+        var isRestored = machineVersion >= Levels.RestoredKeysAreNew && snapshot.Span is [RestoredFormat, ..];
+        var expires = machineVersion >= Levels.ValuesExpire && snapshot.Span is [ExpiringFormat, ..];
+        SnapshotFormat.Require(ref reader, expires ? ExpiringFormat : isRestored ? RestoredFormat : Format);
+        var restored = expires ? SnapshotFormat.NotNegative(ref reader) : isRestored ? SnapshotFormat.Positive(ref reader) : 0;
         var state = new KvState(SnapshotFormat.NotNegative(ref reader), restored);
         SnapshotFormat.Require(restored <= state.Revision, "the version of a restore is above the revision");
         string? previous = null;
@@ -82,7 +116,24 @@ internal static class KvCodec
             previous = key;
         }
 
+        previous = null;
+        for (var left = expires ? SnapshotFormat.Positive(ref reader) : 0; left > 0; left--)
+        {
+            var key = reader.String();
+            SnapshotFormat.Require((previous is null || string.CompareOrdinal(previous, key) < 0) && state.TryGet(key, out _), "a key that expires is missing, or not in order");
+            state.Expiries.Set(key, ReadExpiry(ref reader));
+            previous = key;
+        }
+
         reader.End();
         return state;
     }
+
+    private static void Write(KvExpiry expiry, WireWriter writer)
+    {
+        writer.VarUInt((ulong)expiry.AtMs);
+        writer.VarUInt((ulong)expiry.Seconds);
+    }
+
+    private static KvExpiry ReadExpiry(ref WireReader reader) => new(SnapshotFormat.Positive(ref reader), SnapshotFormat.Positive(ref reader));
 }

@@ -13,30 +13,40 @@ public sealed class KvMachineType : IStateMachineType
     public IStateMachine Create(MachineSettings settings) => new KvMachine(settings[KvOperations.ValueBytesMax].AsLong());
 }
 
-internal sealed class KvMachine(long valueBytesMax) : IDivisibleStateMachine
+internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMachine
 {
     private KvState _state = new();
     private int _version = MachineDefinition.FirstVersion;
 
     public Outcome Apply(Invocation invocation, in ApplyContext context) => invocation.Operation.Name switch
     {
-        KvOperations.Put => Put(invocation[0].AsString(), invocation[1].AsJson()),
+        KvOperations.Put => Put(invocation[0].AsString(), invocation[1].AsJson(), ToExpiry(invocation[2], context.TimeMs)),
         KvOperations.Get => Get(invocation[0].AsString()),
         KvOperations.Delete => Delete(invocation[0].AsString()),
-        KvOperations.Cas => Cas(invocation[0].AsString(), invocation[1].AsJson(), invocation[2], invocation[3]),
-        KvOperations.Add => Add(invocation[0].AsString(), invocation[1].AsLong(), invocation[2], invocation[3]),
-        KvOperations.Range => Range(ReadRange(invocation[0], invocation[1], invocation[3]), invocation[2]),
+        KvOperations.Cas => Cas(invocation[0].AsString(), invocation[1].AsJson(), invocation[2], invocation[3], invocation[4], context.TimeMs),
+        KvOperations.Add => Add(invocation[0].AsString(), invocation[1].AsLong(), invocation[2], invocation[3], ToExpiry(invocation[4], context.TimeMs)),
+        KvOperations.Range => Range(ReadRange(invocation[0], invocation[1], invocation[3]), invocation[2], withValues: true),
+        KvOperations.Keys => Range(ReadRange(invocation[0], invocation[1], invocation[3]), invocation[2], withValues: false),
         KvOperations.Count => Count(ReadRange(invocation[0], invocation[1], invocation[2])),
         KvOperations.DeleteAll => DeleteAll(ReadRange(Value.Null, Value.Null, invocation[0])),
+        KvOperations.GetMany => GetMany(ReadKeys(invocation[0])),
+        KvOperations.PutMany => PutMany(ReadItems(invocation[0]), ToExpiry(invocation[1], context.TimeMs)),
+        KvOperations.DeleteMany => DeleteMany(ReadKeys(invocation[0])),
+        KvOperations.Touch => Touch(invocation[0].AsString(), invocation[1], context.TimeMs),
+        KvOperations.Expiry => GetExpiry(invocation[0].AsString()),
+        KvOperations.Expire => Expire(invocation[0].AsString(), context.TimeMs),
         var other => throw new ArgumentException($"The store has no operation '{other}'.", nameof(invocation)),
     };
 
     public Footprint FootprintOf(Invocation invocation) => invocation.Operation.Name switch
     {
-        KvOperations.Get => Footprint.Read(invocation[0].AsString()),
-        KvOperations.Range => ReadRange(invocation[0], invocation[1], invocation[3]).ToFootprint(isWrite: false),
+        KvOperations.Get or KvOperations.Expiry => Footprint.Read(invocation[0].AsString()),
+        KvOperations.Range or KvOperations.Keys => ReadRange(invocation[0], invocation[1], invocation[3]).ToFootprint(isWrite: false),
         KvOperations.Count => ReadRange(invocation[0], invocation[1], invocation[2]).ToFootprint(isWrite: false),
         KvOperations.DeleteAll => ReadRange(Value.Null, Value.Null, invocation[0]).ToFootprint(isWrite: true),
+        KvOperations.GetMany => ToFootprint(ReadKeys(invocation[0]), isWrite: false),
+        KvOperations.PutMany => ToFootprint(ReadItems(invocation[0]).Select(static item => item.Key), isWrite: true),
+        KvOperations.DeleteMany => ToFootprint(ReadKeys(invocation[0]), isWrite: true),
         _ => Footprint.Write(invocation[0].AsString()),
     };
 
@@ -44,13 +54,13 @@ internal sealed class KvMachine(long valueBytesMax) : IDivisibleStateMachine
 
     public IStateView Capture() => new StateView<KvState>(_state.Copy(), KvCodec.Write);
 
-    public void Restore(ReadOnlyMemory<byte> snapshot) => _state = KvCodec.Read(snapshot, _version >= Levels.RestoredKeysAreNew);
+    public void Restore(ReadOnlyMemory<byte> snapshot) => _state = KvCodec.Read(snapshot, _version);
 
     public void Raise(int version) => _version = version;
 
     public IEnumerable<StateItem> CaptureItems() => KvCodec.Items(_state.Copy());
 
-    public void Take(StateItem item) => KvCodec.Take(item, _state);
+    public void Take(StateItem item) => KvCodec.Take(item, _state, _version);
 
     public IEnumerable<StateItem> ItemsIn(string from, string? to) => KvCodec.Items(_state, from, to);
 
@@ -71,9 +81,15 @@ internal sealed class KvMachine(long valueBytesMax) : IDivisibleStateMachine
         }
     }
 
-    private Outcome Put(string key, byte[] value) => value.Length > valueBytesMax
+    private long Write(string key, byte[] value, KvExpiry? expiry)
+    {
+        _state.Expiries.Set(key, expiry);
+        return _state.Put(key, value);
+    }
+
+    private Outcome Put(string key, byte[] value, KvExpiry? expiry) => value.Length > valueBytesMax
         ? TooLarge(value)
-        : Outcome.Done(Value.Of(true), Value.Of(_state.Put(key, value)));
+        : Outcome.Done(Value.Of(true), Value.Of(Write(key, value, expiry)));
 
     private Outcome Get(string key) => _state.TryGet(key, out var entry)
         ? Outcome.Done(Value.OfJson(entry.ValueToKeep), Value.Of(entry.Version))
@@ -83,7 +99,7 @@ internal sealed class KvMachine(long valueBytesMax) : IDivisibleStateMachine
         ? Outcome.Done(Value.Of(true), Value.Of(version))
         : Outcome.Done(Value.Of(false), Value.Null);
 
-    private Outcome Cas(string key, byte[] value, Value expectedVersion, Value expectedValue)
+    private Outcome Cas(string key, byte[] value, Value expectedVersion, Value expectedValue, Value ttlSeconds, long nowMs)
     {
         if (expectedVersion.IsNull == expectedValue.IsNull)
         {
@@ -102,10 +118,10 @@ internal sealed class KvMachine(long valueBytesMax) : IDivisibleStateMachine
         var holds = expectedValue.IsNull
             ? expectedVersion.AsLong() == current
             : exists && entry.Value.Span.SequenceEqual(expectedValue.AsJson());
-        return Outcome.Done(Value.Of(holds), Value.Of(holds ? _state.Put(key, value) : current));
+        return Outcome.Done(Value.Of(holds), Value.Of(holds ? Write(key, value, ttlSeconds.IsNull ? _state.Expiries.Find(key) : ToExpiry(ttlSeconds, nowMs)) : current));
     }
 
-    private Outcome Add(string key, long amount, Value minimum, Value maximum)
+    private Outcome Add(string key, long amount, Value minimum, Value maximum, KvExpiry? expiry)
     {
         var old = 0L;
         if (_state.TryGet(key, out var entry) && !(Utf8Parser.TryParse(entry.Value.Span, out old, out var read) && read == entry.Value.Length))
@@ -122,10 +138,10 @@ internal sealed class KvMachine(long valueBytesMax) : IDivisibleStateMachine
             return Outcome.Refused(KvOperations.OutOfBounds, $"The sum would be {sum}, which is not from {least} to {most}.");
         }
 
-        return Outcome.Done(Value.Of((long)sum), Value.Of(_state.Put(key, new JsonBuilder(32).Number((long)sum).ToUtf8())));
+        return Outcome.Done(Value.Of((long)sum), Value.Of(Write(key, new JsonBuilder(32).Number((long)sum).ToUtf8(), _state.Expiries.Find(key) ?? expiry)));
     }
 
-    private Outcome Range(KeyRange keys, Value limit)
+    private Outcome Range(KeyRange keys, Value limit, bool withValues)
     {
         var itemsMax = limit.IsNull ? KvOperations.LimitDefault : Math.Clamp(limit.AsLong(), 1, KvOperations.LimitMax);
         var items = new JsonBuilder().BeginList();
@@ -139,13 +155,13 @@ internal sealed class KvMachine(long valueBytesMax) : IDivisibleStateMachine
                 break;
             }
 
-            if (count == itemsMax || (count > 0 && items.Length + entry.Value.Length > KvOperations.AnswerBytesMax))
+            if (count == itemsMax || (count > 0 && items.Length + (withValues ? entry.Value.Length : 0) > KvOperations.AnswerBytesMax))
             {
                 next = Value.Of(key);
                 break;
             }
 
-            items.BeginObject().Member("key").Text(key).Member("value").Raw(entry.Value.Span).Member("version").Number(entry.Version).EndObject();
+            _ = withValues ? WriteItem(items, key, entry) : items.Text(key);
             count++;
         }
 
@@ -178,7 +194,7 @@ internal sealed class KvMachine(long valueBytesMax) : IDivisibleStateMachine
         string[] found = [.. _state.From(keys.First).Select(static entry => entry.Key).TakeWhile(keys.Reaches).Take(KvOperations.DeleteMax + 1)];
         foreach (var key in found.Take(KvOperations.DeleteMax))
         {
-            _state.Remove(key, out _);
+            Delete(key);
         }
 
         return Outcome.Done(Value.Of(Math.Min(found.Length, KvOperations.DeleteMax)), Value.Of(found.Length <= KvOperations.DeleteMax));
@@ -187,6 +203,9 @@ internal sealed class KvMachine(long valueBytesMax) : IDivisibleStateMachine
     private Outcome TooLarge(byte[] value) => Outcome.Refused(
         KvOperations.ValueTooLarge,
         $"The value has {value.Length} bytes; at most {valueBytesMax} are allowed.");
+
+    private static JsonBuilder WriteItem(JsonBuilder items, string key, in KvEntry entry) =>
+        items.BeginObject().Member("key").Text(key).Member("value").Raw(entry.Value.Span).Member("version").Number(entry.Version).EndObject();
 
     private static KeyRange ReadRange(Value from, Value to, Value prefix) => new(GetText(from) ?? "", GetText(to), GetText(prefix) ?? "");
 

@@ -1,7 +1,7 @@
 namespace Csmr.Services.KeyValue;
 
 /// <summary>The definition of the <c>kv</c> machine.</summary>
-internal static class KvOperations
+internal static partial class KvOperations
 {
     public const string Put = "put";
     public const string Get = "get";
@@ -9,6 +9,7 @@ internal static class KvOperations
     public const string Cas = "cas";
     public const string Add = "add";
     public const string Range = "range";
+    public const string Keys = "keys";
     public const string Count = "count";
     public const string DeleteAll = "delete-all";
     public const string ValueBytesMax = "valueBytesMax";
@@ -39,7 +40,10 @@ internal static class KvOperations
     public static MachineDefinition Machine { get; } = new(
         "kv",
         "A key-value store, sorted by key, with versions and conditional writes.",
-        [PutDefinition, GetDefinition, DeleteDefinition, CasDefinition, AddDefinition, RangeDefinition, CountDefinition, DeleteAllDefinition],
+        [
+            PutDefinition, GetDefinition, DeleteDefinition, CasDefinition, AddDefinition, RangeDefinition, KeysDefinition, CountDefinition, DeleteAllDefinition,
+            GetManyDefinition, PutManyDefinition, DeleteManyDefinition, TouchDefinition, ExpiryDefinition, ExpireDefinition,
+        ],
         [
             new SettingDefinition(ValueBytesMax, ValueType.Long, Value.Of(1 << 20), "The maximum size of a value's JSON text in bytes.")
             {
@@ -57,7 +61,7 @@ internal static class KvOperations
         Name = Put,
         Summary = "Sets the value of a key. The key may already exist.",
         Access = OperationAccess.Update,
-        Parameters = [Key, NewValue],
+        Parameters = [Key, NewValue, Ttl("By default, the key does not expire.")],
         Fields =
         [
             new FieldDefinition("ok", ValueType.Bool, "Always true."),
@@ -117,6 +121,7 @@ internal static class KvOperations
             {
                 IsOptional = true,
             },
+            Ttl("By default, the key keeps its expiry."),
         ],
         Fields =
         [
@@ -152,6 +157,7 @@ internal static class KvOperations
                 IsOptional = true,
                 Example = "1000",
             },
+            Ttl("It only counts if the key has no expiry yet."),
         ],
         Fields =
         [
@@ -197,6 +203,15 @@ internal static class KvOperations
             new FieldDefinition("next", ValueType.String, "The value of 'from' for the next page; null on the last page.", IsNullable: true),
         ],
         Example = """{"items":[{"key":"apple","value":{"colour":"red"},"version":42}],"next":"apricot"}""",
+    };
+
+    private static OperationDefinition KeysDefinition => RangeDefinition with
+    {
+        Name = Keys,
+        Summary = "Lists keys without their values, sorted (ordinal order).",
+        Since = Levels.SeveralKeys,
+        Fields = [new FieldDefinition("keys", ValueType.ListOf(ValueType.String), "The keys."), RangeDefinition.Fields[1]],
+        Example = """{"keys":["apple"],"next":"apricot"}""",
     };
 
     private static OperationDefinition CountDefinition => new()

@@ -24,8 +24,11 @@ internal sealed class KvState
     /// <summary>The entries. Use <see cref="Put"/> to change them, because it assigns the versions.</summary>
     public KvPages Entries { get; private init; } = new();
 
+    /// <summary>The keys that expire.</summary>
+    public KvExpiries Expiries { get; private init; } = new();
+
     /// <summary>Copies the state in constant time.</summary>
-    public KvState Copy() => new(Revision, Restored) { Entries = Entries.Copy() };
+    public KvState Copy() => new(Revision, Restored) { Entries = Entries.Copy(), Expiries = Expiries.Copy() };
 
     /// <summary>Raises the revision to a number, unless it is already higher.</summary>
     public void RaiseRevision(long revision) => Revision = Math.Max(Revision, revision);
@@ -56,6 +59,7 @@ internal sealed class KvState
     public bool Remove(string key, out long version)
     {
         var isThere = Entries.Remove(key, out version);
+        Expiries.Set(key, null);
         version = Math.Max(version, Restored);
         return isThere;
     }

@@ -1,0 +1,46 @@
+using Csmr.Replication.Keys;
+
+namespace Csmr.Replication.Machine;
+
+/// <content>The work that becomes due without a call (<see cref="ITimedStateMachine"/>). Asking for it changes no replicated state.</content>
+internal sealed partial class Executor
+{
+    /// <summary>The earliest time at which a machine of this group has work; <see cref="long.MaxValue"/> if none has.</summary>
+    public long FindDueTime() => _machine is not ITimedStateMachine own ? long.MaxValue
+        : Locations.IsEmpty ? Ask(own, static machine => machine.DueAtMs, long.MaxValue)
+        : ListTimed().Min(timed => Ask(timed.Machine, static machine => machine.DueAtMs, long.MaxValue));
+
+    /// <summary>Packs the updates that are due.</summary>
+    /// <param name="nowMs">The group's time.</param>
+    /// <param name="countMax">The most updates of one machine.</param>
+    /// <returns>The packed invocations.</returns>
+    public byte[][] PackDue(long nowMs, int countMax) => _machine is not ITimedStateMachine ? [] :
+        [.. ListTimed().SelectMany(timed => Ask(timed.Machine, machine => machine.FindDue(nowMs).Take(countMax).Select(due => Pack(due, timed.OriginalGroup)).ToArray(), []))];
+
+    private IEnumerable<(GroupId OriginalGroup, ITimedStateMachine Machine)> ListTimed() =>
+        Locations.Received.Prepend((OriginalGroup: self, Machine: _machine)).Select(static held => (held.OriginalGroup, (ITimedStateMachine)held.Machine));
+
+    private byte[] Pack(Invocation invocation, GroupId originalGroup)
+    {
+        var writer = new WireWriter(64);
+        invocation.Write(writer);
+        return !Locations.IsEmpty && GetKey(invocation) is { } key && Locations.Find(originalGroup, key) is { Epoch: > 0 } range
+            ? new MovedKeyCall(originalGroup, range.Epoch, writer.ToArray()).Pack()
+            : writer.ToArray();
+    }
+
+    private T Ask<T>(ITimedStateMachine machine, Func<ITimedStateMachine, T> question, T otherwise)
+    {
+        try
+        {
+            return question(machine);
+        }
+#pragma warning disable CA1031 // Whatever a user's machine throws must not stop the replica.
+        catch (Exception exception)
+#pragma warning restore CA1031
+        {
+            Failed?.Invoke(nameof(ITimedStateMachine.FindDue), exception);
+            return otherwise;
+        }
+    }
+}
