@@ -73,6 +73,9 @@ public static class Levels
     /// <summary>Operations of <c>kv</c> that take a list of keys, and the one that lists keys without their values.</summary>
     public const int SeveralKeys = 7;
 
+    /// <summary>Clients can claim a lock, also to share it. They get it in the order of their claims.</summary>
+    public const int LocksHaveClaims = 7;
+
     /// <summary>The built-in machines of manifests with <c>apiVersion: csmr/v2</c>. With <c>csmr/v1</c>, they behave as at <see cref="First"/>.</summary>
     public const int SecondManifestVersion = 7;
 }

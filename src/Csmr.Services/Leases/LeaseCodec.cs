@@ -96,7 +96,8 @@ internal sealed class LeaseCodec<TContent>(Action<WireWriter, TContent> write, L
         return state;
     }
 
-    private void WriteHeld(WireWriter writer, Leased<TContent> held, bool withSeconds)
+    /// <summary>Writes one lease.</summary>
+    public void WriteHeld(WireWriter writer, Leased<TContent> held, bool withSeconds)
     {
         write(writer, held.Content);
         writer.VarUInt((ulong)held.Token);
@@ -107,7 +108,8 @@ internal sealed class LeaseCodec<TContent>(Action<WireWriter, TContent> write, L
         }
     }
 
-    private Leased<TContent> ReadHeld(ref WireReader reader, long lastToken, bool withSeconds)
+    /// <summary>Reads one lease.</summary>
+    public Leased<TContent> ReadHeld(ref WireReader reader, long lastToken, bool withSeconds)
     {
         var content = read(ref reader);
         var token = SnapshotFormat.Positive(ref reader);

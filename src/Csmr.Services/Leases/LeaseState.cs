@@ -67,7 +67,7 @@ internal sealed class LeaseState<TContent>
     /// <param name="seconds">The requested length; null for none.</param>
     /// <param name="secondsDefault">The length if none is requested and the old one is unknown; 0 if the lease never expires.</param>
     /// <returns>The content with the new lease.</returns>
-    public Leased<TContent> Lease(Leased<TContent> held, Value seconds, long secondsDefault)
+    public Leased<T> Lease<T>(Leased<T> held, Value seconds, long secondsDefault)
     {
         var length = !seconds.IsNull ? Math.Max(seconds.AsLong(), 1) : held.Seconds ?? secondsDefault;
         return held with { ExpiresAtMs = length == 0 ? null : LeaseTime.After(length, NowMs), Seconds = KeepsSeconds && length > 0 ? length : null };

@@ -11,7 +11,17 @@ internal static class LockOperations
     public const string Check = "check";
     public const string Query = "query";
     public const string List = "list";
+    public const string Claim = "claim";
+    public const string Claims = "claims";
     public const string LeaseSecondsDefault = "leaseSecondsDefault";
+    public const string OtherClaim = "lock.other-claim";
+    public const string TooManyClaims = "lock.too-many-claims";
+
+    /// <summary>The maximum number of claims of one lock.</summary>
+    public const int ClaimsMax = 1000;
+
+    /// <summary>The lease of a claim if neither the call nor the service names one. Without a lease, a client that stops while it waits would block all later ones.</summary>
+    public const int ClaimSecondsDefault = 30;
 
     /// <summary>The default number of locks in an answer.</summary>
     public const int LimitDefault = 100;
@@ -22,7 +32,7 @@ internal static class LockOperations
     public static MachineDefinition Machine { get; } = new(
         "lock",
         "Named locks with owners, leases and fencing tokens.",
-        [AcquireDefinition, ReleaseDefinition, RenewDefinition, CheckDefinition, QueryDefinition, ListDefinition],
+        [AcquireDefinition, ReleaseDefinition, RenewDefinition, CheckDefinition, QueryDefinition, ListDefinition, ClaimDefinition, ClaimsDefinition],
         [
             new SettingDefinition(
                 LeaseSecondsDefault,
@@ -147,6 +157,65 @@ internal static class LockOperations
         ],
         Example = """{"locks":[{"key":"job/17","owner":"worker-3","token":7,"expiresAtMs":1767225600000}],"next":null}""",
     };
+
+    private static OperationDefinition ClaimDefinition => new()
+    {
+        Name = Claim,
+        Summary = "Claims a lock. Owners get it in the order of their claims. If the owner has a claim already, it keeps its position and a new lease starts.",
+        Access = OperationAccess.Update,
+        Since = Levels.LocksHaveClaims,
+        HoldsUntil = "expiresAtMs",
+        Parameters =
+        [
+            Key,
+            Owner with { IsOptional = false, Summary = "The owner of the claim." },
+            LeaseSeconds with { Earlier = null, Summary = "The number of seconds after which the claim ends, also while it waits; by default as long as before, or the setting leaseSecondsDefault, or 30." },
+            new ParameterDefinition("shared", ValueType.Bool, "Whether any number of shared claims may hold the lock at once; false by default.") { IsOptional = true },
+            new ParameterDefinition("places", ValueType.Long, "The most holders at once, as in a semaphore. If it is given, shared has no effect.") { IsOptional = true, Minimum = 1, Maximum = ClaimsMax },
+        ],
+        Fields =
+        [
+            ClaimToken,
+            IsHeld,
+            new FieldDefinition("ahead", ValueType.Long, "The number of earlier claims that hold the lock or wait for it."),
+            new FieldDefinition("expiresAtMs", ValueType.Long, "The end of the lease, in milliseconds since 1970-01-01 UTC."),
+        ],
+        KeyParameters = ["key"],
+        Refusals =
+        [
+            new RefusalDefinition(OtherClaim, "The owner has a claim with other values of shared or places."),
+            new RefusalDefinition(TooManyClaims, "The lock has 1,000 claims."),
+        ],
+        Example = """{"token":7,"isHeld":false,"ahead":2,"expiresAtMs":1767225600000}""",
+    };
+
+    private static OperationDefinition ClaimsDefinition => new()
+    {
+        Name = Claims,
+        Summary = "Lists the holders of a lock, and the claims that wait for it. The call is ordered like an update, because leases expire by the log's time.",
+        Access = OperationAccess.Update,
+        Since = Levels.LocksHaveClaims,
+        ChangesNothing = true,
+        Parameters = [Key],
+        Fields =
+        [
+            new FieldDefinition(
+                "claims",
+                ValueType.ListOf(ValueType.Record(
+                    new FieldDefinition("owner", ValueType.String, "The owner; null if the lock has no named owner.", IsNullable: true),
+                    ClaimToken,
+                    IsHeld,
+                    new FieldDefinition("places", ValueType.Long, "The most holders that the claim allows; null for any number.", IsNullable: true),
+                    ExpiresAtMs("null if the lock is held until it is released"))),
+                "The claims, the oldest first."),
+        ],
+        KeyParameters = ["key"],
+        Example = """{"claims":[{"owner":"worker-3","token":7,"isHeld":true,"places":1,"expiresAtMs":1767225600000}]}""",
+    };
+
+    private static FieldDefinition ClaimToken => new("token", ValueType.Long, "The fencing token. Use it only while the claim holds the lock.") { IsStamp = true };
+
+    private static FieldDefinition IsHeld => new("isHeld", ValueType.Bool, "Whether the claim holds the lock. If not, wait until check is true for its token.");
 
     private static ParameterDefinition Key => ParameterDefinition.Key("key", "The lock's name.");
 
