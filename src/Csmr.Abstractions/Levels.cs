@@ -76,6 +76,9 @@ public static class Levels
     /// <summary>Clients can claim a lock, also to share it. They get it in the order of their claims.</summary>
     public const int LocksHaveClaims = 7;
 
+    /// <summary>Jobs have priorities, groups, results and reasons of failure. Workers can take and complete several at once.</summary>
+    public const int QueuesOrderJobs = 7;
+
     /// <summary>The built-in machines of manifests with <c>apiVersion: csmr/v2</c>. With <c>csmr/v1</c>, they behave as at <see cref="First"/>.</summary>
     public const int SecondManifestVersion = 7;
 }

@@ -1,36 +1,15 @@
 namespace Csmr.Services.Queues;
 
-/// <summary>A job. It is immutable, because copies of a queue share it.</summary>
-/// <param name="Number">Its number.</param>
-/// <param name="Body">Its content: canonical JSON text.</param>
-/// <param name="Id">The caller's id for the job; null if there is none.</param>
-internal sealed record Job(long Number, byte[] Body, string? Id)
-{
-    /// <summary>The number of attempts so far.</summary>
-    public long Attempts { get; init; }
-
-    /// <summary>The fencing token of the holder; 0 if the job is not taken.</summary>
-    public long Token { get; init; }
-
-    /// <summary>The end of the lease if the job is taken, otherwise the end of its delay; 0 if it is ready.</summary>
-    public long UntilMs { get; init; }
-
-    /// <summary>The length of the lease in seconds; 0 if the job is not taken, or if an older machine version started the lease (<see cref="Levels.QueuesCountDropped"/>).</summary>
-    public long LeaseSeconds { get; init; }
-
-    public string State => Token > 0 ? "taken" : UntilMs > 0 ? "delayed" : "ready";
-}
-
 /// <summary>
 /// A queue of jobs. Each operation first processes the expired leases and delays (<see cref="Settle"/>), so that
 /// only operations on this queue change its state.
 /// </summary>
 /// <param name="attemptsMax">The maximum number of attempts for a job.</param>
 /// <param name="deadMax">The maximum number of stored dead jobs.</param>
-internal sealed class JobQueue(long attemptsMax, long deadMax)
+internal sealed partial class JobQueue(long attemptsMax, long deadMax)
 {
     private OrderedMap<long, Job> _jobs = new();
-    private OrderedMap<long, bool> _ready = new();
+    private ReadyJobs _ready = new();
     private OrderedMap<(long UntilMs, long Number), bool> _timed = new();
     private OrderedMap<OrdinalKey, long> _byId = new();
 
@@ -63,13 +42,13 @@ internal sealed class JobQueue(long attemptsMax, long deadMax)
     /// <summary>The number of dead jobs that were deleted because the maximum was reached, since the queue exists.</summary>
     public long Dropped { get; set; }
 
-    public int ReadyCount => _ready.Count;
+    public int ReadyCount => _jobs.Count - _timed.Count;
 
-    public int TakenCount => _timed.All().Count(timed => GetJob(timed.Key.Number).Token > 0);
+    public int TakenCount { get; private set; }
 
     public int DelayedCount => _timed.Count - TakenCount;
 
-    public bool IsEmpty => _jobs.Count == 0 && _dead.Count == 0;
+    public bool IsEmpty => _jobs.Count == 0 && _dead.Count == 0 && _results.Count == 0;
 
     /// <summary>Copies the queue in constant time.</summary>
     public JobQueue Copy() => new(attemptsMax, deadMax)
@@ -81,7 +60,11 @@ internal sealed class JobQueue(long attemptsMax, long deadMax)
         _dead = _dead.Copy(),
         _deaths = _deaths.Copy(),
         _lastDeath = _lastDeath,
+        _results = _results.Copy(),
+        _resultEnds = _resultEnds.Copy(),
         Dropped = Dropped,
+        TakenCount = TakenCount,
+        NotedEndMs = NotedEndMs,
     };
 
     /// <summary>Finds a job by its number, dead or not.</summary>
@@ -105,14 +88,16 @@ internal sealed class JobQueue(long attemptsMax, long deadMax)
     }
 
     /// <summary>Processes the expired leases and delays, the earliest first.</summary>
-    public void Settle(long nowMs)
+    /// <param name="nowMs">The time.</param>
+    /// <param name="reason">The reason for jobs that die.</param>
+    public void Settle(long nowMs, string? reason)
     {
         while (_timed.TryFirst(out var first, out _) && first.UntilMs <= nowMs)
         {
             var job = GetJob(first.Number);
             if (job.Token > 0)
             {
-                GiveBack(job, untilMs: 0);
+                GiveBack(job, untilMs: 0, reason);
             }
             else
             {
@@ -145,7 +130,7 @@ internal sealed class JobQueue(long attemptsMax, long deadMax)
     }
 
     /// <summary>Returns the first ready job; null if there is none.</summary>
-    public Job? FirstReady() => _ready.TryFirst(out var number, out _) ? GetJob(number) : null;
+    public Job? FirstReady() => _ready.First is { } number ? GetJob(number) : null;
 
     /// <summary>Starts or extends the lease of a job.</summary>
     /// <returns>The changed job.</returns>
@@ -153,7 +138,7 @@ internal sealed class JobQueue(long attemptsMax, long deadMax)
 
     /// <summary>Ends a failed attempt. The job becomes ready, at once or after a delay. After the last attempt, it is dead.</summary>
     /// <returns>Whether the job is dead.</returns>
-    public bool GiveBack(Job job, long untilMs)
+    public bool GiveBack(Job job, long untilMs, string? reason)
     {
         if (job.Attempts < attemptsMax)
         {
@@ -162,7 +147,7 @@ internal sealed class JobQueue(long attemptsMax, long deadMax)
         }
 
         Remove(job);
-        AddDead(job with { Token = 0, UntilMs = 0, LeaseSeconds = 0 });
+        AddDead(job with { Token = 0, UntilMs = 0, LeaseSeconds = 0, Reason = reason });
         return true;
     }
 
@@ -203,11 +188,20 @@ internal sealed class JobQueue(long attemptsMax, long deadMax)
             {
                 Forget(dead);
             }
+
+            DropResult(number);
         }
 
         foreach (var former in formers.Where(static former => former is { Job: not null, DeadBefore: null }))
         {
-            Add(former.Job!);
+            if (former.Job!.IsDone)
+            {
+                AddResult(former.Job);
+            }
+            else
+            {
+                Add(former.Job);
+            }
         }
 
         PutBackDead([.. formers.Where(static former => former.DeadBefore is not null)]);
@@ -249,11 +243,9 @@ internal sealed class JobQueue(long attemptsMax, long deadMax)
 
     private void Index(Job job)
     {
-        if (job.UntilMs == 0)
-        {
-            _ready.Set(job.Number, true);
-        }
-        else
+        _ready.Add(job);
+        TakenCount += job.Token > 0 ? 1 : 0;
+        if (job.UntilMs != 0)
         {
             _timed.Set((job.UntilMs, job.Number), true);
         }
@@ -264,7 +256,12 @@ internal sealed class JobQueue(long attemptsMax, long deadMax)
     {
         Changed?.Add(number);
         var job = GetJob(number);
-        _ = job.UntilMs == 0 ? _ready.Remove(number) : _timed.Remove((job.UntilMs, number));
+        _ready.Remove(job);
+        TakenCount -= job.Token > 0 ? 1 : 0;
+        if (job.UntilMs != 0)
+        {
+            _timed.Remove((job.UntilMs, number));
+        }
     }
 
     private void Register(Job job)

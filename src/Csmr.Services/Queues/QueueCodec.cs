@@ -5,6 +5,7 @@ namespace Csmr.Services.Queues;
 /// <summary>
 /// The snapshot of all queues: format, last number, number of queues, then for each queue, sorted by name: its jobs, sorted by
 /// number, and its dead jobs, in the order of their deaths. Format 2 also contains the number of deleted dead jobs after the queue's name, and the length of each job's lease.
+/// The results of completed jobs follow the dead jobs, in the same list.
 /// </summary>
 internal static class QueueCodec
 {
@@ -30,7 +31,7 @@ internal static class QueueCodec
             }
 
             Write(queue.Count, queue.Jobs, state.KeepsMore, writer, output);
-            Write(queue.DeadCount, queue.Dead, state.KeepsMore, writer, output);
+            Write(queue.DeadCount + queue.ResultCount, queue.Dead.Concat(queue.Results), state.KeepsMore, writer, output);
         }
 
         writer.MoveTo(output);
@@ -58,6 +59,7 @@ internal static class QueueCodec
             Read(ref reader, state.LastNumber, queue, isDead: true, hasMore);
             SnapshotFormat.Require(!queue.IsEmpty, "a queue is empty");
             state.Add(name, queue);
+            state.EndChange(name, queue);
             previous = name;
         }
 
@@ -75,7 +77,7 @@ internal static class QueueCodec
         foreach (var (name, queue) in state.QueuesFrom(from).TakeWhile(pair => StateItems.IsBefore(pair.Key.Text, to)))
         {
             var dropped = state.KeepsMore ? queue.Dropped : 0;
-            foreach (var (job, isDead) in queue.Jobs.Select(static job => (job, false)).Concat(queue.Dead.Select(static job => (job, true))))
+            foreach (var (job, isDead) in queue.Jobs.Select(static job => (job, false)).Concat(queue.Dead.Concat(queue.Results).Select(static job => (job, true))))
             {
                 writer.Clear();
                 writer.Byte((byte)((isDead ? DeadFlag : 0) | (dropped > 0 ? DroppedFlag : 0)));
@@ -109,7 +111,38 @@ internal static class QueueCodec
         queue.Dropped += isFirst ? SnapshotFormat.Positive(ref reader) : 0;
         var isDead = isFirst ? (item.Body.Span[0] & DeadFlag) != 0 : reader.Bool();
         ReadJob(ref reader, state.LastNumber, queue, isDead, queue.Newest?.Number ?? 0, state.KeepsMore);
+        state.EndChange(item.Key, queue);
         reader.End();
+    }
+
+    /// <summary>Writes a job's body and id. If the job has further members, they stand before the id and begin with a truth value, which no id is.</summary>
+    public static void WriteContent(Job job, WireWriter writer)
+    {
+        writer.Bytes(job.Body);
+        if (job is not { IsDone: false, Priority: 0, OrderKey: null, Reason: null })
+        {
+            writer.Value(Value.Of(job.IsDone));
+            writer.VarInt(job.Priority);
+            writer.Value(Value.Of(job.OrderKey));
+            writer.Value(Value.Of(job.Reason));
+        }
+
+        writer.Value(Value.Of(job.Id));
+    }
+
+    /// <summary>Reads the bytes from <see cref="WriteContent"/>.</summary>
+    public static Job ReadContent(ref WireReader reader, long number, bool hasMore)
+    {
+        var (body, next) = (reader.Bytes().ToArray(), reader.Value());
+        return hasMore && next.Kind == ValueKind.Bool
+            ? new Job(number, body, null) { IsDone = next.AsBool(), Priority = reader.VarInt(), OrderKey = ToText(reader.Value()), Reason = ToText(reader.Value()), Id = ToText(reader.Value()) }
+            : new Job(number, body, ToText(next));
+    }
+
+    private static string? ToText(Value text)
+    {
+        SnapshotFormat.Require(text.Kind is ValueKind.Null or ValueKind.String, "the id of a job is no text");
+        return text.IsNull ? null : text.AsString();
     }
 
     private static void Write(int count, IEnumerable<Job> jobs, bool withMore, WireWriter writer, IBufferWriter<byte> output)
@@ -125,8 +158,7 @@ internal static class QueueCodec
     private static void Write(Job job, bool withMore, WireWriter writer)
     {
         writer.VarUInt((ulong)job.Number);
-        writer.Bytes(job.Body);
-        writer.Value(Value.Of(job.Id));
+        WriteContent(job, writer);
         writer.VarUInt((ulong)job.Attempts);
         writer.VarUInt((ulong)job.Token);
         writer.VarUInt((ulong)job.UntilMs);
@@ -149,10 +181,7 @@ internal static class QueueCodec
     {
         var number = SnapshotFormat.Positive(ref reader);
         SnapshotFormat.Require(number <= lastNumber && (isDead || number > previous), "the numbers of jobs are not in order");
-        var body = reader.Bytes().ToArray();
-        var id = reader.Value();
-        SnapshotFormat.Require(id.Kind is ValueKind.Null or ValueKind.String, "the id of a job is no text");
-        var job = new Job(number, body, id.IsNull ? null : id.AsString())
+        var job = ReadContent(ref reader, number, hasMore) with
         {
             Attempts = SnapshotFormat.NotNegative(ref reader),
             Token = SnapshotFormat.NotNegative(ref reader),
@@ -161,9 +190,14 @@ internal static class QueueCodec
         };
         SnapshotFormat.Require(job.Token <= lastNumber && (job.Token == 0 || job.UntilMs > 0), "a job is held without an end");
         SnapshotFormat.Require(job.LeaseSeconds == 0 || job.Token > 0, "a job that nobody has is leased");
-        SnapshotFormat.Require(!isDead || (job.Token == 0 && job.UntilMs == 0), "a dead job is held");
+        SnapshotFormat.Require(!isDead || job.IsDone || (job.Token == 0 && job.UntilMs == 0), "a dead job is held");
         SnapshotFormat.Require(job.Id is null || queue.FindById(job.Id) is null, "two jobs have one id");
-        if (isDead)
+        if (job.IsDone)
+        {
+            SnapshotFormat.Require(isDead && queue.Find(number) is null && queue.FindResult(number) is null, "a job is completed, and is there again");
+            queue.AddResult(job);
+        }
+        else if (isDead)
         {
             SnapshotFormat.Require(queue.FindDead(number) is null, "a dead job is there twice");
             queue.AddDead(job);

@@ -8,7 +8,7 @@ internal readonly record struct FormerJob(long Number, Job? Job, int? DeadBefore
 
 /// <summary>
 /// Encodes the data for taking back an update of a queue: the queue's name, its number of deleted dead jobs, and the changed jobs, the dead ones last. For a job that is still in the
-/// queue, the body and the id are omitted, because many leases and delays can end at once.
+/// queue, the content is omitted unless it was dead, because many leases and delays can end at once.
 /// </summary>
 internal static class QueueImage
 {
@@ -41,7 +41,7 @@ internal static class QueueImage
 
             if (job is not null)
             {
-                Write(job, isWhole: after.Find(number) is null, writer);
+                Write(job, isWhole: job.Reason is not null || after.Find(number) is null, writer);
             }
         }
 
@@ -71,7 +71,7 @@ internal static class QueueImage
     {
         foreach (var number in changed.Where(number => before?.FindDead(number) is null).Order())
         {
-            yield return new FormerJob(number, before?.Find(number), null);
+            yield return new FormerJob(number, before?.Find(number) ?? before?.FindResult(number), null);
         }
 
         if (before is null || !changed.Any(number => before.FindDead(number) is not null))
@@ -90,8 +90,7 @@ internal static class QueueImage
         writer.Bool(isWhole);
         if (isWhole)
         {
-            writer.Bytes(job.Body);
-            writer.Value(Value.Of(job.Id));
+            QueueCodec.WriteContent(job, writer);
         }
 
         writer.VarUInt((ulong)job.Attempts);
@@ -102,17 +101,9 @@ internal static class QueueImage
 
     private static Job ReadJob(ref WireReader reader, long number, JobQueue queue)
     {
-        Job job;
-        if (reader.Bool())
-        {
-            var (body, id) = (reader.Bytes().ToArray(), reader.Value());
-            job = new Job(number, body, id.IsNull ? null : id.AsString());
-        }
-        else
-        {
-            job = queue.Find(number) ?? throw new InvalidOperationException($"job {number} is not in the queue any more");
-        }
-
+        var job = reader.Bool()
+            ? QueueCodec.ReadContent(ref reader, number, hasMore: true)
+            : (queue.Find(number) ?? throw new InvalidOperationException($"job {number} is not in the queue any more")) with { Reason = null };
         return job with { Attempts = reader.Number(), Token = reader.Number(), UntilMs = reader.Number(), LeaseSeconds = reader.Number() };
     }
 }

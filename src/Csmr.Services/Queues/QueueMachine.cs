@@ -13,7 +13,7 @@ public sealed class QueueMachineType : IStateMachineType
     public IStateMachine Create(MachineSettings settings) => new QueueMachine(settings);
 }
 
-internal sealed class QueueMachine(MachineSettings settings) : IDivisibleStateMachine, IUndoableStateMachine
+internal sealed partial class QueueMachine(MachineSettings settings) : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine
 {
     private readonly long _leaseSecondsDefault = settings[QueueOperations.LeaseSecondsDefault].AsLong();
     private readonly long _attemptsMax = settings[QueueOperations.AttemptsMax].AsLong();
@@ -22,6 +22,11 @@ internal sealed class QueueMachine(MachineSettings settings) : IDivisibleStateMa
     private readonly long _bodyBytesMax = settings[QueueOperations.BodyBytesMax].AsLong();
 
     private QueueState _state = new();
+
+    public long DueAtMs => _state.FirstResultEndMs;
+
+    public IEnumerable<Invocation> FindDue(long nowMs) =>
+        _state.FindExpiredResults(nowMs).Select(static name => new Invocation(QueueOperations.Machine.Find(QueueOperations.DropResults)!, [Value.Of(name)]));
 
     public Outcome Apply(Invocation invocation, in ApplyContext context)
     {
@@ -75,7 +80,7 @@ internal sealed class QueueMachine(MachineSettings settings) : IDivisibleStateMa
         var queue = _state.Find(name) ?? NewQueue();
         QueueImage.PutBack(ref reader, queue);
         _state.Add(name, queue);
-        _state.RemoveIfEmpty(name);
+        _state.EndChange(name, queue);
     }
 
     private JobQueue NewQueue() => new(_attemptsMax, _deadMax);
@@ -87,9 +92,9 @@ internal sealed class QueueMachine(MachineSettings settings) : IDivisibleStateMa
             return refusal; // Before anything else, since a refusal changes nothing.
         }
 
-        queue.Settle(context.TimeMs);
+        queue.Settle(context.TimeMs, _state.KeepsMore ? "The lease of the last attempt ended." : null);
         var outcome = Execute(invocation, name, queue, context.TimeMs);
-        _state.RemoveIfEmpty(name);
+        _state.EndChange(name, queue);
         return outcome;
     }
 
@@ -98,14 +103,19 @@ internal sealed class QueueMachine(MachineSettings settings) : IDivisibleStateMa
         QueueOperations.Enqueue => Enqueue(name, queue, invocation, nowMs),
         QueueOperations.Take => Take(queue, invocation[1], nowMs),
         QueueOperations.Extend => Extend(queue, Held(queue, invocation), invocation[3], nowMs),
-        QueueOperations.Complete => Complete(queue, Held(queue, invocation)),
-        QueueOperations.Abandon => Abandon(queue, Held(queue, invocation), Delay(invocation[3], nowMs), isAttempt: invocation[4].IsNull || invocation[4].AsBool()),
-        QueueOperations.Redrive => Redrive(queue, queue.FindDead(invocation[1].AsLong())),
+        QueueOperations.Complete => Outcome.Done(Value.Of(Complete(queue, Held(queue, invocation), invocation[3], invocation[4], nowMs))),
+        QueueOperations.Abandon => Abandon(queue, Held(queue, invocation), Delay(invocation[3], nowMs), isAttempt: invocation[4].IsNull || invocation[4].AsBool(), invocation[5]),
+        QueueOperations.Redrive => Outcome.Done(Value.Of(Redrive(queue, queue.FindDead(invocation[1].AsLong())))),
         QueueOperations.Discard => Discard(queue, queue.FindDead(invocation[1].AsLong())),
         QueueOperations.Stats => Outcome.Done(
             Value.Of(queue.ReadyCount), Value.Of(queue.TakenCount), Value.Of(queue.DelayedCount), Value.Of(queue.DeadCount), Value.Of(queue.Dropped)),
         QueueOperations.Peek => Show(queue.Jobs, invocation[1], withState: true),
         QueueOperations.Dead => Show(queue.Dead, invocation[1], withState: false),
+        QueueOperations.TakeMany => TakeMany(queue, invocation[1].AsLong(), invocation[2], nowMs),
+        QueueOperations.CompleteMany => CompleteMany(queue, invocation[1], invocation[2], nowMs),
+        QueueOperations.RedriveAll => RedriveAll(queue),
+        QueueOperations.ResultOf => FindResult(queue, invocation[1].AsLong()),
+        QueueOperations.DropResults => Outcome.Done(Value.Of(queue.DropResults(nowMs))),
         var other => throw new ArgumentException($"The queue has no operation '{other}'.", nameof(invocation)),
     };
 
@@ -155,7 +165,12 @@ internal sealed class QueueMachine(MachineSettings settings) : IDivisibleStateMa
             _state.Add(name, queue);
         }
 
-        var job = new Job(_state.NextNumber(), invocation[1].AsJson(), id) { UntilMs = Delay(invocation[3], nowMs) };
+        var job = new Job(_state.NextNumber(), invocation[1].AsJson(), id)
+        {
+            UntilMs = Delay(invocation[3], nowMs),
+            Priority = invocation[4].IsNull ? 0 : invocation[4].AsLong(),
+            OrderKey = invocation[5].IsNull ? null : invocation[5].AsString(),
+        };
         queue.Add(job);
         return Outcome.Done(Value.Of(job.Number), Value.Of(true), Value.Of(job.State));
     }
@@ -188,17 +203,29 @@ internal sealed class QueueMachine(MachineSettings settings) : IDivisibleStateMa
         return queue.Lease(job, token, LeaseTime.After(seconds, nowMs), _state.KeepsMore ? seconds : 0);
     }
 
-    private static Outcome Complete(JobQueue queue, Job? job)
+    private static bool Complete(JobQueue queue, Job? job, Value result, Value resultSeconds, long nowMs)
     {
-        if (job is not null)
+        if (job is null)
         {
-            queue.Remove(job);
+            return false;
         }
 
-        return Outcome.Done(Value.Of(job is not null));
+        queue.Remove(job);
+        if (!result.IsNull)
+        {
+            var seconds = resultSeconds.IsNull ? QueueOperations.ResultSecondsDefault : Math.Clamp(resultSeconds.AsLong(), 1, LeaseTime.SecondsMax);
+            queue.AddResult(new Job(job.Number, result.AsJson(), null) { IsDone = true, UntilMs = LeaseTime.After(seconds, nowMs) });
+        }
+
+        return true;
     }
 
-    private static Outcome Abandon(JobQueue queue, Job? job, long untilMs, bool isAttempt)
+    private static Outcome FindResult(JobQueue queue, long number) =>
+        queue.FindResult(number) is { } done ? Outcome.Done(Value.OfJson(done.Body), Value.Of(done.State), Value.Null)
+        : queue.FindDead(number) is { } dead ? Outcome.Done(Value.Null, Value.Of("dead"), Value.Of(dead.Reason))
+        : Outcome.Done(Value.Null, Value.Of(queue.Find(number)?.State), Value.Null);
+
+    private Outcome Abandon(JobQueue queue, Job? job, long untilMs, bool isAttempt, Value reason)
     {
         if (job is not null && !isAttempt)
         {
@@ -206,19 +233,20 @@ internal sealed class QueueMachine(MachineSettings settings) : IDivisibleStateMa
             return Outcome.Done(Value.Of(true), Value.Of(false));
         }
 
-        return Outcome.Done(Value.Of(job is not null), Value.Of(job is not null && queue.GiveBack(job, untilMs)));
+        var text = !reason.IsNull ? reason.AsString() : _state.KeepsMore ? "The worker gave the job back." : null;
+        return Outcome.Done(Value.Of(job is not null), Value.Of(job is not null && queue.GiveBack(job, untilMs, text)));
     }
 
-    private Outcome Redrive(JobQueue queue, Job? job)
+    private bool Redrive(JobQueue queue, Job? job)
     {
         var hasRoom = job is not null && queue.Count < _jobsMax;
         if (hasRoom)
         {
             queue.Forget(job!);
-            queue.Add(job! with { Attempts = 0 });
+            queue.Add(job! with { Attempts = 0, Reason = null });
         }
 
-        return Outcome.Done(Value.Of(hasRoom));
+        return hasRoom;
     }
 
     private static Outcome Discard(JobQueue queue, Job? job)
@@ -234,7 +262,7 @@ internal sealed class QueueMachine(MachineSettings settings) : IDivisibleStateMa
     private static Outcome Show(IEnumerable<Job> jobs, Value limit, bool withState)
     {
         var most = limit.IsNull ? QueueOperations.AnswerJobsMax : (int)Math.Clamp(limit.AsLong(), 1, QueueOperations.AnswerJobsMax);
-        var list = new JsonBuilder().BeginList();
+        var (list, reasons) = (new JsonBuilder().BeginList(), new JsonBuilder().BeginList());
         var bytes = 0;
         foreach (var job in jobs.Take(most))
         {
@@ -249,11 +277,15 @@ internal sealed class QueueMachine(MachineSettings settings) : IDivisibleStateMa
             {
                 list.Member("state").Text(job.State);
             }
+            else
+            {
+                reasons.Text(job.Reason ?? "");
+            }
 
             list.Member("attempts").Number(job.Attempts).EndObject();
         }
 
-        return Outcome.Done(list.EndList().ToValue());
+        return withState ? Outcome.Done(list.EndList().ToValue()) : Outcome.Done(list.EndList().ToValue(), reasons.EndList().ToValue());
     }
 
     private static Job? Held(JobQueue queue, Invocation invocation) => queue.Held(invocation[1].AsLong(), invocation[2].AsLong());

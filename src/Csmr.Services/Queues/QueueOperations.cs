@@ -3,7 +3,7 @@ using Csmr.Services.Leases;
 namespace Csmr.Services.Queues;
 
 /// <summary>The definition of the <c>queue</c> machine.</summary>
-internal static class QueueOperations
+internal static partial class QueueOperations
 {
     public const string Enqueue = "enqueue";
     public const string Take = "take";
@@ -41,7 +41,10 @@ internal static class QueueOperations
     public static MachineDefinition Machine { get; } = new(
         "queue",
         "Job queues with leases, fencing tokens, limited attempts and dead jobs.",
-        [EnqueueDefinition, TakeDefinition, ExtendDefinition, CompleteDefinition, AbandonDefinition, StatsDefinition, PeekDefinition, DeadDefinition, QueuesDefinition, RedriveDefinition, DiscardDefinition],
+        [
+            EnqueueDefinition, TakeDefinition, ExtendDefinition, CompleteDefinition, AbandonDefinition, StatsDefinition, PeekDefinition, DeadDefinition, QueuesDefinition, RedriveDefinition, DiscardDefinition,
+            TakeManyDefinition, CompleteManyDefinition, RedriveAllDefinition, ResultOfDefinition, DropResultsDefinition,
+        ],
         [
             Setting(LeaseSecondsDefault, 30, LeaseTime.SecondsMax, "The default length of a lease in seconds."),
             Setting(AttemptsMax, 5, 1_000_000, "The maximum number of attempts. A job that fails more often is dead."),
@@ -71,6 +74,14 @@ internal static class QueueOperations
                 Example = "\"order-4711\"",
             },
             Delay,
+            new ParameterDefinition("priority", ValueType.Long, "Ready jobs with a higher priority are taken first; 0 by default.") { IsOptional = true, Since = Levels.QueuesOrderJobs },
+            new ParameterDefinition("orderKey", ValueType.String, "Jobs with the same order key are taken one at a time, in the order in which they were added.")
+            {
+                IsOptional = true,
+                Since = Levels.QueuesOrderJobs,
+                BytesMin = 1,
+                BytesMax = 256,
+            },
         ],
         Fields =
         [
@@ -124,7 +135,7 @@ internal static class QueueOperations
         Name = Complete,
         Summary = "Removes a finished job from the queue.",
         Access = OperationAccess.Update,
-        Parameters = [Queue, Job, Token],
+        Parameters = [Queue, Job, Token, Result, ResultSeconds],
         Fields = [Ok("whether the job was taken with this token; if not, another worker has finished it, it will be attempted again, or it is dead")],
         KeyParameters = ["queue"],
         Example = """{"ok":true}""",
@@ -147,6 +158,7 @@ internal static class QueueOperations
                 Since = Levels.QueuesCountDropped,
                 Example = "false",
             },
+            new ParameterDefinition("reason", ValueType.String, "Why the attempt failed. The queue stores it if the job is now dead.") { IsOptional = true, Since = Levels.QueuesOrderJobs, BytesMax = 4096 },
         ],
         Fields = [Ok("whether the job was taken with this token"), new FieldDefinition("isDead", ValueType.Bool, "Whether the job is now dead.")],
         KeyParameters = ["queue"],
@@ -192,15 +204,19 @@ internal static class QueueOperations
         Access = OperationAccess.Update,
         ChangesNothing = true,
         Parameters = [Queue, Limit],
-        Fields = [new FieldDefinition("jobs", ValueType.ListOf(ValueType.Record(JobNumber, Body, Attempts)), "The dead jobs, in the order of their deaths.")],
+        Fields =
+        [
+            new FieldDefinition("jobs", ValueType.ListOf(ValueType.Record(JobNumber, Body, Attempts)), "The dead jobs, in the order of their deaths."),
+            new FieldDefinition("reasons", ValueType.ListOf(ValueType.String), "Why each of them is dead; empty if that was not stored.") { Since = Levels.QueuesOrderJobs },
+        ],
         KeyParameters = ["queue"],
-        Example = """{"jobs":[{"job":17,"body":1,"attempts":5}]}""",
+        Example = """{"jobs":[{"job":17,"body":1,"attempts":5}],"reasons":["The mailbox is full."]}""",
     };
 
     private static OperationDefinition QueuesDefinition => new()
     {
         Name = Queues,
-        Summary = "Lists the queues that contain jobs, sorted by name (ordinal order).",
+        Summary = "Lists the queues that contain jobs or results, sorted by name (ordinal order).",
         Access = OperationAccess.Read,
         Since = Levels.ListsQueues,
         Parameters =

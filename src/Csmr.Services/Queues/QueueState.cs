@@ -6,6 +6,7 @@ namespace Csmr.Services.Queues;
 internal sealed class QueueState(long lastNumber = 0, bool keepsMore = false)
 {
     private OrderedMap<OrdinalKey, JobQueue> _queues = new();
+    private OrderedMap<(long AtMs, OrdinalKey Queue), bool> _resultEnds = new();
 
     // Queues with this owner belong only to this state and are changed in place.
     private object _owner = new();
@@ -20,6 +21,12 @@ internal sealed class QueueState(long lastNumber = 0, bool keepsMore = false)
 
     /// <summary>The non-empty queues, sorted by name.</summary>
     public IEnumerable<KeyValuePair<OrdinalKey, JobQueue>> Queues => _queues.All();
+
+    /// <summary>When the first result of any queue expires; <see cref="long.MaxValue"/> if there is none.</summary>
+    public long FirstResultEndMs => _resultEnds.TryFirst(out var first, out _) ? first.AtMs : long.MaxValue;
+
+    /// <summary>Returns the queues with results whose time is over.</summary>
+    public IEnumerable<string> FindExpiredResults(long nowMs) => _resultEnds.All().TakeWhile(pair => pair.Key.AtMs <= nowMs).Select(static pair => pair.Key.Queue.Text);
 
     /// <summary>Returns the non-empty queues from a name on.</summary>
     public IEnumerable<KeyValuePair<OrdinalKey, JobQueue>> QueuesFrom(string name) => _queues.From(name);
@@ -56,7 +63,7 @@ internal sealed class QueueState(long lastNumber = 0, bool keepsMore = false)
     public QueueState Copy()
     {
         _owner = new object();
-        return new QueueState(LastNumber, KeepsMore) { _queues = _queues.Copy() };
+        return new QueueState(LastNumber, KeepsMore) { _queues = _queues.Copy(), _resultEnds = _resultEnds.Copy() };
     }
 
     /// <summary>Returns a queue for reading it; null if it is empty.</summary>
@@ -85,13 +92,29 @@ internal sealed class QueueState(long lastNumber = 0, bool keepsMore = false)
         _queues.Set(name, queue);
     }
 
-    public void Remove(string name) => _queues.Remove(name);
-
-    public void RemoveIfEmpty(string name)
+    public void Remove(string name)
     {
-        if (_queues.TryGet(name, out var queue) && queue.IsEmpty)
+        if (_queues.Remove(name, out var queue))
         {
-            _queues.Remove(name);
+            _resultEnds.Remove((queue.NotedEndMs, name));
+        }
+    }
+
+    /// <summary>Ends a change of a queue: removes the queue if it is empty, and notes when its first result expires.</summary>
+    public void EndChange(string name, JobQueue queue)
+    {
+        if (queue.IsEmpty)
+        {
+            Remove(name);
+        }
+        else if (queue.NotedEndMs != queue.FirstResultEndMs)
+        {
+            _resultEnds.Remove((queue.NotedEndMs, name));
+            queue.NotedEndMs = queue.FirstResultEndMs;
+            if (queue.ResultCount > 0)
+            {
+                _resultEnds.Set((queue.NotedEndMs, name), true);
+            }
         }
     }
 }

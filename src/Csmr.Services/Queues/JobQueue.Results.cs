@@ -1,0 +1,56 @@
+namespace Csmr.Services.Queues;
+
+/// <content>The results of completed jobs.</content>
+internal sealed partial class JobQueue
+{
+    private OrderedMap<long, Job> _results = new();
+    private OrderedMap<(long UntilMs, long Number), bool> _resultEnds = new();
+
+    /// <summary>The completed jobs that have a result, sorted by number.</summary>
+    public IEnumerable<Job> Results => _results.All().Select(static pair => pair.Value);
+
+    public int ResultCount => _results.Count;
+
+    /// <summary>When the first result expires; <see cref="long.MaxValue"/> if there is none.</summary>
+    public long FirstResultEndMs => _resultEnds.TryFirst(out var first, out _) ? first.UntilMs : long.MaxValue;
+
+    /// <summary>The time under which <see cref="QueueState"/> has noted this queue's results.</summary>
+    public long NotedEndMs { get; set; } = long.MaxValue;
+
+    public Job? FindResult(long number) => _results.TryGet(number, out var job) ? job : null;
+
+    /// <summary>Stores a result. If the queue has too many, it drops the one that would expire first.</summary>
+    public void AddResult(Job done)
+    {
+        if (_results.Count >= QueueOperations.ResultsMax && _resultEnds.TryFirst(out var first, out _))
+        {
+            DropResult(first.Number);
+        }
+
+        Changed?.Add(done.Number);
+        _results.Set(done.Number, done);
+        _resultEnds.Set((done.UntilMs, done.Number), true);
+    }
+
+    /// <summary>Drops the results whose time is over.</summary>
+    /// <returns>Whether there were any.</returns>
+    public bool DropResults(long nowMs)
+    {
+        var before = _results.Count;
+        while (_resultEnds.TryFirst(out var first, out _) && first.UntilMs <= nowMs)
+        {
+            DropResult(first.Number);
+        }
+
+        return _results.Count < before;
+    }
+
+    private void DropResult(long number)
+    {
+        if (_results.Remove(number, out var done))
+        {
+            Changed?.Add(number);
+            _resultEnds.Remove((done.UntilMs, number));
+        }
+    }
+}

@@ -1,0 +1,57 @@
+using Csmr.Services.Leases;
+
+namespace Csmr.Services.Queues;
+
+/// <content>The operations for the results of jobs.</content>
+internal static partial class QueueOperations
+{
+    public const string ResultOf = "result-of";
+    public const string DropResults = "drop-results";
+
+    /// <summary>The maximum number of results of a queue.</summary>
+    public const int ResultsMax = 10_000;
+
+    /// <summary>The default time for which a result is kept: a day.</summary>
+    public const long ResultSecondsDefault = 86_400;
+
+    private static OperationDefinition ResultOfDefinition => new()
+    {
+        Name = ResultOf,
+        Summary = "Shows the result or the state of a job. The call is ordered like an update, because leases expire by the log's time.",
+        Access = OperationAccess.Update,
+        Since = Levels.QueuesOrderJobs,
+        ChangesNothing = true,
+        Parameters = [Queue, Job],
+        Fields =
+        [
+            new FieldDefinition("value", ValueType.Json, "The result; null unless the state is done.", IsNullable: true),
+            new FieldDefinition("state", ValueType.String, "ready, taken, delayed, dead or done; null if the queue has neither the job nor its result.", IsNullable: true),
+            new FieldDefinition("reason", ValueType.String, "Why the job is dead; null if it is not.", IsNullable: true),
+        ],
+        KeyParameters = ["queue"],
+        Example = """{"value":"sent","state":"done","reason":null}""",
+    };
+
+    private static OperationDefinition DropResultsDefinition => new()
+    {
+        Name = DropResults,
+        Summary = "Deletes the results whose time is over.",
+        Access = OperationAccess.Update,
+        Since = Levels.QueuesOrderJobs,
+        IsInternal = true,
+        Parameters = [Queue],
+        Fields = [Ok("whether there were any")],
+        KeyParameters = ["queue"],
+        Example = """{"ok":true}""",
+    };
+
+    private static ParameterDefinition Result => new("value", ValueType.Json, "The job's result, for result-of; none by default.") { IsOptional = true, Since = Levels.QueuesOrderJobs, BytesMax = 65_536 };
+
+    private static ParameterDefinition ResultSeconds => new("ttlSeconds", ValueType.Long, "The number of seconds for which a result is kept; a day by default.")
+    {
+        IsOptional = true,
+        Since = Levels.QueuesOrderJobs,
+        Minimum = 1,
+        Maximum = LeaseTime.SecondsMax,
+    };
+}
