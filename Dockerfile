@@ -3,7 +3,8 @@
 # Keep the data:  docker run -p 127.0.0.1:8080:8080 -v csmr:/var/lib/csmr csmr-orleans
 # The base images come without a shell and run as user 1654; the root file system may be read-only (/tmp for diagnostics, /var/lib/csmr for data).
 ARG SDK=mcr.microsoft.com/dotnet/sdk:10.0
-ARG RUNTIME=mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled
+# The variant "extra" has the time zones that schedules need.
+ARG RUNTIME=mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled-extra
 
 FROM ${SDK} AS build
 WORKDIR /source

@@ -79,6 +79,9 @@ public static class Levels
     /// <summary>Jobs have priorities, groups, results and reasons of failure. Workers can take and complete several at once.</summary>
     public const int QueuesOrderJobs = 7;
 
+    /// <summary>The machine <c>schedule</c>.</summary>
+    public const int Schedules = 7;
+
     /// <summary>The built-in machines of manifests with <c>apiVersion: csmr/v2</c>. With <c>csmr/v1</c>, they behave as at <see cref="First"/>.</summary>
     public const int SecondManifestVersion = 7;
 }

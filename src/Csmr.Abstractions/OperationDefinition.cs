@@ -61,6 +61,12 @@ public sealed record ParameterDefinition(string Name, ValueType Type, string Sum
     /// </summary>
     public IReadOnlyList<ParameterDefinition> Items { get; init; } = [];
 
+    /// <summary>
+    /// Checks a client's text at the gateway, and returns what is wrong with it, or null. It may use data that differ between servers. Texts from manifests, transactions and results of
+    /// steps are not checked, so the machine must take any text.
+    /// </summary>
+    public Func<string, string?>? CheckText { get; init; }
+
     /// <summary>An example, as JSON text, for the documentation.</summary>
     public string? Example { get; init; }
 

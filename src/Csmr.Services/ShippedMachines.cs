@@ -5,6 +5,7 @@ using Csmr.Services.Prng;
 using Csmr.Services.Queues;
 using Csmr.Services.RecordLog;
 using Csmr.Services.Registry;
+using Csmr.Services.Schedules;
 
 namespace Csmr.Services;
 
@@ -13,7 +14,7 @@ public static class ShippedMachines
 {
     /// <summary>All built-in machines.</summary>
     public static IReadOnlyList<IStateMachineType> All { get; } =
-        [new LockMachineType(), new KvMachineType(), new RecordLogMachineType(), new CounterMachineType(), new PrngMachineType(), new QueueMachineType(), new RegistryMachineType()];
+        [new LockMachineType(), new KvMachineType(), new RecordLogMachineType(), new CounterMachineType(), new PrngMachineType(), new QueueMachineType(), new RegistryMachineType(), new ScheduleMachineType()];
 
     /// <summary>The catalogue of all built-in machines. A host adds the machines of users to it.</summary>
     public static MachineCatalog Catalog { get; } = new(All);

@@ -34,7 +34,7 @@ public sealed partial class ReferenceTableTests
         ["Csmr.Abstractions"] = [],
         ["Csmr.Replication"] = [],
         ["Csmr.Composition"] = ["YamlDotNet"],
-        ["Csmr.Services"] = [],
+        ["Csmr.Services"] = ["Cronos"],
     };
 
     private static readonly string[] ImpureAssemblies =

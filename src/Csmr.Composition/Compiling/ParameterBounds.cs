@@ -18,6 +18,7 @@ internal static class ParameterBounds
         BytesMax = (int?)Smaller(own.BytesMax, other.BytesMax),
         ItemsMax = (int?)Smaller(own.ItemsMax, other.ItemsMax),
         Items = own.Items.Count == 0 ? other.Items : [.. own.Items.Select(item => other.Items.FirstOrDefault(also => also.Name == item.Name) is { } also ? Narrow(item, also) : item)],
+        CheckText = own.CheckText ?? other.CheckText,
         Summary = own.Summary.Length > 0 ? own.Summary : other.Summary,
         Example = own.Example ?? (IsWithin(other.Example, own) ? other.Example : null),
     };

@@ -190,8 +190,12 @@ public static class ArgumentBinder
                 (ValueKind.Bool, JsonTokenType.True or JsonTokenType.False) => BindBool(ref reader, out value),
                 _ => WrongType(parameter, reader.TokenType),
             };
-            return problem ?? ArgumentBounds.Find(parameter, value);
+            return problem ?? ArgumentBounds.Find(parameter, value) ?? CheckText(parameter, value);
         }
+
+        private static ArgumentProblem? CheckText(ParameterDefinition parameter, Value value) => value.Kind == ValueKind.String && parameter.CheckText?.Invoke(value.AsString()) is { } flaw
+            ? new ArgumentProblem(ArgumentCodes.InvalidText, parameter.Name, $"argument '{parameter.Name}' {flaw}")
+            : null;
 
         private ArgumentProblem? BindJson(ref Utf8JsonReader reader, ParameterDefinition parameter, int bytesMax, out Value value)
         {

@@ -1,0 +1,58 @@
+namespace Csmr.Services.Schedules;
+
+/// <summary>The schedules by queue and name, and the last token.</summary>
+internal sealed class ScheduleState
+{
+    private OrderedMap<(OrdinalKey Queue, OrdinalKey Name), Schedule> _schedules = new();
+    private OrderedMap<(OrdinalKey Queue, long AtMs, OrdinalKey Name), Schedule> _toTake = new();
+    private OrderedMap<(long AtMs, OrdinalKey Queue, OrdinalKey Name), Schedule> _toPlan = new();
+
+    /// <summary>The last assigned token. It never decreases.</summary>
+    public long LastToken { get; private set; }
+
+    public int Count => _schedules.Count;
+
+    /// <summary>The earliest <see cref="Schedule.PlanAtMs"/>.</summary>
+    public long FirstPlanAtMs => _toPlan.TryFirst(out var first, out _) ? first.AtMs : long.MaxValue;
+
+    /// <summary>Copies the state in constant time.</summary>
+    public ScheduleState Copy() => new() { LastToken = LastToken, _schedules = _schedules.Copy(), _toTake = _toTake.Copy(), _toPlan = _toPlan.Copy() };
+
+    public long NextToken() => ++LastToken;
+
+    public void RaiseToken(long lastToken) => LastToken = Math.Max(LastToken, lastToken);
+
+    public Schedule? Find(string queue, string name) => _schedules.TryGet((queue, name), out var schedule) ? schedule : null;
+
+    /// <summary>Returns the schedules from a queue and a name on, sorted by both.</summary>
+    public IEnumerable<(string Queue, string Name, Schedule Schedule)> From(string queue, string name = "") =>
+        _schedules.From((queue, name)).Select(static pair => (pair.Key.Queue.Text, pair.Key.Name.Text, pair.Value));
+
+    /// <summary>Finds the name of the schedule whose run has been ready longest, and is not too late; null if there is none.</summary>
+    public string? FindReady(string queue, long nowMs) => _toTake.From((queue, 0, ""))
+        .TakeWhile(pair => pair.Key.Queue.Text == queue && pair.Key.AtMs <= nowMs)
+        .Where(pair => pair.Value.PlanAtMs > nowMs)
+        .Select(static pair => pair.Key.Name.Text)
+        .FirstOrDefault();
+
+    /// <summary>Returns the schedules for which the leader has to compute a time.</summary>
+    public IEnumerable<(string Queue, string Name, Schedule Schedule)> FindUnplanned(long nowMs) =>
+        _toPlan.All().TakeWhile(pair => pair.Key.AtMs <= nowMs).Select(static pair => (pair.Key.Queue.Text, pair.Key.Name.Text, pair.Value));
+
+    /// <summary>Adds or changes a schedule; null removes it.</summary>
+    public void Set(string queue, string name, Schedule? schedule)
+    {
+        if (_schedules.Remove((queue, name), out var former))
+        {
+            _toTake.Remove((queue, former.ReadyAtMs, name));
+            _toPlan.Remove((former.PlanAtMs, queue, name));
+        }
+
+        if (schedule is not null)
+        {
+            _schedules.Set((queue, name), schedule);
+            _toTake.Set((queue, schedule.ReadyAtMs, name), schedule);
+            _toPlan.Set((schedule.PlanAtMs, queue, name), schedule);
+        }
+    }
+}
