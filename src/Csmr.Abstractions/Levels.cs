@@ -82,6 +82,9 @@ public static class Levels
     /// <summary>The machine <c>schedule</c>.</summary>
     public const int Schedules = 7;
 
+    /// <summary>Replicas answer questions for the changes of a store.</summary>
+    public const int StreamsChanges = 7;
+
     /// <summary>The built-in machines of manifests with <c>apiVersion: csmr/v2</c>. With <c>csmr/v1</c>, they behave as at <see cref="First"/>.</summary>
     public const int SecondManifestVersion = 7;
 }

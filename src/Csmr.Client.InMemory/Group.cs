@@ -1,3 +1,4 @@
+using Csmr.Changes;
 using Csmr.Composition.Plans;
 
 namespace Csmr.Client.InMemory;
@@ -7,6 +8,8 @@ internal sealed class Group
 {
     private readonly IStateMachine _machine;
     private readonly int _version;
+    private readonly List<Change> _changes = [];
+    private readonly ChangeHistory _history = new();
     private long _slot;
 
     /// <summary>Creates the machine in its first state, and at its newest version.</summary>
@@ -19,6 +22,8 @@ internal sealed class Group
         {
             _machine.Raise(_version);
         }
+
+        (_machine as IFollowableStore)?.Changes = plan.IsFollowed ? _changes : null;
     }
 
     /// <summary>The last exception of the machine; null if there was none.</summary>
@@ -54,6 +59,15 @@ internal sealed class Group
         }
     }
 
+    /// <summary>Shows followers the changes of the operations that have ended.</summary>
+    /// <param name="timeMs">The time.</param>
+    public void PublishChanges(long timeMs) => _history.AddEntry(_history.End.Slot + 1, timeMs, _changes);
+
+    /// <summary>Answers a follower.</summary>
+    /// <param name="query">Its question.</param>
+    /// <returns>The answer.</returns>
+    public ChangePage ReadChanges(ChangeQuery query) => _history.Read(query, ((IFollowableStore)_machine).ReadFrom);
+
     /// <summary>Saves the state.</summary>
     /// <returns>The state.</returns>
     public byte[] Save()
@@ -65,5 +79,9 @@ internal sealed class Group
 
     /// <summary>Replaces the state.</summary>
     /// <param name="state">The bytes that <see cref="Save"/> returned.</param>
-    public void Restore(byte[] state) => _machine.Restore(state);
+    public void Restore(byte[] state)
+    {
+        _machine.Restore(state);
+        _changes.Clear();
+    }
 }

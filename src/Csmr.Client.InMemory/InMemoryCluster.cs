@@ -105,7 +105,7 @@ public sealed class InMemoryCluster : ICsmrCaller, IHealthCaller
             }
 
             var left = timeout - _time.GetElapsedTime(begun);
-            if (options.WaitWhile is null || !execution.IsUnwanted || left <= TimeSpan.Zero)
+            if (!execution.IsUnwanted || left <= TimeSpan.Zero)
             {
                 return execution.Result ?? throw execution.Failure!.ToException();
             }
@@ -132,7 +132,7 @@ public sealed class InMemoryCluster : ICsmrCaller, IHealthCaller
             throw planned.Failure;
         }
 
-        var execution = ExecuteOnce(name, json, options, session);
+        var execution = name == ChangeRequest.OperationName ? _machines.ReadChanges(json) : ExecuteOnce(name, json, options, session);
         if (execution.HasWritten)
         {
             var changed = _changed;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Csmr.Changes;
 using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
@@ -61,12 +62,33 @@ internal sealed class MachineRoom(Plan plan, TimeProvider time)
         };
     }
 
+    /// <summary>Answers a request for the next changes of a store.</summary>
+    /// <param name="arguments">The arguments of <see cref="ChangeRequest.Entry"/>.</param>
+    /// <returns>What became of it.</returns>
+    public Execution ReadChanges(byte[] arguments)
+    {
+        if (!ChangeRequest.TryRead(plan, arguments, out var request, out var problem) || Follower.Create(request.Store.Groups, request.Prefix, request.After) is not { } follower)
+        {
+            problem ??= ChangeRequest.NoId;
+            return new Execution { Failure = new CallFailure { Status = CallStatus.InvalidArgument, Certainty = Certainty.NotDone, Code = problem.Code, Message = problem.Message, Argument = problem.Argument } };
+        }
+
+        Advance();
+        for (var i = 0; follower.Ask(i) is { } query; i++)
+        {
+            follower.Take(i, _groups[request.Store.Groups[i]].ReadChanges(query));
+        }
+
+        return new Execution { Result = new CallResult(follower.Finish().AsSpan()), IsUnwanted = !follower.HasEvents && request.Wait > TimeSpan.Zero };
+    }
+
     private void Advance()
     {
         _timeMs = Math.Max(_timeMs, time.GetUtcNow().ToUnixTimeMilliseconds());
         foreach (var group in _groups.Values)
         {
             group.ExecuteDue(_timeMs);
+            group.PublishChanges(_timeMs);
         }
     }
 

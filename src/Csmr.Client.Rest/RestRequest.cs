@@ -39,6 +39,7 @@ internal sealed record RestRequest
     public HttpRequestMessage ToMessage(Uri gateway, TimeSpan timeout)
     {
         var path = Operation == Transaction && Options.Service is null ? "v1/transactions"
+            : Operation == CsmrChangeExtensions.Operation ? "v1/changes"
             : Options.Service is { } service ? $"v1/services/{Uri.EscapeDataString(service)}/{Uri.EscapeDataString(Operation)}"
             : $"v1/{Uri.EscapeDataString(Operation)}";
         var message = new HttpRequestMessage(HttpMethod.Post, new Uri(gateway, path)) { Content = new ByteArrayContent(Arguments) { Headers = { ContentType = Json } } };

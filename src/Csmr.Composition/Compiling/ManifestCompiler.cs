@@ -28,6 +28,7 @@ public static class ManifestCompiler
         var version = root.ApiVersion.Value;
         var context = new CompilationContext(findings) { Version = version, MayLackNames = loader.IsPartial };
         var (groups, nodes, operations) = Compose(loader, context);
+        var followed = findings.HasError ? [] : FollowedStores.Compile(root, context, groups, operations);
         if (findings.HasError)
         {
             var machines = loader.Catalog.Machines.Concat(loader.Newer).Select(static machine => machine.Definition);
@@ -39,7 +40,8 @@ public static class ManifestCompiler
             Name = root.Name!.Value,
             Version = root.Version,
             Nodes = nodes,
-            Groups = [.. groups.Select(group => group with { Keys = context.GetKeys(group.Id) })],
+            Groups = [.. groups.Select(group => group with { Keys = context.GetKeys(group.Id), IsFollowed = followed.Any(store => store.Groups.Contains(group.Id)) })],
+            Followed = followed,
             Compositions = ShapeReader.Read(loader.Files),
             Exposed = [.. root.Expose.Select(static name => name.Value)],
             AllowsTransactions = version.Level >= Levels.SecondManifestVersion && root.Transactions != false,

@@ -61,6 +61,7 @@ public static class FindingCodes
     public static readonly FindingCode NothingOffered = Error("CSMR1104", "A composition offers no operation");
     public static readonly FindingCode TooComplex = Error("CSMR1105", "An operation has too many steps, or compositions nest too deeply");
     public static readonly FindingCode AtomicBroken = Error("CSMR1107", "An independent operation calls an atomic one");
+    public static readonly FindingCode NotFollowable = Error("CSMR1108", "Clients cannot follow the changes of this service");
 
     // ---- Partitions ----
     public static readonly FindingCode Overlap = Error("CSMR1201", "Partitions overlap");

@@ -38,6 +38,9 @@ public sealed record ManifestFile
     /// <summary>Whether clients may send transactions of their own. Null if the file does not say.</summary>
     public bool? Transactions { get; init; }
 
+    /// <summary>The stores whose changes clients may follow.</summary>
+    public IReadOnlyList<Located<string>> Changes { get; init; } = [];
+
     /// <summary>Whether some definitions could not be read.</summary>
     public bool IsPartial { get; init; }
 }

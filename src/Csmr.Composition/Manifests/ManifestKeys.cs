@@ -8,7 +8,7 @@ public static class ManifestKeys
     public const string Kind = "Composition";
 
     public static readonly MapKeys Root = new(
-        "manifest", ["apiVersion", "kind", "metadata", "nodes", "include", "assemblies", "defaults", "services", "compose", "expose"]) { SecondVersion = ["transactions"] };
+        "manifest", ["apiVersion", "kind", "metadata", "nodes", "include", "assemblies", "defaults", "services", "compose", "expose"]) { SecondVersion = ["transactions", "changes"] };
 
     public static readonly MapKeys Metadata = new("metadata", ["name", "version"]);
     public static readonly MapKeys Defaults = new("defaults", ["f", "durability", "consistency"]) { SecondVersion = ["onRefusal"] };

@@ -68,6 +68,7 @@ internal sealed class ManifestReader
             Compositions = Named(root, "compose").Select(entry => Composition(root, entry)).OfType<CompositionNode>().ToList(),
             Expose = Expose(root, isRoot),
             Transactions = root.Bool("transactions"),
+            Changes = root.NameList("changes") ?? [],
             IsPartial = root.Node("services") is not null and not YamlMap || root.Node("compose") is not null and not YamlMap,
         };
     }

@@ -44,6 +44,9 @@ public sealed record Plan
     /// <summary>Whether clients may send operations of their own making (<c>POST /v1/transactions</c>). Since <c>csmr/v2</c>, unless the manifest says <c>transactions: false</c>.</summary>
     public bool AllowsTransactions { get; init; }
 
+    /// <summary>The stores whose changes clients can follow.</summary>
+    public IReadOnlyList<FollowedStore> Followed { get; init; } = [];
+
     /// <summary>The compositions, in the manifest's order. For people who look at them.</summary>
     public IReadOnlyList<CompositionShape> Compositions { get; init; } = [];
 
@@ -70,6 +73,9 @@ public sealed record GroupPlan
 
     /// <summary>The group's name.</summary>
     public required GroupId Id { get; init; }
+
+    /// <summary>Whether clients can follow its changes (<see cref="Plan.Followed"/>).</summary>
+    public bool IsFollowed { get; init; }
 
     /// <summary>The service that the group belongs to.</summary>
     public required string Service { get; init; }

@@ -1,5 +1,6 @@
 using Csmr.Composition.Plans;
 using Csmr.Gateway.Access;
+using Csmr.Gateway.Changes;
 using Csmr.Gateway.Checkpoints;
 using Csmr.Gateway.Console;
 using Csmr.Gateway.Invocations;
@@ -65,6 +66,8 @@ public static class CsmrRestExtensions
         MoveRoutes.Map(app, plan, app.Services.GetRequiredService<IKeyMoves>());
         CheckpointRoutes.Map(app, app.Services.GetRequiredService<IClusterCheckpoints>(), app.Services.GetRequiredService<ICheckpoints>());
         var options = app.Services.GetRequiredService<RestOptions>();
+        new ChangeRoutes(plan, invoker, app.Services.GetService<AccessControl>(), app.Services.GetService<AuditLog>(), app.Lifetime.ApplicationStopping)
+            .Map(app, options, app.Services.GetRequiredService<ILogger<InvocationEndpoint>>());
         if (options.ServesConsole && app.Services.GetService<IClusterHistory>() is { } history)
         {
             ConsoleRoutes.Map(app, plan, view, history, options, app.Services.GetService<TimeProvider>() ?? TimeProvider.System);

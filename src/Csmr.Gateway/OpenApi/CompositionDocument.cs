@@ -29,6 +29,7 @@ internal sealed class CompositionDocument(ServedPlan served, RestOptions options
         SharedParts.AddTo(swaggerDoc, options);
         OperationPaths.AddTo(swaggerDoc, plan);
         TransactionPath.AddTo(swaggerDoc, plan);
+        ChangePath.AddTo(swaggerDoc, plan);
         StatusSchemas.AddTo(swaggerDoc);
         StatusPaths.AddTo(swaggerDoc, plan);
     }
@@ -58,6 +59,11 @@ internal sealed class CompositionDocument(ServedPlan served, RestOptions options
         if (plan.AllowsTransactions)
         {
             tags.Add(new OpenApiTag { Name = TransactionPath.Tag, Description = "Several operations, all or none." });
+        }
+
+        if (plan.Followed.Count > 0)
+        {
+            tags.Add(new OpenApiTag { Name = ChangePath.Tag, Description = "Every change of a store, in order." });
         }
 
         tags.Add(new OpenApiTag { Name = StatusPaths.ClusterTag, Description = "The composition, its groups and replicas." });

@@ -32,6 +32,11 @@ internal static class CallReplies
     public static InvocationReply NoLeader(GroupId group, string? trouble) =>
         NotDone(CallStatus.Unavailable, "unavailable", Unavailable(group, trouble).Message) with { RetryAfterMs = RetryAfterUnavailableMs };
 
+    /// <summary>A group has not answered a question for its changes. A fault means that its leader has another manifest, which a rolling restart ends.</summary>
+    public static InvocationReply NoChanges(GroupId group, in GroupResult result) => result.Outcome is { Kind: OutcomeKind.Refused } refusal
+        ? NotDone(CallStatus.Refused, refusal.Code, refusal.Message)
+        : NotDone(CallStatus.Unavailable, "unavailable", result.Outcome?.Message ?? $"{Unanswered(group).Message} {result.Trouble}".TrimEnd()) with { RetryAfterMs = RetryAfterUnavailableMs };
+
     /// <summary>The composition has removed the operation.</summary>
     public static InvocationReply RemovedOperation(string operation, string reason) =>
         NotDone(CallStatus.RemovedOperation, "removed-operation", $"Operation '{operation}' was removed: {reason}");

@@ -4,6 +4,7 @@ using Csmr.Client;
 using Csmr.Composition.Compiling;
 using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
+using Csmr.Grains.Calls.Changes;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Routing;
@@ -33,6 +34,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     private readonly Lazy<byte[]> _description;
     private readonly TransactionCompiler? _transactions;
     private readonly GroupReads _reads;
+    private readonly ChangeCalls _changes;
 
     /// <summary>Makes it.</summary>
     /// <param name="plan">The plan.</param>
@@ -53,6 +55,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         _offered = new OfferedPlan(plan, groups);
         _transactions = plan.AllowsTransactions ? new TransactionCompiler(plan) : null;
         _reads = new GroupReads(plan);
+        _changes = new ChangeCalls(plan, groups, _early, clock);
         _description = new Lazy<byte[]>(() => OperationsJson.Describe(plan));
     }
 
@@ -65,6 +68,11 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     /// <inheritdoc/>
     public ValueTask<InvocationReply> InvokeAsync(InvocationRequest request, string? caller = null, CancellationToken cancellationToken = default)
     {
+        if (request.Operation == ChangeRequest.OperationName)
+        {
+            return new(ReadChangesAsync(request, cancellationToken));
+        }
+
         if (_transactions is null || request is not { Operation: TransactionCompiler.OperationName, Service: null })
         {
             return InvokeAsync(request, _operations.GetValueOrDefault(request.Operation), caller, cancellationToken);
@@ -86,6 +94,9 @@ internal sealed class CallRunner : IInvoker, IServiceReader
 
     private ValueTask<InvocationReply> InvokeAsync(InvocationRequest request, OperationPlan? plan, string? caller, CancellationToken cancellationToken) =>
         request.WaitWhile is null ? InvokeAsync(request, plan, caller, null, cancellationToken) : new(WaitAsync(request, plan, caller, cancellationToken));
+
+    private Task<InvocationReply> ReadChangesAsync(InvocationRequest request, CancellationToken cancellationToken) =>
+        _waiting.AdmitAsync(() => _changes.RunAsync(request.Arguments, _options.GetTimeoutMs(request.TimeoutMs), cancellationToken));
 
     private Task<InvocationReply> WaitAsync(InvocationRequest request, OperationPlan? plan, string? caller, CancellationToken cancellationToken)
     {

@@ -53,13 +53,19 @@ internal sealed class WaitingCalls(GroupClient groups, GatewayOptions options, T
     /// <param name="call">Makes one try.</param>
     /// <param name="cancellationToken">The caller does not wait any more.</param>
     /// <returns>The answer: the unwanted one if there was no other in time.</returns>
-    public async Task<InvocationReply> RunAsync(InvocationRequest request, Func<WaitingTry, ValueTask<InvocationReply>> call, CancellationToken cancellationToken)
+    public Task<InvocationReply> RunAsync(InvocationRequest request, Func<WaitingTry, ValueTask<InvocationReply>> call, CancellationToken cancellationToken) =>
+        AdmitAsync(() => WaitAsync(request, call, cancellationToken));
+
+    /// <summary>Makes a call that may wait, unless too many wait already.</summary>
+    /// <param name="call">Makes the call.</param>
+    /// <returns>The answer.</returns>
+    public async Task<InvocationReply> AdmitAsync(Func<Task<InvocationReply>> call)
     {
         try
         {
             return Interlocked.Increment(ref _count) > options.PatientCallsMax
                 ? CallReplies.TooManyWait(options.PatientCallsMax)
-                : await WaitAsync(request, call, cancellationToken);
+                : await call();
         }
         finally
         {

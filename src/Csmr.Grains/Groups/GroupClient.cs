@@ -166,6 +166,15 @@ internal sealed class GroupClient : IDisposable
         }
     }
 
+    /// <summary>Asks the leader of one group a question that no pending operation holds up.</summary>
+    /// <param name="group">The group, of the plan.</param>
+    /// <param name="question">The packed question.</param>
+    /// <param name="deadline">When the caller wants an answer (<see cref="Environment.TickCount64"/>).</param>
+    /// <param name="cancellationToken">The caller does not wait any more.</param>
+    /// <returns>What became of it.</returns>
+    public async Task<GroupResult> AskAsync(GroupId group, byte[] question, long deadline, CancellationToken cancellationToken) =>
+        await _groups[group].Read(question, deadline, cancellationToken).Task;
+
     /// <summary>Sends a command to one group, and does not repeat it if the group refuses it.</summary>
     /// <param name="group">The group, of the plan.</param>
     /// <param name="command">The command.</param>

@@ -1,3 +1,4 @@
+using Csmr.Changes;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
@@ -153,7 +154,16 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         (_waiters, _watches) = (new RequestWaiters(_machine), new FootprintWatches(_machine));
     }
 
-    private ReplicatedMachine NewMachine() => new(_group.Machine, _group.Settings, limits: null, _group.Id, language) { Failed = _faults.Note };
+    private ReplicatedMachine NewMachine()
+    {
+        var machine = new ReplicatedMachine(_group.Machine, _group.Settings, limits: null, _group.Id, language) { Failed = _faults.Note };
+        if (_group.IsFollowed)
+        {
+            machine.KeepChanges(ChangeHistory.BytesDefault);
+        }
+
+        return machine;
+    }
 
     private ReplicatedMachine Load(Slot slot)
     {

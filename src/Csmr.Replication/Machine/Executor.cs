@@ -1,3 +1,4 @@
+using Csmr.Changes;
 using Csmr.Replication.Keys;
 
 namespace Csmr.Replication.Machine;
@@ -76,8 +77,18 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
             return Outcome.Fault("bad-invocation", $"Machine '{factory.Definition.Name}' cannot execute this: the operation or its arguments are unknown to it.");
         }
 
+        if (Changes is not null)
+        {
+            ((IFollowableStore)_machine).Changes = Changes;
+        }
+
         // Watches must not change the outcome, since other replicas may have none.
         var outcome = Run(invocation, originalGroup, context, isRead, AsksForRemainingKeys(packed, invocation, originalGroup));
+        if (IsGroupOperation(invocation) && outcome.IsDone)
+        {
+            NoteGroupOperation(invocation);
+        }
+
         if (Written is not null && invocation.Operation is { Access: OperationAccess.Update, ChangesNothing: false } && outcome is { IsDone: true, IsNegative: false })
         {
             Written.Add(new StateWrite(GetFootprint(invocation, originalGroup), invocation.Operation.Takes == TakenPart.All));

@@ -1,3 +1,4 @@
+using Csmr.Changes;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Multicast;
 using Csmr.Replication.Paxos;
@@ -9,7 +10,7 @@ namespace Csmr.Replication.Machine;
 /// The deterministic layer between a group's log and its state machine: time, sessions, the order of composite operations, then
 /// the machine. One instance is one executing replica's state; not thread-safe.
 /// </summary>
-public sealed class ReplicatedMachine
+public sealed partial class ReplicatedMachine
 {
     /// <summary>The format of the snapshots of a group whose keys were never moved.</summary>
     public const byte SnapshotFormat = 3;
@@ -143,6 +144,8 @@ public sealed class ReplicatedMachine
 
             replies?.Add(_writer.ToArray());
         }
+
+        _history?.AddEntry(slot.Number, TimeMs, _executor.Changes!);
     }
 
     /// <summary>Answers reads on the present state.</summary>
@@ -162,6 +165,12 @@ public sealed class ReplicatedMachine
             if (RequestStatusQuery.TryRead(packed, out var query))
             {
                 CommandBatch.WriteReply(new CommandReply(CommandReplyKind.Executed, AppliedUpTo, RequestStatusQuery.Answer(_multicast.Find(query, TimeMs), TimeMs)), _writer);
+                continue;
+            }
+
+            if (ChangeQuery.Read(packed) is { } changes)
+            {
+                CommandBatch.WriteReply(new CommandReply(CommandReplyKind.Executed, AppliedUpTo, ReadChanges(changes)), _writer);
                 continue;
             }
 
@@ -270,6 +279,7 @@ public sealed class ReplicatedMachine
         _multicast.Restore(ref reader, Level);
         _executor.Restore(snapshot, ref reader, head.HasKeyLocations);
         (AppliedUpTo, TimeMs) = (head.Slot, head.TimeMs);
+        _history?.Restart(new ChangePosition(AppliedUpTo.Number, 0, TimeMs));
     }
 
     /// <summary>A digest of the whole replicated state: equal at equal applied slots on all replicas (A4).</summary>

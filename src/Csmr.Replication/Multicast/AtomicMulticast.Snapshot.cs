@@ -1,3 +1,4 @@
+using Csmr.Changes;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Replication.Multicast;
@@ -77,6 +78,8 @@ internal sealed partial class AtomicMulticast
         operation.Restore(ref reader);
         if (operation is Composite composite)
         {
+            // The snapshot does not say what the steps have changed. If they stay, followers must begin anew at this replica.
+            composite.Changes = composite.Images.Count > 0 ? [new Change(ChangeKind.Lost)] : null;
             TrackMove(composite);
             _imageBytes += composite.Images.Sum(static image => image.Bytes);
         }

@@ -79,6 +79,7 @@ internal sealed partial class AtomicMulticast
         }
         else if (!composite.Run.IsUndoable)
         {
+            _executor.Changes?.AddRange(composite.Changes ?? []);
             _executor.Written?.AddRange(composite.Written);
             DropImages(composite);
         }
@@ -152,6 +153,7 @@ internal sealed partial class AtomicMulticast
         _imageBytes -= composite.Images.Sum(static image => image.Bytes);
         composite.Images.Clear();
         composite.Written.Clear();
+        composite.Changes = null;
     }
 
     /// <summary>The answer to a gateway while the operation has no final timestamp.</summary>

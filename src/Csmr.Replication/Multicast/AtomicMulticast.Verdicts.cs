@@ -61,10 +61,11 @@ internal sealed partial class AtomicMulticast
     private Outcome ExecuteSaved(Composite composite, in CompositeStep step, ReadOnlyMemory<byte>? image)
     {
         // Watchers hear of a write when it is certain to stay (U6).
-        var watched = _executor.Written;
+        var (watched, followed) = (_executor.Written, _executor.Changes);
+        _executor.Changes = followed is null ? null : composite.Changes ??= [];
         _executor.Written = composite.Written;
         var outcome = ExecuteStep(composite, step);
-        _executor.Written = watched;
+        (_executor.Written, _executor.Changes) = (watched, followed);
         if (image is { } saved && outcome.IsDone)
         {
             AddImage(composite, new SavedState(step.Index, step.Invocation.ToArray(), saved));
@@ -114,6 +115,7 @@ internal sealed partial class AtomicMulticast
         if (isKept)
         {
             _executor.Written?.AddRange(composite.Written);
+            _executor.Changes?.AddRange(composite.Changes ?? []);
         }
         else
         {

@@ -1,3 +1,4 @@
+using Csmr.Changes;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Ports;
 
@@ -123,6 +124,9 @@ internal sealed class Composite : OrderedOperation
 
     /// <summary>The writes that watchers hear of if the steps are kept. Not part of the replicated state.</summary>
     public List<StateWrite> Written { get; } = [];
+
+    /// <summary>The changes of steps that may be taken back, for followers; null if there are none. Not part of the replicated state.</summary>
+    public List<Change>? Changes { get; set; }
 
     /// <inheritdoc/>
     /// <remarks>Each of the other groups sends the operation again with its vote.</remarks>

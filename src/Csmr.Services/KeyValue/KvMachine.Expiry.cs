@@ -1,3 +1,4 @@
+using Csmr.Changes;
 using Csmr.Services.Leases;
 
 namespace Csmr.Services.KeyValue;
@@ -29,5 +30,5 @@ internal sealed partial class KvMachine : ITimedStateMachine
     private Outcome GetExpiry(string key) => Outcome.Done(Value.Of(_state.TryGet(key, out _)), _state.Expiries.Find(key) is { } expiry ? Value.Of(expiry.AtMs) : Value.Null);
 
     // A client may have written or touched the key since the leader found it.
-    private Outcome Expire(string key, long nowMs) => Outcome.Done(Value.Of(_state.Expiries.Find(key)?.AtMs <= nowMs && _state.Remove(key, out _)));
+    private Outcome Expire(string key, long nowMs) => Outcome.Done(Value.Of(_state.Expiries.Find(key)?.AtMs <= nowMs && Remove(key, ChangeKind.Expire, out _)));
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Text;
+using Csmr.Changes;
 
 namespace Csmr.Services.KeyValue;
 
@@ -13,10 +14,12 @@ public sealed class KvMachineType : IStateMachineType
     public IStateMachine Create(MachineSettings settings) => new KvMachine(settings[KvOperations.ValueBytesMax].AsLong());
 }
 
-internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMachine
+internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMachine, IFollowableStore
 {
     private KvState _state = new();
     private int _version = MachineDefinition.FirstVersion;
+
+    public List<Change>? Changes { get; set; }
 
     public Outcome Apply(Invocation invocation, in ApplyContext context) => invocation.Operation.Name switch
     {
@@ -66,6 +69,10 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
 
     public void Forget(string key) => _state.Remove(key, out _);
 
+    public IFollowableStore Copy() => new KvMachine(valueBytesMax) { _state = _state.Copy(), _version = _version };
+
+    public IEnumerable<Change> ReadFrom(string key) => _state.From(key).Select(static entry => new Change(ChangeKind.Put, entry.Key, entry.Version, entry.ValueToKeep));
+
     public void Succeed(IStateMachine former)
     {
         var revision = ((KvMachine)former)._state.Revision;
@@ -84,7 +91,20 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
     private long Write(string key, byte[] value, KvExpiry? expiry)
     {
         _state.Expiries.Set(key, expiry);
-        return _state.Put(key, value);
+        var version = _state.Put(key, value);
+        Changes?.Add(new Change(ChangeKind.Put, key, version, value));
+        return version;
+    }
+
+    private bool Remove(string key, ChangeKind kind, out long version)
+    {
+        var isThere = _state.Remove(key, out version);
+        if (isThere)
+        {
+            Changes?.Add(new Change(kind, key, version));
+        }
+
+        return isThere;
     }
 
     private Outcome Put(string key, byte[] value, KvExpiry? expiry) => value.Length > valueBytesMax
@@ -95,7 +115,7 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
         ? Outcome.Done(Value.OfJson(entry.ValueToKeep), Value.Of(entry.Version))
         : Outcome.Done(Value.Null, Value.Null);
 
-    private Outcome Delete(string key) => _state.Remove(key, out var version)
+    private Outcome Delete(string key) => Remove(key, ChangeKind.Delete, out var version)
         ? Outcome.Done(Value.Of(true), Value.Of(version))
         : Outcome.Done(Value.Of(false), Value.Null);
 

@@ -5,7 +5,7 @@ namespace Csmr.Services.Locks;
 
 /// <summary>
 /// The claims of one lock whose leases have not ended, the oldest first. The first n claims hold the lock if each of them allows n holders. Claims are only added at the end. So a
-/// holder stays one, and no claim overtakes another (L1).
+/// holder stays one, and no claim overtakes another (F1).
 /// </summary>
 /// <param name="Claims">The claims.</param>
 internal readonly record struct LockLine(ImmutableArray<Leased<Claim>> Claims)

@@ -32,6 +32,7 @@ internal static class MoveRules
             return;
         }
 
+        Require(!home.IsFollowed, $"clients can follow the changes of group '{home.Id}', and would miss those of keys that are elsewhere. Take its store out of 'changes' in the manifest first");
         foreach (var operation in plan.Operations)
         {
             if (operation.Steps.FirstOrDefault(step => step.Router.Groups.Contains(home.Id) && !IsAboutOneKey(step)) is { } step)

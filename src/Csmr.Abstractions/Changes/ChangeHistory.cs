@@ -1,0 +1,149 @@
+namespace Csmr.Changes;
+
+/// <summary>
+/// The latest changes of a group. They are no replicated state: each replica makes them from the entries that it executes, and keeps as many as it has room for. They are packed into
+/// blocks, so the garbage collector has little to look at. Not thread-safe.
+/// </summary>
+/// <param name="bytesMax">The memory for them.</param>
+internal sealed class ChangeHistory(int bytesMax = ChangeHistory.BytesDefault)
+{
+    /// <summary>The usual memory for the changes of a group.</summary>
+    public const int BytesDefault = 16 << 20;
+
+    private const int BlockBytes = 8 << 10;
+
+    private readonly WireWriter _writer = new();
+    private readonly List<Block> _blocks = [];
+    private long _bytes;
+    private ChangePosition? _restoredAt;
+
+    // All changes after this position are kept.
+    private ChangePosition _start;
+
+    /// <summary>The position up to which the changes are known.</summary>
+    public ChangePosition End { get; private set; }
+
+    /// <summary>Forgets all changes, and goes on from a position.</summary>
+    public void Restart(ChangePosition position)
+    {
+        _blocks.Clear();
+        (_bytes, _start, End) = (0, position, position);
+    }
+
+    /// <summary>Takes the changes that have become final in an entry, and empties the list.</summary>
+    public void AddEntry(long slot, long timeMs, List<Change> changes)
+    {
+        // Positions of an older log are before the first time of this one.
+        _start = _start.TimeMs == 0 && End.TimeMs == 0 ? _start with { TimeMs = timeMs } : _start;
+        for (var i = 0; i < changes.Count; i++)
+        {
+            Add(new ChangePosition(slot, changes.Count - 1 - i, timeMs), changes[i]);
+        }
+
+        End = new ChangePosition(slot, 0, timeMs);
+        changes.Clear();
+    }
+
+    /// <summary>Takes the next changes from another history.</summary>
+    public void AddPage(ChangePage page)
+    {
+        page.Changes.ForEach(next => Add(next.Position, next.Change));
+        End = page.End;
+    }
+
+    /// <summary>Answers a query.</summary>
+    /// <param name="query">The query.</param>
+    /// <param name="readFrom">Returns the keys from one on, as they are at <see cref="End"/>.</param>
+    public ChangePage Read(ChangeQuery query, Func<string, IEnumerable<Change>> readFrom)
+    {
+        var (after, page, room) = (query.After ?? End, new ChangePage { End = End }, query.Limit * 1024L);
+        if (after.IsBefore(_start) || End.IsBefore(after) || !after.AgreesWith(_start) || !after.AgreesWith(End))
+        {
+            return Refuse(after);
+        }
+
+        foreach (var (position, change) in after == End ? [] : ReadBlocks(after))
+        {
+            if (!after.AgreesWith(position))
+            {
+                return Refuse(after);
+            }
+
+            if (after.IsBefore(position) && query.Needs(change.Key))
+            {
+                if (!Fits(change))
+                {
+                    page.End = page.Changes[^1].Position;
+                    return page;
+                }
+
+                page.Changes.Add((position, change));
+            }
+        }
+
+        if (query.MissingFrom is { } from)
+        {
+            page.Keys.AddRange(readFrom(from).TakeWhile(key => key.Key.StartsWith(query.Prefix, StringComparison.Ordinal) && Fits(key)));
+        }
+
+        return page;
+
+        bool Fits(in Change change)
+        {
+            page.HasMore = room <= 0;
+            room -= Math.Max(1024, change.Key.Length + change.Value.Length);
+            return !page.HasMore;
+        }
+    }
+
+    private ChangePage Refuse(ChangePosition after) => new() { Reset = after.TimeMs <= _restoredAt?.TimeMs ? ChangeKind.Restored : ChangeKind.Lost, End = End };
+
+    private void Add(ChangePosition position, in Change change)
+    {
+        if (change.Kind is ChangeKind.Lost or ChangeKind.Restored)
+        {
+            _restoredAt = change.Kind == ChangeKind.Restored ? position : _restoredAt;
+            Restart(position);
+            return;
+        }
+
+        _writer.Clear();
+        position.Write(_writer);
+        change.Write(_writer);
+        if (_blocks is not [.., var block] || block.Length + _writer.Length > block.Bytes.Length)
+        {
+            _blocks.Add(block = new Block(new byte[Math.Max(Math.Min(BlockBytes, bytesMax / 4), _writer.Length)]));
+            _bytes += block.Bytes.Length;
+        }
+
+        _writer.Written.CopyTo(block.Bytes.AsSpan(block.Length));
+        (block.Length, block.Last) = (block.Length + _writer.Length, position);
+        while (_bytes > bytesMax && _blocks.Count > 1)
+        {
+            (_start, _bytes) = (_blocks[0].Last, _bytes - _blocks[0].Bytes.Length);
+            _blocks.RemoveAt(0);
+        }
+    }
+
+    // Most followers are near the end.
+    private IEnumerable<(ChangePosition Position, Change Change)> ReadBlocks(ChangePosition after)
+    {
+        for (var i = _blocks.FindLastIndex(block => block.Last.IsBefore(after)) + 1; i < _blocks.Count; i++)
+        {
+            for (var reader = new WireReader(_blocks[i].Bytes.AsMemory(0, _blocks[i].Length)); reader.Remaining > 0;)
+            {
+                yield return (ChangePosition.Read(ref reader), Change.Read(ref reader));
+            }
+        }
+    }
+
+    // Written bytes never change, so pages may refer to them.
+    private sealed class Block(byte[] bytes)
+    {
+        public byte[] Bytes => bytes;
+
+        public int Length { get; set; }
+
+        public ChangePosition Last { get; set; }
+    }
+}

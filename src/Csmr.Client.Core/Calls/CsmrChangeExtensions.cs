@@ -1,0 +1,50 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Csmr.Client;
+
+/// <summary>Follows every change of a store.</summary>
+public static class CsmrChangeExtensions
+{
+    internal const string Operation = "$changes";
+
+    private const int WaitSeconds = 10;
+
+    private static readonly CallOptions Options = new() { OnlyReads = true, Timeout = TimeSpan.FromSeconds(WaitSeconds + 5) };
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { Converters = { new JsonStringEnumConverter() } };
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Returns all keys of a store, and then each change, in order. If the cluster does not answer, for example during a restart, the method keeps retrying.</summary>
+    /// <param name="caller">A client.</param>
+    /// <param name="prefix">The prefix of the keys; null for all keys.</param>
+    /// <param name="after">The <see cref="StoreChange.Id"/> of the last event that the program has; null to begin with all keys.</param>
+    /// <param name="store">A store that the manifest lists under <c>changes</c>; null if there is only one.</param>
+    /// <param name="cancellationToken">Ends the enumeration.</param>
+    /// <returns>The events. The enumeration does not end by itself.</returns>
+    /// <exception cref="CsmrException">The call is invalid, the service refuses it, or the client was disposed of.</exception>
+    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
+    public static async IAsyncEnumerable<StoreChange> FollowChangesAsync(
+        this ICsmrCaller caller, string? prefix = null, string? after = null, string? store = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(caller);
+        while (true)
+        {
+            StoreChange[] changes = [];
+            try
+            {
+                var page = await caller.InvokeAsync(Operation, new { store, prefix, after, waitSeconds = WaitSeconds }, Options, cancellationToken).ConfigureAwait(false);
+                (changes, after) = (page.Result.Deserialize<StoreChange[]>(Json)!, page.Field("next").GetString());
+            }
+            catch (CsmrException cause) when (cause is CsmrUnavailableException or CsmrOutcomeUnknownException && cause.InnerException is not ObjectDisposedException)
+            {
+                await Task.Delay(cause.RetryAfter ?? Pause, cancellationToken).ConfigureAwait(false);
+            }
+
+            foreach (var change in changes)
+            {
+                yield return change;
+            }
+        }
+    }
+}

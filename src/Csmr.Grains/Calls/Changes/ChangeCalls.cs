@@ -1,0 +1,98 @@
+using System.Collections.Frozen;
+using Csmr.Changes;
+using Csmr.Client;
+using Csmr.Composition.Plans;
+using Csmr.Grains.Groups;
+
+namespace Csmr.Grains.Calls.Changes;
+
+/// <summary>Answers a client's request for the next changes of a store, and waits if there are none. Thread-safe.</summary>
+/// <param name="plan">The plan.</param>
+/// <param name="groups">The way to the groups.</param>
+/// <param name="levels">Knows whether the groups answer such requests.</param>
+/// <param name="clock">Drives the pauses.</param>
+internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck levels, TimeProvider clock)
+{
+    // The answer must reach the client within the call's time.
+    private const int AnswerMs = 500;
+
+    private readonly FrozenDictionary<GroupId, GroupFeed> _feeds =
+        plan.Groups.Where(static group => group.IsFollowed).ToFrozenDictionary(static group => group.Id, group => new GroupFeed(group.Id, groups, clock));
+
+    /// <summary>Answers a request.</summary>
+    /// <param name="arguments">The arguments of <see cref="ChangeRequest.Entry"/>.</param>
+    /// <param name="timeoutMs">The call's time.</param>
+    /// <param name="cancellationToken">The caller does not wait any more.</param>
+    public async Task<InvocationReply> RunAsync(byte[] arguments, int timeoutMs, CancellationToken cancellationToken)
+    {
+        if (!ChangeRequest.TryRead(plan, arguments, out var request, out var problem) || Follower.Create(request.Store.Groups, request.Prefix, request.After) is not { } follower)
+        {
+            problem ??= ChangeRequest.NoId;
+            return CallReplies.InvalidArgument(problem.Code, problem.Argument, problem.Message);
+        }
+
+        var (store, deadline) = (request.Store.Groups, Environment.TickCount64 + timeoutMs);
+        var waitMs = Math.Min((int)request.Wait.TotalMilliseconds, timeoutMs - AnswerMs);
+        var failure = await levels.RefuseAsync("changes", store, Levels.StreamsChanges, deadline, cancellationToken)
+            ?? await (waitMs > 0 ? WaitAsync(follower, store, waitMs, deadline, cancellationToken) : ReadAsync(follower, store, mayLag: false, deadline, cancellationToken));
+        return failure ?? new InvocationReply { Status = CallStatus.Done, Certainty = Certainty.Done, Body = follower.Finish() };
+    }
+
+    private async Task<InvocationReply?> WaitAsync(Follower follower, IReadOnlyList<GroupId> store, int waitMs, long deadline, CancellationToken cancellationToken)
+    {
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, groups.Stopping);
+        over.CancelAfter(waitMs);
+        var ended = Task.Delay(Timeout.Infinite, over.Token);
+        do
+        {
+            PrefixWait[] waits = [.. store.Select(group => _feeds[group].BeginWait(follower.Prefix))];
+            try
+            {
+                if (await ReadAsync(follower, store, mayLag: true, deadline, cancellationToken) is var failure && (failure is not null || follower.HasEvents))
+                {
+                    return failure;
+                }
+
+                await Task.WhenAny([ended, .. waits.Select(static wait => wait.Task)]);
+            }
+            finally
+            {
+                for (var i = 0; i < waits.Length; i++)
+                {
+                    if (_feeds[store[i]].EndWait(waits[i]) is var (from, to))
+                    {
+                        follower.Skip(i, from, to);
+                    }
+                }
+            }
+        }
+        while (!over.IsCancellationRequested);
+
+        // After an empty page, a client asks again at once.
+        return groups.Stopping.IsCancellationRequested ? CallReplies.NoLeader(store[0], "This silo is stopping.") : null;
+    }
+
+    /// <summary>Gives the follower one page of each group.</summary>
+    /// <returns>The failure; null if all groups have answered.</returns>
+    private async Task<InvocationReply?> ReadAsync(Follower follower, IReadOnlyList<GroupId> store, bool mayLag, long deadline, CancellationToken cancellationToken)
+    {
+        for (var i = 0; follower.Ask(i) is { } query; i++)
+        {
+            var page = mayLag ? _feeds[store[i]].Read(query) : null;
+            if (page is null)
+            {
+                var result = await groups.AskAsync(store[i], query.Pack(), deadline, cancellationToken);
+                if (result.Outcome is not { IsDone: true } answer)
+                {
+                    return CallReplies.NoChanges(store[i], result);
+                }
+
+                page = ChangePage.Read(answer.Fields[0].AsJson());
+            }
+
+            follower.Take(i, page);
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,180 @@
+using Csmr.Changes;
+using Csmr.Grains.Groups;
+using Csmr.Replication.Machine;
+
+namespace Csmr.Grains.Calls.Changes;
+
+/// <summary>
+/// This silo's copy of the latest changes of one group. While clients wait for changes, the silo reads them from the leader once for all of them. A change wakes only the clients whose
+/// prefix it has. Thread-safe.
+/// </summary>
+/// <param name="group">The group.</param>
+/// <param name="groups">The way to it.</param>
+/// <param name="clock">Drives the pauses.</param>
+internal sealed class GroupFeed(GroupId group, GroupClient groups, TimeProvider clock)
+{
+    private const int ReadMs = 5_000;
+
+    // A client waits again soon after it got events.
+    private const int IdleMs = 30_000;
+
+    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(200);
+    private static readonly byte[] AllKeys = TransferOperations.Pack("range");
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, PrefixWait> _waits = new(StringComparer.Ordinal);
+    private readonly HashSet<int> _prefixLengths = [];
+    private ChangeHistory? _history;
+    private bool _isRunning;
+    private long _usedAtMs;
+
+    /// <summary>Answers a query from the copy; null if the leader has to answer it.</summary>
+    public ChangePage? Read(ChangeQuery query)
+    {
+        lock (_lock)
+        {
+            return query.MissingFrom is null && _history?.Read(query, static _ => []) is { Reset: null } page ? page : null;
+        }
+    }
+
+    /// <summary>Begins to wait for a change under a prefix. Call it before reading, so that no change comes between.</summary>
+    public PrefixWait BeginWait(string prefix)
+    {
+        lock (_lock)
+        {
+            if (!_waits.TryGetValue(prefix, out var wait))
+            {
+                _waits.Add(prefix, wait = new PrefixWait(prefix, _history?.End));
+                _prefixLengths.Add(prefix.Length);
+            }
+
+            wait.Clients++;
+            _usedAtMs = Environment.TickCount64;
+            if (!_isRunning)
+            {
+                _isRunning = true;
+
+                // The feed belongs to no call, and to no trace.
+                using (ExecutionContext.SuppressFlow())
+                {
+                    _ = Task.Run(RunAsync);
+                }
+            }
+
+            return wait;
+        }
+    }
+
+    /// <summary>Ends a client's wait.</summary>
+    /// <returns>Positions between which no key with the prefix has changed; null if there are none. So the client of a quiet prefix does not fall behind in a busy store.</returns>
+    public (ChangePosition From, ChangePosition To)? EndWait(PrefixWait wait)
+    {
+        lock (_lock)
+        {
+            _usedAtMs = Environment.TickCount64;
+            if (--wait.Clients == 0 && !wait.Task.IsCompleted)
+            {
+                _waits.Remove(wait.Prefix);
+            }
+
+            return (wait.Since, wait.Task.IsCompleted ? wait.QuietUntil : _history?.End) is ({ } from, { } to) ? (from, to) : null;
+        }
+    }
+
+    private async Task RunAsync()
+    {
+        while (GoesOn(out var after))
+        {
+            var query = new ChangeQuery(after, "", null, ChangeQuery.LimitMax);
+            var answer = (await groups.AskAsync(group, query.Pack(), Environment.TickCount64 + ReadMs, CancellationToken.None)).Outcome;
+            var page = answer is { IsDone: true } ? ChangePage.Read(answer.Fields[0].AsJson()) : null;
+            if (answer is not null)
+            {
+                Take(page);
+            }
+
+            if (page is null || (!page.HasMore && !await groups.WatchAsync(group, page.End.Slot, AllKeys, waitedMs: null, groups.Stopping)))
+            {
+                await Task.Delay(PauseAfterFailure, clock);
+            }
+        }
+    }
+
+    private bool GoesOn(out ChangePosition? after)
+    {
+        lock (_lock)
+        {
+            _isRunning = !groups.Stopping.IsCancellationRequested && (_waits.Count > 0 || Environment.TickCount64 - _usedAtMs < IdleMs);
+            _history = _isRunning ? _history : null;
+            after = _history?.End;
+            return _isRunning;
+        }
+    }
+
+    /// <summary>Takes the leader's answer; null if it has refused.</summary>
+    private void Take(ChangePage? page)
+    {
+        lock (_lock)
+        {
+            if (_history is null || page is not { Reset: null })
+            {
+                // The copy has a gap. Each client asks the leader, which knows what the client has missed.
+                foreach (var wait in _waits.Values)
+                {
+                    wait.Wake(_history?.End);
+                }
+
+                _waits.Clear();
+                _history = page is null ? null : new ChangeHistory();
+                _history?.Restart(page!.End);
+                return;
+            }
+
+            var before = _history.End;
+            _history.AddPage(page);
+            foreach (var (position, change) in page.Changes)
+            {
+                Wake(change.Key, before);
+                before = position;
+            }
+
+            if (_waits.Count == 0)
+            {
+                _prefixLengths.Clear();
+            }
+        }
+    }
+
+    private void Wake(string key, ChangePosition quietUntil)
+    {
+        var waits = _waits.GetAlternateLookup<ReadOnlySpan<char>>();
+        foreach (var length in _prefixLengths)
+        {
+            if (length <= key.Length && waits.Remove(key.AsSpan(0, length), out _, out var wait))
+            {
+                wait.Wake(quietUntil);
+            }
+        }
+    }
+}
+
+/// <summary>The wait of all clients with one prefix for its next change. Used under the lock of its feed.</summary>
+/// <param name="prefix">The prefix.</param>
+/// <param name="since">The position of the feed when the wait began; null if it had none.</param>
+internal sealed class PrefixWait(string prefix, ChangePosition? since) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+{
+    public string Prefix => prefix;
+
+    public ChangePosition? Since => since;
+
+    /// <summary>The position before the change that ended the wait.</summary>
+    public ChangePosition? QuietUntil { get; private set; }
+
+    public int Clients { get; set; }
+
+    public void Wake(ChangePosition? quietUntil)
+    {
+        QuietUntil = quietUntil;
+        SetResult();
+    }
+}
