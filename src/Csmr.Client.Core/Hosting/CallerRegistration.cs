@@ -25,6 +25,7 @@ internal static class CallerRegistration
             .AddTyped<IRecordLog>(findService)
             .AddTyped<IJobQueue>(findService)
             .AddTyped<IRegistry>(findService)
+            .AddTyped<ISchedules>(findService)
             .AddTyped<ICounter>(findService)
             .AddTyped<IRandomSource>(findService);
     }

@@ -5,7 +5,7 @@ namespace Csmr.Client;
 /// </summary>
 public sealed class HeldLock : KeptLease
 {
-    internal HeldLock(LockKeeper keeper, CancellationTokenSource lost, long token)
+    internal HeldLock(LeaseKeeper keeper, CancellationTokenSource lost, long token)
         : base(keeper, lost) => Token = token;
 
     /// <summary>The fencing token. It is larger than the token of every earlier holder.</summary>

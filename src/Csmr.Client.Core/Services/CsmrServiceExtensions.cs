@@ -15,13 +15,14 @@ public static class CsmrServiceExtensions
         [typeof(IRecordLog)] = static caller => new RecordLog(caller),
         [typeof(IJobQueue)] = static caller => new JobQueue(caller),
         [typeof(IRegistry)] = static caller => new Registry(caller),
+        [typeof(ISchedules)] = static caller => new Schedules(caller),
         [typeof(ICounter)] = static caller => new Counter(caller),
         [typeof(IRandomSource)] = static caller => new RandomSource(caller),
     }.ToFrozenDictionary();
 
     /// <summary>Creates a typed client for a service.</summary>
     /// <typeparam name="T">
-    /// <see cref="IKeyValueStore"/>, <see cref="ILockService"/>, <see cref="IRecordLog"/>, <see cref="IJobQueue"/>, <see cref="IRegistry"/>, <see cref="ICounter"/> or <see cref="IRandomSource"/>.
+    /// <see cref="IKeyValueStore"/>, <see cref="ILockService"/>, <see cref="IRecordLog"/>, <see cref="IJobQueue"/>, <see cref="IRegistry"/>, <see cref="ISchedules"/>, <see cref="ICounter"/> or <see cref="IRandomSource"/>.
     /// </typeparam>
     /// <param name="caller">A client (sends each call once) or a session (retries, and each call is executed once).</param>
     /// <param name="service">The exposed service; null if the names of its operations are unique.</param>
@@ -68,6 +69,23 @@ public static class CsmrServiceExtensions
         ArgumentNullException.ThrowIfNull(locks);
         ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
         return LockKeeper.TakeAsync(locks, key, lease ?? LeaseDefault, wait, TimeProvider.System, cancellationToken);
+    }
+
+    /// <summary>Claims a lock, waits for its turn, and holds it like <see cref="HoldAsync"/>. Callers get the lock in the order of their claims.</summary>
+    /// <param name="locks">The lock service of a client. The composition must expose <c>claim</c>, <c>check</c> and <c>release</c>.</param>
+    /// <param name="key">The lock's name.</param>
+    /// <param name="mode">How many may hold the lock at once; <see cref="LockMode.Exclusive"/> if null.</param>
+    /// <param name="lease">The time after which the claim ends if this process stops: from 2 s to a day; 30 s if null.</param>
+    /// <param name="cancellationToken">Cancels the wait, and gives the claim back.</param>
+    /// <returns>The lock. Keep it in an <c>await using</c>: if the program loses its last reference to it, the renewals stop.</returns>
+    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
+    /// <exception cref="CsmrException">The call is invalid, or the lock has too many claims. Calls without a leader are retried.</exception>
+    public static Task<HeldLock> HoldInTurnAsync(this ILockService locks, string key, LockMode? mode = null, TimeSpan? lease = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(locks);
+        var taking = ClaimKeeper.TakeAsync(locks, key, mode ?? LockMode.Exclusive, lease ?? LeaseDefault, cancellationToken);
+        (locks as LockService)?.Owner?.Work.Add(taking);
+        return taking;
     }
 
     /// <summary>Registers a value and keeps it registered until you dispose of the result. The lease is renewed meanwhile.</summary>

@@ -56,6 +56,105 @@ public interface IJobQueue
     /// <returns>Whether the caller still had the job.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<bool> AbandonAsync(string queue, TakenJob job, long? delaySeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Puts a job into a queue, with a priority or an order key.</summary>
+    /// <typeparam name="T">The type of the value, written as JSON.</typeparam>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="body">The content of the job; not null.</param>
+    /// <param name="job">When workers get the job.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The job's number, and whether it is new.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<EnqueuedJob> SubmitAsync<T>(string queue, T body, JobOptions job, CallOptions? options = null, CancellationToken cancellationToken = default)
+        where T : notnull => throw new NotSupportedException();
+
+    /// <summary>Takes the first ready jobs. It can wait as <see cref="TakeAsync"/> does.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="limit">The maximum number of jobs: 1 to 100.</param>
+    /// <param name="leaseSeconds">The time after which another worker can take them; the service's default if null.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The jobs; none if no job is ready.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<IReadOnlyList<TakenJob>> TakeManyAsync(
+        string queue, int limit, long? leaseSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Completes several jobs.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="jobs">The jobs, at most 100.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>For each job, whether the caller still had it.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<IReadOnlyList<bool>> CompleteManyAsync(
+        string queue, IReadOnlyCollection<TakenJob> jobs, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Completes a job and stores its result.</summary>
+    /// <typeparam name="T">The type of the value, written as JSON.</typeparam>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="job">The job.</param>
+    /// <param name="result">The result; not null.</param>
+    /// <param name="ttlSeconds">How long the queue keeps the result; a day if null.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>Whether the caller still had the job.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<bool> CompleteWithResultAsync<T>(
+        string queue, TakenJob job, T result, long? ttlSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default)
+        where T : notnull => throw new NotSupportedException();
+
+    /// <summary>Gives a job back like <see cref="AbandonAsync"/>. If this was its last attempt, the queue stores the reason.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="job">The job.</param>
+    /// <param name="reason">Why the attempt failed. The first 1,024 characters are sent.</param>
+    /// <param name="delaySeconds">The time before a worker can take the job again; none if null.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>Whether the caller still had the job.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<bool> FailAsync(string queue, TakenJob job, string reason, long? delaySeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Reads the result or the state of a job. To wait for the result, set <see cref="CallOptions.WaitWhile"/> to <see cref="AnswerTag.None"/>.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="job">The job's number.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>Null if the queue has neither the job nor its result.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<JobResult?> GetResultAsync(string queue, long job, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Lists the first 100 dead jobs.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The jobs, in the order in which they died.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<IReadOnlyList<DeadJob>> ListDeadAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Makes a dead job ready again.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="job">The job's number.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>Whether it was dead, and the queue had room for it.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<bool> RedriveAsync(string queue, long job, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Makes all dead jobs ready again, as far as the queue has room.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The number of jobs.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<long> RedriveAllAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
 }
 
 /// <summary>A job in a queue.</summary>
@@ -76,4 +175,38 @@ public sealed record TakenJob(long Job, JsonElement Body, long Token, long Attem
     /// <returns>The value.</returns>
     /// <exception cref="JsonException">The body cannot be read as this type.</exception>
     public T? As<T>() => Body.Deserialize<T>(JsonArguments.Options);
+}
+
+/// <summary>Says when workers get a job.</summary>
+public sealed record JobOptions
+{
+    /// <summary>An id that prevents duplicates: the job is added only if the queue has no job with it.</summary>
+    public string? Id { get; init; }
+
+    /// <summary>The time before a worker can take the job.</summary>
+    public long? DelaySeconds { get; init; }
+
+    /// <summary>Ready jobs with a higher priority are taken first; 0 if null.</summary>
+    public long? Priority { get; init; }
+
+    /// <summary>Jobs with the same order key are taken one at a time, in the order in which they were added.</summary>
+    public string? OrderKey { get; init; }
+}
+
+/// <summary>A job whose last attempt has failed.</summary>
+/// <param name="Job">The job's number.</param>
+/// <param name="Body">The content of the job as JSON.</param>
+/// <param name="Reason">Why it failed; empty if that was not stored.</param>
+public sealed record DeadJob(long Job, JsonElement Body, string Reason);
+
+/// <summary>What has become of a job.</summary>
+/// <param name="State"><c>ready</c>, <c>delayed</c>, <c>taken</c>, <c>dead</c> or <c>done</c>.</param>
+/// <param name="Value">The result; JSON null unless the job is done.</param>
+/// <param name="Reason">Why the job is dead; null if it is not.</param>
+public sealed record JobResult(string State, JsonElement Value, string? Reason)
+{
+    /// <summary>Reads the result as a value of a type, with member names in camel case.</summary>
+    /// <typeparam name="T">The type.</typeparam>
+    /// <returns>The value.</returns>
+    public T? As<T>() => Value.Deserialize<T>(JsonArguments.Options);
 }

@@ -68,6 +68,94 @@ public interface IKeyValueStore
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<KeyRange> RangeAsync(
         string? from = null, string? to = null, long? limit = null, CallOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Sets the value of a key, which is deleted after a time.</summary>
+    /// <typeparam name="T">The type of the value, written as JSON.</typeparam>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The new value; not null.</param>
+    /// <param name="ttlSeconds">The time to live.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The key's new version.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<long> PutExpiringAsync<T>(string key, T value, long ttlSeconds, CallOptions? options = null, CancellationToken cancellationToken = default)
+        where T : notnull => throw new NotSupportedException();
+
+    /// <summary>Starts a new time to live of a key. Its value and version stay.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="ttlSeconds">The time to live; 0 for no end, null for as long as before.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>Whether the key exists.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<bool> TouchAsync(string key, long? ttlSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Lists the keys with a prefix and their values, in order. It reads them a page at a time.</summary>
+    /// <param name="prefix">The prefix of the keys.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The items.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    IAsyncEnumerable<KeyRangeItem> ListAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Lists the keys with a prefix without their values, in order. It reads them a page at a time.</summary>
+    /// <param name="prefix">The prefix of the keys.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The keys.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    IAsyncEnumerable<string> ListKeysAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Counts the keys with a prefix, 100,000 at a time.</summary>
+    /// <param name="prefix">The prefix of the keys.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The number of keys.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<long> CountAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Removes the keys with a prefix, 10,000 at a time. An idempotency key gets the number of each call as a suffix.</summary>
+    /// <param name="prefix">The prefix of the keys; not empty.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The number of removed keys.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<long> DeleteAllAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Reads several keys at one moment.</summary>
+    /// <param name="keys">The keys, at most 256.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The keys that exist, in the given order.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<IReadOnlyList<KeyRangeItem>> GetManyAsync(IReadOnlyCollection<string> keys, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Sets the values of several keys, all or none.</summary>
+    /// <typeparam name="T">The type of the value, written as JSON.</typeparam>
+    /// <param name="values">The values by their keys, at most 256.</param>
+    /// <param name="ttlSeconds">The time to live; null for no end.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The new version of each key.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<IReadOnlyDictionary<string, long>> PutManyAsync<T>(
+        IReadOnlyDictionary<string, T> values, long? ttlSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default)
+        where T : notnull => throw new NotSupportedException();
+
+    /// <summary>Removes several keys at one moment.</summary>
+    /// <param name="keys">The keys, at most 256.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The number of keys that existed.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<long> DeleteManyAsync(IReadOnlyCollection<string> keys, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
 }
 
 /// <summary>A value with its version.</summary>

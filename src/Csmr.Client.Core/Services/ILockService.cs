@@ -49,7 +49,7 @@ public interface ILockService
     /// <param name="key">The lock's name.</param>
     /// <param name="owner">The owner's name; null for the caller's session.</param>
     /// <param name="leaseSeconds">
-    /// The new lease; the service's default if null, not the previous lease. Usually the default is a lock without a lease, which is held until it is released.
+    /// The new lease; as long as the previous one if null. Before a cluster's upgrade to level 7 is finished, null means the service's default.
     /// </param>
     /// <param name="token">The token from acquire, to renew only this grant.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
@@ -80,6 +80,19 @@ public interface ILockService
     /// <returns>The holder.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<LockHolder> QueryAsync(string key, CallOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Claims a lock, or renews the lease of a claim. Owners get the lock in the order of their claims. <see cref="CsmrServiceExtensions.HoldInTurnAsync"/> also waits and renews.</summary>
+    /// <param name="key">The lock's name.</param>
+    /// <param name="owner">The owner's name.</param>
+    /// <param name="mode">How many may hold the lock at once.</param>
+    /// <param name="leaseSeconds">The time after which the claim ends; as long as before if null.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The token and the lease of the claim, also if it does not hold the lock yet.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<LockGrant> ClaimAsync(
+        string key, string owner, LockMode mode, long? leaseSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
 }
 
 /// <summary>The result of taking or renewing a lock.</summary>

@@ -1,19 +1,28 @@
+using System.Text.Json;
+
 namespace Csmr.Client;
 
 /// <inheritdoc cref="IJobQueue"/>
 internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
 {
-    async Task<EnqueuedJob> IJobQueue.EnqueueAsync<T>(string queue, T body, string? id, long? delaySeconds, CallOptions? options, CancellationToken cancellationToken)
+    // The queue takes 4,096 bytes.
+    private const int ReasonCharsMax = 1024;
+
+    Task<EnqueuedJob> IJobQueue.EnqueueAsync<T>(string queue, T body, string? id, long? delaySeconds, CallOptions? options, CancellationToken cancellationToken) =>
+        ((IJobQueue)this).SubmitAsync(queue, body, new JobOptions { Id = id, DelaySeconds = delaySeconds }, options, cancellationToken);
+
+    async Task<EnqueuedJob> IJobQueue.SubmitAsync<T>(string queue, T body, JobOptions job, CallOptions? options, CancellationToken cancellationToken)
     {
+        ArgumentNullException.ThrowIfNull(job);
         var answer = await caller.InvokeAsync(
-            "enqueue", options, cancellationToken, ("queue", queue), ("body", DeclaredValue.ToArgument(body)), ("id", id), ("delaySeconds", delaySeconds)).ConfigureAwait(false);
+            "enqueue", options, cancellationToken, ("queue", queue), ("body", DeclaredValue.ToArgument(body)), ("id", job.Id), ("delaySeconds", job.DelaySeconds), ("priority", job.Priority), ("orderKey", job.OrderKey))
+            .ConfigureAwait(false);
         return new EnqueuedJob(answer.Result.GetInt64(), answer.Field("isNew").GetBoolean());
     }
 
     async Task<TakenJob?> IJobQueue.TakeAsync(string queue, long? leaseSeconds, CallOptions? options, CancellationToken cancellationToken)
     {
-        // If the caller has given up, a job in a late answer would stay taken until its lease ends. With an idempotency key, the caller can still ask for it.
-        var given = options?.IdempotencyKey is null ? (options ?? new CallOptions()) with { OnLateAnswer = late => ReleaseLateAsync(queue, late) } : options;
+        var given = ServiceCaller.GiveBackIfLate(options, late => ReleaseLateAsync(queue, ParseJob(late)));
         return ParseJob(await caller.InvokeAsync("take", given, cancellationToken, ("queue", queue), ("leaseSeconds", leaseSeconds)).ConfigureAwait(false));
     }
 
@@ -39,13 +48,64 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
         return answer.Result.GetBoolean();
     }
 
+    async Task<IReadOnlyList<TakenJob>> IJobQueue.TakeManyAsync(string queue, int limit, long? leaseSeconds, CallOptions? options, CancellationToken cancellationToken)
+    {
+        var given = ServiceCaller.GiveBackIfLate(options, late => Task.WhenAll(ParseJobs(late).Select(job => ReleaseLateAsync(queue, job))));
+        return ParseJobs(await caller.InvokeAsync("take-many", given, cancellationToken, ("queue", queue), ("limit", limit), ("leaseSeconds", leaseSeconds)).ConfigureAwait(false));
+    }
+
+    async Task<IReadOnlyList<bool>> IJobQueue.CompleteManyAsync(string queue, IReadOnlyCollection<TakenJob> jobs, CallOptions? options, CancellationToken cancellationToken)
+    {
+        var items = jobs.Select(static job => new { job.Job, job.Token }).ToArray();
+        return (await caller.InvokeAsync("complete-many", options, cancellationToken, ("queue", queue), ("jobs", items)).ConfigureAwait(false)).ResultAs<bool[]>()!;
+    }
+
+    async Task<bool> IJobQueue.CompleteWithResultAsync<T>(string queue, TakenJob job, T result, long? ttlSeconds, CallOptions? options, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(job);
+        var answer = await caller.InvokeAsync(
+            "complete", options, cancellationToken, ("queue", queue), ("job", job.Job), ("token", job.Token), ("value", DeclaredValue.ToArgument(result)), ("ttlSeconds", ttlSeconds)).ConfigureAwait(false);
+        return answer.Result.GetBoolean();
+    }
+
+    async Task<bool> IJobQueue.FailAsync(string queue, TakenJob job, string reason, long? delaySeconds, CallOptions? options, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(job);
+        var text = string.Concat(reason.EnumerateRunes().Take(ReasonCharsMax));
+        var answer = await caller.InvokeAsync(
+            "abandon", options, cancellationToken, ("queue", queue), ("job", job.Job), ("token", job.Token), ("delaySeconds", delaySeconds), ("reason", text)).ConfigureAwait(false);
+        return answer.Result.GetBoolean();
+    }
+
+    async Task<JobResult?> IJobQueue.GetResultAsync(string queue, long job, CallOptions? options, CancellationToken cancellationToken)
+    {
+        var answer = await caller.ReadAsync("result-of", options, cancellationToken, ("queue", queue), ("job", job)).ConfigureAwait(false);
+        return answer.Field("state").GetString() is { } state ? new JobResult(state, answer.Result, answer.Field("reason").GetString()) : null;
+    }
+
+    async Task<IReadOnlyList<DeadJob>> IJobQueue.ListDeadAsync(string queue, CallOptions? options, CancellationToken cancellationToken)
+    {
+        var answer = await caller.ReadAsync("dead", options, cancellationToken, ("queue", queue)).ConfigureAwait(false);
+        var hasReasons = answer.Json.TryGetProperty("reasons", out var reasons) && reasons.ValueKind == JsonValueKind.Array;
+        return [.. answer.Result.EnumerateArray().Select((job, i) => new DeadJob(job.GetProperty("job").GetInt64(), job.GetProperty("body"), hasReasons ? reasons[i].GetString()! : ""))];
+    }
+
+    async Task<bool> IJobQueue.RedriveAsync(string queue, long job, CallOptions? options, CancellationToken cancellationToken) =>
+        (await caller.InvokeAsync("redrive", options, cancellationToken, ("queue", queue), ("job", job)).ConfigureAwait(false)).Result.GetBoolean();
+
+    async Task<long> IJobQueue.RedriveAllAsync(string queue, CallOptions? options, CancellationToken cancellationToken) =>
+        (await caller.InvokeAsync("redrive-all", options, cancellationToken, ("queue", queue)).ConfigureAwait(false)).Result.GetInt64();
+
+    private static TakenJob[] ParseJobs(CallResult answer) => answer.Field("expiresAtMs").AsTime() is not { } end ? [] :
+        [.. answer.Result.EnumerateArray().Select(job => new TakenJob(job.GetProperty("job").GetInt64(), job.GetProperty("body"), job.GetProperty("token").GetInt64(), job.GetProperty("attempt").GetInt64(), end))];
+
     private static TakenJob? ParseJob(CallResult answer) => answer.Result.AsLong() is { } job
         ? new TakenJob(job, answer.Field("body"), answer.Field("token").GetInt64(), answer.Field("attempt").GetInt64(), answer.Field("expiresAtMs").AsTime()!.Value)
         : null;
 
-    private async Task ReleaseLateAsync(string queue, CallResult late)
+    private async Task ReleaseLateAsync(string queue, TakenJob? job)
     {
-        if (ParseJob(late) is not { } job)
+        if (job is null)
         {
             return;
         }

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 
 namespace Csmr.Client;
@@ -5,6 +7,8 @@ namespace Csmr.Client;
 /// <inheritdoc cref="IKeyValueStore"/>
 internal sealed class KeyValueStore(ServiceCaller caller) : IKeyValueStore
 {
+    private const long PageItems = 1000;
+
     async Task<long> IKeyValueStore.PutAsync<T>(string key, T value, CallOptions? options, CancellationToken cancellationToken)
     {
         var answer = await caller.InvokeAsync("put", options, cancellationToken, ("key", key), ("value", DeclaredValue.ToArgument(value))).ConfigureAwait(false);
@@ -35,6 +39,61 @@ internal sealed class KeyValueStore(ServiceCaller caller) : IKeyValueStore
     {
         var answer = await caller.ReadAsync("range", options, cancellationToken, ("from", from), ("to", to), ("limit", limit)).ConfigureAwait(false);
         return new KeyRange([.. answer.Result.EnumerateArray().Select(ParseItem)], answer.Field("next").GetString());
+    }
+
+    async Task<long> IKeyValueStore.PutExpiringAsync<T>(string key, T value, long ttlSeconds, CallOptions? options, CancellationToken cancellationToken)
+    {
+        var answer = await caller.InvokeAsync("put", options, cancellationToken, ("key", key), ("value", DeclaredValue.ToArgument(value)), ("ttlSeconds", ttlSeconds)).ConfigureAwait(false);
+        return answer.Field("version").GetInt64();
+    }
+
+    async Task<bool> IKeyValueStore.TouchAsync(string key, long? ttlSeconds, CallOptions? options, CancellationToken cancellationToken) =>
+        (await caller.InvokeAsync("touch", options, cancellationToken, ("key", key), ("ttlSeconds", ttlSeconds)).ConfigureAwait(false)).Result.GetBoolean();
+
+    IAsyncEnumerable<KeyRangeItem> IKeyValueStore.ListAsync(string prefix, CallOptions? options, CancellationToken cancellationToken) =>
+        ReadPagesAsync("range", prefix, PageItems, options, cancellationToken).SelectMany(static page => page.EnumerateArray().Select(ParseItem));
+
+    IAsyncEnumerable<string> IKeyValueStore.ListKeysAsync(string prefix, CallOptions? options, CancellationToken cancellationToken) =>
+        ReadPagesAsync("keys", prefix, PageItems, options, cancellationToken).SelectMany(static page => page.EnumerateArray().Select(static key => key.GetString()!));
+
+    Task<long> IKeyValueStore.CountAsync(string prefix, CallOptions? options, CancellationToken cancellationToken) =>
+        ReadPagesAsync("count", prefix, limit: null, options, cancellationToken).Select(static page => page.GetInt64()).SumAsync(cancellationToken).AsTask();
+
+    async Task<long> IKeyValueStore.DeleteAllAsync(string prefix, CallOptions? options, CancellationToken cancellationToken)
+    {
+        for (long call = 1, count = 0; ; call++)
+        {
+            var given = options?.IdempotencyKey is { } key ? options with { IdempotencyKey = string.Create(CultureInfo.InvariantCulture, $"{key}/{call}") } : options;
+            var answer = await caller.InvokeAsync("delete-all", given, cancellationToken, ("prefix", prefix)).ConfigureAwait(false);
+            count += answer.Result.GetInt64();
+            if (answer.Field("isWhole").GetBoolean())
+            {
+                return count;
+            }
+        }
+    }
+
+    async Task<IReadOnlyList<KeyRangeItem>> IKeyValueStore.GetManyAsync(IReadOnlyCollection<string> keys, CallOptions? options, CancellationToken cancellationToken) =>
+        [.. (await caller.ReadAsync("get-many", options, cancellationToken, ("keys", keys)).ConfigureAwait(false)).Result.EnumerateArray().Select(ParseItem)];
+
+    async Task<IReadOnlyDictionary<string, long>> IKeyValueStore.PutManyAsync<T>(IReadOnlyDictionary<string, T> values, long? ttlSeconds, CallOptions? options, CancellationToken cancellationToken)
+    {
+        var items = values.Select(static pair => new { key = pair.Key, value = DeclaredValue.ToArgument(pair.Value) }).ToArray();
+        var answer = await caller.InvokeAsync("put-many", options, cancellationToken, ("items", items), ("ttlSeconds", ttlSeconds)).ConfigureAwait(false);
+        return answer.Result.EnumerateArray().ToDictionary(static item => item.GetProperty("key").GetString()!, static item => item.GetProperty("version").GetInt64(), StringComparer.Ordinal);
+    }
+
+    async Task<long> IKeyValueStore.DeleteManyAsync(IReadOnlyCollection<string> keys, CallOptions? options, CancellationToken cancellationToken) =>
+        (await caller.InvokeAsync("delete-many", options, cancellationToken, ("keys", keys)).ConfigureAwait(false)).Result.GetInt64();
+
+    private async IAsyncEnumerable<JsonElement> ReadPagesAsync(string operation, string prefix, long? limit, CallOptions? options, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        for (var from = ""; from is not null;)
+        {
+            var page = await caller.ReadAsync(operation, options, cancellationToken, ("from", from), ("prefix", prefix), ("limit", limit)).ConfigureAwait(false);
+            from = page.Field("next").GetString();
+            yield return page.Result;
+        }
     }
 
     private static ConditionalWrite ParseWrite(CallResult answer) => new(answer.Result.GetBoolean(), answer.Field("version").GetInt64());

@@ -71,6 +71,14 @@ internal sealed class LockService(ServiceCaller caller) : ILockService
             answer.Result.GetBoolean(), answer.Field("owner").GetString(), answer.Field("token").AsLong(), answer.Field("expiresAtMs").AsTime());
     }
 
+    async Task<LockGrant> ILockService.ClaimAsync(string key, string owner, LockMode mode, long? leaseSeconds, CallOptions? options, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(mode);
+        var answer = await caller.InvokeAsync(
+            "claim", options, cancellationToken, ("key", key), ("owner", owner), ("leaseSeconds", leaseSeconds), mode.Places is { } places ? ("places", places) : ("shared", true)).ConfigureAwait(false);
+        return new LockGrant(answer.Field("isHeld").GetBoolean(), answer.Result.GetInt64(), answer.Field("expiresAtMs").AsTime());
+    }
+
     private async Task ReleaseLateAsync(string key, CallResult late)
     {
         if (ParseGrant(late) is { IsHeld: true, Token: { } token })

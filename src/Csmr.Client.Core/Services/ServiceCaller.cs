@@ -31,6 +31,10 @@ internal sealed class ServiceCaller(ICsmrCaller caller, string? service, IReadOn
     /// <summary>Starts a transaction.</summary>
     public CsmrTransaction NewTransaction() => caller.NewTransaction();
 
+    /// <summary>If the caller has given up, a job in a late answer would stay taken until its lease ends. With an idempotency key, the caller can still ask for it.</summary>
+    public static CallOptions GiveBackIfLate(CallOptions? options, Func<CallResult, Task> giveBack) =>
+        options?.IdempotencyKey is null ? (options ?? new CallOptions()) with { OnLateAnswer = giveBack } : options;
+
     /// <summary>Returns the arguments that are not null. For the others, the operation's default applies.</summary>
     public static Dictionary<string, object?> WithoutNulls(params ReadOnlySpan<(string Name, object? Value)> arguments)
     {

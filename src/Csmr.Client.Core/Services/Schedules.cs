@@ -1,0 +1,53 @@
+namespace Csmr.Client;
+
+/// <inheritdoc cref="ISchedules"/>
+internal sealed class Schedules(ServiceCaller caller) : ISchedules
+{
+    async Task<bool> ISchedules.ScheduleAsync(string queue, string name, CronSchedule schedule, CallOptions? options, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(schedule);
+        var answer = await caller.InvokeAsync(
+            "schedule",
+            options,
+            cancellationToken,
+            [("queue", queue), ("name", name), ("cron", schedule.Cron), ("timeZone", schedule.TimeZone), ("body", schedule.Body), ("missed", schedule.Missed.ToString()), ("graceSeconds", schedule.GraceSeconds)])
+            .ConfigureAwait(false);
+        return answer.Field("isNew").GetBoolean();
+    }
+
+    async Task<bool> ISchedules.UnscheduleAsync(string queue, string name, CallOptions? options, CancellationToken cancellationToken) =>
+        (await caller.InvokeAsync("unschedule", options, cancellationToken, ("queue", queue), ("name", name)).ConfigureAwait(false)).Result.GetBoolean();
+
+    async Task<TakenRun?> ISchedules.TakeAsync(string queue, long? leaseSeconds, CallOptions? options, CancellationToken cancellationToken)
+    {
+        var given = ServiceCaller.GiveBackIfLate(options, late => ReleaseLateAsync(queue, late));
+        return ParseRun(await caller.InvokeAsync("take-run", given, cancellationToken, ("queue", queue), ("leaseSeconds", leaseSeconds)).ConfigureAwait(false));
+    }
+
+    async Task<DateTimeOffset?> ISchedules.ExtendAsync(string queue, TakenRun run, long? leaseSeconds, CallOptions? options, CancellationToken cancellationToken) =>
+        (await CallAsync("extend-run", queue, run, ("leaseSeconds", leaseSeconds), options, cancellationToken).ConfigureAwait(false)).Field("expiresAtMs").AsTime();
+
+    async Task<bool> ISchedules.CompleteAsync(string queue, TakenRun run, CallOptions? options, CancellationToken cancellationToken) =>
+        (await CallAsync("complete-run", queue, run, default, options, cancellationToken).ConfigureAwait(false)).Result.GetBoolean();
+
+    async Task<bool> ISchedules.AbandonAsync(string queue, TakenRun run, long? delaySeconds, CallOptions? options, CancellationToken cancellationToken) =>
+        (await CallAsync("abandon-run", queue, run, ("delaySeconds", delaySeconds), options, cancellationToken).ConfigureAwait(false)).Result.GetBoolean();
+
+    private static TakenRun? ParseRun(CallResult answer) => answer.Result.GetString() is { } name
+        ? new TakenRun(name, answer.Field("dueAtMs").AsTime()!.Value, answer.Field("body"), answer.Field("token").GetInt64(), answer.Field("attempt").GetInt64(), answer.Field("expiresAtMs").AsTime()!.Value)
+        : null;
+
+    private Task<CallResult> CallAsync(string operation, string queue, TakenRun run, (string Name, object? Value) further, CallOptions? options, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(run);
+        return caller.InvokeAsync(operation, options, cancellationToken, ("queue", queue), ("name", run.Name), ("token", run.Token), further);
+    }
+
+    private async Task ReleaseLateAsync(string queue, CallResult late)
+    {
+        if (ParseRun(late) is { } run)
+        {
+            await ((Task)((ISchedules)this).AbandonAsync(queue, run)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}
