@@ -83,6 +83,9 @@ public static class CompositeCost
         expose: [api]
         """;
 
+    // The run time compiles the code that is used most again, and a server gets faster meanwhile.
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(25);
+
     private static readonly CallKind Plain = new("plain put", static random => ("put", Put("a", random)));
     private static readonly CallKind Independent = new("put + append, independent", static random => ("independent", Put("a", random)));
     private static readonly CallKind Atomic = new("put + append, atomic", static random => ("atomic", Put("a", random)));
@@ -116,7 +119,7 @@ public static class CompositeCost
         await using var server = await ServerProcess.StartReadyAsync("--manifest", manifest, "--data", Path.Combine(directory.Path, "data"));
         using var loop = new RestLoop(server.Http.BaseAddress!);
         var cells = new Dictionary<(string Row, bool IsAlone), List<Measured>>();
-        await loop.MeasureAsync(Atomic, options.Clients, options.Time);
+        await loop.MeasureAsync(Atomic, options.Clients, WarmUp);
         for (var round = 1; round <= options.Rounds; round++)
         {
             foreach (var kind in new[] { Plain, Independent, Atomic, Four, Kept, Undone, Refused })
@@ -148,6 +151,54 @@ public static class CompositeCost
                 measured = measured with { Entries = (await loop.CountEntriesAsync(cancellationToken) - before) / (double)Math.Max(1, measured.Calls) };
                 (cells.TryGetValue((row, isAlone), out var list) ? list : cells[(row, isAlone)] = []).Add(measured);
             }
+        }
+    }
+
+    /// <summary>Measures this build and one that takes no steps back, in turn. Both servers run all the time, and are warm before the first round.</summary>
+    /// <param name="options">How.</param>
+    /// <param name="other">The folder of the other build of the server. It gets the manifest as <c>csmr/v1</c>.</param>
+    /// <param name="cancellationToken">Ends it.</param>
+    /// <returns>A table in Markdown.</returns>
+    public static async Task<string> CompareAsync(CostOptions options, string other, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        using var directory = new TemporaryDirectory();
+        await using var ours = await StartAsync("ours", null, Manifest);
+        await using var theirs = await StartAsync("theirs", other, Manifest.Replace("csmr/v2", "csmr/v1", StringComparison.Ordinal).Replace("onRefusal: keep", "", StringComparison.Ordinal));
+        await Task.WhenAll(ours.WaitReadyAsync(cancellationToken), theirs.WaitReadyAsync(cancellationToken));
+        using RestLoop one = new(ours.Http.BaseAddress!), two = new(theirs.Http.BaseAddress!);
+        foreach (var loop in new[] { one, two })
+        {
+            await loop.MeasureAsync(Plain, options.Clients, WarmUp, Atomic, 0.5);
+            await loop.MeasureAsync(Money, options.Clients, WarmUp, MoneyUndone, 0.5);
+        }
+
+        var text = new StringBuilder("| calls | clients | calls/s | of the other build | ratio: median (lowest to highest) |\n|---|--:|--:|--:|---|\n");
+        foreach (var (kind, beside) in new[] { (Plain, null), (Atomic, null), (Undone, null), (Money, (CallKind?)MoneyUndone) })
+        {
+            foreach (var clients in new[] { 1, options.Clients })
+            {
+                List<Measured> now = [], before = [];
+                for (var round = 0; round < options.Rounds; round++)
+                {
+                    now.Add(await one.MeasureAsync(kind, clients, options.Time, beside, beside is null ? 0 : 0.10));
+                    before.Add(await two.MeasureAsync(kind, clients, options.Time, beside, beside is null ? 0 : 0.10));
+                }
+
+                double[] ratios = [.. now.Zip(before, static (first, second) => first.PerSecond / second.PerSecond).Order()];
+                text.AppendLine(
+                    CultureInfo.InvariantCulture,
+                    $"| {kind.Name}{(beside is null ? "" : ", beside 10 % transfers")} | {clients} | {Median(now).PerSecond:F0} | {Median(before).PerSecond:F0} | {ratios[ratios.Length / 2]:F2} ({ratios[0]:F2} to {ratios[^1]:F2}) |");
+            }
+        }
+
+        return text.ToString();
+
+        async Task<ServerProcess> StartAsync(string name, string? build, string yaml)
+        {
+            var (manifest, url) = (Path.Combine(directory.Path, $"{name}.yaml"), new Uri($"http://127.0.0.1:{PortAllocator.Next()}"));
+            await File.WriteAllTextAsync(manifest, yaml, cancellationToken);
+            return ServerProcess.Start(url, new Place { Build = build }, null, "--manifest", manifest, "--data", directory.Sub(name), "--urls", url.OriginalString);
         }
     }
 

@@ -2,18 +2,22 @@ namespace Csmr;
 
 /// <summary>An operation with its arguments: the (x, a) of the model. Immutable.</summary>
 /// <param name="operation">The operation.</param>
-/// <param name="arguments">One value for each parameter, in order; <see cref="Value.Null"/> for an optional argument that is left out.</param>
+/// <param name="arguments">One value for each parameter, in order; <see cref="Value.Null"/> for an optional argument that is left out. Those of parameters that are newer than the operation may be missing.</param>
 public sealed class Invocation(OperationDefinition operation, Value[] arguments)
 {
+    private readonly Value[] _arguments = arguments.Length < operation.Parameters.Count && operation.Parameters[arguments.Length].Since > operation.Since
+        ? [.. arguments, .. new Value[operation.Parameters.Count - arguments.Length]]
+        : arguments;
+
     /// <summary>The operation.</summary>
     public OperationDefinition Operation { get; } = operation;
 
     /// <summary>The arguments in the order of the parameters.</summary>
-    public ReadOnlySpan<Value> Arguments => arguments;
+    public ReadOnlySpan<Value> Arguments => _arguments;
 
     /// <summary>The argument at a position.</summary>
     /// <param name="index">The position of its parameter.</param>
-    public Value this[int index] => arguments[index];
+    public Value this[int index] => _arguments[index];
 
     /// <summary>The argument with a name.</summary>
     /// <param name="name">The parameter's name.</param>
@@ -23,7 +27,7 @@ public sealed class Invocation(OperationDefinition operation, Value[] arguments)
         get
         {
             var index = Operation.IndexOf(name);
-            return index >= 0 ? arguments[index] : throw new ArgumentException($"Operation '{Operation.Name}' has no parameter '{name}'.", nameof(name));
+            return index >= 0 ? _arguments[index] : throw new ArgumentException($"Operation '{Operation.Name}' has no parameter '{name}'.", nameof(name));
         }
     }
 
@@ -33,7 +37,7 @@ public sealed class Invocation(OperationDefinition operation, Value[] arguments)
         get
         {
             var since = Operation.Since;
-            for (var i = Operation.CountToWrite(arguments) - 1; i >= 0 && Operation.Parameters[i].Since > Operation.Since; i--)
+            for (var i = Operation.CountToWrite(_arguments) - 1; i >= 0 && Operation.Parameters[i].Since > Operation.Since; i--)
             {
                 since = Math.Max(since, Operation.Parameters[i].Since);
             }
@@ -44,7 +48,7 @@ public sealed class Invocation(OperationDefinition operation, Value[] arguments)
 
     /// <summary>Writes the operation's name and the arguments in the oldest possible form, so that older versions of the machine can read it.</summary>
     /// <param name="writer">The destination.</param>
-    public void Write(WireWriter writer) => Pack(writer, Operation.Name, Arguments[..Operation.CountToWrite(arguments)]);
+    public void Write(WireWriter writer) => Pack(writer, Operation.Name, Arguments[..Operation.CountToWrite(_arguments)]);
 
     /// <summary>Writes an operation's name and arguments without the definition.</summary>
     /// <param name="writer">The destination.</param>

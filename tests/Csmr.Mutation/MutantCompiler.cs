@@ -101,6 +101,6 @@ public sealed class MutantCompiler
     private IEnumerable<MetadataReference> References() =>
         ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
             .Where(path => Path.GetFileNameWithoutExtension(path) is var name
-                && name != _name && (name == "YamlDotNet" || name.StartsWith("System", StringComparison.Ordinal) || name.StartsWith("Csmr.", StringComparison.Ordinal)))
+                && name != _name && (name is "YamlDotNet" or "Cronos" || name.StartsWith("System", StringComparison.Ordinal) || name.StartsWith("Csmr.", StringComparison.Ordinal)))
             .Select(path => MetadataReference.CreateFromFile(path));
 }

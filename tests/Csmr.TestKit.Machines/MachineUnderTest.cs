@@ -89,6 +89,21 @@ public sealed class MachineUnderTest
     /// <returns>The state.</returns>
     public IStateView Capture() => _machine.Capture();
 
+    /// <summary>Returns the updates that a leader would send at <see cref="TimeMs"/> (<see cref="ITimedStateMachine"/>).</summary>
+    /// <returns>The updates.</returns>
+    public IReadOnlyList<Invocation> FindDue() => _machine is ITimedStateMachine timed && timed.DueAtMs <= TimeMs ? [.. timed.FindDue(TimeMs)] : [];
+
+    /// <summary>Lets time pass, and then executes the updates that are due.</summary>
+    /// <param name="time">The time.</param>
+    public void Pass(TimeSpan time)
+    {
+        TimeMs += (long)time.TotalMilliseconds;
+        foreach (var due in FindDue())
+        {
+            Apply(due);
+        }
+    }
+
     /// <summary>Replaces the whole state.</summary>
     /// <param name="snapshot">A snapshot.</param>
     public void Restore(ReadOnlyMemory<byte> snapshot) => _machine.Restore(snapshot);

@@ -16,7 +16,7 @@ public sealed class Comparison
         (_contest, _results, _log, _cancellation) = (contest, results, log, cancellation);
 
     /// <summary>The parts.</summary>
-    public static IReadOnlyList<string> Parts { get; } = ["http", "native", "atomic", .. OwnComparison.Parts];
+    public static IReadOnlyList<string> Parts { get; } = ["http", "native", "atomic", "redis", "rabbitmq", "sizes", .. OwnComparison.Parts];
 
     /// <summary>Measures, and writes the results after each part.</summary>
     /// <param name="options">How.</param>
@@ -68,6 +68,9 @@ public sealed class Comparison
         "http" => HttpAsync(),
         "native" => NativeAsync(),
         "atomic" => AtomicAsync(),
+        "redis" => RedisAsync(),
+        "rabbitmq" => RabbitAsync(),
+        "sizes" => Sizes.MeasureAsync(_contest.Options, _results, _log, _cancellation),
         _ => new OwnComparison(_contest, _results, _log, _cancellation).MeasureAsync(part),
     };
 
@@ -136,6 +139,33 @@ public sealed class Comparison
         Side[] all = [new Side(near, csmr), new Side(far, csmr), new Side(theirs, etcd)];
         await PrepareAsync(all, Loads.Pair);
         await _contest.MeasureAsync("atomic", Loads.Pair, all);
+    }
+
+    private async Task RedisAsync()
+    {
+        await using var csmr = await CsmrSystem.StartAsync(CsmrSystem.Plain, _log, apiVersion: "csmr/v2", cancellationToken: _cancellation);
+        await using var redis = new RedisSystem();
+        await redis.StartAsync(_cancellation);
+        await using var ours = new CsmrOrleans(await csmr.ConnectToLeaderAsync("store"), "CSMR");
+        await CompareAsync("redis", [new Side(ours, csmr), new Side(redis, redis)], Loads.Put, Loads.Get, Loads.Lock);
+    }
+
+    private async Task RabbitAsync()
+    {
+        await using var csmr = await CsmrSystem.StartAsync(CsmrSystem.Queue, _log, apiVersion: "csmr/v2", cancellationToken: _cancellation);
+        await using var rabbit = new RabbitSystem();
+        await rabbit.StartAsync(_cancellation);
+        await using var ours = new CsmrOrleans(await csmr.ConnectToLeaderAsync("api"), "CSMR");
+        await CompareAsync("rabbitmq", [new Side(ours, csmr), new Side(rabbit, rabbit)], Loads.Job);
+    }
+
+    private async Task CompareAsync(string section, IReadOnlyList<Side> sides, params IReadOnlyList<Load> loads)
+    {
+        await PrepareAsync(sides, loads);
+        foreach (var load in loads)
+        {
+            await _contest.MeasureAsync(section, load, sides);
+        }
     }
 
     private async Task PrepareAsync(IReadOnlyList<Side> sides, params IReadOnlyList<Load> loads)

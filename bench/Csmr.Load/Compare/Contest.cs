@@ -48,7 +48,7 @@ public sealed class Contest(ContestOptions options, Machine machine, Results res
     {
         ArgumentNullException.ThrowIfNull(target);
         ArgumentNullException.ThrowIfNull(loads);
-        if (loads.Any(static load => load != Loads.Lock && load != Loads.PassedLock))
+        if (loads.Any(static load => load != Loads.Lock && load != Loads.PassedLock && load != Loads.Job))
         {
             await Loads.FillAsync(target);
         }

@@ -43,6 +43,13 @@ public interface ILoadTarget : IAsyncDisposable
     /// <returns>Completes with the answer.</returns>
     /// <exception cref="NotSupportedException">The system, or this way to it, does nothing at one moment.</exception>
     ValueTask PutPairAsync(int client, int one, int other, int value) => throw new NotSupportedException($"{Name}: no two puts at one moment");
+
+    /// <summary>Puts a job into the one queue of all clients, durably. Then it takes a job and completes it.</summary>
+    /// <param name="client">Which client.</param>
+    /// <param name="value">The number of the job's body.</param>
+    /// <returns>Completes with the last answer.</returns>
+    /// <exception cref="NotSupportedException">The system has no queue.</exception>
+    ValueTask PassJobAsync(int client, int value) => throw new NotSupportedException($"{Name}: no queue");
 }
 
 /// <summary>Processes that serve, until they are disposed of or the harness ends.</summary>

@@ -39,8 +39,12 @@ public static class Loads
     public static Load Pair { get; } = new("pair", "two puts of 100 bytes at one moment, any two of 10,000 keys", static (target, client, random) =>
         target.PutPairAsync(client, random.Next(Data.KeyCount), random.Next(Data.KeyCount), random.Next(Data.ValueCount)));
 
+    /// <summary>The whole life of a job.</summary>
+    public static Load Job { get; } = new("job", "a job of 100 bytes that is put into one queue, taken and completed", static (target, client, random) =>
+        target.PassJobAsync(client, random.Next(Data.ValueCount)));
+
     /// <summary>All of them.</summary>
-    public static IReadOnlyList<Load> All { get; } = [Put, Get, YcsbA, YcsbB, Lock, PassedLock, Pair];
+    public static IReadOnlyList<Load> All { get; } = [Put, Get, YcsbA, YcsbB, Lock, PassedLock, Pair, Job];
 
     /// <summary>Puts every key once.</summary>
     /// <param name="target">Where.</param>

@@ -27,6 +27,10 @@ public sealed record Target(
         AtLeast("native", "lock", [16, 64], "etcd", 5),
         AtLeast("native", "lock", [16, 64], "ZooKeeper", 2),
         AtLeast("http", "put", [64], SideResult.Limit + "Kestrel, group-committed fdatasync", 0.5),
+        .. Ahead("redis", "put", "Redis"),
+        .. Ahead("redis", "get", "Redis"),
+        .. Ahead("redis", "lock", "Redis"),
+        .. Ahead("rabbitmq", "job", "RabbitMQ"),
         AtLeast("costs", "put, fsync to memory", [64], "memory", 0.8),
         AtLeast("costs", "put, without an idempotency key to with one", [64], "without keys", 0.96),
         AtLeast("costs", "put, direct to routed by a partition", [64], "direct", 0.95),
@@ -49,6 +53,9 @@ public sealed record Target(
         var figures = string.Join(", ", measured.Select(static number => double.IsNaN(number) ? "–" : number.ToString("F2", CultureInfo.InvariantCulture)));
         return $"| {Section}: {Load}, {string.Join(" and ", Clients)} clients | {Other} | {Wanted} | {figures} | {verdict} |";
     }
+
+    private static Target[] Ahead(string section, string load, string other) =>
+        [AtLeast(section, load, [64], other, 1), Below(section, load, [64], other, "p99", static sample => sample.P99Ms)];
 
     private static Target AtLeast(string section, string load, IReadOnlyList<int> clients, string other, double wanted) => new(
         section,

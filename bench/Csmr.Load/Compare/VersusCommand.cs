@@ -36,7 +36,7 @@ public static class VersusCommand
                 return 0;
             }
 
-            await using var second = await CsmrSystem.StartAsync(composition, Console.WriteLine, PlaceOf(result.GetValue(folder), result.GetValue(environment) ?? []), cancellation);
+            await using var second = await CsmrSystem.StartAsync(composition, Console.WriteLine, PlaceOf(result.GetValue(folder), result.GetValue(environment) ?? []), cancellationToken: cancellation);
             foreach (var load in result.GetValue(loads)!)
             {
                 await MeasureAsync(contest, load, first, second);

@@ -39,7 +39,7 @@ internal sealed class ChangePage
     public byte[] Pack()
     {
         var writer = new WireWriter(1024);
-        writer.Byte((byte)(Reset ?? 0));
+        writer.Byte((byte?)Reset ?? 0);
         End.Write(writer);
         writer.Bool(HasMore);
         writer.VarUInt((uint)Changes.Count);

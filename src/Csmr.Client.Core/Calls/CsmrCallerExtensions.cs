@@ -9,8 +9,8 @@ public static class CsmrCallerExtensions
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Returns the current answer, and then each new answer after a change. It may skip intermediate states: to receive every change, follow a log from the index behind
-    /// the last entry that you read. If the cluster does not answer, for example during a restart, the method keeps retrying.
+    /// Returns the current answer, and then each new answer after a change. It may skip intermediate states: to receive every change of a store, use
+    /// <see cref="CsmrChangeExtensions.FollowChangesAsync"/>. If the cluster does not answer, for example during a restart, the method keeps retrying.
     /// </summary>
     /// <param name="caller">A client or a session.</param>
     /// <param name="operation">An operation that only reads.</param>

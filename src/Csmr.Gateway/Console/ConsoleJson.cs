@@ -142,7 +142,7 @@ internal static class ConsoleJson
         json.WriteEndObject();
     }
 
-    public static void WriteWaiters(Utf8JsonWriter json, IReadOnlyList<Waiter> waiters)
+    public static void WriteWaiters(Utf8JsonWriter json, IReadOnlyList<WaitingClient> waiters)
     {
         json.WriteStartObject();
         json.WriteNumber("count"u8, waiters.Count);

@@ -56,7 +56,7 @@ internal static class ChangePath
     private static OpenApiParameter Text(string name, ParameterLocation place, string description) =>
         new() { Name = name, In = place, Description = description, Schema = new OpenApiSchema { Type = JsonSchemaType.String } };
 
-    private static OpenApiOperation Create(OpenApiDocument document, string id, string summary, Dictionary<string, OpenApiMediaType> content)
+    private static OpenApiOperation Create(OpenApiDocument document, string id, string summary, Dictionary<string, IOpenApiMediaType> content)
     {
         var responses = new SortedDictionary<string, IOpenApiResponse>(SharedParts.CallErrors(document).ToDictionary(StringComparer.Ordinal), StringComparer.Ordinal)
         {

@@ -37,10 +37,10 @@ internal sealed class ClusterHistory(ClusterEvents events, ILocalSiloDetails sel
     public IReadOnlyList<ClusterEvent> GetEvents(int countMax) => events.GetLatest(countMax);
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyList<Waiter>> GetWaitersAsync(GroupId group, string key)
+    public async Task<IReadOnlyList<WaitingClient>> GetWaitersAsync(GroupId group, string key)
     {
         var answers = await Task.WhenAll(ListSilos().Select(silo => AskAsync(silo, new KeeperQuestion(KeeperSubject.Waiters, group.Name, Key: key))));
-        return [.. answers.SelectMany(static answer => answer?.Read<Waiter>() ?? []).OrderByDescending(static waiter => waiter.WaitedMs)];
+        return [.. answers.SelectMany(static answer => answer?.Read<WaitingClient>() ?? []).OrderByDescending(static waiter => waiter.WaitedMs)];
     }
 
     private IEnumerable<string> ListSilos() =>

@@ -16,13 +16,13 @@ public interface IClusterHistory
     /// <param name="group">The key's original group.</param>
     /// <param name="key">The key.</param>
     /// <returns>The calls, the oldest first. Calls at silos that do not answer are missing.</returns>
-    Task<IReadOnlyList<Waiter>> GetWaitersAsync(GroupId group, string key);
+    Task<IReadOnlyList<WaitingClient>> GetWaitersAsync(GroupId group, string key);
 }
 
 /// <summary>A call that waits to take a key.</summary>
 /// <param name="Owner">The owner that the call names; null if it names none.</param>
 /// <param name="WaitedMs">How long it has waited, in milliseconds.</param>
-public sealed record Waiter(string? Owner, long WaitedMs);
+public sealed record WaitingClient(string? Owner, long WaitedMs);
 
 /// <summary>The calls of the last hour.</summary>
 /// <param name="StepMs">The length of a step, in milliseconds.</param>

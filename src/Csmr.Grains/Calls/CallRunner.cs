@@ -60,7 +60,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     }
 
     /// <inheritdoc cref="WaitingCalls.FindWaiters"/>
-    public Waiter[] FindWaiters(GroupId group, string key) => _waiting.FindWaiters(group, key);
+    public WaitingClient[] FindWaiters(GroupId group, string key) => _waiting.FindWaiters(group, key);
 
     /// <inheritdoc/>
     public byte[] Describe() => _offered.Now is var offered && offered.IsWhole ? _description.Value : OperationsJson.Describe(offered.Plan);

@@ -35,17 +35,17 @@ internal sealed class WaitingCalls(GroupClient groups, GatewayOptions options, T
     private int _count;
 
     /// <summary>Finds the calls that wait at this silo to take a key, such as a lock.</summary>
-    /// <param name="group">The key's original group.</param>
+    /// <param name="original">The key's original group.</param>
     /// <param name="key">The key.</param>
     /// <returns>The calls.</returns>
-    public Waiter[] FindWaiters(GroupId group, string key) =>
+    public WaitingClient[] FindWaiters(GroupId original, string key) =>
     [
         .. from call in _waiting.Values
            from touched in call.Try.Touched
-           where (MovedKeyCall.TryRead(touched.Invocation, out var moved) ? moved.OriginalGroup : touched.Group) == group
-           let step = Read(touched.Invocation, groups[group].Group.Machine.Definition)
+           where (MovedKeyCall.TryRead(touched.Invocation, out var moved) ? moved.OriginalGroup : touched.Group) == original
+           let step = Read(touched.Invocation, groups[original].Group.Machine.Definition)
            where step is { Operation: { Takes: not TakenPart.None, KeyParameters: [var name] } } && step[name] == Value.Of(key)
-           select new Waiter(step.Operation.IndexOf("owner") is >= 0 and var owner && !step[owner].IsNull ? step[owner].ToString() : null, Environment.TickCount64 - call.Since),
+           select new WaitingClient(step.Operation.IndexOf("owner") is >= 0 and var owner && !step[owner].IsNull ? step[owner].ToString() : null, Environment.TickCount64 - call.Since),
     ];
 
     /// <summary>Makes a call until its answer is another one, the call has changed state, or its time is over.</summary>

@@ -51,6 +51,7 @@ internal sealed class DueSender(GroupId group, IReplicaGrain executor, GroupClie
         catch (Exception)
         {
             // The silo is stopping, or the replica has stopped.
+            await Task.Delay(PauseWithoutEffect, clock);
         }
         finally
         {

@@ -94,11 +94,10 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
 
         _machine.ListOutgoing(result.Outgoing);
         result.AppliedUpTo = _machine.AppliedUpTo.Number;
-        result.TimeMs = _machine.TimeMs;
+        (result.TimeMs, result.DueAtMs) = (_machine.TimeMs, _machine.FindDueTime());
         result.IsCrowded = _machine.IsCrowded;
         result.KeptBytes = _machine.KeptBytes;
         result.HasWaitingWriters = _watches.HasWaitingWriters;
-        result.DueAtMs = _machine.FindDueTime();
         return result;
     }
 

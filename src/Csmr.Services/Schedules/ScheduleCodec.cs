@@ -23,6 +23,7 @@ internal static class ScheduleCodec
         writer.MoveTo(output);
     }
 
+    /// <summary>Reads a snapshot.</summary>
     /// <exception cref="WireFormatException">The bytes are not a snapshot.</exception>
     public static ScheduleState Read(ReadOnlyMemory<byte> snapshot)
     {

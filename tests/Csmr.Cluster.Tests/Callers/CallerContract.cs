@@ -5,7 +5,7 @@ namespace Csmr.Cluster.Tests.Callers;
 
 /// <summary>What an application gets from every client, whatever connects it with the cluster.</summary>
 /// <param name="own">The beginning of the keys of one client's tests.</param>
-public abstract class CallerContract(string own)
+public abstract partial class CallerContract(string own)
 {
     /// <summary>All shipped machines with leases, and an operation over two groups.</summary>
     internal const string Manifest = """
@@ -19,6 +19,7 @@ public abstract class CallerContract(string own)
           locks: {machine: lock}
           jobs: {machine: queue}
           places: {machine: registry}
+          plans: {machine: schedule}
         compose:
           audited:
             extend: store
@@ -34,8 +35,10 @@ public abstract class CallerContract(string own)
               - {from: locks, except: [list]}
               - {from: jobs}
               - {from: places}
+              - {from: plans}
         expose: [api]
         transactions: true
+        changes: [store]
         """;
 
     private static readonly CallOptions Patient = new() { WaitWhile = AnswerTag.None, Timeout = TimeSpan.FromMinutes(1) };

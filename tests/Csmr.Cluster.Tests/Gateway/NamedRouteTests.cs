@@ -39,7 +39,7 @@ public sealed partial class NamedRouteTests(RestHost host) : IClassFixture<RestH
         IEndpointRouteBuilder upgrade = WebApplication.CreateSlimBuilder().Build();
         UpgradeRoutes.Map(upgrade, null!);
         ConsoleRoutes.Map(upgrade, host.Plan, null!, null!, new RestOptions(), TimeProvider.System);
-        DataRoutes.Map(upgrade, host.Plan, null!, new RestOptions());
+        DataRoutes.Map(upgrade, host.Plan, null!, null!, new RestOptions());
         return host.Endpoints.Concat(upgrade.DataSources.SelectMany(static source => source.Endpoints)).OfType<RouteEndpoint>()
             .Select(static endpoint => (endpoint.RoutePattern.RawText!.Trim('/').Split('/'), endpoint.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods));
     }

@@ -36,7 +36,7 @@ public sealed class RestHost : IAsyncLifetime
 
     internal SiloCluster? Cluster { get; init; }
 
-    /// <summary>The silo of the cluster that it is served by, for what administration does.</summary>
+    /// <summary>The silo of the cluster that it is served by.</summary>
     internal string Silo { get; init; } = "gateway";
 
     internal RestOptions Options { get; init; } = new();
@@ -65,7 +65,7 @@ public sealed class RestHost : IAsyncLifetime
         builder.Logging.ClearProviders();
         builder.Logging.AddProvider(Log);
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.Services.AddSingleton(Cluster?.Invoker ?? Invoker);
+        builder.Services.AddSingleton(Cluster?.ServicesOf(Silo).GetRequiredService<IInvoker>() ?? Invoker);
         builder.Services.AddSingleton(Cluster?.View ?? View);
         builder.Services.AddSingleton(Cluster?.ServicesOf("gateway").GetRequiredService<IClusterAdmin>() ?? new FakeAdmin());
         builder.Services.AddSingleton(Cluster?.ServicesOf(Silo).GetRequiredService<ICheckpoints>() ?? Checkpoints);

@@ -69,6 +69,8 @@ public sealed class ExecutionQueueTests
             return _answer.Task;
         }
 
+        public Task<byte[][]> PackDueAsync(long nowMs) => throw new NotSupportedException();
+
         public Task ResetAsync() => throw new NotSupportedException();
 
         public Task<byte[]> PackOutgoingAsync(string to, long after) => throw new NotSupportedException();

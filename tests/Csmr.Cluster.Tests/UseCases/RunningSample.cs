@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text.Json;
+using Csmr.Client.Rest;
 using Csmr.Cluster.Tests.Gateway;
+using Csmr.Composition.Plans;
 
 namespace Csmr.Cluster.Tests.UseCases;
 
@@ -13,13 +15,32 @@ public sealed class RunningSample : IAsyncDisposable
 
     internal RestHost Rest { get; }
 
+    /// <summary>Makes a .NET client over REST.</summary>
+    internal CsmrRestClient NewClient() => new(new CsmrRestClientOptions { Address = Rest.Http.BaseAddress!.ToString(), Timeout = TimeSpan.FromSeconds(30) });
+
     /// <summary>Starts one.</summary>
     /// <param name="manifest">The file's name.</param>
     /// <param name="clock">The silos' time.</param>
     /// <returns>It, ready.</returns>
-    public static async Task<RunningSample> StartAsync(string manifest, TimeProvider? clock = null)
+    public static Task<RunningSample> StartAsync(string manifest, TimeProvider? clock = null) => StartAsync(SamplePlan.OfManifest(manifest), clock);
+
+    /// <summary>Kills the leader of a group.</summary>
+    internal async Task KillLeaderAsync(string group)
     {
-        var cluster = await SiloCluster.StartAsync(SamplePlan.OfManifest(manifest), clock: clock is null ? null : _ => clock);
+        await Cluster.UntilEveryReplicaFollowsAsync(group);
+        await Cluster.KillSiloAsync(await Cluster.LeaderAsync(group));
+    }
+
+    /// <summary>Waits for the end of a checkpoint, a restore or a move.</summary>
+    internal async Task RunJobAsync(string path, string arguments)
+    {
+        var job = (await CallAsync(path, arguments, HttpStatusCode.Accepted)).GetProperty("job").GetString();
+        await Until.TrueAsync(async () => (await Rest.Http.GetStringAsync($"/v1/jobs/{job}")).Contains("\"done\"", StringComparison.Ordinal), $"{path} is done");
+    }
+
+    internal static async Task<RunningSample> StartAsync(Plan plan, TimeProvider? clock = null)
+    {
+        var cluster = await SiloCluster.StartAsync(plan, clock: clock is null ? null : _ => clock);
         return new RunningSample(cluster, await RestHost.OverAsync(cluster));
     }
 

@@ -95,11 +95,11 @@ public sealed class ManifestCompilerTests
     {
         var put = Sample("audited-store").Operations.Single(static operation => operation.Name == "put");
 
-        Assert.Equal(["key", "value"], put.Parameters.Select(static parameter => parameter.Name));
+        Assert.Equal(["key", "value", "ttlSeconds"], put.Parameters.Select(static parameter => parameter.Name));
         Assert.Equal(["ok", "version"], put.Fields.Select(static field => field.Name));
         Assert.Equal(["put", "entry"], put.Steps.Select(static step => step.Id));
         Assert.Equal("""{"ok":true,"version":42}""", put.Example);
-        var run = new PlanRun(put, [Value.Of("apple"), Value.OfJson("1"u8.ToArray())]);
+        var run = new PlanRun(put, [Value.Of("apple"), Value.OfJson("1"u8.ToArray()), Value.Null]);
         Assert.True(run.TryNext(out _));
         run.Answer(Outcome.Done(Value.Of(true), Value.Of(7)));
         Assert.True(run.TryNext(out var entry));
@@ -165,7 +165,7 @@ public sealed class ManifestCompilerTests
     public void Compile_PartitionOfCompositions_EachCallRunsTheStepsOfOne()
     {
         var put = Sample("regions").Operations.Single(static operation => operation.Name == "put");
-        var run = new PlanRun(put, [Value.Of("us/apple"), Value.OfJson("1"u8.ToArray())]);
+        var run = new PlanRun(put, [Value.Of("us/apple"), Value.OfJson("1"u8.ToArray()), Value.Null]);
 
         Assert.True(run.TryNext(out var first));
         Assert.Equal(("audited-world.put", "world"), (first.Step.Id, first.Group.Name));

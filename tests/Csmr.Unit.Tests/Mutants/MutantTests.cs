@@ -5,12 +5,14 @@ using System.Text.RegularExpressions;
 using Csmr.Composition.Programs;
 using Csmr.Harness;
 using Csmr.Mutation;
+using Csmr.Replication.Machine;
 using Csmr.Services;
+using Csmr.TestKit.Machines;
 using Xunit.Sdk;
 
 namespace Csmr.Unit.Tests.Mutants;
 
-/// <summary>The test of the test: every defect planted into a shipped state machine, or into the programs of atomic calls, must fail each test that its file names.</summary>
+/// <summary>The test of the test: every defect planted into a shipped state machine, the programs of atomic calls or the changes of stores must fail each test that its file names.</summary>
 public sealed partial class MutantTests
 {
     private static readonly string Folder = Repository.At("tests", "Csmr.Unit.Tests", "Mutants");
@@ -24,7 +26,7 @@ public sealed partial class MutantTests
     public void Mutant_IsCaught(string name)
     {
         var mutant = Mutant.Read(Path.Combine(Folder, name + ".txt"));
-        var project = mutant.Edits[0].File.StartsWith("src/Csmr.Services/", StringComparison.Ordinal) ? typeof(ShippedMachines).Assembly : typeof(ProgramRun).Assembly;
+        var project = MutantHunt.Projects.Single(built => built.GetName().Name == mutant.Edits[0].File.Split('/')[1]);
         foreach (var means in mutant.Catches)
         {
             Assert.Null(Run(project, null, means.Means));
@@ -40,7 +42,8 @@ public sealed partial class MutantTests
 
     private string? Run(Assembly project, Mutant? mutant, string test)
     {
-        using var context = new MutantContext(_compilers.GetOrAdd(project, static built => new MutantCompiler(built, WithoutRegexes)).Compile(mutant), typeof(MutantHunt).Assembly);
+        Assembly[] users = [.. MutantHunt.Projects.SkipWhile(built => built != project).Skip(1), typeof(MachineUnderTest).Assembly, typeof(MutantHunt).Assembly];
+        using var context = new MutantContext(_compilers.GetOrAdd(project, static built => new MutantCompiler(built, WithoutRegexes)).Compile(mutant), users);
         Assert.Equal(context.Project.ManifestModule.ModuleVersionId, context.Call(typeof(MutantHunt), nameof(MutantHunt.Find), context.Project.GetName().Name!));
         return (string?)context.Call(typeof(MutantHunt), nameof(MutantHunt.Run), test);
     }
@@ -49,10 +52,13 @@ public sealed partial class MutantTests
 /// <summary>The way into a copy of this assembly that is bound to a mutated project: only types of the base library come in and go out.</summary>
 public static class MutantHunt
 {
+    /// <summary>The projects into which defects are planted, each after those that it uses.</summary>
+    public static IReadOnlyList<Assembly> Projects { get; } = [typeof(Levels).Assembly, typeof(ReplicatedMachine).Assembly, typeof(ProgramRun).Assembly, typeof(ShippedMachines).Assembly];
+
     /// <summary>Which build of a project this copy is bound to.</summary>
     /// <param name="project">The project's name.</param>
     /// <returns>The version of its module.</returns>
-    public static Guid Find(string project) => (project == "Csmr.Services" ? typeof(ShippedMachines) : typeof(ProgramRun)).Module.ModuleVersionId;
+    public static Guid Find(string project) => Projects.Single(built => built.GetName().Name == project).ManifestModule.ModuleVersionId;
 
     /// <summary>Runs one of this assembly's tests.</summary>
     /// <param name="test">The class, behind the namespace of this assembly, and the method.</param>

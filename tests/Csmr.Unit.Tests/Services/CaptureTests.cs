@@ -26,6 +26,9 @@ public sealed class CaptureTests
             machine.TimeMs += random.Next(3);
             machine.Call("register", ("key", $"{random.Next(Keys)}"), ("value", $"{random.Next()}"), ("leaseSeconds", random.Next(30) + 1));
         },
+        ["schedule"] = static (machine, random) => _ = random.Next(4) == 0
+            ? machine.Call("unschedule", ("queue", "q"), ("name", $"{random.Next(Keys)}"))
+            : machine.Call("schedule", ("queue", "q"), ("name", $"{random.Next(Keys)}"), ("cron", $"{random.Next(60)} * * * *")),
         ["log"] = static (machine, random) =>
         {
             var end = machine.Call("append", ("entry", $"{random.Next()}"))["index"].AsLong();

@@ -5,6 +5,7 @@ using Csmr.Services.Prng;
 using Csmr.Services.Queues;
 using Csmr.Services.RecordLog;
 using Csmr.Services.Registry;
+using Csmr.Services.Schedules;
 using Csmr.TestKit.Machines;
 
 namespace Csmr.Unit.Tests.Services;
@@ -79,4 +80,9 @@ public sealed class RegistryOfShortLivesContractTests : StateMachineContract
     protected override IStateMachineType Machine => new RegistryMachineType();
 
     protected override (string Name, Value Value)[] Settings => [("leaseSecondsDefault", Value.Of(1)), ("valueBytesMax", Value.Of(4))];
+}
+
+public sealed class ScheduleContractTests : StateMachineContract
+{
+    protected override IStateMachineType Machine => new ScheduleMachineType();
 }

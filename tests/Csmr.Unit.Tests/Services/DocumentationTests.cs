@@ -17,8 +17,8 @@ public sealed class DocumentationTests
         var definition = ShippedMachines.Catalog.Find(machine)!.Definition;
         var section = Section($"## {machine}");
         Assert.All(definition.Settings, setting => Assert.Contains($"\n| `{setting.Name}` | {setting.Type} | {setting.Default} |", section, StringComparison.Ordinal));
-        Assert.Equal(definition.Operations.Select(Row), section.Split('\n').Where(static line => line.Contains(" | update | ", StringComparison.Ordinal) || line.Contains(" | read | ", StringComparison.Ordinal)).Select(Head));
-        foreach (var operation in definition.Operations)
+        Assert.Equal(Offered(definition).Select(Row), section.Split('\n').Where(static line => line.Contains(" | update | ", StringComparison.Ordinal) || line.Contains(" | read | ", StringComparison.Ordinal)).Select(Head));
+        foreach (var operation in Offered(definition))
         {
             var text = section.Split('\n').Single(line => line.StartsWith(Row(operation), StringComparison.Ordinal))[Row(operation).Length..];
             Assert.All(operation.Refusals, refusal => Assert.Contains($"`{refusal.Code}`", text, StringComparison.Ordinal));
@@ -33,13 +33,15 @@ public sealed class DocumentationTests
     [Fact]
     public void Arguments_AreOfTheTypesThatThePageSays()
     {
-        var named = ShippedMachines.All.SelectMany(static machine => machine.Definition.Operations).SelectMany(static operation => operation.Parameters)
+        var named = ShippedMachines.All.SelectMany(static machine => Offered(machine.Definition)).SelectMany(static operation => operation.Parameters)
             .Where(static parameter => parameter.Type != ValueType.Long)
             .GroupBy(static parameter => parameter.Type.Name, static parameter => parameter.Name, StringComparer.Ordinal);
 
         Assert.All(named, type => Assert.Contains(
             $"\n| {type.Key} | {string.Join(", ", type.Distinct().Order(StringComparer.Ordinal).Select(static name => $"`{name}`"))}", Page, StringComparison.Ordinal));
     }
+
+    private static IEnumerable<OperationDefinition> Offered(MachineDefinition machine) => machine.Operations.Where(static operation => !operation.IsInternal);
 
     private static string Row(OperationDefinition operation)
     {

@@ -13,7 +13,7 @@ public sealed class ItemTests
         [.. ShippedMachines.All.Where(static type => type.Create(MachineSettings.Defaults(type.Definition)) is IItemizedStateMachine).Select(static type => type.Definition.Name)];
 
     [Fact]
-    public void Machines_WithKeysOrManyEntries_AllHaveItems() => Assert.Equal(["kv", "lock", "log", "queue", "registry"], Machines.Select(static row => row.Data).Order(StringComparer.Ordinal));
+    public void Machines_WithKeysOrManyEntries_AllHaveItems() => Assert.Equal(["kv", "lock", "log", "queue", "registry", "schedule"], Machines.Select(static row => row.Data).Order(StringComparer.Ordinal));
 
     [Theory]
     [MemberData(nameof(Machines))]

@@ -10,6 +10,7 @@ public sealed class CsmrOrleans(CsmrClient client, string name) : ILoadTarget
     private readonly IKeyValueStore _store = client.Service<IKeyValueStore>("api");
     private static readonly CallOptions Patiently = new() { WaitWhile = AnswerTag.None, Timeout = TimeSpan.FromMinutes(1) };
 
+    private readonly IJobQueue _jobs = client.Service<IJobQueue>("api");
     private readonly ILockService _locks = client.Service<ILockService>("api");
 
     /// <inheritdoc/>
@@ -29,6 +30,13 @@ public sealed class CsmrOrleans(CsmrClient client, string name) : ILoadTarget
 
     /// <inheritdoc/>
     public ValueTask PassLockAsync(int client) => LockAsync("passed", client, Patiently);
+
+    /// <inheritdoc/>
+    public async ValueTask PassJobAsync(int client, int value)
+    {
+        await _jobs.EnqueueAsync("jobs", Data.Values[value]);
+        Require(await _jobs.TakeAsync("jobs") is { } job && await _jobs.CompleteAsync("jobs", job));
+    }
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => client.DisposeAsync();

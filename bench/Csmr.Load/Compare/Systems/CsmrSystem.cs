@@ -24,6 +24,13 @@ public sealed class CsmrSystem : ILoadSystem
         expose: [api]
         """;
 
+    /// <summary>One group with queues.</summary>
+    public const string Queue = """
+        services:
+          api: {machine: queue}
+        expose: [api]
+        """;
+
     /// <summary>Two stores, one group each, and puts into both, or twice into the one, at one moment.</summary>
     public const string Pairs = """
         services:
@@ -66,9 +73,10 @@ public sealed class CsmrSystem : ILoadSystem
     /// <param name="composition">What the manifest has beyond names, nodes and defaults.</param>
     /// <param name="log">Is told what happens to processes.</param>
     /// <param name="place">Where its processes run; null for as they are.</param>
+    /// <param name="apiVersion">The version of the manifest. Released builds know the default.</param>
     /// <param name="cancellationToken">Ends it.</param>
     /// <returns>The system: all its groups are led, and led by the same replica, as the members of etcd have one leader.</returns>
-    public static async Task<CsmrSystem> StartAsync(string composition, Action<string> log, Place? place = null, CancellationToken cancellationToken = default)
+    public static async Task<CsmrSystem> StartAsync(string composition, Action<string> log, Place? place = null, string apiVersion = "csmr/v1", CancellationToken cancellationToken = default)
     {
         var options = new ServerClusterOptions
         {
@@ -77,7 +85,7 @@ public sealed class CsmrSystem : ILoadSystem
             SnapshotJournalMib = 64,
             Log = log,
             Manifest = nodes => $$"""
-                apiVersion: csmr/v1
+                apiVersion: {{apiVersion}}
                 kind: Composition
                 metadata: {name: bench, version: 1}
                 nodes: [{{string.Join(", ", nodes)}}]

@@ -111,21 +111,26 @@ class Data extends Part {
     }
   }
 
-  /** Asks the gateways for the calls that wait for the chosen lock. */
+  /** Reads the claims of the chosen lock, and asks the gateways for the calls that wait for it. */
   async #findWaiters() {
     const { chosen } = this;
     if (chosen && this.service.machine === 'lock') {
-      const found = await read(`/v1/groups/${encodeURIComponent(chosen.group)}/waiters?key=${encodeURIComponent(chosen.key)}`);
+      const [calls, { result: claims }] = await Promise.all([
+        read(`/v1/groups/${encodeURIComponent(chosen.group)}/waiters?key=${encodeURIComponent(chosen.key)}`), look(chosen.group, 'claims', { key: chosen.key })]);
       if (chosen.key === this.chosen?.key) {
-        this.waiting = found;
+        this.waiting = { ...calls, claims };
       }
     }
   }
 
   #waiters() {
-    const { count: number, waiters } = this.waiting;
-    return html`<h2>${number ? `${some(number, 'client')} ${number === 1 ? 'waits' : 'wait'}` : 'No client waits'}</h2>
-      ${number ? html`<ol class="waiters">${waiters.map(({ owner, waitedMs }) => html`<li><span class="code">${visible(owner ?? 'no name')}</span> <span class="quiet">for ${count(waitedMs / 1000)} s</span></li>`)}</ol>` : nothing}`;
+    const { count: calls, waiters, claims } = this.waiting;
+    const [holders, claimed] = [claims.filter(claim => claim.isHeld), claims.filter(claim => !claim.isHeld)];
+    const number = calls + claimed.length;
+    const row = (owner, text) => html`<li><span class="code">${visible(owner ?? 'no name')}</span> <span class="quiet">${text}</span></li>`;
+    return html`${holders.length > 1 ? html`<h2>${count(holders.length)} clients hold it</h2><ol class="waiters">${holders.map(claim => row(claim.owner, when(claim.expiresAtMs)))}</ol>` : nothing}
+      <h2>${number ? `${some(number, 'client')} ${number === 1 ? 'waits' : 'wait'}` : 'No client waits'}</h2>
+      ${number ? html`<ol class="waiters">${claimed.map(claim => row(claim.owner, 'has a claim'))}${waiters.map(({ owner, waitedMs }) => row(owner, `for ${count(waitedMs / 1000)} s`))}</ol>` : nothing}`;
   }
 
   render() {
@@ -250,11 +255,12 @@ class Data extends Part {
   #queue() {
     const find = event => { event.preventDefault(); this.#look(new FormData(event.target).get('queue').trim()); };
     const { queue } = this;
-    const [redrive, discard] = [this.#exposed('redrive'), this.#exposed('discard')];
+    const [redrive, redriveAll, discard] = ['redrive', 'redrive-all', 'discard'].map(name => this.#exposed(name));
     return html`<div class="panel">
       <form class="tools" @submit=${find}><label class="field"><span>Queue</span><input name="queue" required autocomplete="off" placeholder="its name"></label><button>Show</button>${this.#followBox()}</form>
-      ${queue ? html`<div class="tools"><h2 class="code">${visible(queue.name)}</h2><button class="plain" @click=${() => { this.queue = undefined; this.#load(); }}>All queues</button></div><div class="tiles">${['ready', 'taken', 'delayed', 'dead'].map(state => html`<div><b class=${state === 'dead' && Number(queue.stats[state]) ? 'bad' : ''}>${count(Number(queue.stats[state]))}</b> ${state}</div>`)}</div>
-        ${queue.dead.length ? html`<h2 class="inner">Dead jobs</h2><table class="list"><tbody>${queue.dead.map(job => html`<tr><th scope="row">${count(Number(job.job))}</th><td class="code quiet">${brief(job.body)}</td><td class="quiet">failed ${some(Number(job.attempts), 'time')}</td>
+      ${queue ? html`<div class="tools"><h2 class="code">${visible(queue.name)}</h2><button class="plain" @click=${() => { this.queue = undefined; this.#load(); }}>All queues</button>
+        ${redriveAll && queue.dead.length > 1 ? html`<button @click=${() => this.#run(redriveAll, { queue: queue.name }, 'The dead jobs are ready again, as far as the queue has room')}>Put all dead jobs back</button>` : nothing}</div><div class="tiles">${['ready', 'taken', 'delayed', 'dead'].map(state => html`<div><b class=${state === 'dead' && Number(queue.stats[state]) ? 'bad' : ''}>${count(Number(queue.stats[state]))}</b> ${state}</div>`)}</div>
+        ${queue.dead.length ? html`<h2 class="inner">Dead jobs</h2><table class="list"><tbody>${queue.dead.map(job => html`<tr><th scope="row">${count(Number(job.job))}</th><td class="code quiet">${brief(job.body)}</td><td class="quiet">failed ${some(Number(job.attempts), 'time')}${job.reason ? `: ${visible(job.reason.slice(0, 300))}` : ''}</td>
           <td class="buttons">${redrive ? html`<button class="plain" @click=${() => this.#run(redrive, { queue: queue.name, job: job.job }, `Job ${job.job} is ready again`)}>Put back</button>` : nothing}
           ${discard ? html`<button class="plain danger" @click=${() => this.#run(discard, { queue: queue.name, job: job.job }, `Job ${job.job} is removed`, { title: `Remove job ${job.job}?`, text: `Its content is lost: ${brief(job.body).slice(0, 120)}`, verb: 'Remove job' })}>Remove …</button>` : nothing}</td></tr>`)}</tbody></table>` : nothing}
         <h2 class="inner">Next jobs</h2>${queue.jobs.length ? html`<table class="list"><tbody>${queue.jobs.map(job => html`<tr><th scope="row">${count(Number(job.job))}</th><td class="code quiet">${brief(job.body)}</td><td class="quiet">${job.state}</td></tr>`)}</tbody></table>` : html`<p class="empty">No job waits here.</p>`}`
@@ -268,8 +274,8 @@ class Data extends Part {
   async #look(name) {
     try {
       const group = await this.#groupOf(name);
-      const [{ result: ready, ...stats }, { result: jobs }, { result: dead }] = await Promise.all(['stats', 'peek', 'dead'].map(operation => look(group, operation, { queue: name })));
-      [this.queue, this.fault] = [{ name, stats: { ready, ...stats }, jobs, dead }, undefined];
+      const [{ result: ready, ...stats }, { result: jobs }, { result: dead, reasons }] = await Promise.all(['stats', 'peek', 'dead'].map(operation => look(group, operation, { queue: name })));
+      [this.queue, this.fault] = [{ name, stats: { ready, ...stats }, jobs, dead: dead.map((job, i) => ({ ...job, reason: reasons?.[i] })) }, undefined];
     } catch (cause) {
       this.fault = cause.message;
     }

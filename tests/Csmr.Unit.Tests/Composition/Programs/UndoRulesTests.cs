@@ -98,14 +98,14 @@ public sealed class UndoRulesTests
 
     /// <summary>The checker asks before there are arguments.</summary>
     [Fact]
-    public void Samples_ThreeOperationsNeedUndo()
+    public void Samples_FourOperationsNeedUndo()
     {
         var operations = Directory.EnumerateFiles(ShippedCompiler.Samples, "*.yaml")
             .SelectMany(static file => ShippedCompiler.Compile(file).Plan!.Operations.Where(static plan => plan.Steps.Count > 1).Select(plan => (File: Path.GetFileNameWithoutExtension(file), Plan: plan)))
             .ToArray();
 
         Assert.Equal(
-            ["payments.transfer 1 1 2", "sharded.swap 1 1 1 1", "sharded.transfer 1 1"],
+            ["payments.transfer 1 1 2", "rate-limits.admit 1 1", "sharded.swap 1 1 1 1", "sharded.transfer 1 1"],
             operations
                 .Select(static operation => (operation.File, operation.Plan.Name, Phases: UndoRules.FindFirstPhase(operation.Plan with { OnRefusal = UndoRule.Undo })))
                 .Where(static operation => operation.Phases.Contains(true))

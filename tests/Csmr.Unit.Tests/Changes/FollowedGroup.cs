@@ -1,0 +1,67 @@
+using Csmr.Changes;
+using Csmr.Composition.Plans;
+using Csmr.Grains.Replicas;
+using Csmr.Replication.Machine;
+using Csmr.Replication.Paxos;
+
+namespace Csmr.Unit.Tests.Changes;
+
+/// <summary>Three replicas of a store on one log. The first has room for all changes. The second has little room, and restarts from snapshots. The third keeps no changes.</summary>
+internal sealed class FollowedGroup
+{
+    private readonly GroupPlan _plan;
+    private readonly ReplicatedMachine[] _replicas;
+
+    public FollowedGroup(GroupPlan plan, long timeMs = 1_000_000)
+    {
+        (_plan, TimeMs) = (plan, timeMs);
+        _replicas = [Create(1 << 20), Create(48), Create(0)];
+        Apply(Entry.Read(Entry.Pack(TimeMs, GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(Levels.Newest, MachineDefinition.FirstVersion))));
+    }
+
+    public GroupId Id => _plan.Id;
+
+    public long TimeMs { get; private set; }
+
+    public ReplicatedMachine Leader => _replicas[0];
+
+    public bool HasEqualReplicas => _replicas.DistinctBy(static replica => replica.Digest()).Count() == 1;
+
+    public static byte[] Pack(Command command)
+    {
+        var writer = new WireWriter();
+        CommandBatch.Write([command], writer);
+        return writer.ToArray();
+    }
+
+    public void Apply(params ReadOnlyMemory<byte>[] proposals) => Apply(new Entry(TimeMs += 100, proposals));
+
+    public void RestartSecond()
+    {
+        var snapshot = new WireWriter();
+        Leader.Capture().Write(snapshot);
+        (_replicas[1] = Create(48)).Restore(snapshot.ToArray());
+    }
+
+    public Outcome Read(int replica, byte[] packed)
+    {
+        var writer = new WireWriter();
+        CommandBatch.WriteReads([packed], writer);
+        return CommandBatch.ReadReplies(_replicas[replica].Read(writer.ToArray()), 1)[0].Outcome!;
+    }
+
+    public ChangePage Ask(int replica, ChangeQuery query) => ChangePage.Read(Read(replica, query.Pack()).Fields[0].AsJson());
+
+    private void Apply(Entry entry) => Array.ForEach(_replicas, replica => replica.Apply(replica.AppliedUpTo.Next, entry, null));
+
+    private ReplicatedMachine Create(int changeBytes)
+    {
+        var machine = new ReplicatedMachine(_plan.Machine, _plan.Settings, null, _plan.Id, new CompositeLanguage());
+        if (changeBytes > 0)
+        {
+            machine.KeepChanges(changeBytes);
+        }
+
+        return machine;
+    }
+}

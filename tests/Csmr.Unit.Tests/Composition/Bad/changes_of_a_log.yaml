@@ -1,0 +1,7 @@
+# CSMR1108 at 7:11
+apiVersion: csmr/v2
+kind: Composition
+metadata: {name: bad}
+services: {events: {machine: log}}
+expose: [events]
+changes: [events]
