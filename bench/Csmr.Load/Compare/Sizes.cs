@@ -43,6 +43,9 @@ public sealed class Sizes
             await sizes.FillAsync(factor);
         }
 
+        await sizes.ReadKeysAsync(Factors[0]);
+        sizes._microseconds.Clear();
+
         for (var round = 0; round < options.Pairs; round++)
         {
             foreach (var factor in Factors)
@@ -53,7 +56,8 @@ public sealed class Sizes
             }
         }
 
-        foreach (var factor in Factors)
+        // The large size first: cold code would make the usual size look slow.
+        foreach (var factor in Factors.OrderDescending())
         {
             await sizes.TimeAsync("delete a prefix of 100,000 keys (measured once), for each key", factor, Keys * factor, () => sizes._store.DeleteAllAsync($"{factor}/", cancellationToken: cancellationToken));
         }
