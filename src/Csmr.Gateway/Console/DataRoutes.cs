@@ -44,7 +44,7 @@ internal static class DataRoutes
         var reply = await reader.ReadAsync(group, operation, arguments, at, context.RequestAborted);
         await (reply.Status == CallStatus.Done
             ? JsonAnswer.WriteAsync(context, reply.Body)
-            : ProblemWriter.WriteAsync(context, reply.Status == CallStatus.UnknownOperation
+            : ProblemWriter.WriteAsync(context, reply.Code == "unknown-operation"
                 ? new Problem(ProblemTypes.UnknownOperation, $"The state machine of group '{group}' has no operation '{Problem.Shown(operation)}' that only reads.")
                 : Problem.Of(new InvocationRequest { Operation = operation, Arguments = arguments }, reply)));
     }
