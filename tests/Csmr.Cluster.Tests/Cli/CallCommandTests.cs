@@ -65,8 +65,8 @@ public sealed class CallCommandTests(CallCommandTests.Sample sample) : IClassFix
     public async Task Operations_AndTheirArguments_AreProposed()
     {
         Assert.Equal("put\tSets the value of a key and appends an entry to the audit log.\n", (await RunAsync("complete", $"csmr call --url {sample.Url} pu")).Output);
-        Assert.Equal(["key=", "value="], (await RunAsync("complete", $"csmr call --url {sample.Url} put ")).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => line.Split('\t')[0]));
-        Assert.Contains("  put(key, value)  ", await DoneAsync("operations"), StringComparison.Ordinal);
+        Assert.Equal(["key=", "ttlSeconds=", "value="], (await RunAsync("complete", $"csmr call --url {sample.Url} put ")).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => line.Split('\t')[0]));
+        Assert.Contains("  put(key, value, ttlSeconds?)  ", await DoneAsync("operations"), StringComparison.Ordinal);
     }
 
     private async Task<string> DoneAsync(params string[] command)
