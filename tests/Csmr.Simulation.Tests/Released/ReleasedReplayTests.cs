@@ -25,11 +25,12 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
         output.WriteLine(string.Join('\n', replay.Reached.All));
         Closing.Check(campaign, Settings.Replays, [], runsForProbes: long.MaxValue, static failure => failure.ToString(), output);
 
-        // All that the machines can do and refuse, and all that groups do with each other. (Unheard takes 2 MiB of answers; Tentative needs a level that the release does not know.)
+        // All that the released machines can do and refuse, and all that groups do with each other. (Unheard takes 2 MiB of answers; Tentative needs a level that the release does not know.)
         Assert.Empty(replay.Reached.Missing(
         [
             .. replay.Plan.Operations.Select(static operation => $"call {operation.Name}"),
-            .. replay.Plan.Groups.SelectMany(static group => group.Machine.Definition.Operations).SelectMany(static operation => operation.Refusals).Select(static refusal => $"Refused {refusal.Code}"),
+            .. replay.Plan.Groups.SelectMany(static group => group.Machine.Definition.AsOf(MachineDefinition.FirstVersion).Operations)
+                .SelectMany(static operation => operation.Refusals).Select(static refusal => $"Refused {refusal.Code}"),
             .. Enum.GetNames<CommandReplyKind>().Except([nameof(CommandReplyKind.Unheard), nameof(CommandReplyKind.Tentative)]).Select(static kind => $"reply {kind}"),
             "cut", "restored", "moved", "members changed", "damaged", "Refused keys-moved", "Refused restore.not-staged", "Refused restore.bad-state", "Refused step.overflow", "Fault bad-invocation",
         ]));
