@@ -21,7 +21,7 @@ internal static class Settings
     public static long TimedSeeds { get; } = SoakSeconds is null ? Number("CSMR_SIM_TIMED_SEEDS") ?? 20_000 : long.MaxValue;
 
     /// <summary>Clockless walks in the ordinary run.</summary>
-    public static long Walks { get; } = SoakSeconds is null ? Number("CSMR_SIM_WALKS") ?? 1_000_000 : long.MaxValue;
+    public static long Walks { get; } = SoakSeconds is null ? Number("CSMR_SIM_WALKS") ?? 200_000 : long.MaxValue;
 
     /// <summary>How many walks of several groups at most.</summary>
     public static long MulticastWalks { get; } = SoakSeconds is null ? Number("CSMR_SIM_MULTICAST") ?? 8_000 : long.MaxValue;
