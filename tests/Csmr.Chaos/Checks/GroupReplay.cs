@@ -30,6 +30,9 @@ public sealed class GroupReplay
     /// <summary>Every try of an atomic call that a gateway sent to this group, with its groups: others where keys were moved meanwhile.</summary>
     public HashSet<(RequestId Id, string Groups)> AtomicCalls { get; } = [];
 
+    /// <summary>The tries of atomic calls that their groups were allowed to execute tentatively, each with its suggested clock.</summary>
+    public HashSet<(RequestId Id, long Clock)> TentativeTries { get; } = [];
+
     /// <summary>The number of atomic calls that are not finished at the end of the log.</summary>
     public int Pending => _machine.Pending.Count();
 
@@ -93,6 +96,11 @@ public sealed class GroupReplay
         if (command.IsComposite)
         {
             AtomicCalls.Add((command.Id, string.Join(' ', MulticastCall.Read(command.Invocation).Destinations)));
+            if (command.AllowsTentative)
+            {
+                TentativeTries.Add((command.Id, command.SuggestedClock));
+            }
+
             return;
         }
 

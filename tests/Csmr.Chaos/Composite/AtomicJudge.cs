@@ -15,6 +15,11 @@ public sealed class AtomicJudge(ServerCluster cluster, History history, CheckRep
 {
     private const int Page = 1_000;
 
+    // A transfer writes two keys, the other calls one.
+    private const int WritesOfCallMax = 2;
+
+    private long _unusedVersions;
+
     private IEnumerable<CallRecord> TakenBack =>
         history.Calls.Where(static call => call is { Operation: "transfer", End: CallEnd.Refused } && call.Arguments.GetProperty("to").GetString() == BankWorkload.Closed);
 
@@ -81,7 +86,7 @@ public sealed class AtomicJudge(ServerCluster cluster, History history, CheckRep
         }
 
         await CountChangesAsync(ledger, [.. balances.Keys, .. written.Keys], cancellationToken);
-        checks.Checked($"I1, I3: replaying the {ledger.Count} entries of the ledger gives the {balances.Count} balances and the values of all other keys, each key's versions in order, and {(HasMoreVersions ? "no more" : "as many")} changes {(HasMoreVersions ? "than" : "as")} each partition has seen");
+        checks.Checked($"I1, I3: replaying the {ledger.Count} entries of the ledger gives the {balances.Count} balances and the values of all other keys, each key's versions in order, and no more changes than each partition has seen");
         JudgeAnswers(ledger);
     }
 
@@ -110,6 +115,11 @@ public sealed class AtomicJudge(ServerCluster cluster, History history, CheckRep
             checks.Require(replay.Pending == 0, () => $"I4: {replay.Pending} calls are not finished at the end of the log of {group}");
         }
 
+        // A tentative step that is taken back and executed again draws two versions (M7). Without such tries, each version belongs to an entry of the ledger.
+        var tentative = replays.Values.SelectMany(static replay => replay.TentativeTries).Distinct().Count();
+        checks.Require(
+            HasMoreVersions || _unusedVersions <= WritesOfCallMax * tentative,
+            () => $"I1: the partitions have seen {_unusedVersions} changes more than the ledger tells of, and only {tentative} tries could be tentative");
         checks.Checked($"I2: of {changing.Length} atomic calls that change something {executedCalls} were executed by all of their groups, {changing.Length - executedCalls} by none; I4: no call is pending at the end of any log");
     }
 
@@ -129,7 +139,8 @@ public sealed class AtomicJudge(ServerCluster cluster, History history, CheckRep
                 latest = Math.Max(latest, (await AccountAsync(key, cancellationToken)).Version);
             }
 
-            checks.Require(latest == counts[partition.Key] || (HasMoreVersions && latest > counts[partition.Key]), () => $"I1: the partition of {partition.First()} has seen {latest} changes, the ledger tells of {counts[partition.Key]}");
+            _unusedVersions += latest - counts[partition.Key];
+            checks.Require(latest >= counts[partition.Key], () => $"I1: the partition of {partition.First()} has seen {latest} changes, the ledger tells of {counts[partition.Key]}");
         }
 
         static bool IsLow(string key) => string.CompareOrdinal(key, "n") < 0;
