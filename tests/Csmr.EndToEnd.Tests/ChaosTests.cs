@@ -8,6 +8,7 @@ namespace Csmr.EndToEnd.Tests;
 /// Real replica and gateway processes on PostgreSQL membership, under load and faults one after the other; judged by their disks and
 /// by a search (docs/inside/reliability.md). The long run is <c>tests/Csmr.Chaos</c>'s command.
 /// </summary>
+[Collection(AloneCollection.Name)]
 public sealed class ChaosTests(ITestOutputHelper output)
 {
     /// <summary>Enough to meet every fault with calls under way, and little enough that the processes soon come back on two cores.</summary>
