@@ -194,7 +194,9 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
 
         // The state of before is kept in a checkpoint of its own.
         await Assertions.Expect(page.Locator("tbody >> text=Download")).ToHaveCountAsync(2);
-        await WaitForAsync(async () => (await CallAsync("get", new { key = "restored" })).GetProperty("result").GetString() == "before");
+        await WaitForAsync(async () => (await Http.GetFromJsonAsync<JsonElement>(new Uri("/v1/jobs", UriKind.Relative))).GetProperty("jobs").EnumerateArray()
+            .Any(static job => job.GetProperty("kind").ValueEquals("restore") && job.GetProperty("state").ValueEquals("done")));
+        Assert.Equal("before", (await CallAsync("get", new { key = "restored" })).GetProperty("result").GetString());
         await page.Context.CloseAsync();
     }
 
