@@ -40,12 +40,12 @@ public sealed partial class HouseRuleTests
             .Where(line => Sleep().IsMatch(line.text) && !Reason().IsMatch(line.text))
             .Select(line => line.place)));
 
-    [GeneratedRegex(@"(?:Manager|Helpers?|Util|Utils|Utility|Utilities|Base|Data|Info)$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"(?:Manager|Helpers?|Util|Utils|Utility|Utilities|Base|Data|Info)$", RegexOptions.ExplicitCapture)]
     private static partial Regex EmptyWord();
 
-    [GeneratedRegex(@"\b(?:Thread\s*\.\s*Sleep|Task\s*\.\s*Delay)\s*\(", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\b(?:Thread\s*\.\s*Sleep|Task\s*\.\s*Delay)\s*\(", RegexOptions.ExplicitCapture)]
     private static partial Regex Sleep();
 
-    [GeneratedRegex(@"//\s*pause:\s*\S", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"//\s*pause:\s*\S", RegexOptions.ExplicitCapture)]
     private static partial Regex Reason();
 }

@@ -30,9 +30,9 @@ public sealed partial class InvariantNumberTests
             .Distinct()
             .Except(Rows.Select(static row => row.Groups["number"].Value)));
 
-    [GeneratedRegex(@"^\| (?<number>[A-Z]\d+)(?<mark> ●)? \| ", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^\| (?<number>[A-Z]\d+)(?<mark> ●)? \| ", RegexOptions.ExplicitCapture)]
     private static partial Regex Row();
 
-    [GeneratedRegex(@"Invariant\.Require\([^;]*""(?<number>[A-Z]\d+)""", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"Invariant\.Require\([^;]*""(?<number>[A-Z]\d+)""", RegexOptions.ExplicitCapture)]
     private static partial Regex Required();
 }

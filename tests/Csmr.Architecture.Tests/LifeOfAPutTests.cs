@@ -35,6 +35,6 @@ public sealed partial class LifeOfAPutTests
         IEnumerable<string> NamesOf(string type) => declared[type].SelectMany(static part => part.BaseList?.Types ?? []).Select(static parent => parent.Type.ToString()).Append(type);
     }
 
-    [GeneratedRegex(@"^\| `(?<type>\w+)` \|", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^\| `(?<type>\w+)` \|", RegexOptions.ExplicitCapture)]
     private static partial Regex Row();
 }

@@ -107,7 +107,7 @@ public sealed partial class ReferenceTableTests
             .Where(project => !solution.Contains($"\\{project}.csproj\"", StringComparison.Ordinal)));
     }
 
-    [GeneratedRegex(@"^\| `(?<project>Csmr(\.\w+)+)` \| [^|]+ \|(?<uses>[^|]*)\|$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^\| `(?<project>Csmr(\.\w+)+)` \| [^|]+ \|(?<uses>[^|]*)\|$", RegexOptions.ExplicitCapture)]
     private static partial Regex Row();
 
     private static bool IsPure(string assembly) =>

@@ -38,12 +38,12 @@ public sealed partial class AlertTests
         await Tool.RunAsync(["promtool", "test", "rules", Repository.At("tests", "Csmr.Deploy.Tests", "alerts.test.yaml")]);
     }
 
-    [GeneratedRegex(@"^\| `(?<alert>Csmr[A-Za-z]+)` \| `(?<expr>[^`]+)` \| (?<for>[0-9a-z]*) ?\|", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^\| `(?<alert>Csmr[A-Za-z]+)` \| `(?<expr>[^`]+)` \| (?<for>[0-9a-z]*) ?\|", RegexOptions.ExplicitCapture)]
     private static partial Regex Row();
 
-    [GeneratedRegex(@"\$labels\.(?<label>[a-z]+)", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\$labels\.(?<label>[a-z]+)", RegexOptions.ExplicitCapture)]
     private static partial Regex Label();
 
-    [GeneratedRegex(@"by \((?<labels>[a-z, ]+)\)", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"by \((?<labels>[a-z, ]+)\)", RegexOptions.ExplicitCapture)]
     private static partial Regex By();
 }

@@ -91,6 +91,6 @@ public sealed partial class ImageTests
         return null;
     }
 
-    [GeneratedRegex(@"dotnet publish (?<project>\S+)", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"dotnet publish (?<project>\S+)", RegexOptions.ExplicitCapture)]
     private static partial Regex Publish();
 }

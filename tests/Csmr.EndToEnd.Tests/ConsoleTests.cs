@@ -83,7 +83,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
         await FillAsync(page, ("from", "payer"), ("to", "payee"), ("amount", "3"));
         await page.ClickAsync("text=Call transfer");
         await Assertions.Expect(page.Locator(".steps li")).ToHaveCountAsync(2);
-        await Assertions.Expect(page.Locator(".steps li").Last).ToContainTextAsync(new Regex(@"more, entry \d+, after [\d.]+ ms", RegexOptions.None, TimeSpan.FromSeconds(1)));
+        await Assertions.Expect(page.Locator(".steps li").Last).ToContainTextAsync(new Regex(@"more, entry \d+, after [\d.]+ ms"));
         await Assertions.Expect(page.Locator(".answer pre").First).ToContainTextAsync("\"from\": 7");
 
         // The second call takes more than there is: both accounts stay as they are.
@@ -161,7 +161,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
         await page.PressAsync("button:text-is('Put back')", "Enter");
         await Assertions.Expect(page.Locator(".tiles div").First).ToHaveTextAsync("1 ready");
         await page.ClickAsync("text=All queues");
-        await Assertions.Expect(page.Locator("tbody tr")).ToHaveTextAsync(new Regex(@"mail\s*1\s*0", RegexOptions.None, TimeSpan.FromSeconds(1)));
+        await Assertions.Expect(page.Locator("tbody tr")).ToHaveTextAsync(new Regex(@"mail\s*1\s*0"));
 
         await CallAsync("acquire", new { key = "gate", owner = "anna" });
         await page.GotoAsync(surroundings.Url + "#/data/doors");

@@ -62,12 +62,12 @@ public sealed partial class FlagTests : IAsyncLifetime
             .Where(name => !read.Contains(name.Value)).Select(static name => $"{name.Place}: {name.Value}"));
     }
 
-    [GeneratedRegex(@"^(?<flag>--[a-z][a-z0-9-]*)", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^(?<flag>--[a-z][a-z0-9-]*)", RegexOptions.ExplicitCapture)]
     private static partial Regex LoneFlag();
 
-    [GeneratedRegex(@"^\| `(?<flag>--[a-z][a-z0-9-]*)[ `]", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^\| `(?<flag>--[a-z][a-z0-9-]*)[ `]", RegexOptions.ExplicitCapture)]
     private static partial Regex Row();
 
-    [GeneratedRegex(@"\bCSMR_[A-Z][A-Z_]*[A-Z]\b", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"\bCSMR_[A-Z][A-Z_]*[A-Z]\b")]
     private static partial Regex Variable();
 }

@@ -41,6 +41,6 @@ public sealed partial class LinkTests
             && (parts.Length == 1 || DocumentPage.All.Any(other => other.Name == path && other.Anchors.Contains(parts[1])));
     }
 
-    [GeneratedRegex(@"(?<![\w./-])docs/[\w./-]+\.md\b", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"(?<![\w./-])docs/[\w./-]+\.md\b")]
     private static partial Regex NamedPage();
 }

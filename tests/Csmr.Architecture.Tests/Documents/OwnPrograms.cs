@@ -111,21 +111,21 @@ internal sealed partial class OwnPrograms
 
     private static HashSet<string> FlagsIn(string help) => [.. Explained().Matches(help).Select(static flag => flag.Groups["flag"].Value), "--help"];
 
-    [GeneratedRegex(@"^\s+(-\S,? )*(?<flag>--[a-z][a-z0-9-]*)", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
+    [GeneratedRegex(@"^\s+(-\S,? )*(?<flag>--[a-z][a-z0-9-]*)", RegexOptions.ExplicitCapture | RegexOptions.Multiline)]
     private static partial Regex Explained();
 
-    [GeneratedRegex(@"^  (?<name>[a-z][a-z-]*)\b", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
+    [GeneratedRegex(@"^  (?<name>[a-z][a-z-]*)\b", RegexOptions.ExplicitCapture | RegexOptions.Multiline)]
     private static partial Regex Listed();
 
-    [GeneratedRegex("\"(?<flag>--[a-z][a-z0-9-]*)\"", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("\"(?<flag>--[a-z][a-z0-9-]*)\"", RegexOptions.ExplicitCapture)]
     private static partial Regex Literal();
 
-    [GeneratedRegex("--[a-z][a-z0-9-]*", RegexOptions.None, 1000)]
+    [GeneratedRegex("--[a-z][a-z0-9-]*")]
     private static partial Regex AnyFlag();
 
-    [GeneratedRegex(@"^\w+=", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"^\w+=")]
     private static partial Regex Assignment();
 
-    [GeneratedRegex("^[a-z][a-z-]+$", RegexOptions.None, 1000)]
+    [GeneratedRegex("^[a-z][a-z-]+$")]
     private static partial Regex Command();
 }

@@ -25,12 +25,12 @@ public sealed partial class QuotedMessageTests
         Offenders.None(quoted.Where(text => !text.Split('…').Select(static part => part.Trim(' ', ',', '.')).All(part => texts.Contains(part, StringComparison.Ordinal))));
     }
 
-    [GeneratedRegex("\"(?<text>[^\"]+)\"", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("\"(?<text>[^\"]+)\"", RegexOptions.ExplicitCapture)]
     private static partial Regex Quoted();
 
-    [GeneratedRegex("\"\\s*\\+\\s*\\$?\"", RegexOptions.None, 5000)]
+    [GeneratedRegex("\"\\s*\\+\\s*\\$?\"")]
     private static partial Regex Joined();
 
-    [GeneratedRegex(@"\{[^{}]*\}", RegexOptions.None, 5000)]
+    [GeneratedRegex(@"\{[^{}]*\}")]
     private static partial Regex Filled();
 }

@@ -51,13 +51,13 @@ internal sealed partial record ShownCommand(string Place, IReadOnlyList<string> 
         }
     }
 
-    [GeneratedRegex(@"^ *\$ (?<command>.*(?<=\\)(\n.*(?<=\\))*\n.*|.*)$", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
+    [GeneratedRegex(@"^ *\$ (?<command>.*(?<=\\)(\n.*(?<=\\))*\n.*|.*)$", RegexOptions.ExplicitCapture | RegexOptions.Multiline)]
     private static partial Regex Prompted();
 
     // Blanks, a line that goes on, and a comment are no part of a command.
-    [GeneratedRegex("""\\\n|(?<=^|\s)\#.*|(?<end>[\n|;&()])|(?<word>('[^']*'|"(\\.|[^"\\])*"|[^\s|;&()\[\]'"\\]|\\.|['"])+)""", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("""\\\n|(?<=^|\s)\#.*|(?<end>[\n|;&()])|(?<word>('[^']*'|"(\\.|[^"\\])*"|[^\s|;&()\[\]'"\\]|\\.|['"])+)""", RegexOptions.ExplicitCapture)]
     private static partial Regex Part();
 
-    [GeneratedRegex("""'[^']*'|"(\\.|[^"\\])*" """, RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace, 1000)]
+    [GeneratedRegex("""'[^']*'|"(\\.|[^"\\])*" """, RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Quoted();
 }

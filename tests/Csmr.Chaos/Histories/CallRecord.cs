@@ -36,7 +36,7 @@ public sealed partial record FailedTry(string Client, string Operation, long Sen
     /// <summary>What the client was told, without names, numbers and what depends on earlier tries.</summary>
     public string Kind => NamesAndNumbers().Replace(Detail.StartsWith('{') ? JsonElement.Parse(Detail).GetProperty("detail").GetString()! : Detail, "…").Split(" If an earlier attempt")[0];
 
-    [GeneratedRegex("'[^']*'|[a-z]*[0-9][0-9.:]*", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1_000)]
+    [GeneratedRegex("'[^']*'|[a-z]*[0-9][0-9.:]*", RegexOptions.ExplicitCapture)]
     private static partial Regex NamesAndNumbers();
 }
 

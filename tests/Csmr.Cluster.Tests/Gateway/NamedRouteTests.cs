@@ -71,12 +71,12 @@ public sealed partial class NamedRouteTests(RestHost host) : IClassFixture<RestH
     ];
 
     // Alone, behind a method, or behind the name of a host.
-    [GeneratedRegex(@"((?<method>GET|HEAD|POST|PUT|DELETE|PATCH) |(?<=(^|[\s""'({\[])|:\d{2,5}|\$\w+|\w\.\w+))(?<path>/(v1|health|metrics|openapi|swagger|orleans)\b[\w/{}.-]*(?<!\.)…?)", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"((?<method>GET|HEAD|POST|PUT|DELETE|PATCH) |(?<=(^|[\s""'({\[])|:\d{2,5}|\$\w+|\w\.\w+))(?<path>/(v1|health|metrics|openapi|swagger|orleans)\b[\w/{}.-]*(?<!\.)…?)", RegexOptions.ExplicitCapture)]
     private static partial Regex Route();
 
-    [GeneratedRegex(@"(^\s+|: |[{,] ?)(?<name>[a-z][\w-]*)(?=:|[,}])", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
+    [GeneratedRegex(@"(^\s+|: |[{,] ?)(?<name>[a-z][\w-]*)(?=:|[,}])", RegexOptions.ExplicitCapture | RegexOptions.Multiline)]
     private static partial Regex Name();
 
-    [GeneratedRegex("""\bName = "(?<name>[\w-]+)""", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("""\bName = "(?<name>[\w-]+)""", RegexOptions.ExplicitCapture)]
     private static partial Regex Declared();
 }

@@ -72,15 +72,15 @@ public sealed partial class MetricsTests
 
     private static string[] NamesOf(string text) => [.. Type().Matches(text).Select(static match => match.Groups["metric"].Value).Distinct()];
 
-    [GeneratedRegex(@"^\| `csmr\.[a-z_.]+` \| `(?<metric>[a-z_]+)` \|", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^\| `csmr\.[a-z_.]+` \| `(?<metric>[a-z_]+)` \|", RegexOptions.ExplicitCapture)]
     private static partial Regex Row();
 
-    [GeneratedRegex("^# TYPE (?<metric>[a-z_0-9]+) ", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
+    [GeneratedRegex("^# TYPE (?<metric>[a-z_0-9]+) ", RegexOptions.ExplicitCapture | RegexOptions.Multiline)]
     private static partial Regex Type();
 
-    [GeneratedRegex(@"\bcsmr_[a-z_]+", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\bcsmr_[a-z_]+", RegexOptions.ExplicitCapture)]
     private static partial Regex Asked();
 
-    [GeneratedRegex("_(bucket|count|sum)$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("_(bucket|count|sum)$", RegexOptions.ExplicitCapture)]
     private static partial Regex Suffix();
 }

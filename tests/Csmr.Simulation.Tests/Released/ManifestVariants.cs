@@ -66,6 +66,6 @@ internal sealed partial class ManifestVariants(IReadOnlyList<string> manifests)
         static string Lines(string[] lines) => string.Join('\n', lines);
     }
 
-    [GeneratedRegex(@"(?<key>[A-Za-z-]+): (?<value>[^\s,{}\[\]#][^,{}\[\]#\n]*)", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"(?<key>[A-Za-z-]+): (?<value>[^\s,{}\[\]#][^,{}\[\]#\n]*)", RegexOptions.ExplicitCapture)]
     private static partial Regex Member();
 }

@@ -98,7 +98,7 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
     /// <summary>An explanation without white space and hidden characters: how those are shown is no part of the meaning.</summary>
     private static string Visible(string explanation) => Hidden().Replace(explanation, "");
 
-    [GeneratedRegex(@"\\[nrt]|\\u[0-9a-f]{4}|[\s\p{C}]", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"\\[nrt]|\\u[0-9a-f]{4}|[\s\p{C}]")]
     private static partial Regex Hidden();
 
     private static string CompareCalls(IBuiltPlan now, IBuiltPlan then, string path, Func<string, string?> readText)

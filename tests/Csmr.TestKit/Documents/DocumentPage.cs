@@ -106,30 +106,30 @@ public sealed partial class DocumentPage
 
     private string PlaceOf(Match match) => $"{Name}:{_prose.AsSpan(0, match.Index).Count('\n') + 1}";
 
-    [GeneratedRegex(@"^\s*(?<fence>`{3,}|~{3,})\s*(?<language>[\w#+-]*)[^`]*$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^\s*(?<fence>`{3,}|~{3,})\s*(?<language>[\w#+-]*)[^`]*$", RegexOptions.ExplicitCapture)]
     private static partial Regex Fence();
 
-    [GeneratedRegex(@"^\s*<!--\s*fragment:\s*(?<reason>\S.*?)\s*-->\s*$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^\s*<!--\s*fragment:\s*(?<reason>\S.*?)\s*-->\s*$", RegexOptions.ExplicitCapture)]
     private static partial Regex Reason();
 
-    [GeneratedRegex(@"(?<!`)(?<sign>`+)(?!`)(?<code>((?!\n\s*\n)[\s\S])+?)(?<!`)\k<sign>(?!`)", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"(?<!`)(?<sign>`+)(?!`)(?<code>((?!\n\s*\n)[\s\S])+?)(?<!`)\k<sign>(?!`)", RegexOptions.ExplicitCapture)]
     private static partial Regex Span();
 
-    [GeneratedRegex(@"[^`\n]", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"[^`\n]")]
     private static partial Regex CodeSign();
 
-    [GeneratedRegex(@"\s*\n\s*", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"\s*\n\s*")]
     private static partial Regex LineEnd();
 
-    [GeneratedRegex("""(\]\(|^\[[^\]]+\]:\s+|\b(href|src)=")(?<target>[^)"\s]+)""", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
+    [GeneratedRegex("""(\]\(|^\[[^\]]+\]:\s+|\b(href|src)=")(?<target>[^)"\s]+)""", RegexOptions.ExplicitCapture | RegexOptions.Multiline)]
     private static partial Regex Link();
 
-    [GeneratedRegex(@"^#{1,6}\s+(?<words>.+)$", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
+    [GeneratedRegex(@"^#{1,6}\s+(?<words>.+)$", RegexOptions.ExplicitCapture | RegexOptions.Multiline)]
     private static partial Regex Heading();
 
-    [GeneratedRegex(@"\]\([^)]*\)", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"\]\([^)]*\)")]
     private static partial Regex LinkTarget();
 
-    [GeneratedRegex("""<a (id|name)="(?<name>[^"]+)""", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("""<a (id|name)="(?<name>[^"]+)""", RegexOptions.ExplicitCapture)]
     private static partial Regex Named();
 }

@@ -198,7 +198,7 @@ internal sealed partial class ScenarioCommands
 
     private static int Number(string text) => int.Parse(text, NumberStyles.None, CultureInfo.InvariantCulture);
 
-    [GeneratedRegex("\"[^\"]*\"|\\S+", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex("\"[^\"]*\"|\\S+", RegexOptions.ExplicitCapture)]
     private static partial Regex Words();
 }
 

@@ -219,6 +219,6 @@ public sealed partial class CallCommandTests
         Assert.Equal((ExitCode.Bad, "a/1 = x\\ny\na/2 = {}\na/1 does not exist\n", "csmr: Forbidden: no role\n"), (code, output, error));
     }
 
-    [GeneratedRegex("Idempotency-Key: (?<key>[0-9a-f-]{36})\r\n", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("Idempotency-Key: (?<key>[0-9a-f-]{36})\r\n", RegexOptions.ExplicitCapture)]
     private static partial Regex Key();
 }

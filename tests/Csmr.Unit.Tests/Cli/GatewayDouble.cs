@@ -84,6 +84,6 @@ internal sealed partial class GatewayDouble : IDisposable
         }
     }
 
-    [GeneratedRegex("Content-Length: (?<length>[0-9]+)", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("Content-Length: (?<length>[0-9]+)", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
     private static partial Regex Length();
 }

@@ -80,6 +80,6 @@ public sealed partial class BadManifestTests
         return $"{finding.Code.Id} at {(finding.Position.File == file ? place[(file.Length + 1)..] : place)}";
     }
 
-    [GeneratedRegex("^# CSMR[0-9]{4} at ", RegexOptions.CultureInvariant, 1000)]
+    [GeneratedRegex("^# CSMR[0-9]{4} at ", RegexOptions.CultureInvariant)]
     private static partial Regex ExpectedFinding();
 }

@@ -70,12 +70,12 @@ public sealed partial class ManifestDocumentTests
     /// <summary>A line without its comment, and without spaces that only align it.</summary>
     private static string Plain(string line) => string.Join(' ', line.Split(" #")[0].Split(' ', StringSplitOptions.RemoveEmptyEntries));
 
-    [GeneratedRegex(@"^\| (?<id>CSMR[0-9]{4}) \| (?<severity>\w+) \| (?<title>[^|]+) \| [^|]+ \|$", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^\| (?<id>CSMR[0-9]{4}) \| (?<severity>\w+) \| (?<title>[^|]+) \| [^|]+ \|$", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
     private static partial Regex Row();
 
-    [GeneratedRegex("```yaml\n(?<text>.*?)```", RegexOptions.Singleline | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("```yaml\n(?<text>.*?)```", RegexOptions.Singleline | RegexOptions.ExplicitCapture)]
     private static partial Regex Block();
 
-    [GeneratedRegex(@"`(?<class>\w+Tests)\.(?<method>\w+)`", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"`(?<class>\w+Tests)\.(?<method>\w+)`", RegexOptions.ExplicitCapture)]
     private static partial Regex TestName();
 }

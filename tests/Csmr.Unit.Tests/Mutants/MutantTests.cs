@@ -37,7 +37,7 @@ public sealed partial class MutantTests
     // The generator of GeneratedRegex does not run here. The tests that catch these mutants read no text, so they need no expression.
     private static string WithoutRegexes(string text) => PartialRegex().Replace(text, "Regex ${name}() => throw new NotSupportedException();");
 
-    [GeneratedRegex(@"partial Regex (?<name>\w+)\(\);", RegexOptions.ExplicitCapture, 1_000)]
+    [GeneratedRegex(@"partial Regex (?<name>\w+)\(\);", RegexOptions.ExplicitCapture)]
     private static partial Regex PartialRegex();
 
     private string? Run(Assembly project, Mutant? mutant, string test)

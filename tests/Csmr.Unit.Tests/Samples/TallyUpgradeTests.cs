@@ -33,6 +33,6 @@ public sealed partial class TallyUpgradeTests : MachineUpgradeContract
         Assert.Empty(shown.Where(line => line.Length > 0 && line != "…" && !code.Contains(line)));
     }
 
-    [GeneratedRegex("```csharp\\n(?<code>.*?)```", RegexOptions.Singleline | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("```csharp\\n(?<code>.*?)```", RegexOptions.Singleline | RegexOptions.ExplicitCapture)]
     private static partial Regex Snippet();
 }
