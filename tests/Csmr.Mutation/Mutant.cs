@@ -1,4 +1,5 @@
 using System.Globalization;
+using Csmr.Harness;
 
 namespace Csmr.Mutation;
 
@@ -45,6 +46,35 @@ public sealed record Mutant(
         return breaks.Length > 0 && catches.Length > 0 && edits.Count > 0
             ? new Mutant(name, lines[0], breaks, catches, edits)
             : throw new MutantException($"mutant '{name}': a description, '{BreaksMark}', '{CaughtMark}' and at least one edit are needed");
+    }
+
+    /// <summary>Reads the mutants of a folder.</summary>
+    /// <param name="folder">The folder, from the root of the repository.</param>
+    /// <returns>The mutants, in the order of their names.</returns>
+    public static IReadOnlyList<Mutant> ReadAll(string folder) =>
+        [.. Directory.EnumerateFiles(Repository.At(folder), "*.txt").Order(StringComparer.Ordinal).Select(Read)];
+
+    /// <summary>Makes the edits.</summary>
+    /// <returns>The changed files, with their new texts.</returns>
+    /// <exception cref="MutantException">An edit does not fit.</exception>
+    public IReadOnlyList<(string File, string Text)> Apply() =>
+    [
+        .. Edits.GroupBy(static edit => edit.File, StringComparer.Ordinal).Select(edits => File.Exists(Repository.At(edits.Key))
+            ? (edits.Key, edits.Aggregate(File.ReadAllText(Repository.At(edits.Key)), Apply))
+            : throw new MutantException($"mutant '{Name}': there is no file {edits.Key}")),
+    ];
+
+    private string Apply(string text, MutantEdit edit)
+    {
+        var at = text.IndexOf(edit.Original, StringComparison.Ordinal);
+        if (at < 0)
+        {
+            throw new MutantException($"mutant '{Name}': {edit.File} has no such text any more: {edit.Original}");
+        }
+
+        return text.IndexOf(edit.Original, at + 1, StringComparison.Ordinal) < 0
+            ? string.Concat(text.AsSpan(0, at), edit.Replacement, text.AsSpan(at + edit.Original.Length))
+            : throw new MutantException($"mutant '{Name}': {edit.File} has this text more than once: {edit.Original}");
     }
 
     // "walk 200" is a means with its bound, "walk 200 from 9000" one with its first seed too; anything else is the name of a schedule,

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Csmr.Harness;
@@ -25,7 +24,7 @@ public sealed class MutantCompiler
 
     private static readonly CSharpParseOptions Syntax = new(LanguageVersion.Latest, DocumentationMode.None);
 
-    private readonly ConcurrentDictionary<string, (string Text, SyntaxTree Tree)> _sources = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, SyntaxTree> _sources = new(StringComparer.Ordinal);
     private readonly Func<string, string> _adapt;
     private readonly string _name;
     private readonly CSharpCompilation _unchanged;
@@ -41,14 +40,13 @@ public sealed class MutantCompiler
             .Select(friend => $"[assembly: System.Runtime.CompilerServices.InternalsVisibleTo(\"{friend.AssemblyName}\")]\n");
         foreach (var path in Directory.EnumerateFiles(Repository.At("src", _name), "*.cs", SearchOption.AllDirectories).Order(StringComparer.Ordinal))
         {
-            var text = File.ReadAllText(path);
             var file = Path.GetRelativePath(Repository.Root, path);
-            _sources[file] = (text, Parse(file, text));
+            _sources[file] = Parse(file, File.ReadAllText(path));
         }
 
         _unchanged = CSharpCompilation.Create(
             _name,
-            [Parse("Adjoined.cs", ImplicitUsings + string.Concat(friends)), .. _sources.OrderBy(source => source.Key, StringComparer.Ordinal).Select(source => source.Value.Tree)],
+            [Parse("Adjoined.cs", ImplicitUsings + string.Concat(friends)), .. _sources.OrderBy(source => source.Key, StringComparer.Ordinal).Select(source => source.Value)],
             References(),
             new CSharpCompilationOptions(
                 OutputKind.DynamicallyLinkedLibrary, optimizationLevel: OptimizationLevel.Release, nullableContextOptions: NullableContextOptions.Enable,
@@ -61,39 +59,51 @@ public sealed class MutantCompiler
     /// <exception cref="MutantException">An edit does not fit, or the result does not compile.</exception>
     public byte[] Compile(Mutant? mutant)
     {
-        var compilation = _unchanged;
-        foreach (var edits in (mutant?.Edits ?? []).GroupBy(edit => edit.File, StringComparer.Ordinal))
-        {
-            if (!_sources.TryGetValue(edits.Key, out var source))
-            {
-                throw new MutantException($"mutant '{mutant!.Name}': {edits.Key} is no source of {_name}");
-            }
+        var compilation = ParseChanges(mutant).Aggregate(
+            _unchanged, (changed, file) => changed.ReplaceSyntaxTree(_sources[file.FilePath], file));
+        return Emit(compilation, mutant is null ? _name : $"mutant '{mutant.Name}'");
+    }
 
-            var changed = edits.Aggregate(source.Text, (text, edit) => Apply(mutant!, edit, text));
-            compilation = compilation.ReplaceSyntaxTree(source.Tree, Parse(edits.Key, changed));
+    /// <summary>Compiles the project once with all mutants that can stand behind a switch (<see cref="MutantSwitch"/>).</summary>
+    /// <returns>The assembly's bytes, and the numbers of these mutants by name.</returns>
+    internal (byte[] Compiled, IReadOnlyDictionary<string, int> Ids) CompileSwitched(IReadOnlyList<Mutant> mutants)
+    {
+        var switches = mutants.SelectMany(static mutant => mutant.Edits).Select(static edit => edit.File).Distinct().Where(_sources.ContainsKey)
+            .ToDictionary(static file => file, file => new MutantSwitch(_sources[file]));
+        var ids = new Dictionary<string, int>(StringComparer.Ordinal);
+        foreach (var mutant in mutants)
+        {
+            var files = ParseChanges(mutant);
+            if (files.TrueForAll(file => switches[file.FilePath].Fits(file)))
+            {
+                ids.Add(mutant.Name, ids.Count + 1);
+                files.ForEach(file => switches[file.FilePath].Add(ids[mutant.Name], file));
+            }
         }
 
+        var compilation = switches.Aggregate(
+            _unchanged.AddSyntaxTrees(Parse("Planted.cs", MutantSwitch.Source)),
+            (changed, file) => changed.ReplaceSyntaxTree(_sources[file.Key], Parse(file.Key, file.Value.ToText())));
+        return (Emit(compilation, $"a mutant of {_name}"), ids);
+    }
+
+    private static byte[] Emit(CSharpCompilation compilation, string what)
+    {
         using var assembly = new MemoryStream();
         var result = compilation.Emit(assembly);
+        var errors = result.Diagnostics.Where(static diagnostic => diagnostic.Severity == DiagnosticSeverity.Error).Take(5)
+            .Select(static error => $"{error}\n    {error.Location.SourceTree?.GetText().Lines.GetLineFromPosition(error.Location.SourceSpan.Start)}");
         return result.Success
             ? assembly.ToArray()
-            : throw new MutantException(
-                $"{(mutant is null ? _name : $"mutant '{mutant.Name}'")} does not compile, which catches nothing: "
-                + string.Join('\n', result.Diagnostics.Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error).Take(5)));
+            : throw new MutantException($"{what} does not compile, which catches nothing: {string.Join('\n', errors)}");
     }
 
-    private static string Apply(Mutant mutant, MutantEdit edit, string text)
-    {
-        var at = text.IndexOf(edit.Original, StringComparison.Ordinal);
-        if (at < 0)
-        {
-            throw new MutantException($"mutant '{mutant.Name}': {edit.File} has no such text any more: {edit.Original}");
-        }
-
-        return text.IndexOf(edit.Original, at + 1, StringComparison.Ordinal) < 0
-            ? string.Concat(text.AsSpan(0, at), edit.Replacement, text.AsSpan(at + edit.Original.Length))
-            : throw new MutantException($"mutant '{mutant.Name}': {edit.File} has this text more than once: {edit.Original}");
-    }
+    private List<SyntaxTree> ParseChanges(Mutant? mutant) =>
+    [
+        .. (mutant?.Apply() ?? []).Select(changed => _sources.ContainsKey(changed.File)
+            ? Parse(changed.File, changed.Text)
+            : throw new MutantException($"mutant '{mutant!.Name}': {changed.File} is no source of {_name}")),
+    ];
 
     private SyntaxTree Parse(string file, string text) => CSharpSyntaxTree.ParseText(SourceText.From(_adapt(text)), Syntax, file);
 

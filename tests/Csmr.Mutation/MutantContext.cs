@@ -16,7 +16,12 @@ public sealed class MutantContext : AssemblyLoadContext, IDisposable
     /// <param name="compiled">The compiled project's bytes.</param>
     /// <param name="users">The assemblies to be loaded afresh, each after those it uses.</param>
     public MutantContext(byte[] compiled, params IReadOnlyList<Assembly> users)
-        : base("mutant", isCollectible: true)
+        : this(compiled, isCollectible: true, users)
+    {
+    }
+
+    internal MutantContext(byte[] compiled, bool isCollectible, IReadOnlyList<Assembly> users)
+        : base("mutant", isCollectible)
     {
         using var stream = new MemoryStream(compiled);
         Project = LoadFromStream(stream);

@@ -14,39 +14,40 @@ public sealed class MutantTests(CoreMutants core, ITestOutputHelper output) : IC
     private const int ControlTimedSeeds = 100;
     private const int ControlMulticastWalks = 200;
 
-    public static TheoryData<string> Names => [.. CoreMutants.Names];
+    public static TheoryData<string> Names => [.. CoreMutants.All.Select(static mutant => mutant.Name)];
 
     [Theory]
     [MemberData(nameof(Names))]
     public void Mutant_OfTheCore_IsCaught(string name)
     {
-        var mutant = CoreMutants.Read(name);
-        using var context = core.Load(mutant);
+        var mutant = CoreMutants.All.Single(one => one.Name == name);
         var caught = new List<string>();
         foreach (var means in mutant.Catches)
         {
-            var found = Hunt(context, means.Means, means.SeedsMax, means.FirstSeed);
+            var found = Hunt(mutant, means.Means, means.SeedsMax, means.FirstSeed);
             Assert.True(found is not null, $"{name} was not caught by {means.Means} within {means.SeedsMax} seeds from {means.FirstSeed} on");
             var (seed, invariant, what) = found.Value;
             var where = seed > 0 ? $"{means.Means}: {seed}" : means.Means;
             output.WriteLine($"{where}: {invariant}: {what.Split('\n')[0]}");
             Assert.Contains(invariant.Replace("core ", "", StringComparison.Ordinal).Split(' ')[0], mutant.Breaks);
+
+            // The control: it is the defect that breaks this run.
+            Assert.Null(Hunt(mutant: null, means.Means, 1, (long)seed));
             caught.Add($"{where} ({invariant})");
         }
 
         core.Table.Add(name, mutant.Description, string.Join("; ", caught));
     }
 
-    /// <summary>The control: compiled in the same way without a mutant, the core behaves as the built one and breaks nothing.</summary>
+    /// <summary>The control: with all mutants switched off, the core behaves as the built one and breaks nothing.</summary>
     [Fact]
     public void Core_CompiledWithoutAMutant_RunsAsTheBuiltOne()
     {
-        using var context = core.Load(mutant: null);
-        Assert.All([.. Schedules.Names, .. MulticastSchedules.Names], name => Assert.Null(Hunt(context, name, 1)));
+        Assert.All([.. Schedules.Names, .. MulticastSchedules.Names], name => Assert.Null(Hunt(mutant: null, name, 1)));
         foreach (var (engine, seeds) in new[] { ("walk", ControlWalks), ("timed", ControlTimedSeeds), ("multicast", ControlMulticastWalks) })
         {
-            Assert.Null(Hunt(context, engine, seeds));
-            Assert.Equal(MutantHunt.Trace(engine, 1, seeds), context.Call(typeof(MutantHunt), nameof(MutantHunt.Trace), engine, 1UL, seeds));
+            Assert.Null(Hunt(mutant: null, engine, seeds));
+            Assert.Equal(MutantHunt.Trace(engine, 1, seeds), core.Call(mutant: null, nameof(MutantHunt.Trace), engine, 1UL, seeds));
         }
     }
 
@@ -54,23 +55,23 @@ public sealed class MutantTests(CoreMutants core, ITestOutputHelper output) : IC
     public void Mutant_WhoseTextIsGone_IsRefused()
     {
         var mutant = new Mutant("gone", "", ["A1"], [], [new MutantEdit("src/Csmr.Replication/Paxos/Ballot.cs", "no such text", "")]);
-        Assert.Contains("no such text any more", Assert.Throws<MutantException>(() => core.Load(mutant)).Message, StringComparison.Ordinal);
+        Assert.Contains("no such text any more", Assert.Throws<MutantException>(() => Hunt(mutant, "walk", 1)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Mutant_WhoseTextIsThereTwice_IsRefused()
     {
         var mutant = new Mutant("twice", "", ["A1"], [], [new MutantEdit("src/Csmr.Replication/Paxos/Ballot.cs", "operator", "")]);
-        Assert.Contains("more than once", Assert.Throws<MutantException>(() => core.Load(mutant)).Message, StringComparison.Ordinal);
+        Assert.Contains("more than once", Assert.Throws<MutantException>(() => Hunt(mutant, "walk", 1)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Mutant_ThatDoesNotCompile_IsRefused()
     {
         var mutant = new Mutant("broken", "", ["A1"], [], [new MutantEdit("src/Csmr.Replication/Paxos/Ballot.cs", "=> default;", "=> nothing;")]);
-        Assert.Contains("does not compile", Assert.Throws<MutantException>(() => core.Load(mutant)).Message, StringComparison.Ordinal);
+        Assert.Contains("does not compile", Assert.Throws<MutantException>(() => Hunt(mutant, "walk", 1)).Message, StringComparison.Ordinal);
     }
 
-    private static (ulong Seed, string Invariant, string What)? Hunt(MutantContext context, string means, int seedsMax, long firstSeed = 1) =>
-        ((ulong, string, string)?)context.Call(typeof(MutantHunt), nameof(MutantHunt.Run), means, (ulong)firstSeed, seedsMax);
+    private (ulong Seed, string Invariant, string What)? Hunt(Mutant? mutant, string means, int seedsMax, long firstSeed = 1) =>
+        ((ulong, string, string)?)core.Call(mutant, nameof(MutantHunt.Run), means, (ulong)firstSeed, seedsMax);
 }

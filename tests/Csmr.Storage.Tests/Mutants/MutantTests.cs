@@ -1,19 +1,19 @@
 namespace Csmr.Storage.Tests.Mutants;
 
 /// <summary>The test of the test: every defect planted into the journal must fail each test that its file names.</summary>
+[Trait("Long", "defects")]
 public sealed class MutantTests(StorageMutants storage, ITestOutputHelper output) : IClassFixture<StorageMutants>
 {
-    public static TheoryData<string> Names => [.. StorageMutants.Names];
+    public static TheoryData<string> Names => [.. StorageMutants.All.Select(static mutant => mutant.Name)];
 
     [Theory]
     [MemberData(nameof(Names))]
     public void Mutant_OfTheJournal_IsCaught(string name)
     {
-        var mutant = StorageMutants.Read(name);
-        using var context = storage.Load(mutant);
+        var mutant = StorageMutants.All.Single(one => one.Name == name);
         foreach (var means in mutant.Catches)
         {
-            var what = context.Call(typeof(StorageHunt), nameof(StorageHunt.Run), means.Means);
+            var what = storage.Run(mutant, means.Means);
             Assert.True(what is not null, $"{name} was not caught by {means.Means}");
             output.WriteLine($"{means.Means}: {what}");
         }
@@ -21,12 +21,11 @@ public sealed class MutantTests(StorageMutants storage, ITestOutputHelper output
         storage.Table.Add(name, mutant.Description, string.Join("; ", mutant.Catches.Select(means => means.Means)));
     }
 
-    /// <summary>The control: compiled in the same way without a mutant, the journal passes every test that catches one.</summary>
+    /// <summary>The control: with all mutants switched off, the journal passes every test that catches one.</summary>
     [Fact]
     public void Journal_CompiledWithoutAMutant_PassesTheTests()
     {
-        using var context = storage.Load(mutant: null);
-        var tests = StorageMutants.Names.SelectMany(name => StorageMutants.Read(name).Catches).Select(means => means.Means).Distinct();
-        Assert.All(tests, test => Assert.Null(context.Call(typeof(StorageHunt), nameof(StorageHunt.Run), test)));
+        var tests = StorageMutants.All.SelectMany(static mutant => mutant.Catches).Select(means => means.Means).Distinct();
+        Assert.All(tests, test => Assert.Null(storage.Run(mutant: null, test)));
     }
 }

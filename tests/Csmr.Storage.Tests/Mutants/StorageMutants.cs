@@ -1,32 +1,25 @@
-using Csmr.Harness;
 using Csmr.Mutation;
 
 namespace Csmr.Storage.Tests.Mutants;
 
-/// <summary>The mutants of the journal, the compiler that plants them, and the table of what caught them.</summary>
+/// <summary>The mutants of the journal, and the table of what caught them.</summary>
 public sealed class StorageMutants : IDisposable
 {
-    private static readonly string Folder = Repository.At("tests", "Csmr.Storage.Tests", "Mutants");
+    private readonly MutantSet _set = new(new MutantCompiler(typeof(SegmentedJournal).Assembly, AsPlainImports), All, typeof(StorageHunt).Assembly);
 
-    private readonly MutantCompiler _compiler = new(typeof(SegmentedJournal).Assembly, AsPlainImports);
-
-    /// <summary>The names of all.</summary>
-    public static IEnumerable<string> Names =>
-        Directory.EnumerateFiles(Folder, "*.txt").Select(path => Path.GetFileNameWithoutExtension(path)!).Order(StringComparer.Ordinal);
+    public static IReadOnlyList<Mutant> All { get; } = Mutant.ReadAll("tests/Csmr.Storage.Tests/Mutants");
 
     public MutantTable Table { get; } = new();
 
-    public static Mutant Read(string name) => Mutant.Read(Path.Combine(Folder, name + ".txt"));
-
-    /// <summary>A place where these tests run the journal with a mutant, or as it is.</summary>
-    public MutantContext Load(Mutant? mutant)
+    /// <summary>Runs a test against the journal with a mutant, or as it is.</summary>
+    /// <returns>How it failed; null if it passed.</returns>
+    public string? Run(Mutant? mutant, string test) => _set.Run(mutant, context =>
     {
-        var context = new MutantContext(_compiler.Compile(mutant), typeof(StorageHunt).Assembly);
         Assert.Equal(context.Project.ManifestModule.ModuleVersionId, context.Call(typeof(StorageHunt), nameof(StorageHunt.Journal)));
-        return context;
-    }
+        return (string?)context.Call(typeof(StorageHunt), nameof(StorageHunt.Run), test);
+    });
 
-    public void Dispose() => Table.Write("storage", Names.Count());
+    public void Dispose() => Table.Write("storage", All.Count);
 
     // The generator of LibraryImport does not run here, and on the simulated disk nothing is called: a plain import compiles.
     private static string AsPlainImports(string text) => text

@@ -1,9 +1,7 @@
-using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.ExceptionServices;
 using System.Text.RegularExpressions;
 using Csmr.Composition.Programs;
-using Csmr.Harness;
 using Csmr.Mutation;
 using Csmr.Replication.Machine;
 using Csmr.Services;
@@ -13,20 +11,22 @@ using Xunit.Sdk;
 namespace Csmr.Unit.Tests.Mutants;
 
 /// <summary>The test of the test: every defect planted into a shipped state machine, the programs of atomic calls or the changes of stores must fail each test that its file names.</summary>
+[Trait("Long", "defects")]
 public sealed partial class MutantTests
 {
-    private static readonly string Folder = Repository.At("tests", "Csmr.Unit.Tests", "Mutants");
+    private static readonly IReadOnlyList<Mutant> All = Mutant.ReadAll("tests/Csmr.Unit.Tests/Mutants");
 
-    private readonly ConcurrentDictionary<Assembly, MutantCompiler> _compilers = new();
+    private static readonly Dictionary<Assembly, MutantSet> Sets =
+        All.GroupBy(ProjectOf).ToDictionary(static mutants => mutants.Key, static mutants => MakeSet(mutants.Key, [.. mutants]));
 
-    public static TheoryData<string> Names => [.. Directory.EnumerateFiles(Folder, "*.txt").Select(static path => Path.GetFileNameWithoutExtension(path)!).Order(StringComparer.Ordinal)];
+    public static TheoryData<string> Names => [.. All.Select(static mutant => mutant.Name)];
 
     [Theory]
     [MemberData(nameof(Names))]
     public void Mutant_IsCaught(string name)
     {
-        var mutant = Mutant.Read(Path.Combine(Folder, name + ".txt"));
-        var project = MutantHunt.Projects.Single(built => built.GetName().Name == mutant.Edits[0].File.Split('/')[1]);
+        var mutant = All.Single(one => one.Name == name);
+        var project = ProjectOf(mutant);
         foreach (var means in mutant.Catches)
         {
             Assert.Null(Run(project, null, means.Means));
@@ -40,13 +40,19 @@ public sealed partial class MutantTests
     [GeneratedRegex(@"partial Regex (?<name>\w+)\(\);", RegexOptions.ExplicitCapture)]
     private static partial Regex PartialRegex();
 
-    private string? Run(Assembly project, Mutant? mutant, string test)
+    private static Assembly ProjectOf(Mutant mutant) =>
+        MutantHunt.Projects.Single(built => built.GetName().Name == mutant.Edits[0].File.Split('/')[1]);
+
+    private static MutantSet MakeSet(Assembly project, IReadOnlyList<Mutant> mutants) => new(
+        new MutantCompiler(project, WithoutRegexes),
+        mutants,
+        [.. MutantHunt.Projects.SkipWhile(built => built != project).Skip(1), typeof(MachineUnderTest).Assembly, typeof(MutantHunt).Assembly]);
+
+    private static string? Run(Assembly project, Mutant? mutant, string test) => Sets[project].Run(mutant, context =>
     {
-        Assembly[] users = [.. MutantHunt.Projects.SkipWhile(built => built != project).Skip(1), typeof(MachineUnderTest).Assembly, typeof(MutantHunt).Assembly];
-        using var context = new MutantContext(_compilers.GetOrAdd(project, static built => new MutantCompiler(built, WithoutRegexes)).Compile(mutant), users);
         Assert.Equal(context.Project.ManifestModule.ModuleVersionId, context.Call(typeof(MutantHunt), nameof(MutantHunt.Find), context.Project.GetName().Name!));
         return (string?)context.Call(typeof(MutantHunt), nameof(MutantHunt.Run), test);
-    }
+    });
 }
 
 /// <summary>The way into a copy of this assembly that is bound to a mutated project: only types of the base library come in and go out.</summary>
