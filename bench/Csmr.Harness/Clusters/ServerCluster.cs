@@ -122,9 +122,6 @@ public sealed class ServerCluster : IAsyncDisposable
         return view?.Leader is { } name ? this[name] : null;
     }
 
-    /// <summary>Whether keys were moved between groups.</summary>
-    public bool HasMovedKeys { get; set; }
-
     /// <summary>Sends a request to a gateway that runs.</summary>
     /// <returns>The status and the body, in a line; why there is none.</returns>
     public async Task<string> AdministerAsync(HttpMethod method, string path, HttpContent? body, CancellationToken cancellationToken = default)

@@ -101,6 +101,7 @@ internal sealed partial class Executor
         try
         {
             PutBack(machine, image);
+            TakenBack?.Invoke(invocation);
             return true;
         }
 #pragma warning disable CA1031 // As in Run: met by every replica alike.

@@ -26,6 +26,9 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     /// <summary>Called for each exception of the state machine, with the operation. Not part of the replicated state. It does not affect the outcome.</summary>
     public Action<string, Exception>? Failed { get; set; }
 
+    /// <summary>Called for each update that is taken back. Not part of the replicated state.</summary>
+    public Action<Invocation>? TakenBack { get; set; }
+
     /// <summary>The state cuts that were made and not taken yet (see <see cref="TransferOperations.Cut"/>). Not part of the replicated state.</summary>
     public List<StateCut> Cuts => _transfer.Cuts;
 

@@ -82,6 +82,13 @@ public sealed partial class ReplicatedMachine
         set => _executor.Failed = value;
     }
 
+    /// <summary>Called for each update that is taken back. Not part of the replicated state.</summary>
+    internal Action<Invocation>? TakenBack
+    {
+        get => _executor.TakenBack;
+        set => _executor.TakenBack = value;
+    }
+
     /// <summary>
     /// The answers of requests that were answered <see cref="CommandReplyKind.Waiting"/> before and were released by the entry
     /// applied last.

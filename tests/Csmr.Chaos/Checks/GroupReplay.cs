@@ -6,6 +6,7 @@ using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;
 using Csmr.Replication.Paxos;
+using Csmr.Services.KeyValue;
 using Csmr.TestKit.Checking.Histories;
 
 namespace Csmr.Chaos.Checks;
@@ -15,9 +16,16 @@ public sealed class GroupReplay
 {
     private readonly ReplicatedMachine _machine;
     private readonly List<ChosenOperation> _executed = [];
+    private readonly CountedStore? _store;
 
-    private GroupReplay(GroupPlan group) =>
-        (Group, _machine) = (group, new ReplicatedMachine(group.Machine, group.Settings, limits: null, group.Id, new CompositeLanguage()));
+    private GroupReplay(GroupPlan group)
+    {
+        (Group, _store) = (group, group.Machine is KvMachineType store ? new CountedStore(store) : null);
+        _machine = new ReplicatedMachine(_store ?? group.Machine, group.Settings, limits: null, group.Id, new CompositeLanguage())
+        {
+            TakenBack = TakenBack.Add,
+        };
+    }
 
     public GroupPlan Group { get; }
 
@@ -30,8 +38,11 @@ public sealed class GroupReplay
     /// <summary>Every try of an atomic call that a gateway sent to this group, with its groups: others where keys were moved meanwhile.</summary>
     public HashSet<(RequestId Id, string Groups)> AtomicCalls { get; } = [];
 
-    /// <summary>The tries of atomic calls that their groups were allowed to execute tentatively, each with its suggested clock.</summary>
-    public HashSet<(RequestId Id, long Clock)> TentativeTries { get; } = [];
+    /// <summary>Of a store: the key of each write that got a version, also if it was taken back.</summary>
+    public IReadOnlyList<string> WrittenKeys => _store?.Written ?? [];
+
+    /// <summary>The steps that were taken back: those of refused operations, and tentative ones that were not in their place (M7).</summary>
+    public List<Invocation> TakenBack { get; } = [];
 
     /// <summary>The number of atomic calls that are not finished at the end of the log.</summary>
     public int Pending => _machine.Pending.Count();
@@ -96,11 +107,6 @@ public sealed class GroupReplay
         if (command.IsComposite)
         {
             AtomicCalls.Add((command.Id, string.Join(' ', MulticastCall.Read(command.Invocation).Destinations)));
-            if (command.AllowsTentative)
-            {
-                TentativeTries.Add((command.Id, command.SuggestedClock));
-            }
-
             return;
         }
 

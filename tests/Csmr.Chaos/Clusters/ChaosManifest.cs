@@ -9,8 +9,11 @@ public static class ChaosManifest
     /// <summary>The composition's name, and so the cluster's.</summary>
     public const string Name = "chaos";
 
+    /// <summary>The partitions of the store that the atomic operations write to.</summary>
+    public static readonly IReadOnlyList<string> BankGroups = ["low", "high"];
+
     /// <summary>The groups that the atomic operations reach.</summary>
-    public static readonly IReadOnlyList<string> AtomicGroups = ["low", "high", "ledger", "guards"];
+    public static readonly IReadOnlyList<string> AtomicGroups = [.. BankGroups, "ledger", "guards"];
 
     /// <summary>The text of a manifest whose atomic operations take back their steps if one of them is refused.</summary>
     /// <param name="nodes">The names of the replicas' silos: three or five.</param>

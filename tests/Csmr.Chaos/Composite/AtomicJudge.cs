@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Csmr.Chaos.Checks;
+using Csmr.Chaos.Clusters;
 using Csmr.Chaos.Histories;
 using Csmr.Harness;
 using Csmr.Harness.Clusters;
@@ -15,15 +16,10 @@ public sealed class AtomicJudge(ServerCluster cluster, History history, CheckRep
 {
     private const int Page = 1_000;
 
-    // A transfer writes two keys, the other calls one.
-    private const int WritesOfCallMax = 2;
-
-    private long _unusedVersions;
+    private string[] _knownWrites = [];
 
     private IEnumerable<CallRecord> TakenBack =>
         history.Calls.Where(static call => call is { Operation: "transfer", End: CallEnd.Refused } && call.Arguments.GetProperty("to").GetString() == BankWorkload.Closed);
-
-    private bool HasMoreVersions => cluster.HasMovedKeys || TakenBack.Any();
 
     private IEnumerable<CallRecord> Entering => history.Calls.Where(static call => call.Operation is "transfer" or "post" or "guarded");
 
@@ -85,8 +81,8 @@ public sealed class AtomicJudge(ServerCluster cluster, History history, CheckRep
             checks.Require(stored.Value == value && stored.Version == version, () => $"I1: {key} has {stored}, the ledger gives {value} in version {version}");
         }
 
-        await CountChangesAsync(ledger, [.. balances.Keys, .. written.Keys], cancellationToken);
-        checks.Checked($"I1, I3: replaying the {ledger.Count} entries of the ledger gives the {balances.Count} balances and the values of all other keys, each key's versions in order, and no more changes than each partition has seen");
+        _knownWrites = [.. BankWorkload.Accounts, .. ledger.SelectMany(KeysOf)];
+        checks.Checked($"I1, I3: replaying the {ledger.Count} entries of the ledger gives the {balances.Count} balances and the values of all other keys, and each key's versions in order");
         JudgeAnswers(ledger);
     }
 
@@ -115,36 +111,13 @@ public sealed class AtomicJudge(ServerCluster cluster, History history, CheckRep
             checks.Require(replay.Pending == 0, () => $"I4: {replay.Pending} calls are not finished at the end of the log of {group}");
         }
 
-        // A tentative step that is taken back and executed again draws two versions (M7). Without such tries, each version belongs to an entry of the ledger.
-        var tentative = replays.Values.SelectMany(static replay => replay.TentativeTries).Distinct().Count();
-        checks.Require(
-            HasMoreVersions || _unusedVersions <= WritesOfCallMax * tentative,
-            () => $"I1: the partitions have seen {_unusedVersions} changes more than the ledger tells of, and only {tentative} tries could be tentative");
+        VersionCount.Judge(_knownWrites, [.. ChaosManifest.BankGroups.Select(group => replays[new GroupId(group)])], checks);
         checks.Checked($"I2: of {changing.Length} atomic calls that change something {executedCalls} were executed by all of their groups, {changing.Length - executedCalls} by none; I4: no call is pending at the end of any log");
     }
 
-    // A store counts its changes by versions: it has seen those of the ledger, and the opening of its accounts. With keys that were moved it takes over the larger count, and a change
-    // that was taken back keeps its version.
-    private async Task CountChangesAsync(List<JsonElement> ledger, IReadOnlyCollection<string> keys, CancellationToken cancellationToken)
-    {
-        var changed = ledger.SelectMany(static entry => entry.TryGetProperty("key", out var key)
-            ? new[] { key.GetString()! }
-            : [entry.GetProperty("from").GetString()!, entry.GetProperty("to").GetString()!]).Concat(BankWorkload.Accounts);
-        var counts = changed.CountBy(IsLow).ToDictionary();
-        foreach (var partition in keys.GroupBy(IsLow))
-        {
-            var latest = 0L;
-            foreach (var key in partition)
-            {
-                latest = Math.Max(latest, (await AccountAsync(key, cancellationToken)).Version);
-            }
-
-            _unusedVersions += latest - counts[partition.Key];
-            checks.Require(latest >= counts[partition.Key], () => $"I1: the partition of {partition.First()} has seen {latest} changes, the ledger tells of {counts[partition.Key]}");
-        }
-
-        static bool IsLow(string key) => string.CompareOrdinal(key, "n") < 0;
-    }
+    private static string[] KeysOf(JsonElement entry) => entry.TryGetProperty("key", out var key)
+        ? [key.GetString()!]
+        : [entry.GetProperty("from").GetString()!, entry.GetProperty("to").GetString()!];
 
     private void Move(Dictionary<string, long> balances, JsonElement entry, string from)
     {

@@ -26,7 +26,6 @@ public sealed class KeysMoved : IFault
         ArgumentNullException.ThrowIfNull(context);
         var (home, into) = Ways[context.Turn / 2 % Ways.Length];
         into = context.Turn % 2 == 0 ? into : home;
-        context.Cluster.HasMovedKeys = true;
         var moving = MoveAsync(context, home, into);
         await Task.Delay(context.Random.Next(100), context.Cancellation); // pause: at any step of the move
         _killed = context.Pick(context.Cluster.Replicas);
