@@ -1,26 +1,34 @@
+using System.Diagnostics;
 using Csmr.Grains.Hosting.Compatibility;
 using Csmr.Grains.Silos;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Orleans.Runtime;
 
 namespace Csmr.Grains.Hosting;
 
 /// <summary>
 /// Keeps this silo out of the cluster while another silo with the same name answers. The replicas and the data of the name belong to that one. If it does not answer, it
-/// has crashed or cannot be reached, and this silo replaces it. If it still runs, <see cref="NameWatcher"/> stops it.
+/// has crashed or cannot be reached, and this silo replaces it. If it still runs, <see cref="NameWatcher"/> stops it. A silo with an empty disk
+/// waits until the cluster has declared the other one dead, because it would replace a slow replica by one that cannot vote.
 /// </summary>
 /// <param name="membership">The members of the cluster.</param>
 /// <param name="self">This silo.</param>
 /// <param name="grains">Creates references to grains.</param>
+/// <param name="options">Tell whether the disk is empty.</param>
 /// <param name="logger">The log.</param>
 internal sealed partial class NameCheck(
-    IClusterMembershipService membership, ILocalSiloDetails self, IGrainFactory grains, ILogger<NameCheck> logger) : ILifecycleParticipant<ISiloLifecycle>
+    IClusterMembershipService membership,
+    ILocalSiloDetails self,
+    IGrainFactory grains,
+    IOptions<NameCheckOptions> options,
+    ILogger<NameCheck> logger) : ILifecycleParticipant<ISiloLifecycle>
 {
-    /// <summary>
-    /// A silo without an answer in this time counts as gone. A busy silo, for example just after a start, may need seconds. If it counted as gone, this silo would stop it, perhaps with
-    /// an empty disk.
-    /// </summary>
+    /// <summary>The time for one answer. A busy silo, for example just after a start, may need seconds.</summary>
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long a silo with an empty disk asks. It comes to this limit only if no silo is left that could declare the other one dead.</summary>
+    private static readonly TimeSpan EmptyDiskLimit = TimeSpan.FromSeconds(30);
 
     /// <summary>The time limit for the other silo to leave the cluster. During a restart, the old and the new process may overlap for a moment.</summary>
     private static readonly TimeSpan LeaveLimit = TimeSpan.FromSeconds(5);
@@ -59,7 +67,8 @@ internal sealed partial class NameCheck(
     {
         foreach (var member in membership.CurrentSnapshot.Members.Values.Where(IsNamesake))
         {
-            if (await AnswersAsync(member.SiloAddress, cancellationToken))
+            if (await AnswersAsync(member.SiloAddress, cancellationToken)
+                || (options.Value.HasEmptyDisk && await AnswersBeforeDeathAsync(member.SiloAddress, cancellationToken)))
             {
                 return member;
             }
@@ -73,6 +82,24 @@ internal sealed partial class NameCheck(
         member.Status == SiloStatus.Active
         && string.Equals(member.Name, self.Name, StringComparison.Ordinal)
         && !member.SiloAddress.Endpoint.Equals(self.SiloAddress.Endpoint);
+
+    private async Task<bool> AnswersBeforeDeathAsync(SiloAddress silo, CancellationToken cancellationToken)
+    {
+        LogWaitsForDeath(self.Name, silo);
+        var started = Stopwatch.GetTimestamp();
+        while (membership.CurrentSnapshot.GetSiloStatus(silo) == SiloStatus.Active && Stopwatch.GetElapsedTime(started) < EmptyDiskLimit)
+        {
+            if (await AnswersAsync(silo, cancellationToken))
+            {
+                return true;
+            }
+
+            await Task.Delay(Pause, cancellationToken);
+            await membership.Refresh(cancellationToken: cancellationToken);
+        }
+
+        return false;
+    }
 
     private async Task<bool> AnswersAsync(SiloAddress silo, CancellationToken cancellationToken)
     {
@@ -89,4 +116,9 @@ internal sealed partial class NameCheck(
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Another silo {Name} runs at {Other}. This silo waits a few seconds for it to stop.")]
     private partial void LogWaits(string name, SiloAddress other);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Another silo {Name} at {Other} does not answer. This silo has an empty disk, so it waits until the other one is declared dead.")]
+    private partial void LogWaitsForDeath(string name, SiloAddress other);
 }

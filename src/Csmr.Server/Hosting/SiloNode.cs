@@ -295,6 +295,7 @@ internal sealed partial class SiloNode : IAsyncDisposable
                 options => (options.Cluster, options.SnapshotJournalBytes, options.AcceptsOlderData) = (Settings.Cluster, Settings.SnapshotJournalBytes, Settings.AcceptsOlderData));
             silo.Configure<UpgradeOptions>(options => options.FinishAfter = Settings.FinishUpgradeAfter);
             silo.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<LostDataWatch>(services, Settings));
+            silo.Configure<NameCheckOptions>(options => options.HasEmptyDisk = Settings.Plan.Groups.All(group => _journal!.Peek(group.Id).Count == 0));
         }
 
         // REST and Orleans share this limit, so it must cover the largest body of REST. It never falls below the default for Orleans clients.

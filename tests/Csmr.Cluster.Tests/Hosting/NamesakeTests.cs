@@ -12,15 +12,20 @@ namespace Csmr.Cluster.Tests.Hosting;
 public sealed class NamesakeTests
 {
     [Theory]
-    [InlineData("n2")]
-    [InlineData("gateway")]
-    public async Task Silo_WhoseNameARunningSiloHas_DoesNotJoin_AndTheOtherOneGoesOn(string name)
+    [InlineData("n2", false)]
+    [InlineData("n2", true)]
+    [InlineData("gateway", false)]
+    public async Task Silo_WhoseNameARunningSiloHas_DoesNotJoin_AndTheOtherOneGoesOn(string name, bool isOtherSlow)
     {
         await using var cluster = await SiloCluster.StartAsync(Plans.Store());
         await cluster.UntilEveryReplicaFollowsAsync("kv");
         var other = cluster.NodeOf(name).Host.Services;
         var place = other.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint;
         var settings = SecondOf(cluster, name);
+        if (isOtherSlow)
+        {
+            settings = settings with { Further = settings.Further + (static silo => silo.AddOutgoingGrainCallFilter<LateFirstAnswer>()) };
+        }
 
         await using (var second = SiloNode.Open(settings))
         {
@@ -59,6 +64,17 @@ public sealed class NamesakeTests
         Directory = name == "gateway" ? null : cluster.DirectoryOf($"{name}-second"),
         CheckpointDirectory = null,
     };
+
+    /// <summary>The first answer of another silo never comes, as if that silo stood still for a while.</summary>
+    private sealed class LateFirstAnswer : IOutgoingGrainCallFilter
+    {
+        private int _calls;
+
+        public Task Invoke(IOutgoingGrainCallContext context) =>
+            context.TargetId.Type.ToString() == "csmr-silo" && Interlocked.Increment(ref _calls) == 1
+                ? new TaskCompletionSource().Task
+                : context.Invoke();
+    }
 
     /// <summary>A gateway that answers nobody who asks it by its address.</summary>
     private sealed class SilentSilo(ILocalSiloDetails self) : IIncomingGrainCallFilter
