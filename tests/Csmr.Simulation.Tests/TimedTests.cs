@@ -13,11 +13,14 @@ public sealed class TimedTests(ITestOutputHelper output)
         Probe.LevelRaised, Probe.StoppedBelowLevel, Probe.WentOnUpgraded, Probe.RolledBack,
     ];
 
-    [Fact]
-    public void Timed_ManySeeds_HoldAllInvariants()
+    [Theory]
+    [InlineData(2_000)]
+    [InlineData(20_000, Traits = ["Long", "seeds"])]
+    public void Timed_ManySeeds_HoldAllInvariants(long seeds)
     {
+        var runs = Settings.Runs("CSMR_SIM_TIMED_SEEDS", seeds);
         var campaign = Campaign.Run(
-            "timed", Settings.FirstSeed, Settings.TimedSeeds, Settings.Limit, failuresMax: 5, probes => seed => TimedRuns.Run(seed, probes));
-        Closing.Check(campaign, Settings.TimedSeeds, Required, runsForProbes: 1_000, failure => Shrinker.ShrinkTimed(failure), output);
+            "timed", Settings.FirstSeed, runs, Settings.Limit, failuresMax: 5, probes => seed => TimedRuns.Run(seed, probes));
+        Closing.Check(campaign, runs, Required, runsForProbes: 1_000, failure => Shrinker.ShrinkTimed(failure), output);
     }
 }

@@ -14,11 +14,14 @@ public sealed class WalkTests(ITestOutputHelper output)
         Probe.LevelRaised, Probe.StoppedBelowLevel, Probe.WentOnUpgraded, Probe.RolledBack,
     ];
 
-    [Fact]
-    public void Walks_ManySeeds_HoldAllInvariants()
+    [Theory]
+    [InlineData(20_000)]
+    [InlineData(200_000, Traits = ["Long", "seeds"])]
+    public void Walks_ManySeeds_HoldAllInvariants(long seeds)
     {
+        var runs = Settings.Runs("CSMR_SIM_WALKS", seeds);
         var campaign = Campaign.Run(
-            "walk", Settings.FirstSeed, Settings.Walks, Settings.Limit, failuresMax: 5, probes => new ClocklessWalk(probes).Run);
-        Closing.Check(campaign, Settings.Walks, Required, runsForProbes: 10_000, failure => Shrinker.ShrinkWalk(failure), output);
+            "walk", Settings.FirstSeed, runs, Settings.Limit, failuresMax: 5, probes => new ClocklessWalk(probes).Run);
+        Closing.Check(campaign, runs, Required, runsForProbes: 10_000, failure => Shrinker.ShrinkWalk(failure), output);
     }
 }

@@ -5,10 +5,20 @@ namespace Csmr.Simulation.Tests.Multicast;
 
 public sealed class MovingTests(ITestOutputHelper output)
 {
-    [Fact]
-    public void KeysThatMove_ManySeeds_AreServedOnceAndStrictlySerializably()
+    private static readonly Probe[] Required =
+    [
+        Probe.KeysMoved, Probe.KeysMovedBack, Probe.FollowedMove, Probe.FoundAtFormerGroup, Probe.AnsweredTentatively, Probe.Expired,
+        Probe.StartedFromSnapshot,
+    ];
+
+    [Theory]
+    [InlineData(400)]
+    [InlineData(4_000, Traits = ["Long", "seeds"])]
+    public void KeysThatMove_ManySeeds_AreServedOnceAndStrictlySerializably(long seeds)
     {
-        var campaign = Campaign.Run("moving", Settings.FirstSeed, Settings.MovingWalks, Settings.Limit, failuresMax: 5, static _ => new MovingWalk().Run);
-        Closing.Check(campaign, Settings.MovingWalks, [], runsForProbes: long.MaxValue, static failure => failure.ToString(), output);
+        var runs = Settings.Runs("CSMR_SIM_MOVING", seeds);
+        var campaign = Campaign.Run(
+            "moving", Settings.FirstSeed, runs, Settings.Limit, failuresMax: 5, static probes => new MovingWalk { Probes = probes }.Run);
+        Closing.Check(campaign, runs, Required, runsForProbes: 400, static failure => failure.ToString(), output);
     }
 }

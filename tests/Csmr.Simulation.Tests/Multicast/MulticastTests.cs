@@ -5,24 +5,33 @@ namespace Csmr.Simulation.Tests.Multicast;
 
 public sealed class MulticastTests(ITestOutputHelper output)
 {
-    [Fact]
-    public void Walks_ManySeeds_AreAtomicAndStrictlySerializable()
+    private static readonly Probe[] Required =
+        [Probe.TookStepsBack, Probe.AnsweredTentatively, Probe.LevelRaised, Probe.StateCut, Probe.Expired, Probe.StartedFromSnapshot];
+
+    [Theory]
+    [InlineData(800)]
+    [InlineData(8_000, Traits = ["Long", "seeds"])]
+    public void Walks_ManySeeds_AreAtomicAndStrictlySerializable(long seeds)
     {
+        var runs = Settings.Runs("CSMR_SIM_MULTICAST", seeds);
         var campaign = Campaign.Run(
-            "multicast", Settings.FirstSeed, Settings.MulticastWalks, Settings.Limit, failuresMax: 5, _ => new MulticastWalk().Run);
-        Closing.Check(campaign, Settings.MulticastWalks, [], runsForProbes: long.MaxValue, static failure => failure.ToString(), output);
+            "multicast", Settings.FirstSeed, runs, Settings.Limit, failuresMax: 5, static probes => new MulticastWalk { Probes = probes }.Run);
+        Closing.Check(campaign, runs, Required, runsForProbes: 800, static failure => failure.ToString(), output);
     }
 
-    [Fact]
-    public void GroupsOfReplicas_ManySeeds_AreAtomicStrictlySerializableAndLive()
+    [Theory]
+    [InlineData(200)]
+    [InlineData(1_000, Traits = ["Long", "seeds"])]
+    public void GroupsOfReplicas_ManySeeds_AreAtomicStrictlySerializableAndLive(long seeds)
     {
+        var runs = Settings.Runs("CSMR_SIM_GROUPS", seeds);
         var campaign = Campaign.Run(
-            "groups", Settings.FirstSeed, Settings.GroupsSeeds, Settings.Limit, failuresMax: 5, static probes => seed => GroupsRuns.Run(seed, probes));
+            "groups", Settings.FirstSeed, runs, Settings.Limit, failuresMax: 5, static probes => seed => GroupsRuns.Run(seed, probes));
         Closing.Check(
             campaign,
-            Settings.GroupsSeeds,
+            runs,
             [Probe.LeaderElected, Probe.TwoLeaders, Probe.AllDown, Probe.TornTail, Probe.CrashAtSend, Probe.DuplicateDelivered, Probe.WitnessVoted, Probe.TookStepsBack, Probe.AnsweredTentatively],
-            runsForProbes: 1_000,
+            runsForProbes: 200,
             static failure => failure.ToString(),
             output);
     }

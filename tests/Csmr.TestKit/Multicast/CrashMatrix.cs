@@ -41,23 +41,29 @@ public static class CrashMatrix
 
     private static readonly string[] Faults = ["crash before", "crash after", "pause past an election"];
 
-    /// <summary>Runs all.</summary>
+    /// <summary>Runs the matrix.</summary>
+    /// <param name="isWhole">Whether it runs both with and without suggested clocks. Else it runs with them only, as the product does.</param>
     /// <returns>The cases.</returns>
-    public static IReadOnlyList<CrashCase> Run()
+    public static IReadOnlyList<CrashCase> Run(bool isWhole)
     {
         var cases = new List<CrashCase>();
-        foreach (var ((name, steps), seed) in Programs.Concat(Undoable).SelectMany(static _ => Seeds, static (program, seed) => (program, seed)))
+        foreach (var ((name, steps), seed) in Programs.Concat(Undoable).SelectMany(_ => isWhole ? Seeds : Seeds[..1], static (program, seed) => (program, seed)))
         {
             var marks = new List<(long Event, string Step)>();
             var plan = Plan(steps.Max(static step => step.Group) + 1, seed, Undoable.ContainsKey(name));
             cases.Add(new CrashCase(name, "", "nobody", "none", GroupsSimulation.Run(plan, new Probes(), Requests(plan, steps), marks)));
+
+            // Several steps can happen in one event. One run then stands for all of them.
             var faulty =
-                from mark in marks.Distinct()
+                from happened in marks.Distinct().GroupBy(static mark => mark.Event, static mark => mark.Step)
                 from victim in Victims(plan)
                 from fault in Faults
-                select (mark.Event, mark.Step, Victim: victim, Fault: fault);
-            cases.AddRange(faulty.ToArray().AsParallel().AsOrdered()
-                .Select(one => new CrashCase(name, one.Step, one.Victim, one.Fault, Run(plan, steps, one.Event, one.Victim, one.Fault))));
+                select (Event: happened.Key, Steps: happened, Victim: victim, Fault: fault);
+            cases.AddRange(faulty.ToArray().AsParallel().AsOrdered().SelectMany(one =>
+            {
+                var outcome = Run(plan, steps, one.Event, one.Victim, one.Fault);
+                return one.Steps.Select(step => new CrashCase(name, step, one.Victim, one.Fault, outcome));
+            }));
         }
 
         return cases;

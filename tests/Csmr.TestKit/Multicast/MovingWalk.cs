@@ -36,6 +36,9 @@ public sealed class MovingWalk
     private bool _areRaised;
     private ulong _trace;
 
+    /// <summary>Counts the rare paths that the walks reach.</summary>
+    public Probes Probes { get; init; } = new();
+
     /// <summary>Gets the snapshots of the replicas that are copied: group and bytes.</summary>
     public Action<GroupId, byte[]>? Written { get; set; }
 
@@ -292,6 +295,7 @@ public sealed class MovingWalk
             case CommandReplyKind.Tentative:
                 if (attempt.TakeTentative(group, reply))
                 {
+                    Probes.Hit(Probe.AnsweredTentatively);
                     call.History.EndedAt = _step;
                     call.History.Lists.AddRange(attempt.Lists);
                 }
@@ -304,12 +308,14 @@ public sealed class MovingWalk
                     _maps[attempt.Gateway][index] = _maps[attempt.Gateway][index].With(stay);
                     if (attempt.IsOutdatedBy(index, stay))
                     {
+                        Probes.Hit(Probe.FollowedMove);
                         Try(call, attempt.Gateway);
                     }
                 }
 
                 return;
             case CommandReplyKind.Expired when _lifeMs < RetentionMs / 2:
+                Probes.Hit(Probe.Expired);
                 call.IsGivenUp = true;
                 return;
             default:
@@ -337,6 +343,7 @@ public sealed class MovingWalk
         }
 
         // It was executed where the keys were then, so all groups that had any of them have a part of the answer.
+        Probes.Hit(Probe.FoundAtFormerGroup);
         attempt.Collect();
         Answer(attempt, group, kept.Value);
     }
@@ -389,6 +396,7 @@ public sealed class MovingWalk
         var entry = new Entry(group.TimeMs, [.. flights.Select(static flight => (ReadOnlyMemory<byte>)flight.Body)]);
         if (group.Apply(entry, _replies, _copies.Chance(CopiesPerMille)) is { } snapshot)
         {
+            Probes.Hit(Probe.StartedFromSnapshot);
             Written?.Invoke(group.Id, snapshot);
         }
 
@@ -477,6 +485,10 @@ public sealed class MovingWalk
         foreach (var group in _groups)
         {
             group.CheckReplay();
+            foreach (var (original, _) in group.Machine.KeyRanges.Where(place => place.Range.Group == group.Id && place.Range.Epoch > 0))
+            {
+                Probes.Hit(original == group.Id ? Probe.KeysMovedBack : Probe.KeysMoved);
+            }
         }
 
         ListHistory.Check([.. _calls.Select(static call => call.History)], FinalLists());

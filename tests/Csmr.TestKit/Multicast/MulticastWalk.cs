@@ -46,6 +46,9 @@ public sealed class MulticastWalk
     private long _applied;
     private ulong _trace;
 
+    /// <summary>Counts the rare paths that the walks reach.</summary>
+    public Probes Probes { get; init; } = new();
+
     /// <summary>Gets the snapshots of the replicas that are copied: group and bytes.</summary>
     public Action<GroupId, byte[]>? Written { get; set; }
 
@@ -221,12 +224,14 @@ public sealed class MulticastWalk
                 if (call.Tentative.Add(Array.IndexOf(call.Groups, group), reply) && call.History.EndedAt == long.MaxValue)
                 {
                     // M7
+                    Probes.Hit(Probe.AnsweredTentatively);
                     Array.ForEach(call.Groups, one => call.Answers[one] = call.Tentative[Array.IndexOf(call.Groups, one)]);
                     End(call);
                 }
 
                 return;
             case CommandReplyKind.Expired when _lifeMs < RetentionMs / 2:
+                Probes.Hit(Probe.Expired);
                 call.IsGivenUp = true;
                 return;
             default:
@@ -238,6 +243,11 @@ public sealed class MulticastWalk
     {
         call.History.EndedAt = _step;
         call.History.IsRefused = call.Request.IsRefused(call.Answers.Values);
+        if (call.History.IsRefused && call.Answers.Count > 1)
+        {
+            Probes.Hit(Probe.TookStepsBack);
+        }
+
         foreach (var (group, outcome) in call.Answers)
         {
             call.History.Lists.AddRange(call.Request.ListsOf(group, outcome));
@@ -279,12 +289,14 @@ public sealed class MulticastWalk
         group.TimeMs += _random.Below(20);
         if (group.Machine.Level < Levels.Newest && _raises?.Chance(RaisesPerMille) == true)
         {
+            Probes.Hit(Probe.LevelRaised);
             group.Apply(Entry.Read(Entry.Pack(group.TimeMs, Raised)), _replies, _copies.Chance(CopiesPerMille));
         }
 
         var entry = new Entry(group.TimeMs, [.. flights.Select(flight => (ReadOnlyMemory<byte>)(flight.Batch ?? Pack(flight.Call!)))]);
         if (group.Apply(entry, _replies, _copies.Chance(CopiesPerMille)) is { } snapshot)
         {
+            Probes.Hit(Probe.StartedFromSnapshot);
             Written?.Invoke(group.Id, snapshot);
         }
 
@@ -293,6 +305,7 @@ public sealed class MulticastWalk
             // R1: at each group it reads all lists; the history tells whether that was at one point.
             var call = _calls.Find(call => call.History.Name == cut.Id)!;
             call.Cuts++;
+            Probes.Hit(Probe.StateCut);
             call.History.Lists.AddRange(_requests.ListsOf(index, cut));
         }
 

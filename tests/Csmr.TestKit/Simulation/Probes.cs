@@ -122,6 +122,21 @@ public enum Probe
 
     /// <summary>A replica went back to the older program.</summary>
     RolledBack,
+
+    /// <summary>A checkpoint has cut the state of a group.</summary>
+    StateCut,
+
+    /// <summary>Keys ended up in another group than their original one.</summary>
+    KeysMoved,
+
+    /// <summary>Keys ended up in their original group after moves.</summary>
+    KeysMovedBack,
+
+    /// <summary>A gateway heard of a move during a call, and sent the call to the new group.</summary>
+    FollowedMove,
+
+    /// <summary>A repeated call had been executed by a group that its keys have left.</summary>
+    FoundAtFormerGroup,
 }
 
 /// <summary>How often each probe was reached. Not thread-safe: one for each worker, added up at the end.</summary>
