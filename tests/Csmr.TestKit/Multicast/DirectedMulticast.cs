@@ -1,3 +1,4 @@
+using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;
 using Csmr.Replication.Paxos;
@@ -103,6 +104,21 @@ internal sealed class DirectedMulticast
         var move = ListMove.Pack(IdOf(source), "", to: null, IdOf(source), IdOf(into));
         CommandBatch.Write([new Command(new RequestId(new SessionId(8, number), 1), 2_000_000, 0, false, move, IsComposite: true)], _writer);
         return CommandBatch.ReadReplies(Apply(source, _writer.ToArray()), 1)[0].Kind;
+    }
+
+    /// <summary>A call is repeated after one move of its list: the new group gets it only if the original one says that it does not know it (P3).</summary>
+    public CommandReplyKind RepeatAfterMove(DirectedCall call, int into)
+    {
+        var original = call.Groups[0];
+        var command = new Command(call.Id, call.ExpiresAtMs, 0, false, new MovedKeyCall(IdOf(original), 1, call.Body).Pack());
+        CommandBatch.WriteReads([RequestStatusQuery.For(command).Pack()], _writer);
+        if (RequestStatusQuery.ReadAnswer(CommandBatch.ReadReplies(_groups[original].Read(_writer.ToArray()), 1)[0].Outcome!, out _) is { } kept)
+        {
+            return kept.Kind;
+        }
+
+        CommandBatch.Write([command], _writer);
+        return CommandBatch.ReadReplies(Apply(into, _writer.ToArray()), 1)[0].Kind;
     }
 
     /// <summary>Everything in the outbox of one group to another arrives.</summary>

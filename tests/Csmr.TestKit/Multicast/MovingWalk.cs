@@ -422,7 +422,8 @@ public sealed class MovingWalk
 
         foreach (var (id, reply) in released)
         {
-            if (_calls.Find(call => call.Id == id) is { Current: { } current } && _random.Chance(700))
+            // A gateway hears only the groups that its try was sent to. Another group's answer is about an earlier try.
+            if (_calls.Find(call => call.Id == id) is { Current: { } current } && _random.Chance(700) && current.Destinations.Contains(index))
             {
                 Answer(current, index, reply);
             }

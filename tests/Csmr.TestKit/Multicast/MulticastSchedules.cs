@@ -18,6 +18,7 @@ public static class MulticastSchedules
         ["an answer is withheld for longer than it is kept"] = AnswerIsWithheldBeyondItsExpiry,
         ["a group has no room for what another one has taken"] = GroupWithoutRoom,
         ["a move waits for what is under way, and what comes after it for the move"] = MoveWaits,
+        ["a call is repeated after a move, and only its first group is past its expiry"] = RepeatedAfterMoveAndExpiry,
     };
 
     /// <summary>Their names.</summary>
@@ -217,5 +218,27 @@ public static class MulticastSchedules
 
         multicast.Carry(0, 1);
         multicast.Finish(m, free, read, held);
+    }
+
+    // Group 0 executes x, and its list moves to group 1. Group 0's time passes the expiry of x, so it drops the result. Group 1's does not.
+    private static void RepeatedAfterMoveAndExpiry()
+    {
+        var multicast = new DirectedMulticast(groups: 2);
+        var x = multicast.BeginAppend("x", 0) with { ExpiresAtMs = 1_000_500 };
+        multicast.Send(x, 0);
+        multicast.SendMove(1, source: 0, into: 1);
+        while (multicast.Carry(0, 1) | multicast.Carry(1, 0))
+        {
+            // Until the move is over.
+        }
+
+        var early = multicast.RepeatAfterMove(x, into: 1);
+        multicast.Pass(0, 1_000);
+        multicast.SendMove(1, source: 0, into: 1);
+        var late = multicast.RepeatAfterMove(x, into: 1);
+        if ((early, late) != (CommandReplyKind.Replayed, CommandReplyKind.Expired))
+        {
+            throw new ViolationException("M1", $"x was executed, and its repetitions are {early} and {late}");
+        }
     }
 }
