@@ -1,5 +1,6 @@
 using Csmr.Deploy.Tests.Helm;
 using Csmr.Harness;
+using Csmr.TestKit.Documents;
 using k8s.Models;
 
 namespace Csmr.Deploy.Tests;
@@ -15,12 +16,7 @@ public sealed class PlainManifestTests
         Assert.SkipWhen(HelmTool.WhyNot is not null, HelmTool.WhyNot ?? "");
         var file = Path.Combine(Folder, "csmr.yaml");
         var rendered = await HelmTool.TemplateAsync("--no-hooks", "--skip-tests", "--values", Path.Combine(Folder, "values.yaml"));
-        if (Environment.GetEnvironmentVariable("CSMR_APPROVE") == "1")
-        {
-            await File.WriteAllTextAsync(file, rendered);
-        }
-
-        Assert.Equal(await File.ReadAllTextAsync(file), rendered);
+        Assert.Equal(Approval.Read(file, rendered), rendered);
     }
 
     [Fact]

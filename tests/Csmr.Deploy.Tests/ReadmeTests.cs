@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Csmr.Deploy.Tests.Helm;
+using Csmr.TestKit.Documents;
 
 namespace Csmr.Deploy.Tests;
 
@@ -25,14 +26,8 @@ public sealed class ReadmeTests
             table.Append(System.Globalization.CultureInfo.InvariantCulture, $"| `{path}` | `{value}` | {comment} |\n");
         }
 
-        if (Environment.GetEnvironmentVariable("CSMR_APPROVE") == "1")
-        {
-            File.WriteAllText(Readme, $"{text[..from]}\n{table}\n{text[to..]}");
-            text = File.ReadAllText(Readme);
-            to = text.IndexOf(End, StringComparison.Ordinal);
-        }
-
-        Assert.Equal(table.ToString().Trim(), text[from..to].Trim());
+        var generated = $"{text[..from]}\n{table}\n{text[to..]}";
+        Assert.Equal(Approval.Read(Readme, generated), generated);
     }
 
     [Fact]
@@ -95,7 +90,7 @@ public sealed class ReadmeTests
     {
         var value = lines[index].TrimStart()[(colon + 1)..].Trim();
         var nested = lines.Skip(index + 1).TakeWhile(line => line.Length > 0 && !line.StartsWith(new string(' ', 2 * depth) + "#", StringComparison.Ordinal) && line.StartsWith(new string(' ', (2 * depth) + 2), StringComparison.Ordinal));
-        return value == "|" ? "a store and locks" : value.Length > 0 ? value : $"{{{string.Join(", ", nested.Select(static line => line.Trim()))}}}";
+        return value == "|" ? "the text in values.yaml" : value.Length > 0 ? value : $"{{{string.Join(", ", nested.Select(static line => line.Trim()))}}}";
     }
 
     private static IEnumerable<string> LeavesOf(JsonElement schema, string path) =>

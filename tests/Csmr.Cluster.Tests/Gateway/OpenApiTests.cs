@@ -6,6 +6,7 @@ using System.Text.Json.Nodes;
 using Csmr.Composition.Json;
 using Csmr.Gateway.OpenApi;
 using Csmr.Harness;
+using Csmr.TestKit.Documents;
 
 namespace Csmr.Cluster.Tests.Gateway;
 
@@ -173,17 +174,8 @@ public sealed class OpenApiTests(RestHost host) : IClassFixture<RestHost>
         }
     }
 
-    // To approve a change: run with CSMR_APPROVE=1 and look at the difference.
-    private static void Approve(string name, string document)
-    {
-        var approved = Path.Combine(Folder, $"{name}.approved.json");
-        if (Environment.GetEnvironmentVariable("CSMR_APPROVE") == "1")
-        {
-            File.WriteAllText(approved, $"{document}\n");
-        }
-
-        Assert.Equal(File.ReadAllText(approved).TrimEnd(), document);
-    }
+    private static void Approve(string name, string document) =>
+        Assert.Equal(Approval.Read(Path.Combine(Folder, $"{name}.approved.json"), $"{document}\n").TrimEnd(), document);
 
     private static async Task<(int Code, string Output)> LintAsync(string linter, string[] files)
     {

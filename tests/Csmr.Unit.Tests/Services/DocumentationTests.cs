@@ -1,28 +1,48 @@
 using Csmr.Harness;
 using Csmr.Services;
+using Csmr.TestKit.Documents;
 
 namespace Csmr.Unit.Tests.Services;
 
-/// <summary><c>docs/use/services.md</c> has everything that the shipped machines declare.</summary>
+/// <summary>
+/// <c>docs/use/services.md</c> has everything that the shipped machines declare. <c>CSMR_APPROVE=1</c> writes its tables from the
+/// definitions. People write the last cell of an operation or a setting, and it stays.
+/// </summary>
 public sealed class DocumentationTests
 {
-    private static readonly string Page = File.ReadAllText(Repository.At("docs", "use", "services.md"));
+    private static readonly string PageFile = Repository.At("docs", "use", "services.md");
 
     public static TheoryData<string> Machines => [.. ShippedMachines.All.Select(static machine => machine.Definition.Name)];
 
+    private static string Page => File.ReadAllText(PageFile);
+
+    [Fact]
+    public void Tables_AreThoseOfTheDefinitions()
+    {
+        var page = WithRows(Page, "| type | arguments |", ListArguments());
+        foreach (var machine in ShippedMachines.All.Select(static machine => machine.Definition))
+        {
+            var section = Section(machine.Name);
+            var written = WithRows(section, "| operation | answer | kind | |", [.. Offered(machine).Select(operation =>
+                $"{Row(operation)} {FindText(section, $"| `{operation.Name}(") ?? operation.Summary} |")]);
+            written = WithRows(written, "| setting | type | default | meaning |", [.. machine.Settings.Select(setting =>
+                $"| `{setting.Name}` | {setting.Type} | {setting.Default} | {FindText(section, $"| `{setting.Name}` | {setting.Type} |") ?? setting.Summary} |")]);
+            page = page.Replace(section, written, StringComparison.Ordinal);
+        }
+
+        Assert.Equal(Approval.Read(PageFile, page), page);
+    }
+
     [Theory]
     [MemberData(nameof(Machines))]
-    public void Services_EachMachine_IsDocumentedInFull(string machine)
+    public void Texts_OfOperations_NameTheirRefusalsAndNewParts(string machine)
     {
         var definition = ShippedMachines.Catalog.Find(machine)!.Definition;
-        var section = Section($"## {machine}");
-        Assert.All(definition.Settings, setting => Assert.Contains($"\n| `{setting.Name}` | {setting.Type} | {setting.Default} |", section, StringComparison.Ordinal));
-        Assert.Equal(Offered(definition).Select(Row), section.Split('\n').Where(static line => line.Contains(" | update | ", StringComparison.Ordinal) || line.Contains(" | read | ", StringComparison.Ordinal)).Select(Head));
         foreach (var operation in Offered(definition))
         {
-            var text = section.Split('\n').Single(line => line.StartsWith(Row(operation), StringComparison.Ordinal))[Row(operation).Length..];
+            var text = FindText(Section(machine), $"| `{operation.Name}(") ?? "";
             Assert.All(operation.Refusals, refusal => Assert.Contains($"`{refusal.Code}`", text, StringComparison.Ordinal));
-            Assert.Equal(operation.Since > MachineDefinition.FirstVersion, text.StartsWith(" (*v2*) ", StringComparison.Ordinal));
+            Assert.Equal(operation.Since > MachineDefinition.FirstVersion, text.StartsWith("(*v2*) ", StringComparison.Ordinal));
             var younger = operation.Parameters.Where(parameter => parameter.Since > operation.Since).Select(static parameter => parameter.Name)
                 .Concat(operation.Fields.Where(field => field.Since > operation.Since).Select(static field => field.Name));
             Assert.All(younger, name => Assert.Contains($"`{name}` (*v2*)", text, StringComparison.Ordinal));
@@ -30,16 +50,36 @@ public sealed class DocumentationTests
     }
 
     /// <summary>The tables of operations name arguments without their types: one name has one type everywhere.</summary>
-    [Fact]
-    public void Arguments_AreOfTheTypesThatThePageSays()
+    private static string[] ListArguments()
     {
-        var named = ShippedMachines.All.SelectMany(static machine => Offered(machine.Definition)).SelectMany(static operation => operation.Parameters)
+        var types = ShippedMachines.All.SelectMany(static machine => Offered(machine.Definition)).SelectMany(static operation => operation.Parameters)
             .Where(static parameter => parameter.Type != ValueType.Long)
-            .GroupBy(static parameter => parameter.Type.Name, static parameter => parameter.Name, StringComparer.Ordinal);
-
-        Assert.All(named, type => Assert.Contains(
-            $"\n| {type.Key} | {string.Join(", ", type.Distinct().Order(StringComparer.Ordinal).Select(static name => $"`{name}`"))}", Page, StringComparison.Ordinal));
+            .GroupBy(static parameter => parameter.Type.Name, static parameter => $"`{parameter.Name}`", StringComparer.Ordinal);
+        return
+        [
+            .. types.Select(static type =>
+                $"| {type.Key} | {string.Join(", ", type.Distinct().Order(StringComparer.Ordinal))}{(type.Key == ValueType.Json.Name ? ": any JSON value except null" : "")} |"),
+            "| long | all others: 64-bit integers |",
+        ];
     }
+
+    /// <summary>Replaces the rows of the first table with a header.</summary>
+    private static string WithRows(string text, string header, string[] rows)
+    {
+        var lines = text.Split('\n');
+        var first = Array.IndexOf(lines, header) + 2;
+        if (first < 2)
+        {
+            Assert.True(rows.Length == 0, $"docs/use/services.md lacks a table '{header}' for: {string.Join('\n', rows)}");
+            return text;
+        }
+
+        return string.Join('\n', [.. lines[..first], .. rows, .. lines[first..].SkipWhile(static line => line.StartsWith('|'))]);
+    }
+
+    /// <summary>The fourth cell of the row that begins so; null if there is no such row.</summary>
+    private static string? FindText(string section, string beginning) =>
+        section.Split('\n').FirstOrDefault(line => line.StartsWith(beginning, StringComparison.Ordinal))?.Split('|', 5)[4][1..^2];
 
     private static IEnumerable<OperationDefinition> Offered(MachineDefinition machine) => machine.Operations.Where(static operation => !operation.IsInternal);
 
@@ -52,11 +92,9 @@ public sealed class DocumentationTests
 
     private static string TypeOf(ValueType type) => type.Element is { Fields.Count: > 0 } record ? $"list of {{{string.Join(", ", record.Fields.Select(static field => field.Name))}}}" : $"{type}";
 
-    /// <summary>A row of a table without its last cell.</summary>
-    private static string Head(string row) => $"{string.Join('|', row.Split('|')[..4])}|";
-
-    private static string Section(string heading)
+    private static string Section(string machine)
     {
+        var heading = $"## {machine}";
         var start = Page.IndexOf($"\n{heading}\n", StringComparison.Ordinal);
         Assert.True(start >= 0, $"There is no '{heading}' in docs/use/services.md.");
         var stop = Page.IndexOf("\n## ", start + heading.Length, StringComparison.Ordinal);
