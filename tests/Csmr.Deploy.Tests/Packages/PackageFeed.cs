@@ -2,7 +2,7 @@ using Csmr.Harness;
 
 namespace Csmr.Deploy.Tests.Packages;
 
-/// <summary>The packages of a shallow clone of this repository, in a folder. They are made of the last commit: files that are not committed are not in them.</summary>
+/// <summary>The packages of a copy of this working tree, in a folder. Changes that are not committed are in them.</summary>
 public sealed class PackageFeed : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(10);
@@ -58,9 +58,19 @@ public sealed class PackageFeed : IDisposable
         await using var history = OwnedProcess.Start(["git", "rev-parse", "--verify", "HEAD"], Place, Repository.Root);
         Assert.SkipWhen(await history.WaitForExitAsync(Limit) != 0, $"This folder cannot be cloned: {history.Output}");
         await RunAsync(Repository.Root, "git", "clone", "--quiet", "--depth", "1", new Uri(Repository.Root).AbsoluteUri, Clone);
+        await CopyChangesAsync();
 
         // Analyzers check the code when the repository is built.
         await RunAsync(Clone, "env", "RunAnalyzers=false", "scripts/pack", Folder);
         return (await RunAsync(Clone, "scripts/version")).Trim();
+    }
+
+    /// <summary>Gives the clone the files of the working tree, and commits them there. Files that git ignores stay out.</summary>
+    private async Task CopyChangesAsync()
+    {
+        await RunAsync(Repository.Root, "git", "--git-dir", Path.Combine(Clone, ".git"), "--work-tree", ".", "add", "--all");
+        await RunAsync(Clone, "git", "-c", "user.name=Test", "-c", "user.email=test@example.org", "commit", "--quiet", "--allow-empty", "--no-gpg-sign", "--no-verify", "--message", "Working tree");
+        await RunAsync(Clone, "git", "reset", "--quiet", "--hard");
+        await RunAsync(Clone, "git", "clean", "--quiet", "--force", "-d");
     }
 }

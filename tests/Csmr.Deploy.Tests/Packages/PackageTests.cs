@@ -8,6 +8,7 @@ namespace Csmr.Deploy.Tests.Packages;
 
 /// <summary>What users install: packages from a folder, outside the repository.</summary>
 /// <param name="feed">The packages.</param>
+[Trait("Long", "packages")]
 public sealed class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
 {
     [Fact]
