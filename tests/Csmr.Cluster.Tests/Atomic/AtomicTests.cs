@@ -11,7 +11,7 @@ public sealed class AtomicTests
     [Fact]
     public async Task Record_OverTwoGroups_IsAnsweredOnceWithBothSteps()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store(), SiloCluster.BePatient);
+        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
         var first = await cluster.CallAsync("record-atomic", """{"key": "a", "value": 1}""", key: "once");
         var again = await cluster.CallAsync("record-atomic", """{"key": "a", "value": 1}""", key: "once");
         var other = await cluster.CallAsync("record-atomic", """{"key": "a", "value": 2}""", key: "once");
@@ -48,7 +48,7 @@ public sealed class AtomicTests
     [Fact]
     public async Task Leaders_AreKilledUnderLoad_EveryCallHappensOnceInBothGroups()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         using var stop = new CancellationTokenSource();
         var workers = Enumerable.Range(0, 8).Select(worker => Task.Run(() => WorkAsync(cluster, worker, stop.Token))).ToArray();
         foreach (var group in new[] { "events", "kv" })
@@ -76,7 +76,7 @@ public sealed class AtomicTests
             Nodes = ["n1", "n2", "n3", "n4", "n5"],
             Groups = [.. store.Groups.Select(group => group.Id.Name == "events" ? Plans.OnNodes(store, "n1", "n4", "n5").Group(group.Id)! : group)],
         };
-        await using var cluster = await SiloCluster.StartAsync(plan);
+        await using var cluster = await SiloCluster.StartForFailoverAsync(plan);
         await cluster.StopSiloAsync("n4");
         await cluster.StopSiloAsync("n5");
         await Until.TrueAsync(async () => (await cluster.View.GetGroupAsync(new GroupId("events")))?.Leader is null, "events has no leader");

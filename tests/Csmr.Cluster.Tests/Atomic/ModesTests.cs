@@ -72,7 +72,7 @@ public sealed class ModesTests
             Nodes = ["n1", "n2", "n3", "n4", "n5"],
             Groups = [.. store.Groups.Select(group => group.Id != Kv ? Plans.OnNodes(store, "n1", "n4", "n5").Group(group.Id)! : group)],
         };
-        var cluster = await SiloCluster.StartAsync(plan);
+        var cluster = await SiloCluster.StartForFailoverAsync(plan);
         await cluster.StopSiloAsync("n4");
         await cluster.StopSiloAsync("n5");
         await Until.TrueAsync(async () => (await cluster.View.GetGroupAsync(new GroupId("events")))?.Leader is null, "events has no leader");

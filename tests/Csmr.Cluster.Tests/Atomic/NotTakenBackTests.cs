@@ -51,7 +51,7 @@ public sealed class NotTakenBackTests
     [Fact]
     public async Task Operation_ThatWouldChangeTooMuch_IsRefusedAndChangesNothing()
     {
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest, new StubbornMachineType()), SiloCluster.BePatient);
+        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest, new StubbornMachineType()));
         var large = new string('v', 1_000_000);
         for (var i = 0; i < 5; i++)
         {
@@ -72,7 +72,7 @@ public sealed class NotTakenBackTests
     [Fact]
     public async Task Refusal_WhenAMachineCannotTakeItsStepBack_SaysThatTheStepIsDone()
     {
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest, new StubbornMachineType()), SiloCluster.BePatient);
+        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest, new StubbornMachineType()));
         var failed = await cluster.CallAsync("count-and-take", """{"key": "empty"}""");
         Assert.Equal((CallStatus.Fault, Certainty.Done, "undo-failed"), (failed.Status, failed.Certainty, failed.Code));
         Assert.Equal("{\"result\":2}", Text(await cluster.CallAsync("count", "{}")));

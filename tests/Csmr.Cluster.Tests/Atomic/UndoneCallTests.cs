@@ -51,7 +51,7 @@ public sealed class UndoneCallTests
     [Fact]
     public async Task Transfer_ToATextIsRefused_AndLeavesThePayersBalance()
     {
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest), SiloCluster.BePatient);
+        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest));
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put", """{"key": "anna", "value": 1000}""")).Status);
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put-other", """{"key": "ben", "value": "a text"}""")).Status);
 
@@ -71,7 +71,7 @@ public sealed class UndoneCallTests
     [Fact]
     public async Task Locks_AreAllHeldOrNone_AndACallWaitsForAllOfThem()
     {
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest), SiloCluster.BePatient);
+        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest));
         var gate = await cluster.CallAsync("hold-gate", """{"owner": "other"}""");
         var refused = await cluster.CallAsync("hold-both", """{"owner": "w1"}""");
 

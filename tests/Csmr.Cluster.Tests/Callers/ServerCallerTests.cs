@@ -41,7 +41,7 @@ public sealed class ServedCluster : ICollectionFixture<ServedCluster>, IAsyncLif
 
     public async ValueTask InitializeAsync()
     {
-        _cluster = await SiloCluster.StartAsync(SamplePlan.OfText(CallerContract.Manifest), SiloCluster.BePatient);
+        _cluster = await SiloCluster.StartAsync(SamplePlan.OfText(CallerContract.Manifest));
         _host = await RestHost.OverAsync(_cluster);
         Orleans = new CsmrClient(_cluster.ServicesOf("gateway").GetRequiredService<IClusterClient>());
         Rest = new CsmrRestClient(new CsmrRestClientOptions { Address = Address.ToString() });

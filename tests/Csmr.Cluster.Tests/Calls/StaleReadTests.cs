@@ -15,7 +15,7 @@ public sealed class StaleReadTests(HealthyCluster healthy) : IClassFixture<Healt
     [Fact]
     public async Task Read_WhileTheOthersAreGone_SaysHowOldItsStateIs()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put", """{"key": "a", "value": 1}""")).Status);
         await cluster.UntilEqualAsync("kv", Plans.Nodes.Length);
         var leader = await cluster.LeaderAsync("kv");

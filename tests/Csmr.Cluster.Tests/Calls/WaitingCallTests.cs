@@ -51,7 +51,7 @@ public sealed class WaitingCallTests(WaitingCallTests.Shared shared) : IClassFix
     [Fact]
     public async Task Change_IsToldToWhoeverWaitsForIt()
     {
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest), clock: static silo => silo == "gateway" ? new ImpatientTime() : TimeProvider.System);
+        await using var cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfText(Manifest), clock: static silo => silo == "gateway" ? new ImpatientTime() : TimeProvider.System);
 
         // A key that is not there yet, then each of its changes.
         var get = cluster.CallAsync("get", """{"key": "a"}""", timeoutMs: LongMs, waitWhile: AnswerTag.None);
@@ -117,7 +117,7 @@ public sealed class WaitingCallTests(WaitingCallTests.Shared shared) : IClassFix
     [Fact]
     public async Task Lock_WhoseFirstInTheRowHaveGone_IsHadByTheNext()
     {
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest));
+        await using var cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfText(Manifest));
         await DoneAsync(cluster, "acquire", """{"key": "l", "owner": "anna"}""");
         var leader = await cluster.LeaderAsync("locks");
         var killed = cluster.Plan.Nodes.First(node => node != leader);
@@ -149,7 +149,7 @@ public sealed class WaitingCallTests(WaitingCallTests.Shared shared) : IClassFix
     [Fact]
     public async Task Call_ThatWaitsWhileLeadersChange_SeesWhatComesAfter()
     {
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest));
+        await using var cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfText(Manifest));
         await DoneAsync(cluster, "campaign", """{"candidate": "anna"}""");
         var get = cluster.CallAsync("get", """{"key": "a"}""", timeoutMs: LongMs, waitWhile: AnswerTag.None);
         var campaign = cluster.CallAsync("campaign", """{"candidate": "zoe"}""", timeoutMs: LongMs, waitWhile: AnswerTag.Of("""{"result":{"event":null}}"""u8));
@@ -164,7 +164,7 @@ public sealed class WaitingCallTests(WaitingCallTests.Shared shared) : IClassFix
     [Fact]
     public async Task History_OfWritersAndOfThoseWhoWait_IsLinearizable_WhileLeadersAreKilled()
     {
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest));
+        await using var cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfText(Manifest));
         var history = new ConcurrentQueue<Observed<RegisterCall, RegisterAnswer>>();
         using var stop = new CancellationTokenSource();
         var (written, changes) = (0L, 0);
@@ -284,7 +284,7 @@ public sealed class WaitingCallTests(WaitingCallTests.Shared shared) : IClassFix
     {
         internal SiloCluster Cluster { get; private set; } = null!;
 
-        public async ValueTask InitializeAsync() => Cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest));
+        public async ValueTask InitializeAsync() => Cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfText(Manifest));
 
         public async ValueTask DisposeAsync() => await Cluster.DisposeAsync();
     }

@@ -20,7 +20,7 @@ public sealed class CheckpointTests
     [Fact]
     public async Task Checkpoint_UnderAtomicCalls_HasEachInBothServicesOrInNeither()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         using var stop = new CancellationTokenSource();
         var answered = new ConcurrentQueue<string>();
         var workers = Enumerable.Range(0, 8).Select(worker => Task.Run(() => RecordAsync(cluster, $"w{worker}", answered, stop.Token))).ToArray();
@@ -59,7 +59,7 @@ public sealed class CheckpointTests
     [Fact]
     public async Task Restore_OfOneService_LeavesTheOther_AndIsThereAfterARestartOfAll()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         await cluster.UntilUpgradeAsync(static status => status.IsFinished);
         await PutAsync(cluster, "a");
         await DoneAsync(cluster, Checkpoints(cluster).Create("before", ["kv"]));

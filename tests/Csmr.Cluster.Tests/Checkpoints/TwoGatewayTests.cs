@@ -19,7 +19,7 @@ public sealed class ThreeDoors : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _cluster = await SiloCluster.StartAsync(Plans.Store());
+        _cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         await _cluster.StartSiloAsync("gateway-2");
         foreach (var silo in (string[])["gateway", "gateway-2", "n1"])
         {
@@ -138,7 +138,7 @@ public sealed class TwoGatewayTests(ThreeDoors doors) : IClassFixture<ThreeDoors
     public async Task Job_ThatNobodyKnows_Is404_AndThatASilentSiloMayKnow_Is503()
     {
         Assert.Equal(HttpStatusCode.NotFound, (await doors.SendAsync(HttpMethod.Get, "/v1/jobs/20261222-204431-a1b2c3")).Status);
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         await cluster.StartSiloAsync("gateway-2");
         await using var rest = await RestHost.OverAsync(cluster);
         await cluster.KillSiloAsync("gateway-2");

@@ -6,6 +6,7 @@ using Csmr.Client;
 namespace Csmr.Cluster.Tests.Client;
 
 /// <summary>Calls that are made together go in one message, and are answered each for itself.</summary>
+[Collection(AloneCollection.Name)]
 public sealed class CallBatcherTests
 {
     private const int Calls = 50;
@@ -40,7 +41,6 @@ public sealed class CallBatcherTests
         var thrown = new ConcurrentQueue<string>();
         void Note(object? sender, FirstChanceExceptionEventArgs now)
         {
-            // Other tests have calls fail, but not with this one.
             if (now.Exception is InvalidOperationException && new StackTrace().ToString().Contains(nameof(CallBatcher), StringComparison.Ordinal))
             {
                 thrown.Enqueue(now.Exception.Message);

@@ -125,7 +125,7 @@ public sealed class ConnectedClientTests(HealthyCluster healthy) : IClassFixture
     [Fact]
     public async Task Invoke_TakesLongerThanOrleansWaitsOtherwise_IsAnswered()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         await using var client = await ConnectAsync(
             cluster, static client => client.Configure<ClientMessagingOptions>(static messaging => messaging.ResponseTimeout = TimeSpan.FromSeconds(1)));
         await Task.WhenAll(Plans.Nodes[1..].Select(cluster.KillSiloAsync));
@@ -140,7 +140,7 @@ public sealed class ConnectedClientTests(HealthyCluster healthy) : IClassFixture
     [Fact]
     public async Task Invoke_TheGatewayIsKilled_EndsWhatWasSentAndSendsNothingFurther()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         await using var client = await ConnectAsync(cluster, configure: null);
         await client.InvokeAsync("put", new { key = "a", value = 1 });
 

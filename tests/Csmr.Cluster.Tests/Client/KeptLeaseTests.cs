@@ -20,7 +20,7 @@ public sealed class KeptLeaseTests(KeptLeaseTests.Shared shared) : IClassFixture
     [Fact]
     public async Task Lock_IsRenewed_AlsoOverAChangeOfLeaders_AndHeldByOneAtATime()
     {
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest));
+        await using var cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfText(Manifest));
         await using var client = ClientOf(cluster);
         var locks = client.Service<ILockService>("locks");
         var before = (await locks.AcquireAsync("b", "b", leaseSeconds: 1)).ExpiresAt - TimeSpan.FromSeconds(1);
@@ -45,7 +45,7 @@ public sealed class KeptLeaseTests(KeptLeaseTests.Shared shared) : IClassFixture
     [Fact]
     public async Task Lock_WhoseGroupIsGone_IsSaidToBeLost()
     {
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest));
+        await using var cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfText(Manifest));
         await using var client = ClientOf(cluster);
         await using var held = await client.Service<ILockService>("locks").HoldAsync("a", Lease);
         await Task.WhenAll(Plans.Nodes.Select(cluster.KillSiloAsync));
@@ -98,12 +98,8 @@ public sealed class KeptLeaseTests(KeptLeaseTests.Shared shared) : IClassFixture
         var lost = await LeaveAsync(async () => (await locks.HoldAsync("used", Lease)).Lost);
         await LeaveAsync(async () => (await locks.HoldAsync("forgotten", Lease)).Token);
         await LeaveAsync(async () => (await registry.KeepRegisteredAsync("forgotten", 1, Lease)).Key);
-        await Until.TrueAsync(
-            async () =>
-            {
-                GC.Collect();
-                return !(await locks.QueryAsync("forgotten")).IsHeld && await registry.FindAsync("forgotten") is null;
-            },
+        await Until.CollectedAsync(
+            async () => !(await locks.QueryAsync("forgotten")).IsHeld && await registry.FindAsync("forgotten") is null,
             "their leases end");
         Assert.False(lost.IsCancellationRequested);
         Assert.True((await locks.QueryAsync("used")).IsHeld);
@@ -115,7 +111,7 @@ public sealed class KeptLeaseTests(KeptLeaseTests.Shared shared) : IClassFixture
     [Fact]
     public async Task Registration_IsKept_AlsoWhereItsLeaseWasOver_UntilAnotherHasItsKey()
     {
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest));
+        await using var cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfText(Manifest));
         await using var client = ClientOf(cluster);
         var registry = client.Service<IRegistry>("instances");
         await using var kept = await registry.KeepRegisteredAsync("a", new { port = 80 }, TimeSpan.FromSeconds(3));
@@ -141,7 +137,7 @@ public sealed class KeptLeaseTests(KeptLeaseTests.Shared shared) : IClassFixture
     [Fact]
     public async Task Registration_IsThereAgain_AfterATimeWithoutALeaderThatWasLongerThanItsLease()
     {
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest));
+        await using var cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfText(Manifest));
         await using var client = ClientOf(cluster);
         var registry = client.Service<IRegistry>("instances");
         await using var kept = await registry.KeepRegisteredAsync("a", 1, Lease);
@@ -158,7 +154,7 @@ public sealed class KeptLeaseTests(KeptLeaseTests.Shared shared) : IClassFixture
     {
         internal SiloCluster Cluster { get; private set; } = null!;
 
-        public async ValueTask InitializeAsync() => Cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest));
+        public async ValueTask InitializeAsync() => Cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfText(Manifest));
 
         public async ValueTask DisposeAsync() => await Cluster.DisposeAsync();
     }

@@ -5,7 +5,7 @@ public sealed class HealthyCluster : IAsyncLifetime
 {
     internal SiloCluster Cluster { get; private set; } = null!;
 
-    public async ValueTask InitializeAsync() => Cluster = await SiloCluster.StartAsync(Plans.Store(), SiloCluster.BePatient);
+    public async ValueTask InitializeAsync() => Cluster = await SiloCluster.StartAsync(Plans.Store());
 
     public async ValueTask DisposeAsync() => await Cluster.DisposeAsync();
 }

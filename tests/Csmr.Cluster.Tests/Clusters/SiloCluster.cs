@@ -46,7 +46,18 @@ internal sealed class SiloCluster : IAsyncDisposable
 
     public IClusterView View => ServicesOf("gateway").GetRequiredService<IClusterView>();
 
-    public static async Task<SiloCluster> StartAsync(
+    /// <summary>
+    /// Starts a cluster with long time-outs. On a busy machine, the product's would send a call again now and then, or give up a leader that is
+    /// only slow.
+    /// </summary>
+    public static Task<SiloCluster> StartAsync(
+        Plan plan,
+        Action<ISiloBuilder>? further = null,
+        Func<string, IJournal, IJournal>? journal = null,
+        Func<string, TimeProvider>? clock = null) => StartForFailoverAsync(plan, BePatient + further, journal, clock);
+
+    /// <summary>Starts a cluster with the product's time-outs, for a test that takes silos or their answers away.</summary>
+    public static async Task<SiloCluster> StartForFailoverAsync(
         Plan plan,
         Action<ISiloBuilder>? further = null,
         Func<string, IJournal, IJournal>? journal = null,
@@ -64,16 +75,6 @@ internal sealed class SiloCluster : IAsyncDisposable
         var cluster = new SiloCluster(plan, further: null, journal: null, clock: null);
         await Task.WhenAll(silos.Select(cluster.StartSiloAsync));
         return cluster;
-    }
-
-    /// <summary>
-    /// For tests that look at how a call came to its answer: on a busy machine it would otherwise be sent again now and then, or a leader given up
-    /// that is only slow.
-    /// </summary>
-    public static void BePatient(ISiloBuilder silo)
-    {
-        silo.Services.Configure<GatewayOptions>(static options => (options.TryTimeoutMs, options.ProbeTimeoutMs) = (15_000, 5_000));
-        silo.Services.Configure<ReplicaOptions>(static options => (options.ElectionTicksMin, options.ElectionTicksMax) = (400, 440));
     }
 
     public string DirectoryOf(string silo) => Path.Combine(_directory.FullName, silo);
@@ -184,6 +185,12 @@ internal sealed class SiloCluster : IAsyncDisposable
         _directory.Delete(recursive: true);
     }
 
+    private static void BePatient(ISiloBuilder silo)
+    {
+        silo.Services.Configure<GatewayOptions>(static options => (options.TryTimeoutMs, options.ProbeTimeoutMs) = (15_000, 5_000));
+        silo.Services.Configure<ReplicaOptions>(static options => (options.ElectionTicksMin, options.ElectionTicksMax) = (400, 440));
+    }
+
     private static Task StopAsync(SiloNode node) => InTimeAsync(node.DisposeAsync().AsTask(), $"silo {node.Settings.Name} stops");
 
     private static Task KillAsync(SiloNode node) => InTimeAsync(node.KillAsync(), $"silo {node.Settings.Name} is killed");
@@ -237,6 +244,13 @@ internal static class Until
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     public static Task TrueAsync(Func<bool> condition, string what, TimeSpan? limit = null) => TrueAsync(() => Task.FromResult(condition()), what, limit: limit);
+
+    /// <summary>Collects garbage until a condition holds: once a second, because each collection stops the silos of all tests.</summary>
+    public static async Task CollectedAsync(Func<Task<bool>> condition, string what)
+    {
+        await using var collections = new Timer(static _ => GC.Collect(), state: null, TimeSpan.Zero, TimeSpan.FromSeconds(1));
+        await TrueAsync(condition, what);
+    }
 
     public static async Task TrueAsync(Func<Task<bool>> condition, string what, Func<Task<string>>? state = null, TimeSpan? limit = null)
     {

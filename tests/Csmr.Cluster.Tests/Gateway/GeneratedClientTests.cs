@@ -1,6 +1,7 @@
 namespace Csmr.Cluster.Tests.Gateway;
 
 /// <summary>Generated clients compile, call a real server, and read its answers and problems.</summary>
+[Trait("Long", "clients")]
 public sealed class GeneratedClientTests(GeneratedClients clients) : IClassFixture<GeneratedClients>
 {
     // The programs in OpenApi/Clients print the same for each client.

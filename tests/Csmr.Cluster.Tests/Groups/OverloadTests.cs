@@ -18,7 +18,7 @@ public sealed class OverloadTests
     [Fact]
     public async Task Calls_BeyondTheBound_AreRefusedAtOnceAndNotDone()
     {
-        await using var cluster = await SiloCluster.StartAsync(
+        await using var cluster = await SiloCluster.StartForFailoverAsync(
             Plans.Store(),
             silo => silo.Services.Configure<GatewayOptions>(options => (options.WaitingMax, options.FlightsMax, options.BatchCommandsMax) = (WaitingMax, 1, 1)));
         await cluster.StopSiloAsync("n1");
@@ -69,7 +69,6 @@ public sealed class OverloadTests
     {
         await using var cluster = await SiloCluster.StartAsync(Plans.Store(), static silo =>
         {
-            SiloCluster.BePatient(silo);
             silo.Services.Configure<ReplicaOptions>(static options => (options.KeptBytesMax, options.RepetitionPatienceMs) = (0, 10_000));
         });
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put", """{"key": "a", "value": 1}""")).Status);

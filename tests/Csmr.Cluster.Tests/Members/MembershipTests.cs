@@ -73,7 +73,7 @@ public sealed class MembershipTests
     [Fact]
     public async Task Manifest_PlacesAGroupWhereNothingOfItIs_ThereIsNoSecondOne()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Place(Plans.Store(), "kv", "n1"));
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Place(Plans.Store(), "kv", "n1"));
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put", """{"key": "a", "value": "first"}""")).Status);
         cluster.Plan = Plans.Place(cluster.Plan, "kv", "n2");
         await cluster.StopSiloAsync("n1");
@@ -235,7 +235,7 @@ public sealed class MembershipTests
     [Fact]
     public async Task Leadership_IsHandedToTheNodeThatIsNamed_OrKept()
     {
-        await using var cluster = await StartAsync();
+        await using var cluster = await SiloCluster.StartAsync(Plans.Store() with { Nodes = [.. Plans.Nodes, "n4"] });
         var leader = await cluster.LeaderAsync("events");
         var next = Plans.Nodes.First(node => node != leader);
         var reply = await Admin(cluster).HandOverAsync(Events, next);
@@ -280,7 +280,7 @@ public sealed class MembershipTests
 
     private static MemberChange Remove(int id) => new(Node: null, IsWitness: false, id);
 
-    private static Task<SiloCluster> StartAsync(int journalBytes = 1 << 30, int witnesses = 0) => SiloCluster.StartAsync(
+    private static Task<SiloCluster> StartAsync(int journalBytes = 1 << 30, int witnesses = 0) => SiloCluster.StartForFailoverAsync(
         Plans.Store(witnesses) with { Nodes = [.. Plans.Nodes, "n4"] },
         silo => silo.Services.Configure<ReplicaOptions>(options => (options.SnapshotJournalBytes, options.RetainedLogBytes) = (journalBytes, 0)));
 

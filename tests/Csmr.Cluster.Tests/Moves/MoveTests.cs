@@ -30,7 +30,7 @@ public sealed class MoveTests
     [Fact]
     public async Task Move_UnderPaymentsAndKills_LosesAndDoublesNothing()
     {
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfManifest("payments.yaml"));
+        await using var cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfManifest("payments.yaml"));
         for (var account = 0; account < Accounts; account++)
         {
             Done(await cluster.CallAsync("deposit", $$"""{"account": "a{{account}}", "amount": {{Balance}}}"""));
@@ -105,7 +105,7 @@ public sealed class MoveTests
     [Fact]
     public async Task Move_BesideKeysOfEqualNames_KeepsThemApart_AlsoOverARestartOfAll()
     {
-        await using var cluster = await SiloCluster.StartAsync(TwoStores);
+        await using var cluster = await SiloCluster.StartForFailoverAsync(TwoStores);
         Done(await cluster.CallAsync("put", """{"key": "a", "value": "of store"}"""));
         Done(await cluster.CallAsync("put-spare", """{"key": "a", "value": "of spare"}"""));
         var before = Text(Done(await cluster.CallAsync("put", """{"key": "a", "value": "of store"}""", key: "once")));
@@ -132,7 +132,7 @@ public sealed class MoveTests
     public async Task Move_OfManyKeys_GoesOnWhenLeadersAreKilled()
     {
         const int Keys = 3_000;
-        await using var cluster = await SiloCluster.StartAsync(TwoStores);
+        await using var cluster = await SiloCluster.StartForFailoverAsync(TwoStores);
         var value = new string('v', 1_000);
         await Parallel.ForEachAsync(
             Enumerable.Range(0, Keys), new ParallelOptions { MaxDegreeOfParallelism = 32 }, async (i, _) => Done(await RepeatAsync(cluster, "put", $$"""{"key": "k{{i:0000}}", "value": "{{i}} {{value}}"}""")));
@@ -217,7 +217,7 @@ public sealed class MoveTests
     [Fact]
     public async Task Keys_ThatAreElsewhere_CanAlwaysGoHome()
     {
-        await using var cluster = await SiloCluster.StartAsync(TwoStores);
+        await using var cluster = await SiloCluster.StartForFailoverAsync(TwoStores);
         Done(await cluster.CallAsync("put-spare", """{"key": "k", "value": 1}"""));
         await MoveAsync(cluster, "spare", from: null, to: null, "store");
         string[] silos = [.. Plans.Nodes, "gateway"];

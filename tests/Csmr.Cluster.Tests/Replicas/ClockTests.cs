@@ -18,7 +18,7 @@ public sealed class ClockTests
     public async Task GatewaysClockIsDaysOff_CallsWithAndWithoutKeyAreExecutedOnce(int sign)
     {
         await using var cluster = await SiloCluster.StartAsync(
-            Plans.Store(), SiloCluster.BePatient, clock: name => name == "gateway" ? new WrongClock(TwoDays * sign) : TimeProvider.System);
+            Plans.Store(), clock: name => name == "gateway" ? new WrongClock(TwoDays * sign) : TimeProvider.System);
 
         var plain = await cluster.CallAsync("put", """{"key": "a", "value": 1}""");
         var first = await cluster.CallAsync("put", """{"key": "b", "value": 2}""", key: "once");
@@ -35,7 +35,7 @@ public sealed class ClockTests
     [InlineData(2 * 24 * 60)]
     public async Task CallersClockIsOff_CallsOfSessionsAreExecutedOnce(int minutes)
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store(), SiloCluster.BePatient);
+        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
         var proxy = cluster.ServicesOf("gateway").GetRequiredService<IClusterClient>().GetGrain<IProxyGrain>(0);
         var versions = new List<long>();
         foreach (var operation in new[] { "put", "record", "record-atomic" })
@@ -68,7 +68,7 @@ public sealed class ClockTests
     public async Task LeaderWithAClockDaysAheadTakesOver_KeysAreStillKnown()
     {
         var wrong = new WrongClock(TimeSpan.Zero);
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store(), clock: name => name == "gateway" ? TimeProvider.System : wrong);
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store(), clock: name => name == "gateway" ? TimeProvider.System : wrong);
         var first = await cluster.CallAsync("append", """{"entry": 1}""", key: "once");
         wrong.Ahead = TwoDays;
         await cluster.StopSiloAsync(await cluster.LeaderAsync("events"));

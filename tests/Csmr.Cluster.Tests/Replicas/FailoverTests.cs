@@ -16,7 +16,7 @@ public sealed class FailoverTests
     [InlineData(false)]
     public async Task Leader_GoesUnderLoad_OthersGoOnAndNothingIsLostOrDoubled(bool isGraceful)
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         var load = AppendLoad.Start(cluster);
         await load.UntilMoreAsync(50);
 
@@ -33,7 +33,7 @@ public sealed class FailoverTests
     public async Task Leader_Dies_OthersNoticeAndDoNotWaitForTheElectionTime()
     {
         // 25 seconds at least: longer than a call waits.
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store(), static silo => silo.Services.Configure<ReplicaOptions>(
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store(), static silo => silo.Services.Configure<ReplicaOptions>(
             static options => (options.ElectionTicksMin, options.ElectionTicksMax) = (1000, 1040)));
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("append", """{"entry": "before"}""")).Status);
 
@@ -46,7 +46,7 @@ public sealed class FailoverTests
     [Fact]
     public async Task Silo_StopsAndComesBackUnderLoad_CatchesUpToAnEqualState()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         var load = AppendLoad.Start(cluster);
         await load.UntilMoreAsync(50);
         var leader = await cluster.LeaderAsync("events");
@@ -65,7 +65,7 @@ public sealed class FailoverTests
     [Fact]
     public async Task AllSilos_StopAndComeBack_EverythingAcknowledgedIsThere()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         var load = AppendLoad.Start(cluster);
         await load.UntilMoreAsync(100);
         await load.StopAsync();
@@ -86,7 +86,7 @@ public sealed class FailoverTests
     [Fact]
     public async Task OneGroup_IsGone_TheGatewayTakesCallsOfTheOthers()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Place(Plans.Place(Plans.Store(), "kv", "n1"), "events", "n2"));
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Place(Plans.Place(Plans.Store(), "kv", "n1"), "events", "n2"));
         Assert.True(cluster.View.TakesCalls);
         await cluster.StopSiloAsync("n1");
         await Until.TrueAsync(() => !cluster.View.IsReady, "the gateway notices that a group has no leader");
@@ -121,7 +121,7 @@ public sealed class FailoverTests
     public async Task GroupInMemory_ItsSilosRestartOneAfterTheOther_BeginsAnew()
     {
         var plan = Plans.Store();
-        await using var cluster = await SiloCluster.StartAsync(plan with { Groups = [.. plan.Groups.Select(static group => group.Id.Name == "events" ? group with { Durability = Durability.Memory } : group)] });
+        await using var cluster = await SiloCluster.StartForFailoverAsync(plan with { Groups = [.. plan.Groups.Select(static group => group.Id.Name == "events" ? group with { Durability = Durability.Memory } : group)] });
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("append", """{"entry": "before"}""")).Status);
         foreach (var node in Plans.Nodes)
         {
@@ -138,7 +138,7 @@ public sealed class FailoverTests
     [Fact]
     public async Task Majority_IsGone_CallsAreNotDoneOrUnknownAndNeverHang()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put", """{"key": "a", "value": 1}""")).Status);
         await cluster.StopSiloAsync("n1");
         await cluster.StopSiloAsync("n2");
@@ -175,7 +175,7 @@ public sealed class FailoverTests
     [Fact]
     public async Task Witness_VotesButDoesNotExecute_GroupOutlivesTheLossOfAnExecutingReplica()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store(witnesses: 1));
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store(witnesses: 1));
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put", """{"key": "a", "value": 1}""")).Status);
         var leader = await cluster.LeaderAsync("kv");
         Assert.NotEqual("n3", leader);

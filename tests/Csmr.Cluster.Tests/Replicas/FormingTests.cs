@@ -13,7 +13,7 @@ public sealed class FormingTests
     {
         using var log = new LogLines();
         var plan = Plans.Store();
-        await using var cluster = await SiloCluster.StartAsync(plan, silo =>
+        await using var cluster = await SiloCluster.StartForFailoverAsync(plan, silo =>
         {
             silo.Services.AddLogging(logging => logging.AddProvider(log));
             silo.Services.Configure<ReplicaOptions>(static options => options.TickMs = 5);

@@ -13,7 +13,7 @@ public sealed class OlderCopyTests
     [Fact]
     public async Task OlderCopyOfAReplicasData_IsRefused_AndNothingIsLost()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         await PutAsync(cluster, "old");
         await cluster.StopSiloAsync("n3");
         var copy = cluster.DirectoryOf("n3-copy");

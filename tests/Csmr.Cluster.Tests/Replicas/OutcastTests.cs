@@ -10,7 +10,7 @@ public sealed class OutcastTests
     [Fact]
     public async Task DataDirectory_OneLevelTooDeep_IsWarnedOf()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         foreach (var group in cluster.Plan.Groups)
         {
             await cluster.UntilEveryReplicaFollowsAsync(group.Id.Name);

@@ -181,7 +181,7 @@ public sealed class SnapshotTests
     }
 
     private static Task<SiloCluster> StartAsync(int witnesses = 0, Func<string, long>? journalBytes = null) =>
-        SiloCluster.StartAsync(Plans.Store(witnesses), silo => Configure(silo, journalBytes ?? (static _ => JournalBytes)));
+        SiloCluster.StartForFailoverAsync(Plans.Store(witnesses), silo => Configure(silo, journalBytes ?? (static _ => JournalBytes)));
 
     private static void Configure(ISiloBuilder silo, Func<string, long> journalBytes) => silo.Services.AddOptions<ReplicaOptions>().Configure<ILocalSiloDetails>(
         (options, self) => (options.SnapshotJournalBytes, options.RetainedLogBytes) = (journalBytes(self.Name), 0));

@@ -19,7 +19,7 @@ public sealed class StopTests(HealthyCluster healthy) : IClassFixture<HealthyClu
     public async Task Journal_Fails_ReplicaStopsForGoodAndTheOthersGoOn()
     {
         var disk = new FailingDisk();
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store(), journal: (silo, own) => silo == "n2" ? new FailingJournal(disk, own) : own);
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store(), journal: (silo, own) => silo == "n2" ? new FailingJournal(disk, own) : own);
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put", """{"key": "a", "value": 1}""")).Status);
 
         disk.IsFailed = true;
@@ -43,7 +43,7 @@ public sealed class StopTests(HealthyCluster healthy) : IClassFixture<HealthyClu
     public async Task Gateway_StopsWhileAClientWaitsForAGroup_Stops(bool isOrdered)
     {
         var arrived = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store(), silo =>
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store(), silo =>
         {
             silo.Services.Configure<GatewayOptions>(static options => options.StopGraceMs = 500);
             silo.Configure<SiloConnectionOptions>(static connections => connections.ConfigureGatewayInboundConnection(static connection => connection.Use(SlowDown)));
@@ -147,13 +147,7 @@ public sealed class StopTests(HealthyCluster healthy) : IClassFixture<HealthyClu
     public async Task Silo_HasStopped_NothingKeepsItInMemory()
     {
         var stopped = await Task.Run(StartAndStopAsync);
-        await Until.TrueAsync(
-            () =>
-            {
-                GC.Collect();
-                return !stopped.IsAlive;
-            },
-            "the silo is collected");
+        await Until.CollectedAsync(() => Task.FromResult(!stopped.IsAlive), "the silo is collected");
 
         async Task<WeakReference> StartAndStopAsync()
         {

@@ -37,7 +37,7 @@ public sealed class ChangedManifestTests : IDisposable
     [Fact]
     public async Task KeysOfAnotherGroup_AreRefused_AndOneMoreCompositionIsTaken()
     {
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest));
+        await using var cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfText(Manifest));
         await UntilKeptAsync(cluster);
         await cluster.StopSiloAsync("n3");
         foreach (var (old, changed, group, had, has) in new[]

@@ -42,7 +42,7 @@ public sealed class HandshakeTests(HealthyCluster healthy) : IClassFixture<Healt
     [Fact]
     public async Task SiloWithOtherSettingsOfAMachine_DoesNotJoin_NorComeBack_AndWithTheRightOnesDoes()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         await cluster.UntilEveryReplicaFollowsAsync("events");
         await cluster.StopSiloAsync("n3");
         var other = cluster.Plan with
@@ -66,7 +66,7 @@ public sealed class HandshakeTests(HealthyCluster healthy) : IClassFixture<Healt
     [Fact]
     public async Task SiloWithANewGroup_ThatIsNotFormedYet_ComesBackWithOtherSettingsOfIt()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         var events = cluster.Plan.Groups.First(static group => group.Id.Name == "events");
         var plan = cluster.Plan;
         foreach (var settings in new[] { Limited(events.Machine.Definition), events.Settings })

@@ -32,7 +32,7 @@ public sealed class RenamedServiceTests
     [Fact]
     public async Task StoredKeys_ThatWouldBeLookedForInAnotherGroup_AreRefused()
     {
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest));
+        await using var cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfText(Manifest));
         foreach (var (operation, arguments) in new[]
         {
             ("put", """{"key": "a", "value": 1}"""),

@@ -14,7 +14,7 @@ public sealed class UpgradeTests
     [Fact]
     public async Task NewCluster_IsRaisedByItself()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         var status = await cluster.UntilUpgradeAsync(static status => status.IsFinished);
         Assert.Equal(Levels.Newest, status.Level);
         Assert.All(status.Groups, static group => Assert.Equal(Levels.Newest, group.Level));
@@ -29,7 +29,7 @@ public sealed class UpgradeTests
     [Fact]
     public async Task ClusterWithData_WaitsForACommand_AndForEverySilo()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store(), HaveOldData);
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store(), HaveOldData);
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put", """{"key": "a", "value": 1}""")).Status);
         var status = await cluster.UntilUpgradeAsync(static status => status.Obstacles.Count == 0);
         Assert.Equal((Levels.First, Levels.Newest, false), (status.Level, status.Newest, status.IsFinished));
@@ -73,7 +73,7 @@ public sealed class UpgradeTests
     public async Task Gateway_ThatHasHeardOfNoLevel_SaysThatTheGroupIsUnavailable()
     {
         const string Transfer = """{"from": "anna", "to": "carl", "amount": 300}""";
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(UndoneCallTests.Manifest));
+        await using var cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfText(UndoneCallTests.Manifest));
         await cluster.UntilUpgradeAsync(static status => status.IsFinished);
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put", """{"key": "anna", "value": 1000}""")).Status);
         await Task.WhenAll(cluster.Plan.Nodes.Append("gateway").Select(cluster.StopSiloAsync));

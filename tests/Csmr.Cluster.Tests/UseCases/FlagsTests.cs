@@ -9,7 +9,7 @@ public sealed class FlagsTests
     [Fact]
     public async Task Followers_GetEachChangeOnce_OverAFailoverAndAtAnotherGateway()
     {
-        await using var sample = await RunningSample.StartAsync("flags.yaml");
+        await using var sample = await RunningSample.StartForFailoverAsync(Gateway.SamplePlan.OfManifest("flags.yaml"));
         await sample.Cluster.UntilUpgradeAsync(static status => status.IsFinished);
         await sample.Cluster.StartSiloAsync("gateway2");
         await using var other = await RestHost.OverAsync(sample.Cluster, "gateway2");

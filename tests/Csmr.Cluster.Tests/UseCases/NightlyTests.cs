@@ -10,7 +10,7 @@ public sealed class NightlyTests
     public async Task Runs_WhileAWorkerAndALeaderDie_HaveOneReportEach()
     {
         var stop = TestContext.Current.CancellationToken;
-        await using var sample = await RunningSample.StartAsync("nightly.yaml");
+        await using var sample = await RunningSample.StartForFailoverAsync(Gateway.SamplePlan.OfManifest("nightly.yaml"));
         await sample.Cluster.UntilUpgradeAsync(static status => status.IsFinished);
         await using var client = sample.NewClient();
         var schedules = client.Service<ISchedules>();

@@ -38,11 +38,13 @@ public sealed class RunningSample : IAsyncDisposable
         await Until.TrueAsync(async () => (await Rest.Http.GetStringAsync($"/v1/jobs/{job}")).Contains("\"done\"", StringComparison.Ordinal), $"{path} is done");
     }
 
-    internal static async Task<RunningSample> StartAsync(Plan plan, TimeProvider? clock = null)
-    {
-        var cluster = await SiloCluster.StartAsync(plan, clock: clock is null ? null : _ => clock);
-        return new RunningSample(cluster, await RestHost.OverAsync(cluster));
-    }
+    internal static async Task<RunningSample> StartAsync(Plan plan, TimeProvider? clock = null) =>
+        await ServeAsync(await SiloCluster.StartAsync(plan, clock: clock is null ? null : _ => clock));
+
+    /// <summary>Starts one with the product's time-outs, for a test that kills a silo.</summary>
+    internal static async Task<RunningSample> StartForFailoverAsync(Plan plan) => await ServeAsync(await SiloCluster.StartForFailoverAsync(plan));
+
+    private static async Task<RunningSample> ServeAsync(SiloCluster cluster) => new(cluster, await RestHost.OverAsync(cluster));
 
     /// <summary>Calls an operation that must be answered with 200.</summary>
     /// <param name="operation">Its name.</param>
