@@ -1,11 +1,13 @@
+using Csmr.Chaos.Audit;
 using Csmr.Chaos.Clocks;
-using Csmr.Chaos.Clusters;
 using Csmr.Harness;
 using Csmr.Harness.Clusters;
 
 namespace Csmr.EndToEnd.Tests;
 
 /// <summary>All processes die at once: the membership in PostgreSQL has them all for alive, and some never come back to where they were.</summary>
+[Collection(AloneCollection.Name)]
+[Trait("Long", "chaos")]
 public sealed class PowerLossTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan BackLimit = TimeSpan.FromMinutes(3);
@@ -15,10 +17,10 @@ public sealed class PowerLossTests(ITestOutputHelper output)
     /// two hours, and nobody could take their places.
     /// </summary>
     [Fact]
-    public async Task AllProcesses_KilledAfterStartsWithClocksAhead_ServeAgainWithoutOneAndAtOtherPorts()
+    public async Task AllProcesses_KilledAfterStartsWithClocksAhead_HaveEachWriteOnceWithoutOneAndAtOtherPorts()
     {
         Assert.SkipWhen((PostgresServer.WhyNot ?? FakeClocks.WhyNot) is not null, PostgresServer.WhyNot ?? FakeClocks.WhyNot ?? "");
-        var options = new ServerClusterOptions { Manifest = ChaosManifest.Text, Log = output.WriteLine };
+        var options = new ServerClusterOptions { Manifest = _ => File.ReadAllText(ServerProcess.Manifest("audited-store.yaml")), Log = output.WriteLine };
         await FakeClocks.PrepareAsync(options);
         var clocks = options.Belongings.OfType<FakeClocks>().Single();
         foreach (var replica in options.ReplicaNames)
@@ -32,10 +34,15 @@ public sealed class PowerLossTests(ITestOutputHelper output)
             clocks.SetRight(replica);
         }
 
+        await using var load = new Load(() => cluster["gw1"].Process!.Http);
+        load.Start(writers: 4);
+        await load.WaitForAsync(100, BackLimit);
         await Task.WhenAll(cluster.Members.Select(static member => member.KillAsync()));
+        await load.StopAsync();
         cluster["n2"].Move();
         cluster["gw2"].Move();
         await Task.WhenAll(cluster.Members.Where(static member => member.Name != "n3").Select(static member => member.StartAsync()));
         await cluster.WaitReadyAsync(BackLimit, TestContext.Current.CancellationToken);
+        await AuditedStore.CheckNothingLostNothingDoubledAsync(cluster["gw2"].Process!.Http, load);
     }
 }
