@@ -86,8 +86,9 @@ public sealed class OwnedProcess : IAsyncDisposable
         };
 
         // What changes the process's rights forgets the wish to die with its parent, so the wish comes last.
+        // A shell lets its background jobs ignore SIGINT, and nohup SIGHUP. The process would inherit that.
         string[] asUser = user is { } id ? [$"--reuid={id}", $"--regid={id}", "--clear-groups"] : [];
-        foreach (var word in (string[])["setpriv", .. asUser, "--pdeathsig", "KILL", .. place?.Wrapper ?? [], .. command])
+        foreach (var word in (string[])["env", "--default-signal=INT,QUIT,HUP", "setpriv", .. asUser, "--pdeathsig", "KILL", .. place?.Wrapper ?? [], .. command])
         {
             start.ArgumentList.Add(word);
         }

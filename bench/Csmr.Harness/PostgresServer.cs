@@ -81,7 +81,7 @@ public sealed class PostgresServer : IAsyncDisposable
     {
         var debian = Directory.Exists("/usr/lib/postgresql") ? Directory.GetDirectories("/usr/lib/postgresql") : [];
         return Environment.GetEnvironmentVariable("CSMR_POSTGRES_BIN")
-            ?? Array.Find([.. debian.Select(static path => Path.Combine(path, "bin")), "/usr/local/bin"], static path => File.Exists(Path.Combine(path, "postgres")));
+            ?? Array.Find([.. debian.Select(static path => Path.Combine(path, "bin")), "/usr/local/bin", "/usr/bin"], static path => File.Exists(Path.Combine(path, "postgres")));
     }
 
     private async Task InitializeAsync()

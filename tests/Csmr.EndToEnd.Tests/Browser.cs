@@ -8,6 +8,17 @@ internal sealed class Browser : IAsyncDisposable
     private IPlaywright? _playwright;
     private IBrowser? _browser;
 
+    /// <summary>Finds the program. The test is skipped if there is none.</summary>
+    public static string FindChromium()
+    {
+        string[] names = ["chromium", "chromium-browser", "google-chrome"];
+        var folders = Environment.GetEnvironmentVariable("PATH")?.Split(Path.PathSeparator) ?? [];
+        var chromium = Environment.GetEnvironmentVariable("CSMR_CHROMIUM")
+            ?? names.SelectMany(_ => folders, static (name, folder) => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
+        Assert.SkipWhen(chromium is null, "Chromium is not installed (scripts/test installs it)");
+        return chromium;
+    }
+
     /// <summary>Opens a page in a profile of its own. The test is skipped if there is no Chromium.</summary>
     /// <param name="address">The address.</param>
     /// <param name="complaints">Gets errors of the page, and requests to other servers.</param>
@@ -16,14 +27,13 @@ internal sealed class Browser : IAsyncDisposable
     /// <param name="bypassesPolicy">Whether scripts of the test may run in the page.</param>
     public async Task<IPage> OpenAsync(Uri address, List<string> complaints, int width = 1440, ColorScheme scheme = ColorScheme.Light, bool bypassesPolicy = false)
     {
-        var chromium = Environment.GetEnvironmentVariable("CSMR_CHROMIUM") ?? (File.Exists("/usr/bin/chromium") ? "/usr/bin/chromium" : null);
-        Assert.SkipWhen(chromium is null, "Chromium is not installed (scripts/test installs it)");
+        var chromium = FindChromium();
         Assertions.SetDefaultExpectTimeout(30_000);
         _playwright ??= await Playwright.CreateAsync();
         _browser ??= await _playwright.Chromium.LaunchAsync(new BrowserTypeLaunchOptions
         {
             ExecutablePath = chromium,
-            Args = ["--disable-background-networking", "--disable-component-update", "--disable-sync", "--no-first-run"],
+            Args = ["--disable-background-networking", "--disable-component-update", "--disable-gpu", "--disable-sync", "--no-first-run"],
         });
         var context = await _browser.NewContextAsync(new BrowserNewContextOptions { ViewportSize = new ViewportSize { Width = width, Height = 900 }, ColorScheme = scheme, BypassCSP = bypassesPolicy });
         var page = await context.NewPageAsync();

@@ -15,8 +15,9 @@ public sealed class ChaosTests(ITestOutputHelper output)
     internal static readonly LoadOptions Light = new() { PauseMs = 150 };
 
     [Theory]
-    [InlineData(101, 3, "kill-leader,move-keys,lost-disk,kill-gateways")]
-    [InlineData(102, 3, "kill-all,double-name,pause-leader-long,stop-postgres")]
+    [InlineData(100, 3, "kill-leader,move-keys")]
+    [InlineData(101, 3, "kill-leader,move-keys,lost-disk,kill-gateways", Traits = ["Long", "chaos"])]
+    [InlineData(102, 3, "kill-all,double-name,pause-leader-long,stop-postgres", Traits = ["Long", "chaos"])]
     public async Task Cluster_UnderLoadAndFaults_KeepsItsPromises(int seed, int replicas, string faults)
     {
         Assert.SkipWhen(PostgresServer.WhyNot is not null, PostgresServer.WhyNot ?? "");

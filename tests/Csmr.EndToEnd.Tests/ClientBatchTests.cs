@@ -1,11 +1,11 @@
 using Csmr.Client;
-using Csmr.Harness;
-using Csmr.Harness.Clusters;
 
 namespace Csmr.EndToEnd.Tests;
 
 /// <summary>Calls of one Orleans client that travel together, when the process that takes them is killed.</summary>
-public sealed class ClientBatchTests(ITestOutputHelper output)
+[Collection(SharedCluster.Name)]
+[Trait("Long", "chaos")]
+public sealed class ClientBatchTests(SharedCluster shared)
 {
     private const int Callers = 60;
     private const int CallsBefore = 1_500;
@@ -18,11 +18,10 @@ public sealed class ClientBatchTests(ITestOutputHelper output)
     [Fact]
     public async Task Session_TheGatewayIsKilled_EachCallIsExecutedOnce()
     {
-        Assert.SkipWhen(PostgresServer.WhyNot is not null, PostgresServer.WhyNot ?? "");
-        await using var cluster = await StartAsync(gateways: 1);
+        var cluster = await shared.GetWholeAsync();
         var gateway = cluster.Gateways[0];
         await using var client = await CsmrClient.ConnectAsync(
-            new CsmrClientOptions { ClusterId = "batches", Gateways = [gateway.OrleansGateway] }, TestContext.Current.CancellationToken);
+            new CsmrClientOptions { ClusterId = SharedCluster.Name, Gateways = [gateway.OrleansGateway] }, TestContext.Current.CancellationToken);
         var session = client.NewSession();
         var (answered, isOver, isUnderWay) = (0, false, new TaskCompletionSource());
         var callers = Enumerable.Range(0, Callers).Select(_ => Task.Run(async () =>
@@ -50,10 +49,9 @@ public sealed class ClientBatchTests(ITestOutputHelper output)
     [Fact]
     public async Task Client_OneOfTwoGatewaysIsKilled_ItsCallsEndAndTheOthersGoOn()
     {
-        Assert.SkipWhen(PostgresServer.WhyNot is not null, PostgresServer.WhyNot ?? "");
-        await using var cluster = await StartAsync(gateways: 2);
+        var cluster = await shared.GetWholeAsync();
         await using var client = await CsmrClient.ConnectAsync(
-            new CsmrClientOptions { ClusterId = "batches", Gateways = [.. cluster.Gateways.Select(static gateway => gateway.OrleansGateway)], Timeout = TimeSpan.FromHours(1) },
+            new CsmrClientOptions { ClusterId = SharedCluster.Name, Gateways = [.. cluster.Gateways.Select(static gateway => gateway.OrleansGateway)], Timeout = TimeSpan.FromHours(1) },
             TestContext.Current.CancellationToken);
         var (answered, isOver) = (0, false);
         var callers = Enumerable.Range(0, Callers).Select(_ => Task.Run(async () =>
@@ -62,7 +60,7 @@ public sealed class ClientBatchTests(ITestOutputHelper output)
             {
                 try
                 {
-                    await client.InvokeAsync("add", new { key = "sum", amount = 1 });
+                    await client.InvokeAsync("add", new { key = "tries", amount = 1 });
                     Interlocked.Increment(ref answered);
                 }
                 catch (Exception cause) when (cause is CsmrOutcomeUnknownException or CsmrUnavailableException)
@@ -93,27 +91,5 @@ public sealed class ClientBatchTests(ITestOutputHelper output)
                 await Task.Delay(20, TestContext.Current.CancellationToken); // pause: between two looks at a count
             }
         }
-    }
-
-    private async Task<ServerCluster> StartAsync(int gateways)
-    {
-        var options = new ServerClusterOptions
-        {
-            Gateways = gateways,
-            IsArchived = false,
-            Log = output.WriteLine,
-            Manifest = static nodes => $$"""
-                apiVersion: csmr/v1
-                kind: Composition
-                metadata: {name: batches, version: 1}
-                nodes: [{{string.Join(", ", nodes)}}]
-                services:
-                  store: {machine: kv}
-                expose: [store]
-                """,
-        };
-        var cluster = await ServerCluster.StartAsync(options, TestContext.Current.CancellationToken);
-        await cluster.WaitWholeAsync(Limit, TestContext.Current.CancellationToken);
-        return cluster;
     }
 }

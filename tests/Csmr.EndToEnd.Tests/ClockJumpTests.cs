@@ -7,6 +7,8 @@ using Npgsql;
 namespace Csmr.EndToEnd.Tests;
 
 /// <summary>Wall clocks that are set while silos run.</summary>
+[Collection(AloneCollection.Name)]
+[Trait("Long", "surroundings")]
 public sealed class ClockJumpTests
 {
     private static readonly TimeSpan Jump = TimeSpan.FromHours(1);

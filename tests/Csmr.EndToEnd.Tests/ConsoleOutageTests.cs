@@ -1,23 +1,21 @@
 using System.Security.Cryptography;
 using System.Text;
-using Csmr.Chaos.Clusters;
 using Csmr.Harness;
-using Csmr.Harness.Clusters;
 using Microsoft.Playwright;
 
 namespace Csmr.EndToEnd.Tests;
 
 /// <summary>An open console while processes fail, and one of a caller that may do little.</summary>
-public sealed class ConsoleOutageTests
+[Collection(SharedCluster.Name)]
+public sealed class ConsoleOutageTests(SharedCluster shared)
 {
     private static readonly LocatorAssertionsToHaveTextOptions Soon = new() { Timeout = 60_000 };
 
     [Fact]
+    [Trait("Long", "chaos")]
     public async Task Overview_WhenALeaderAndThenTheGatewayIsKilled_SaysSo_AndGoesOnByItself()
     {
-        Assert.SkipWhen(PostgresServer.WhyNot is not null, PostgresServer.WhyNot ?? "");
-        await using var cluster = await ServerCluster.StartAsync(new ServerClusterOptions { Manifest = ChaosManifest.Text }, TestContext.Current.CancellationToken);
-        await cluster.WaitWholeAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        var cluster = await shared.GetWholeAsync();
         var gateway = cluster.Gateways[0];
         await using var browser = new Browser();
         var page = await browser.OpenAsync(new Uri(gateway.Url!, "/console/"), []);

@@ -6,6 +6,8 @@ using Csmr.Harness.Clusters;
 namespace Csmr.EndToEnd.Tests;
 
 /// <summary>A replica's small file system becomes full while the group serves, and gets space again later.</summary>
+[Collection(AloneCollection.Name)]
+[Trait("Long", "surroundings")]
 public sealed class FullDiskTests(ITestOutputHelper output)
 {
     private const int Writers = 4;

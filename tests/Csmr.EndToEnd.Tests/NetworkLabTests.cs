@@ -9,6 +9,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Csmr.EndToEnd.Tests;
 
 /// <summary>The network of the harness does to packets what it is asked to, and nothing else.</summary>
+[Trait("Long", "surroundings")]
 public sealed class NetworkLabTests
 {
     private const int Port = 5000;

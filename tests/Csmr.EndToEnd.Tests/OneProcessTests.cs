@@ -51,20 +51,17 @@ public sealed class OneProcessTests
     }
 
     [Theory]
-    [InlineData(500)]
-    [InlineData(1000)]
-    [InlineData(1500)]
-    [InlineData(2000)]
-    [InlineData(2500)]
-    [InlineData(3000)]
-    public async Task Server_TerminatedWhileStarting_StopsWithoutComplaint(int afterMs)
+    [InlineData("n1/identity")]
+    [InlineData("n3/identity")]
+    [InlineData("n1/groups.json")]
+    public async Task Server_TerminatedWhileStarting_StopsWithoutComplaint(string afterFile)
     {
         using var data = new TemporaryDirectory();
         await using var server = ServerProcess.Start(null, "--data", data.Path, "--urls", $"http://127.0.0.1:{PortAllocator.Next()}");
-        await Task.Delay(afterMs); // pause: the moment of the signal is what is tested
 
-        // 143: so early that the program did not listen to signals yet.
-        Assert.Contains(await server.TerminateAsync(), new[] { 0, 143 });
+        // The files show how far it is: the first silo is opened, the last one is, and the groups are being formed.
+        Assert.True(await Wait.UntilAsync(TimeSpan.FromMinutes(2), () => Task.FromResult(File.Exists(data.Sub(afterFile)))), server.Output);
+        Assert.Equal(0, await server.TerminateAsync());
         Assert.DoesNotContain("csmr:", server.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("Exception", server.Output, StringComparison.Ordinal);
     }

@@ -7,6 +7,7 @@ using Npgsql;
 namespace Csmr.EndToEnd.Tests;
 
 /// <summary>Databases as careful administrators give them: few rights, and a pool before them.</summary>
+[Trait("Long", "surroundings")]
 public sealed class PostgresAccessTests
 {
     private const int Nobody = 65534;

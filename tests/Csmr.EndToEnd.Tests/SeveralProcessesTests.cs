@@ -1,23 +1,21 @@
 using Csmr.Chaos.Audit;
-using Csmr.Chaos.Clusters;
 using Csmr.Client;
-using Csmr.Harness;
-using Csmr.Harness.Clusters;
 
 namespace Csmr.EndToEnd.Tests;
 
 /// <summary>Three replica processes and two gateways on real PostgreSQL membership.</summary>
-public sealed class SeveralProcessesTests
+[Collection(SharedCluster.Name)]
+[Trait("Long", "chaos")]
+public sealed class SeveralProcessesTests(SharedCluster shared)
 {
     [Fact]
     public async Task OrleansClient_ThatLooksInTheDatabase_FindsTheCluster()
     {
-        Assert.SkipWhen(PostgresServer.WhyNot is not null, PostgresServer.WhyNot ?? "");
-        await using var cluster = await ServerCluster.StartAsync(new ServerClusterOptions { Manifest = ChaosManifest.Text }, TestContext.Current.CancellationToken);
+        var cluster = await shared.GetWholeAsync();
         await using var client = await CsmrClient.ConnectAsync(
             new CsmrClientOptions
             {
-                ClusterId = ChaosManifest.Name,
+                ClusterId = SharedCluster.Name,
                 Configure = builder => builder.UseAdoNetClustering(options =>
                 {
                     options.Invariant = "Npgsql";

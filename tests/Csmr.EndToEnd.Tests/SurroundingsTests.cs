@@ -8,6 +8,8 @@ using Csmr.Harness.Clusters;
 namespace Csmr.EndToEnd.Tests;
 
 /// <summary>Real processes whose network, disks and clocks fail under load, judged as every run is. More kinds, and more of each: the command.</summary>
+[Collection(AloneCollection.Name)]
+[Trait("Long", "surroundings")]
 public sealed class SurroundingsTests(ITestOutputHelper output)
 {
     [Theory]

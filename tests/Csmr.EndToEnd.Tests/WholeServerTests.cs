@@ -187,10 +187,9 @@ public sealed partial class WholeServerTests(WholeServerTests.Server server) : I
 
     private async Task AssertPageShowsAsync(string path, params string[] texts)
     {
-        var chromium = Environment.GetEnvironmentVariable("CSMR_CHROMIUM") ?? (File.Exists("/usr/bin/chromium") ? "/usr/bin/chromium" : null);
-        Assert.SkipWhen(chromium is null, "Chromium is not installed (scripts/test installs it)");
+        var chromium = Browser.FindChromium();
         using var profile = new TemporaryDirectory();
-        var start = new ProcessStartInfo(chromium!) { RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false };
+        var start = new ProcessStartInfo(chromium) { RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false };
         foreach (var argument in new[]
         {
             "--headless", "--no-sandbox", "--disable-gpu", "--no-first-run", "--disable-background-networking", "--disable-component-update",

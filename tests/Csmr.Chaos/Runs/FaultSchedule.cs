@@ -68,7 +68,7 @@ public sealed class FaultSchedule
             fault,
             turn,
             fault.HoldMin + (_random.NextDouble() * (fault.HoldMax - fault.HoldMin)),
-            TimeSpan.FromSeconds(1 + (4 * _random.NextDouble())),
+            TimeSpan.FromSeconds(1 + ((_isScripted ? 0 : 4) * _random.NextDouble())),
             new Random(_random.Next()));
     }
 }
