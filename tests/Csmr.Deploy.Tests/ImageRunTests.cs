@@ -5,6 +5,7 @@ namespace Csmr.Deploy.Tests;
 /// <summary>
 /// <c>docker run -p 8080:8080 IMAGE</c> without a container engine: what the Dockerfile publishes, in a folder of root's, with its user, variables and entry point, in a network of its own.
 /// </summary>
+[Trait("Long", "packages")]
 public sealed class ImageRunTests
 {
     private const string Address = "192.0.2.7"; // for documents: nobody has it outside this network

@@ -54,6 +54,7 @@ public sealed partial class ImageTests
     }
 
     [Fact]
+    [Trait("Long", "packages")]
     public async Task Dockerfile_WhereThereIsAContainerEngine_IsBuiltAndRuns()
     {
         var engine = await FindEngineAsync();

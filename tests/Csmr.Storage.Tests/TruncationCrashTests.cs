@@ -12,6 +12,7 @@ public sealed class TruncationCrashTests(ITestOutputHelper output)
     private const int Steps = 34;
 
     [Fact]
+    [Trait("Long", "seeds")]
     public void Crash_InAnyCallOfAnyLife_RecoversTheModelWithASnapshotForEveryBase()
     {
         var (points, deleted, resumed) = CrashEverywhere(firstSeed: 10, seedCount: 50);

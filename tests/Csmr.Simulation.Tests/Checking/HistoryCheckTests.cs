@@ -9,9 +9,12 @@ namespace Csmr.Simulation.Tests.Checking;
 public sealed class HistoryCheckTests(ITestOutputHelper output)
 {
     [Theory]
-    [InlineData("services", 30_000, 6)]
-    [InlineData("audited-store", 2_000, 4)]
-    [InlineData("audited-store-atomic", 5_000, 5)]
+    [InlineData("services", 3_000, 6)]
+    [InlineData("services", 30_000, 6, Traits = ["Long", "seeds"])]
+    [InlineData("audited-store", 400, 4)]
+    [InlineData("audited-store", 2_000, 4, Traits = ["Long", "seeds"])]
+    [InlineData("audited-store-atomic", 500, 5)]
+    [InlineData("audited-store-atomic", 5_000, 5, Traits = ["Long", "seeds"])]
     public void Check_ManyTinyHistories_AgreesWithEveryOrder(string name, int histories, int operationsMax)
     {
         var rules = HistoryRules.Find(name)!;

@@ -18,8 +18,8 @@ public sealed class GroupDamageTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(0)]
-    [InlineData(1)]
-    [InlineData(2)]
+    [InlineData(1, Traits = ["Long", "seeds"])]
+    [InlineData(2, Traits = ["Long", "seeds"])]
     public void AnyFlippedByte_OfOneReplica_IsRefusedOrHarmlessOrRepaired(int damaged)
     {
         var disks = Build();
