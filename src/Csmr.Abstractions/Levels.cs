@@ -14,7 +14,7 @@ public static class Levels
     public const int First = 6;
 
     /// <summary>The newest level that this program knows.</summary>
-    public const int Newest = 7;
+    public const int Newest = 8;
 
     /// <summary>A restored state names the version of the machine that wrote it.</summary>
     public const int StagesVersions = 7;
@@ -87,4 +87,7 @@ public static class Levels
 
     /// <summary>The built-in machines of manifests with <c>apiVersion: csmr/v2</c>. With <c>csmr/v1</c>, they behave as at <see cref="First"/>.</summary>
     public const int SecondManifestVersion = 7;
+
+    /// <summary>A call that is executed behind a restore, in the same log entry, keeps its answer for repetitions.</summary>
+    public const int RestoreSplitsEntry = 8;
 }

@@ -21,7 +21,7 @@ public sealed class SiloLevelTests
 
         journal.Level.Raise(Next);
         Assert.StartsWith("csmr-data 3\ncluster demo\nnode n0\n", IdentityOf(disk), StringComparison.Ordinal);
-        Assert.Contains("\nlevel 7\nmachine orders 2\nmachine stock 5\ncrc32c ", IdentityOf(disk), StringComparison.Ordinal);
+        Assert.Contains($"\nlevel {Levels.Newest}\nmachine orders 2\nmachine stock 5\ncrc32c ", IdentityOf(disk), StringComparison.Ordinal);
     }
 
     [Fact]

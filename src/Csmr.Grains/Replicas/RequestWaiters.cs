@@ -86,7 +86,7 @@ internal sealed class RequestWaiters
         }
     }
 
-    private bool HasNews(Waiter waiter) => Array.Exists(waiter.Ids, id => _machine.Find(id)?.Kind != CommandReplyKind.Waiting);
+    private bool HasNews(Waiter waiter) => Array.Exists(waiter.Ids, id => _machine.FindAwaited(id)?.Kind != CommandReplyKind.Waiting);
 
     private void Answer(Waiter waiter, List<(long Token, byte[] Replies)> answers)
     {
@@ -94,7 +94,7 @@ internal sealed class RequestWaiters
         _writer.Clear();
         foreach (var id in waiter.Ids)
         {
-            var reply = _writer.Length > ReplicatedMachine.AnswerBytesMax ? null : _machine.Find(id);
+            var reply = _writer.Length > ReplicatedMachine.AnswerBytesMax ? null : _machine.FindAwaited(id);
             CommandBatch.WriteReply(reply ?? new CommandReply(CommandReplyKind.Unheard, Slot.None, null), _writer);
         }
 

@@ -216,6 +216,14 @@ public sealed partial class ReplicatedMachine
     /// <returns>Its answer, or <see cref="CommandReplyKind.Waiting"/>; null if the request is unknown.</returns>
     public CommandReply? Find(RequestId id) => _multicast.Find(id);
 
+    /// <summary>
+    /// Finds the state of a request for a caller that was told to wait for it. A restore does not supersede this answer (R3): the caller
+    /// asked before the restore was answered, so its call may stand in front of it. Asking changes no replicated state.
+    /// </summary>
+    /// <param name="id">The request.</param>
+    /// <returns>Its answer, or <see cref="CommandReplyKind.Waiting"/>; null if the request is unknown.</returns>
+    public CommandReply? FindAwaited(RequestId id) => _multicast.FindAwaited(id);
+
     /// <summary>Lists the groups with messages in the outbox, with the numbers of the oldest and the newest one.</summary>
     /// <param name="into">The destination.</param>
     public void ListOutgoing(List<(GroupId To, long Oldest, long Newest)> into) => _multicast.Channels.ListOutgoing(into);

@@ -20,9 +20,7 @@ internal sealed class SessionTable(SessionLimits limits)
 
     // Sessions with this owner are in no captured view and can be changed in place.
     private object _owner = new();
-
-    // R3: the entry that has replaced the state, and its request. Earlier answers are about the replaced state.
-    private (Slot At, RequestId By) _stateReplaced;
+    private LastRestore _lastRestore = new();
 
     /// <summary>The group's level.</summary>
     public int Level { get; set; } = Levels.First;
@@ -100,6 +98,12 @@ internal sealed class SessionTable(SessionLimits limits)
             ? (MakeRepeatedReply(id, kept.Reply), kept.Fingerprint)
             : null;
 
+    /// <summary>Finds the kept answer of a request as it was given, even if a restore has superseded it.</summary>
+    /// <param name="id">The request.</param>
+    /// <returns>The answer; null if nothing is kept.</returns>
+    public CommandReply? FindFirstAnswer(RequestId id) =>
+        TryGet(id.Session, out var session) && session.Results.TryGet((id.Sequence, id.Step), out var kept) ? kept.Reply : null;
+
     /// <summary>Whether the caller has acknowledged the answer to a request.</summary>
     /// <param name="id">The request.</param>
     /// <returns>Whether it has.</returns>
@@ -108,7 +112,12 @@ internal sealed class SessionTable(SessionLimits limits)
     /// <summary>R3: a restore has replaced the state that all earlier answers are about.</summary>
     /// <param name="at">The entry.</param>
     /// <param name="by">The request that did so.</param>
-    public void OnStateReplaced(Slot at, RequestId by) => _stateReplaced = (at, by);
+    public void OnStateReplaced(Slot at, RequestId by) => _lastRestore = new LastRestore(at, by);
+
+    /// <summary>R3: a request has got its answer. The answer may be kept later, when it is released.</summary>
+    /// <param name="id">The request.</param>
+    /// <param name="slot">The entry.</param>
+    public void OnExecuted(RequestId id, Slot slot) => _lastRestore.OnExecuted(id, slot, Level);
 
     /// <summary>Keeps the result of a command that was executed, and drops those that its session has acknowledged.</summary>
     public void Keep(in Command command, Slot slot, Outcome outcome) =>
@@ -172,14 +181,14 @@ internal sealed class SessionTable(SessionLimits limits)
     public SessionsView Capture(int level)
     {
         _owner = new object();
-        return new SessionsView(level >= Levels.RestoreEndsAnswers ? _stateReplaced : null, _singles.Capture(), _sessions.Copy());
+        return new SessionsView(_lastRestore.Pack(level), _singles.Capture(), _sessions.Copy());
     }
 
     /// <summary>Reads the output of <see cref="SessionsView.Write"/>, into a table just made.</summary>
     /// <exception cref="WireFormatException">The bytes are no table.</exception>
     public void Restore(ref WireReader reader, int level)
     {
-        _stateReplaced = level >= Levels.RestoreEndsAnswers ? (new Slot(reader.Number()), RequestId.Read(ref reader)) : default;
+        _lastRestore = LastRestore.Read(ref reader, level);
         SessionId? last = null;
         for (var left = reader.Count(Session.BytesMin); left > 0; left--)
         {
@@ -220,7 +229,9 @@ internal sealed class SessionTable(SessionLimits limits)
 
     // A restore may have undone the effect, so a repetition must not rely on the old answer.
     private CommandReply MakeRepeatedReply(RequestId id, in CommandReply reply) =>
-        reply.Outcome is not null && reply.Slot <= _stateReplaced.At && id != _stateReplaced.By ? new CommandReply(CommandReplyKind.Superseded, Slot.None, null) : reply;
+        reply.Outcome is not null && _lastRestore.Supersedes(id, reply.Slot)
+            ? new CommandReply(CommandReplyKind.Superseded, Slot.None, null)
+            : reply;
 
     private bool TryGet(SessionId id, [MaybeNullWhen(false)] out Session session)
     {

@@ -3,21 +3,16 @@ using System.Buffers;
 namespace Csmr.Replication.Machine;
 
 /// <summary>All sessions at one moment. Any thread may write them.</summary>
-/// <param name="replaced">The entry that has replaced the state, and its request; null below the level that knows it.</param>
+/// <param name="lastRestore">The packed <see cref="LastRestore"/>.</param>
 /// <param name="singles">The sessions with a single request.</param>
 /// <param name="sessions">The others.</param>
-internal sealed class SessionsView((Slot At, RequestId By)? replaced, SingleResults.View singles, OrderedMap<SessionId, Session> sessions)
+internal sealed class SessionsView(byte[] lastRestore, SingleResults.View singles, OrderedMap<SessionId, Session> sessions)
 {
     /// <summary>Writes the sessions ordered by id. The bytes do not depend on the table that holds a session.</summary>
     public void Write(IBufferWriter<byte> output)
     {
+        output.Write(lastRestore);
         var writer = new WireWriter();
-        if (replaced is var (at, by))
-        {
-            writer.VarUInt((ulong)at.Number);
-            by.Write(writer);
-        }
-
         writer.VarUInt((uint)(singles.Count + sessions.Count));
         using var session = sessions.All().GetEnumerator();
         var hasSession = session.MoveNext();

@@ -99,6 +99,9 @@ internal sealed partial class AtomicMulticast : IOrderedActions
         ? open.IsReleased ? open.Reply : new CommandReply(CommandReplyKind.Waiting, Slot.None, null)
         : _sessions.Find(id)?.Reply ?? FindMoved(id);
 
+    /// <inheritdoc cref="ReplicatedMachine.FindAwaited"/>
+    public CommandReply? FindAwaited(RequestId id) => _open.ContainsKey(id) ? Find(id) : _sessions.FindFirstAnswer(id) ?? FindMoved(id);
+
     /// <inheritdoc/>
     void IOrderedActions.Execute(OrderedCommand command)
     {
@@ -112,6 +115,7 @@ internal sealed partial class AtomicMulticast : IOrderedActions
         command.Reply = _executor.ServesKeyOf(command.Command.Invocation, out var originalGroup, out var range)
             ? new CommandReply(CommandReplyKind.Executed, _slot, Execute(command.Command, command.Command.Invocation))
             : MovedKeys.MakeReply(originalGroup, range);
+        _sessions.OnExecuted(command.Command.Id, _slot);
     }
 
     /// <inheritdoc/>
@@ -134,6 +138,7 @@ internal sealed partial class AtomicMulticast : IOrderedActions
         }
 
         composite.Reply = new CommandReply(CommandReplyKind.Executed, _slot, PackOwnResults(composite));
+        _sessions.OnExecuted(composite.Command.Id, _slot);
         return true;
     }
 
@@ -207,6 +212,7 @@ internal sealed partial class AtomicMulticast : IOrderedActions
         }
 
         var outcome = Execute(command, command.Invocation);
+        _sessions.OnExecuted(command.Id, _slot);
         _sessions.Keep(command, _slot, outcome);
         return new CommandReply(CommandReplyKind.Executed, _slot, outcome);
     }

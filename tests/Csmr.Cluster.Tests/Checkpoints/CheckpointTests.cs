@@ -13,6 +13,15 @@ namespace Csmr.Cluster.Tests.Checkpoints;
 /// <summary>Checkpoints of a running cluster (R1), and their restoring (R2), over real silos and disks.</summary>
 public sealed class CheckpointTests
 {
+    private const string TwoPartitions = """
+        apiVersion: csmr/v2
+        kind: Composition
+        metadata: {name: restored}
+        services:
+          store: {machine: kv, partitions: {by: {get: key, add: key}, hash: {buckets: 16, groups: 2}}}
+        expose: [store]
+        """;
+
     /// <summary>
     /// While atomic calls put a key and append it to the log, checkpoints are made, the leaders killed meanwhile. In each of them every call
     /// is in both services or in neither, and all that was answered before it was begun.
@@ -54,6 +63,59 @@ public sealed class CheckpointTests
         }
 
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("record-atomic", """{"key": "after", "value": "after"}""")).Status);
+    }
+
+    /// <summary>R3: calls wait in front of a restore and behind it, and are executed in the same log entry.</summary>
+    [Fact]
+    public async Task Restores_UnderReadsAndWrites_LetEachCallHaveItsAnswer()
+    {
+        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(TwoPartitions));
+        await cluster.UntilUpgradeAsync(static status => status.IsFinished);
+        await DoneAsync(cluster, Checkpoints(cluster).Create("empty", services: null));
+        var stayed = 0;
+        for (var round = 0; round < 5; round++)
+        {
+            using var stop = new CancellationTokenSource();
+            var added = new ConcurrentQueue<string>();
+            var workers = Enumerable.Range(0, 6).Select(worker => Task.Run(() => AddAndGetAsync($"{round}-{worker}"))).ToArray();
+            await Until.TrueAsync(() => added.Count >= 6 || Array.Exists(workers, static worker => worker.IsCompleted), "calls are answered");
+            await DoneAsync(cluster, Checkpoints(cluster).Restore("empty", services: null, key: null));
+            await stop.CancelAsync();
+            await Task.WhenAll(workers);
+
+            // If the restore has removed a call's effect, the repetition is superseded. Else it gets the first answer.
+            await Task.WhenAll(added.Select(async key =>
+            {
+                var again = await AddAsync(key);
+                var stored = ResultOf(await GetAsync(key));
+                Assert.Equal(again.Code == "superseded" ? "null" : ResultOf(again), stored);
+                Assert.True(stored is "null" or "1", $"{key} is {stored}");
+                Interlocked.Add(ref stayed, stored == "1" ? 1 : 0);
+            }));
+
+            async Task AddAndGetAsync(string worker)
+            {
+                for (var i = 0; !stop.IsCancellationRequested; i++)
+                {
+                    var key = $"{worker}-{i}";
+                    Assert.Equal("1", ResultOf(await AddAsync(key)));
+                    added.Enqueue(key);
+                    Assert.Contains(ResultOf(await GetAsync(key)), (string[])["null", "1"]);
+                }
+            }
+        }
+
+        Assert.True(stayed > 0, "no call came behind a restore");
+
+        Task<InvocationReply> AddAsync(string key) => cluster.CallAsync("add", $$"""{"key": "{{key}}", "amount": 1}""", key);
+
+        Task<InvocationReply> GetAsync(string key) => cluster.CallAsync("get", $$"""{"key": "{{key}}"}""");
+
+        static string ResultOf(InvocationReply reply)
+        {
+            Assert.True(reply.Status == CallStatus.Done, $"{reply.Status} {reply.Code}: {reply.Message}");
+            return JsonElement.Parse(reply.Body).GetProperty("result").GetRawText();
+        }
     }
 
     [Fact]
