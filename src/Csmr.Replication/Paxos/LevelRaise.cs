@@ -31,4 +31,31 @@ public static class LevelRaise
             ? current.Raised(level, machineVersion)
             : null;
     }
+
+    /// <summary>
+    /// Reads the highest level in a replica's records. The replica's silo has agreed to that level, because no leader proposes it before.
+    /// </summary>
+    /// <param name="records">The replica's records in the journal.</param>
+    /// <param name="machine">The group's state machine.</param>
+    /// <returns>The level, as far as this program and the machine's assembly know it.</returns>
+    public static SiloLevel ReadAgreed(IReadOnlyList<JournalRecord> records, MachineDefinition machine)
+    {
+        var (level, machineVersion) = (Levels.First, MachineDefinition.FirstVersion);
+        foreach (var configuration in records.Select(ReadConfiguration).OfType<GroupConfiguration>())
+        {
+            level = Math.Max(level, Math.Min(configuration.Level, Levels.Newest));
+            machineVersion = Math.Max(machineVersion, Math.Min(configuration.MachineVersion, machine.Version));
+        }
+
+        return machineVersion == MachineDefinition.FirstVersion
+            ? SiloLevel.First with { Level = level }
+            : new SiloLevel(level, new Dictionary<string, int>(StringComparer.Ordinal) { [machine.Name] = machineVersion });
+    }
+
+    private static GroupConfiguration? ReadConfiguration(JournalRecord record) => record.Kind switch
+    {
+        JournalRecordKind.Base or JournalRecordKind.Formed => Formation.ReadConfiguration(record),
+        JournalRecordKind.Accepted when Entry.IsConfiguration(record.Payload) => Entry.Read(record.Payload).Configuration,
+        _ => null,
+    };
 }

@@ -6,6 +6,7 @@ using Csmr.Gateway.Hosting;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Silos;
 using Csmr.Grains.Upgrades;
+using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
 using Csmr.Server.Options;
 using Csmr.Storage;
@@ -64,9 +65,13 @@ internal sealed partial class SiloNode : IAsyncDisposable
                 }
 
                 _journal = OpenJournal(settings, directory);
+                KeepLevelOfGroups(_journal);
                 _history = OpenHistory(directory);
                 _snapshots = SnapshotStore.Open(new SnapshotStoreOptions { Directory = directory, Cluster = settings.Cluster, OnWarning = Warn });
             }
+
+            // The routes create services that need the open journal.
+            MapRoutes();
         }
         catch
         {
@@ -164,6 +169,15 @@ internal sealed partial class SiloNode : IAsyncDisposable
         });
     }
 
+    // One release raised groups without writing the level into the directory, if the server had --urls.
+    private void KeepLevelOfGroups(SegmentedJournal journal)
+    {
+        foreach (var group in Settings.Plan.Groups)
+        {
+            journal.Level.Raise(LevelRaise.ReadAgreed(journal.Peek(group.Id), group.Machine.Definition));
+        }
+    }
+
     private void Warn(string warning) => LogWarning(Host.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Csmr.Server.Silo"), warning);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Warning}")]
@@ -239,15 +253,22 @@ internal sealed partial class SiloNode : IAsyncDisposable
         Configure(web);
         Telemetry.Add(web.Services);
         web.Services.AddCsmrRest(Settings.Plan, Settings.Rest);
-        var application = web.Build();
+        return web.Build();
+    }
+
+    private void MapRoutes()
+    {
+        if (Host is not WebApplication application)
+        {
+            return;
+        }
+
         application.MapCsmrRest();
         Telemetry.Map(application);
         if (Settings.HasOrleansDashboard)
         {
             application.MapOrleansDashboard(DashboardPath).RequireAdministration(AdministrationArea.Status);
         }
-
-        return application;
     }
 
     private void Configure(IHostApplicationBuilder builder)
