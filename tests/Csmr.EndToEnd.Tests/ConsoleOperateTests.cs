@@ -87,7 +87,7 @@ public sealed class ConsoleOperateTests
         var page = await OpenAsync(browser, server);
         await page.ClickAsync("text=Finish upgrade …");
         await page.FillAsync("dialog input", (await page.TextContentAsync("dialog label b"))!);
-        Assert.Equal(Levels.First, await ReadLevelAsync());
+        Assert.Equal(ReleasedFiles.Latest.Level, await ReadLevelAsync());
         await page.ClickAsync("dialog button.first");
         await Assertions.Expect(page.Locator("main")).ToContainTextAsync("No upgrade is under way");
         Assert.Equal(Levels.Newest, await ReadLevelAsync());

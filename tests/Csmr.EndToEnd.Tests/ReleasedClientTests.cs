@@ -21,11 +21,13 @@ public sealed class ReleasedClientTests
         complete: True
         """;
 
+    public static MatrixTheoryData<string, bool> Programs => new(ReleasedFiles.Commits, [true, false]);
+
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Program_OfAReleasedClient_GetsTheSameAnswers(bool isClientReleased)
+    [MemberData(nameof(Programs))]
+    public async Task Program_OfAReleasedClient_GetsTheSameAnswers(string commit, bool isClientReleased)
     {
+        var release = ReleasedFiles.Of(commit);
         using var folder = new TemporaryDirectory();
 
         // Its packages are those of the tests.
@@ -35,7 +37,7 @@ public sealed class ReleasedClientTests
         }
 
         File.Copy(Path.Combine(AppContext.BaseDirectory, "Csmr.EndToEnd.Tests.deps.json"), folder.Sub("Caller.deps.json"));
-        foreach (var (name, bytes) in ReleasedFiles.Latest.ReadPack().Where(file => isClientReleased || file.Name == "Caller.dll"))
+        foreach (var (name, bytes) in release.ReadPack().Where(file => isClientReleased || file.Name == "Caller.dll"))
         {
             File.Delete(folder.Sub(name));
             await File.WriteAllBytesAsync(folder.Sub(name), bytes, TestContext.Current.CancellationToken);
@@ -44,7 +46,7 @@ public sealed class ReleasedClientTests
         File.Copy(Path.Combine(AppContext.BaseDirectory, "Csmr.EndToEnd.Tests.runtimeconfig.json"), folder.Sub("Caller.runtimeconfig.json"));
         var port = PortAllocator.Next();
         await using var server = await ServerProcess.StartReadyAsync(
-            "--manifest", Path.Combine(ReleasedFiles.Latest.Manifests, "released.yaml"), "--data", folder.Sub("data"), "--gateway-port", $"{port}");
+            "--manifest", Path.Combine(release.Manifests, "released.yaml"), "--data", folder.Sub("data"), "--gateway-port", $"{port}");
         await using var caller = OwnedProcess.Start(["dotnet", folder.Sub("Caller.dll"), $"127.0.0.1:{port}"], null, folder.Path, null);
 
         Assert.True(await caller.WaitForExitAsync(TimeSpan.FromMinutes(2)) == 0, caller.Output);

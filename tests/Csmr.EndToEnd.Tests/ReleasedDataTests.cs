@@ -9,41 +9,47 @@ namespace Csmr.EndToEnd.Tests;
 /// <summary>Today's server opens what a released one has stored, and answers as that one did. It may say more.</summary>
 public sealed class ReleasedDataTests
 {
-    private static readonly string Manifest = Path.Combine(ReleasedFiles.Latest.Manifests, "released.yaml");
+    public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];
 
     /// <summary>The released server was killed in the midst of its work: snapshots, journals behind them, moved keys, every shipped machine.</summary>
-    [Fact]
-    public async Task Data_OfAKilledServer_AreOpenedAgainAndAgain()
+    [Theory]
+    [MemberData(nameof(Commits))]
+    public async Task Data_OfAKilledServer_AreOpenedAgainAndAgain(string commit)
     {
+        var (release, manifest) = Open(commit);
         using var folder = new TemporaryDirectory();
-        ReleasedFiles.Latest.UnpackData(folder.Path);
+        release.UnpackData(folder.Path);
         for (var start = 0; start < 2; start++)
         {
-            await using var server = await ServerProcess.StartReadyAsync("--manifest", Manifest, "--data", folder.Sub("data"));
-            await CheckAnswersAsync(server.Http);
+            await using var server = await ServerProcess.StartReadyAsync("--manifest", manifest, "--data", folder.Sub("data"));
+            await CheckAnswersAsync(server.Http, release);
             Assert.Equal(0, await server.TerminateAsync());
         }
     }
 
-    [Fact]
-    public async Task Checkpoint_IsRestoredIntoAnEmptyServer()
+    [Theory]
+    [MemberData(nameof(Commits))]
+    public async Task Checkpoint_IsRestoredIntoAnEmptyServer(string commit)
     {
+        var (release, manifest) = Open(commit);
         using var folder = new TemporaryDirectory();
-        ReleasedFiles.Latest.UnpackData(folder.Path);
+        release.UnpackData(folder.Path);
         var checkpoints = Directory.CreateDirectory(folder.Sub("empty/checkpoints"));
         File.Move(folder.Sub("data/checkpoints/whole.checkpoint"), Path.Combine(checkpoints.FullName, "whole.checkpoint"));
-        await using var server = await ServerProcess.StartReadyAsync("--manifest", Manifest, "--data", folder.Sub("empty"));
+        await using var server = await ServerProcess.StartReadyAsync("--manifest", manifest, "--data", folder.Sub("empty"));
         await DoJobAsync(server.Http, "/v1/checkpoints/whole/restore", new { });
-        await CheckAnswersAsync(server.Http);
+        await CheckAnswersAsync(server.Http, release);
     }
 
     /// <summary>The way back from an upgrade that is not finished: the released server restores what today's has saved.</summary>
-    [Fact]
-    public async Task Checkpoint_OfTodaysServerBeforeTheFinish_IsRestoredIntoTheReleasedOne()
+    [Theory]
+    [MemberData(nameof(Commits))]
+    public async Task Checkpoint_OfTodaysServerBeforeTheFinish_IsRestoredIntoTheReleasedOne(string commit)
     {
+        var (release, manifest) = Open(commit);
         using var folder = new TemporaryDirectory();
-        ReleasedFiles.Latest.UnpackData(folder.Path);
-        await using (var server = await ServerProcess.StartReadyAsync("--manifest", Manifest, "--data", folder.Sub("data"), "--finish-upgrade-hours", "never"))
+        release.UnpackData(folder.Path);
+        await using (var server = await ServerProcess.StartReadyAsync("--manifest", manifest, "--data", folder.Sub("data"), "--finish-upgrade-hours", "never"))
         {
             await DoJobAsync(server.Http, "/v1/checkpoints", new { id = "back" });
             Assert.Equal(0, await server.TerminateAsync());
@@ -51,13 +57,16 @@ public sealed class ReleasedDataTests
 
         var checkpoints = Directory.CreateDirectory(folder.Sub("empty/checkpoints"));
         File.Move(folder.Sub("data/checkpoints/back.checkpoint"), Path.Combine(checkpoints.FullName, "back.checkpoint"));
-        await using var released = new ReleasedServer();
+        await using var released = new ReleasedServer(release);
         var url = new Uri($"http://127.0.0.1:{PortAllocator.Next()}");
-        await using var old = ServerProcess.Start(url, new Place { Build = released.Folder }, null, "--manifest", Manifest, "--data", folder.Sub("empty"), "--urls", url.OriginalString);
+        await using var old = ServerProcess.Start(url, new Place { Build = released.Folder }, null, "--manifest", manifest, "--data", folder.Sub("empty"), "--urls", url.OriginalString);
         await old.WaitReadyAsync(TestContext.Current.CancellationToken);
         await DoJobAsync(old.Http, "/v1/checkpoints/back/restore", new { });
-        await CheckAnswersAsync(old.Http);
+        await CheckAnswersAsync(old.Http, release);
     }
+
+    private static (ReleasedFiles Release, string Manifest) Open(string commit) =>
+        (ReleasedFiles.Of(commit), Path.Combine(ReleasedFiles.Of(commit).Manifests, "released.yaml"));
 
     private static async Task DoJobAsync(HttpClient http, string path, object body)
     {
@@ -72,12 +81,18 @@ public sealed class ReleasedDataTests
         Assert.True(isOver && job.GetProperty("state").GetString() == "done", job.ToString());
     }
 
-    private static async Task CheckAnswersAsync(HttpClient http)
+    private static async Task CheckAnswersAsync(HttpClient http, ReleasedFiles release)
     {
         var differences = new List<string>();
-        foreach (var line in ReleasedFiles.Latest.ReadAnswers())
+        foreach (var line in release.ReadAnswers())
         {
             using var call = JsonDocument.Parse(line);
+            if (call.RootElement.TryGetProperty("until", out var until) && until.GetDateTime() <= DateTime.UtcNow.Date)
+            {
+                // Leases and times to live end.
+                continue;
+            }
+
             var (operation, body) = (call.RootElement.GetProperty("operation").GetString(), call.RootElement.GetProperty("body"));
             using var answer = await http.PostAsJsonAsync($"/v1/{operation}", body, TestContext.Current.CancellationToken);
             var now = await answer.Content.ReadFromJsonAsync<JsonElement>(TestContext.Current.CancellationToken);

@@ -1,19 +1,28 @@
 using Csmr.Chaos.Upgrades;
 using Csmr.Harness;
+using Csmr.TestKit.Released;
 
 namespace Csmr.EndToEnd.Tests;
 
 /// <summary>
-/// A cluster of the latest release is upgraded to today's build, process by process, under load; one replica is rolled back on the way. The run with further
+/// A cluster of each release is upgraded to today's build, process by process, under load; one replica is rolled back on the way. The run with further
 /// faults is the command <c>upgrade</c> of <c>tests/Csmr.Chaos</c> (docs/inside/reliability.md).
 /// </summary>
 public sealed class UpgradeTests(ITestOutputHelper output)
 {
-    [Fact]
-    public async Task ReleasedCluster_IsUpgradedUnderLoad()
+    public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];
+
+    [Theory]
+    [Trait("Long", "upgrade")]
+    [MemberData(nameof(Commits))]
+    public async Task ReleasedCluster_IsUpgradedUnderLoad(string commit)
     {
         Assert.SkipWhen(PostgresServer.WhyNot is not null, PostgresServer.WhyNot ?? "");
-        var options = UpgradeRun.OptionsWith(faults: [], seed: 103) with { Log = output.WriteLine, Load = ChaosTests.Light };
+        var options = UpgradeRun.OptionsWith(ReleasedFiles.Of(commit), faults: [], seed: 103) with
+        {
+            Log = output.WriteLine,
+            Load = ChaosTests.Light,
+        };
         var report = await UpgradeRun.RunAsync(options, TestContext.Current.CancellationToken);
         output.WriteLine(report.ToString());
         Assert.True(report.IsGood, report.ToString());

@@ -55,9 +55,7 @@ public sealed class ReplayTests(ITestOutputHelper output)
         }
     }
 
-    private static RunOutcome ReplayOfARelease(ulong seed)
-    {
-        using var released = BuildContext.OfRelease(ReleasedFiles.Latest);
-        return new ReleaseReplay(new Build(), released.Build).Run(seed);
-    }
+    // The seed runs beside each release. A run that fails comes first.
+    private static RunOutcome ReplayOfARelease(ulong seed) =>
+        ReleasedFiles.All.Select(release => new ReleaseReplay(new Build(), release).Run(seed)).MaxBy(static run => run.Violation is not null)!;
 }

@@ -20,7 +20,7 @@ public sealed class ClusterServer : IAsyncDisposable
     {
         (_cluster, Name, IsReplica, Place) = (cluster, name, isReplica, place);
         Directory = Path.Combine(place.DataDirectory ?? cluster.Sub("data"), name);
-        Url = isReplica ? null : new Uri($"http://{place.Address}:{PortAllocator.Next()}");
+        Url = isReplica && !cluster.Options.ReplicasServeHttp ? null : new Uri($"http://{place.Address}:{PortAllocator.Next()}");
         OrleansGateway = new IPEndPoint(IPAddress.Parse(place.Address), PortAllocator.Next());
         SiloPort = PortAllocator.Next();
     }
@@ -41,7 +41,7 @@ public sealed class ClusterServer : IAsyncDisposable
     /// <summary>Where a replica keeps its data.</summary>
     public string Directory { get; }
 
-    /// <summary>Where a gateway serves REST.</summary>
+    /// <summary>Where it serves REST; null for a replica without HTTP.</summary>
     public Uri? Url { get; }
 
     /// <summary>Where Orleans clients reach it.</summary>
@@ -111,7 +111,7 @@ public sealed class ClusterServer : IAsyncDisposable
     /// <param name="dataParent">The directory above its data directory; this member's where null.</param>
     public ServerProcess StartDouble(string? dataParent = null)
     {
-        var url = IsReplica ? null : new Uri($"http://{Place.Address}:{PortAllocator.Next()}");
+        var url = Url is null ? null : new Uri($"http://{Place.Address}:{PortAllocator.Next()}");
         return ServerProcess.Start(
             url, Place, _cluster.Sub($"{Name}-double.log"), Arguments(dataParent, url, PortAllocator.Next(), PortAllocator.Next()));
     }

@@ -15,6 +15,9 @@ public sealed class ServerClusterOptions
     /// <summary>MiB of journal behind which a replica takes a snapshot: little, so that there are some in every run.</summary>
     public int SnapshotJournalMib { get; set; } = 2;
 
+    /// <summary>Whether replicas get <c>--urls</c> too, as the pods of the chart do.</summary>
+    public bool ReplicasServeHttp { get; set; }
+
     /// <summary>What the servers log: a value of their flag <c>--log</c>.</summary>
     public string ServerLog { get; init; } = "quiet";
 

@@ -19,7 +19,7 @@ public static class ChaosManifest
     /// <param name="nodes">The names of the replicas' silos: three or five.</param>
     public static string TextThatTakesBack(IReadOnlyList<string> nodes) => Text(nodes).Replace("csmr/v1", "csmr/v2", StringComparison.Ordinal);
 
-    /// <summary>The text of the manifest, which the latest release understands too.</summary>
+    /// <summary>The text of the manifest, which every release understands.</summary>
     /// <param name="nodes">The names of the replicas' silos: three or five.</param>
     public static string Text(IReadOnlyList<string> nodes)
     {

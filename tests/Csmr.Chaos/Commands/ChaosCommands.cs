@@ -6,6 +6,7 @@ using Csmr.Chaos.Figures;
 using Csmr.Chaos.Runs;
 using Csmr.Chaos.Upgrades;
 using Csmr.Harness;
+using Csmr.TestKit.Released;
 
 namespace Csmr.Chaos.Commands;
 
@@ -75,10 +76,18 @@ internal static class ChaosCommands
     {
         var faults = FaultsOption("Which faults come while one replica is upgraded, while all are and one gateway is not, and after the upgrade; parted by commas, none where left out. See the command 'faults'.");
         var (seed, keep, log) = (SeedOption(), KeepOption(), LogOption());
-        var command = new Command("upgrade", "Upgrades a cluster of the latest release to today's build, with one replica rolled back on the way. Exit code 1 where a promise was broken.") { faults, seed, keep, log };
+        var from = new Option<string>("--from")
+        {
+            Description = "The release that the cluster begins with.",
+            DefaultValueFactory = static _ => ReleasedFiles.Latest.Commit,
+        }.AcceptOnlyFromAmong([.. ReleasedFiles.Commits]);
+        var command = new Command("upgrade", "Upgrades a cluster of a release to today's build, with one replica rolled back on the way. Exit code 1 where a promise was broken.") { from, faults, seed, keep, log };
         command.SetAction((result, cancellation) => RunAsync(
             UpgradeRun.RunAsync,
-            UpgradeRun.OptionsWith(NamesOf(result.GetValue(faults)), result.GetValue(seed) ?? Random.Shared.Next(1, 1_000_000)) with
+            UpgradeRun.OptionsWith(
+                ReleasedFiles.Of(result.GetRequiredValue(from)),
+                NamesOf(result.GetValue(faults)),
+                result.GetValue(seed) ?? Random.Shared.Next(1, 1_000_000)) with
             {
                 IsKept = result.GetValue(keep),
                 ServerLog = result.GetRequiredValue(log),

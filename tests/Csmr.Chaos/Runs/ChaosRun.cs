@@ -33,9 +33,14 @@ public sealed class ChaosRun
 
     private async Task<RunReport> RunAsync()
     {
-        // A cluster that begins with the latest release has a manifest that the release understands.
-        var takesBack = !_options.Faults.Any(static fault => fault.StartsWith("upgrade-", StringComparison.Ordinal));
+        // A cluster that begins with a release has a manifest that the release understands.
+        var takesBack = _options.Release is not { Level: < Levels.TakesStepsBack };
         var clusterOptions = new ServerClusterOptions { Manifest = takesBack ? ChaosManifest.TextThatTakesBack : ChaosManifest.Text, Replicas = _options.Replicas, IsKept = _options.IsKept, ServerLog = _options.ServerLog, Log = _options.Log };
+        if (_options.Release is { } release)
+        {
+            ReleasedServer.Prepare(clusterOptions, release);
+        }
+
         var (schedule, skipped) = await FaultSchedule.PrepareAsync(_options, clusterOptions);
         await using var cluster = await ServerCluster.StartAsync(clusterOptions, _cancellation);
         _options.Log($"cluster of {_options.Replicas} replicas and {cluster.Gateways.Count} gateways in {cluster.Directory}");

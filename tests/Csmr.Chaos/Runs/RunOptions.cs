@@ -1,5 +1,6 @@
 using Csmr.Chaos.Faults;
 using Csmr.Chaos.Loads;
+using Csmr.TestKit.Released;
 
 namespace Csmr.Chaos.Runs;
 
@@ -20,6 +21,9 @@ public sealed record RunOptions
 
     /// <summary>Whether each fault comes once, in the order given, and the run ends then.</summary>
     public bool IsScripted { get; init; }
+
+    /// <summary>The release that the cluster begins with; null for today's build. The steps of an upgrade need one.</summary>
+    public ReleasedFiles? Release { get; init; }
 
     /// <summary>Whether data, logs and history are left on disk.</summary>
     public bool IsKept { get; init; }

@@ -6,12 +6,6 @@ namespace Csmr.Chaos.Upgrades;
 /// <summary>Restarts processes, in turn, with another build. The cluster begins with the release.</summary>
 public abstract class BuildChange : RollingRestart
 {
-    public sealed override Task PrepareAsync(ServerClusterOptions options)
-    {
-        ReleasedServer.Prepare(options);
-        return Task.CompletedTask;
-    }
-
     protected override void Change(ServerCluster cluster, ClusterServer member)
     {
         ArgumentNullException.ThrowIfNull(member);

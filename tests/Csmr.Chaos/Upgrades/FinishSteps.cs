@@ -21,11 +21,7 @@ public abstract class UpgradeStep : IFault
 
     public TimeSpan HoldMax => TimeSpan.Zero;
 
-    public Task PrepareAsync(ServerClusterOptions options)
-    {
-        ReleasedServer.Prepare(options);
-        return Task.CompletedTask;
-    }
+    public Task PrepareAsync(ServerClusterOptions options) => Task.CompletedTask;
 
     public abstract Task InjectAsync(FaultContext context);
 
@@ -74,7 +70,8 @@ public sealed class FinishEarly : UpgradeStep
             HarnessException.Require(read.IsSuccessStatusCode, () => $"{gateway.Name} answers {path} with {(int)read.StatusCode}");
         }
 
-        foreach (var gateway in context.Cluster.Gateways)
+        var isYoung = ReleasedServer.Of(context.Cluster).Release.Level < Levels.RangesOfKeys;
+        foreach (var gateway in isYoung ? context.Cluster.Gateways : [])
         {
             using var young = await gateway.Process!.Http.PostAsJsonAsync(new Uri(YoungOperation, UriKind.Relative), new { }, context.Cancellation);
             var problem = await young.Content.ReadAsStringAsync(context.Cancellation);
@@ -107,6 +104,9 @@ public sealed class FinishUpgrade : UpgradeStep
         ArgumentNullException.ThrowIfNull(context);
         var before = await StatusAsync(context);
         HarnessException.Require(before.GetProperty("obstacles").GetArrayLength() == 0 && !before.GetProperty("isFinished").GetBoolean(), () => $"the upgrade should be possible, and not done: {before}");
+        var level = ReleasedServer.Of(context.Cluster).Release.Level;
+        HarnessException.Require(before.GetProperty("level").GetInt32() == level, () => $"the level should be {level}: {before}");
+        RequireMarks(context, level);
         var finishing = FinishAsync(context);
         await Task.Delay(context.Random.Next(KillWithinMs), context.Cancellation); // pause: at any point of it
         var victim = context.Pick(context.Cluster.Replicas);
@@ -128,6 +128,19 @@ public sealed class FinishUpgrade : UpgradeStep
             after.GetProperty("isFinished").GetBoolean() && after.GetProperty("level").GetInt32() == before.GetProperty("newest").GetInt32()
                 && after.GetProperty("finishesInSeconds").ValueKind == JsonValueKind.Null,
             () => $"the upgrade was finished, and is not: {after}");
+        RequireMarks(context, Levels.Newest);
+    }
+
+    // The first level is not written into a data directory.
+    private static void RequireMarks(FaultContext context, int level)
+    {
+        foreach (var replica in context.Cluster.Replicas)
+        {
+            var identity = File.ReadAllLines(Path.Combine(replica.Directory, "identity"));
+            HarnessException.Require(
+                identity.Contains(level == Levels.First ? "csmr-data 2" : $"level {level}"),
+                () => $"the directory of {replica.Name} should have level {level}: {string.Join(", ", identity)}");
+        }
     }
 }
 
@@ -143,7 +156,8 @@ public sealed class OldBuild : UpgradeStep
         ArgumentNullException.ThrowIfNull(context);
         var (gateway, replica) = (context.Cluster.Gateways[^1], context.Cluster.Replicas[^1]);
         await ExpectRefusalAsync(context, gateway, null, "cannot join the cluster");
-        await ExpectRefusalAsync(context, replica, null, "a newer version wrote it");
+        var knowsLevels = ReleasedServer.Of(context.Cluster).Release.Level > Levels.First;
+        await ExpectRefusalAsync(context, replica, null, knowsLevels ? $"its silo works at level {Levels.Newest}" : "a newer version wrote it");
         await ExpectRefusalAsync(context, replica, context.Cluster.Sub("old"), "cannot join the cluster");
     }
 

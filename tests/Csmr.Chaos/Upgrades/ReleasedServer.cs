@@ -15,25 +15,31 @@ public sealed class ReleasedServer : IAsyncDisposable
 
     private readonly TemporaryDirectory _directory = new();
 
-    /// <summary>Makes the folder of the latest release.</summary>
+    /// <summary>Makes the folder of a release.</summary>
+    /// <param name="release">The release.</param>
     /// <exception cref="HarnessException">Today's build has another version of a package.</exception>
-    public ReleasedServer() => Lay(ReleasedFiles.Latest, Folder);
+    public ReleasedServer(ReleasedFiles release)
+    {
+        ArgumentNullException.ThrowIfNull(release);
+        Release = release;
+        Lay(release, Folder);
+    }
+
+    /// <summary>The release.</summary>
+    public ReleasedFiles Release { get; }
 
     /// <summary>The folder of its program.</summary>
     public string Folder => _directory.Path;
 
-    /// <summary>Lets every process of a cluster begin with the latest release, once.</summary>
+    /// <summary>Lets every process of a cluster begin with a release. Replicas serve HTTP, as in the chart.</summary>
     /// <param name="options">The cluster.</param>
+    /// <param name="release">The release.</param>
     /// <exception cref="HarnessException">Today's build has another version of a package.</exception>
-    public static void Prepare(ServerClusterOptions options)
+    public static void Prepare(ServerClusterOptions options, ReleasedFiles release)
     {
         ArgumentNullException.ThrowIfNull(options);
-        if (options.Belongings.OfType<ReleasedServer>().Any())
-        {
-            return;
-        }
-
-        var server = new ReleasedServer();
+        var server = new ReleasedServer(release);
+        options.ReplicasServeHttp = true;
         options.Belongings.Add(server);
         foreach (var name in (string[])[.. options.ReplicaNames, .. options.GatewayNames])
         {

@@ -1,8 +1,9 @@
 using Csmr.Chaos.Runs;
+using Csmr.TestKit.Released;
 
 namespace Csmr.Chaos.Upgrades;
 
-/// <summary>A run that upgrades a cluster of the latest release to today's build, process by process, and finishes the upgrade.</summary>
+/// <summary>A run that upgrades a cluster of a release to today's build, process by process, and finishes the upgrade.</summary>
 public static class UpgradeRun
 {
     private const string Ordinary = "restart";
@@ -17,19 +18,28 @@ public static class UpgradeRun
         "finish-upgrade", "old-build",
     ];
 
+    // The run from the latest release has these steps. Runs from older releases leave them out.
+    private static readonly string[] OnlyFromLatest = ["kill-leader"];
+
     // One replica has today's build; all replicas have it, and one gateway does not; the cluster works at the new level.
     private static readonly string[] FaultsAfter = ["upgrade-replica", "upgrade-replicas", "finish-upgrade"];
 
     /// <summary>The options of a run.</summary>
+    /// <param name="release">The release that the cluster begins with.</param>
     /// <param name="faults">The names of the faults that come while one replica is upgraded, while all are and one gateway is not, and after the upgrade.</param>
     /// <param name="seed">Decides what clients call, and how long faults last.</param>
     /// <returns>The options.</returns>
-    public static RunOptions OptionsWith(IReadOnlyList<string> faults, int seed) => new()
+    public static RunOptions OptionsWith(ReleasedFiles release, IReadOnlyList<string> faults, int seed) => new()
     {
         Duration = TimeSpan.FromDays(1),
         Seed = seed,
         IsScripted = true,
-        Faults = [.. Steps.SelectMany(step => FaultsAfter.Contains(step) ? [step, .. faults] : (string[])[step])],
+        Release = release,
+        Faults =
+        [
+            .. Steps.Where(step => release == ReleasedFiles.Latest || !OnlyFromLatest.Contains(step))
+                .SelectMany(step => FaultsAfter.Contains(step) ? [step, .. faults] : (string[])[step]),
+        ],
     };
 
     /// <summary>Runs. Besides what every run must keep, no call may fail that does not fail at an ordinary restart.</summary>
@@ -48,7 +58,7 @@ public static class UpgradeRun
                 () => $"{step.FailedTries.Count} tries failed in the step {step.Name}, and {ordinary} when a replica and a gateway of the release were restarted");
         }
 
-        report.Checks.Checked($"every call of the {Steps.Length} steps was answered in the end; in none did many more tries fail than at the ordinary restart ({ordinary})");
+        report.Checks.Checked($"every call of the steps was answered in the end; in none did many more tries fail than at the ordinary restart ({ordinary})");
         return report;
     }
 }

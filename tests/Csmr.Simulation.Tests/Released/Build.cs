@@ -164,7 +164,8 @@ namespace Csmr.Simulation.Tests.Released;
 
 /// <summary>
 /// The build that this file is compiled against: today's one in the tests, and a released one when <see cref="BuildContext"/> compiles it again.
-/// <c>RELEASED_C0F77BA</c> selects the code for that release, which never changes: names of today's API can.
+/// <c>RELEASED_C0F77BA</c> selects the code for that release, which never changes: names of today's API can. Release 964f2bb shares today's
+/// code. If that no longer compiles for it, copy the code behind <c>RELEASED_964F2BB</c>.
 /// </summary>
 public sealed class Build : IBuild
 {
@@ -212,10 +213,11 @@ public sealed class Build : IBuild
             }
 
             var run = new PlanRun(called, values, _places);
-            if (called is { Consistency: Consistency.Atomic, Steps.Count: > 1 } && run.Call.Program.Steps.Count > 1)
+            if ((called is { Consistency: Consistency.Atomic, Steps.Count: > 1 } && run.Call.Program.Steps.Count > 1) || run.IsUndoable)
             {
-                var body = new MulticastCall(run.CallOfOriginalGroups.Destinations, run.CallOfOriginalGroups.Program.ToBytes()).Pack();
-                if (run.Call.HasMovedKeys)
+                var requested = run.RequestedCall;
+                var body = new MulticastCall(requested.Destinations, requested.Program.ToBytes()).Pack();
+                if (!ReferenceEquals(requested, run.Call))
                 {
                     body = new MulticastCall(run.Call.Destinations, run.Call.Program.ToBytes()) { Request = MulticastCall.GetRequestFingerprint(body) }.Pack();
                 }
@@ -287,6 +289,8 @@ public sealed class Build : IBuild
         }
 
         public byte[] PackOutgoing(string to, long after, int bytesMax) => machine.PackOutgoing(new GroupId(to), after, bytesMax);
+
+        public byte[][] PackDue(long nowMs) => machine.PackDue(nowMs, 3);
 
         public byte[] Snapshot()
         {

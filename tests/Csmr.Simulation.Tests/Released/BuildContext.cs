@@ -18,10 +18,14 @@ internal sealed class BuildContext : AssemblyLoadContext, IDisposable
     private static readonly string Folder = Repository.At("tests", "Csmr.Simulation.Tests", "Released");
     private static readonly string[] Rooms = ["Csmr.Abstractions", "Csmr.Composition", "Csmr.Grains", "Csmr.Replication", "Csmr.Services"];
 
+    private static readonly Dictionary<ReleasedFiles, Lazy<BuildContext>> Releases = ReleasedFiles.All.ToDictionary(
+        static files => files,
+        static files => new Lazy<BuildContext>(() => new($"RELEASED_{files.Commit.ToUpperInvariant()}", files.ReadAssemblies(), false)));
+
     private readonly Dictionary<string, Assembly> _apart = new(StringComparer.Ordinal);
 
-    private BuildContext(string name, IReadOnlyDictionary<string, byte[]> assemblies)
-        : base(name, isCollectible: true)
+    private BuildContext(string name, IReadOnlyDictionary<string, byte[]> assemblies, bool isCollectible = true)
+        : base(name, isCollectible)
     {
         foreach (var (room, bytes) in assemblies.Append(new("Csmr.Build", CompileBuild(name, assemblies))))
         {
@@ -35,10 +39,10 @@ internal sealed class BuildContext : AssemblyLoadContext, IDisposable
     /// <summary>The build.</summary>
     public IBuild Build { get; }
 
-    /// <summary>Loads the assemblies of a release.</summary>
+    /// <summary>Loads the assemblies of a release, once for all tests.</summary>
     /// <param name="files">What is kept of it.</param>
     /// <returns>The build.</returns>
-    public static BuildContext OfRelease(ReleasedFiles files) => new($"RELEASED_{files.Commit.ToUpperInvariant()}", files.ReadAssemblies());
+    public static IBuild OfRelease(ReleasedFiles files) => Releases[files].Value.Build;
 
     /// <summary>Loads today's build with one assembly in the place of its own.</summary>
     /// <param name="room">The assembly's name.</param>

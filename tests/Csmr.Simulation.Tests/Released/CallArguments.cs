@@ -51,6 +51,17 @@ internal sealed class CallArguments(InvocationGenerator generator)
         }
     }
 
-    private Value Draw(ParameterDefinition parameter) =>
+    // Random texts are no cron expressions, time zones or rules for missed runs.
+    private Value Draw(ParameterDefinition parameter) => parameter.Name switch
+    {
+        "cron" when parameter.CheckText is not null => Pick("* * * * * *", "*/2 * * * * *", "30 2 * * *"),
+        "timeZone" when parameter.CheckText is not null => Pick("UTC"),
+        "missed" when parameter.Type == ValueType.String => Pick("skip", "once", "all", "some"),
+        _ => DrawAny(parameter),
+    };
+
+    private Value Pick(params string[] texts) => Value.Of(texts[generator.Below(texts.Length)]);
+
+    private Value DrawAny(ParameterDefinition parameter) =>
         generator.Next(new OperationDefinition { Name = "draw", Summary = "", Access = OperationAccess.Update, Parameters = [parameter], Fields = [] })[0];
 }

@@ -90,6 +90,11 @@ public interface IBuiltReplica
     /// <returns>A proposal for that group's log.</returns>
     byte[] PackOutgoing(string to, long after, int bytesMax);
 
+    /// <summary>The updates that a leader proposes without a call. A release without such updates has none.</summary>
+    /// <param name="nowMs">The group's time.</param>
+    /// <returns>The packed invocations.</returns>
+    byte[][] PackDue(long nowMs) => [];
+
     /// <summary>Writes a snapshot.</summary>
     /// <returns>Its bytes.</returns>
     byte[] Snapshot();

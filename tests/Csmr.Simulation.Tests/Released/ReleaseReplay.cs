@@ -4,6 +4,7 @@ using Csmr.Composition.Plans;
 using Csmr.Harness;
 using Csmr.Mutation;
 using Csmr.Services;
+using Csmr.TestKit.Released;
 using Csmr.TestKit.Simulation;
 
 namespace Csmr.Simulation.Tests.Released;
@@ -11,18 +12,18 @@ namespace Csmr.Simulation.Tests.Released;
 /// <summary>Replays of simulated runs by two builds: what the walks of all seeds have in common.</summary>
 internal sealed class ReleaseReplay
 {
-    /// <summary>The manifest of the composition.</summary>
-    public static readonly string Path = Repository.At("tests", "Csmr.Simulation.Tests", "Released", "replay.yaml");
-
     private readonly IBuiltPlan[] _builds;
+    private readonly int _level;
 
     /// <summary>Makes them.</summary>
     /// <param name="today">Today's build, or what is tried in its place.</param>
-    /// <param name="other">The build that it must agree with.</param>
-    public ReleaseReplay(IBuild today, IBuild other)
+    /// <param name="release">The release that it must agree with.</param>
+    public ReleaseReplay(IBuild today, ReleasedFiles release)
     {
-        _builds = [today.Compile(Path, File.ReadAllText), other.Compile(Path, File.ReadAllText)];
-        Plan = ManifestCompiler.Compile(new ManifestSource(Path, File.ReadAllText), ShippedMachines.Catalog).Plan!;
+        var path = ManifestOf(release);
+        _builds = [today.Compile(path, File.ReadAllText), BuildContext.OfRelease(release).Compile(path, File.ReadAllText)];
+        _level = release.Level;
+        Plan = ManifestCompiler.Compile(new ManifestSource(path, File.ReadAllText), ShippedMachines.Catalog).Plan!;
     }
 
     /// <summary>The composition.</summary>
@@ -31,8 +32,14 @@ internal sealed class ReleaseReplay
     /// <summary>What the runs have come to.</summary>
     public Reached Reached { get; } = new();
 
+    /// <summary>Finds the manifest of the composition, which calls all that a release has.</summary>
+    /// <param name="release">The release.</param>
+    /// <returns>Its path.</returns>
+    public static string ManifestOf(ReleasedFiles release) => Repository.At(
+        "tests", "Csmr.Simulation.Tests", "Released", release.Level < Levels.SecondManifestVersion ? "replay.yaml" : "replay-v2.yaml");
+
     /// <summary>Runs a seed.</summary>
     /// <param name="seed">The seed.</param>
     /// <returns>How it ended.</returns>
-    public RunOutcome Run(ulong seed) => new ReplayWalk(Plan, _builds, Reached).Run(seed);
+    public RunOutcome Run(ulong seed) => new ReplayWalk(Plan, _builds, _level, Reached).Run(seed);
 }

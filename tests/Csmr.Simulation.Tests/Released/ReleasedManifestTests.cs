@@ -23,13 +23,17 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
     private const int CallsPerOperation = 3;
     private const int Variants = 600;
 
-    [Fact]
-    public void GoodManifests_OfTheRelease_MeanTheSame()
+    public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];
+
+    [Theory]
+    [MemberData(nameof(Commits))]
+    public void GoodManifests_OfTheRelease_MeanTheSame(string commit)
     {
-        using var released = BuildContext.OfRelease(ReleasedFiles.Latest);
+        var release = ReleasedFiles.Of(commit);
+        var released = BuildContext.OfRelease(release);
         var today = new Build();
-        var differences = Files().Append(ReleaseReplay.Path)
-            .Select(file => (file, difference: Compare(today, released.Build, file, File.ReadAllText)))
+        var differences = Files(release).Append(ReleaseReplay.ManifestOf(release))
+            .Select(file => (file, difference: Compare(today, released, file, File.ReadAllText)))
             .Where(static compared => compared.difference is not "")
             .Select(static compared => $"{compared.file}: {compared.difference ?? "the release refuses it"}");
 
@@ -37,17 +41,19 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
     }
 
     /// <summary>Good manifests are changed in small ways, and compared where the release takes them.</summary>
-    [Fact]
-    public void Variants_OfGoodManifests_MeanTheSame()
+    [Theory]
+    [MemberData(nameof(Commits))]
+    public void Variants_OfGoodManifests_MeanTheSame(string commit)
     {
-        using var released = BuildContext.OfRelease(ReleasedFiles.Latest);
+        var release = ReleasedFiles.Of(commit);
+        var released = BuildContext.OfRelease(release);
         var today = new Build();
-        var variants = new ManifestVariants([.. Files().Select(File.ReadAllText)]);
+        var variants = new ManifestVariants([.. Files(release).Select(File.ReadAllText)]);
         var good = 0;
         for (var seed = Settings.FirstSeed; seed < Settings.FirstSeed + Variants; seed++)
         {
             var text = variants.Next(new SimulationRandom(seed));
-            var difference = Compare(today, released.Build, "variant.yaml", path => path == "variant.yaml" ? text : null);
+            var difference = Compare(today, released, "variant.yaml", path => path == "variant.yaml" ? text : null);
             good += difference is null ? 0 : 1;
             Assert.True(difference is null or "", $"seed {seed}: {difference}\n{text}");
         }
@@ -56,7 +62,8 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
         Assert.InRange(good, Variants / 4, Variants);
     }
 
-    private static IEnumerable<string> Files() => Directory.EnumerateFiles(ReleasedFiles.Latest.Manifests, "*.yaml", SearchOption.AllDirectories).Order(StringComparer.Ordinal);
+    private static IEnumerable<string> Files(ReleasedFiles release) =>
+        Directory.EnumerateFiles(release.Manifests, "*.yaml", SearchOption.AllDirectories).Order(StringComparer.Ordinal);
 
     /// <summary>Compares what two builds make of a manifest.</summary>
     /// <returns>What differs; an empty text for nothing, null where the release does not take the manifest.</returns>

@@ -14,42 +14,63 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
 {
     private static readonly string Mutants = Repository.At("tests", "Csmr.Simulation.Tests", "Released", "Mutants");
 
+    // These refusals need 1,000 claims, or 1 MiB of values.
+    private static readonly string[] TooLargeToReach = ["lock.too-many-claims", "kv.answer-too-large"];
+
+    private static readonly string[] OfLevel7 =
+    [
+        "raised when new", "raised with data", "reply Tentative", "step Undone", "Refused step.not-met", "claim waits",
+        "effect of due at kv", "effect of due at schedule", "effect of touch", "effect of put-many", "effect of take-many",
+        "effect of take-run", "effect of complete-run", "effect of complete", "effect of abandon",
+    ];
+
     public static TheoryData<string> Names => [.. Directory.EnumerateFiles(Mutants, "*.txt").Select(static path => Path.GetFileNameWithoutExtension(path)!).Order(StringComparer.Ordinal)];
 
-    [Fact]
-    public void SimulatedRuns_ReplayedByTheRelease_AreTheSame()
+    public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];
+
+    [Theory]
+    [MemberData(nameof(Commits))]
+    public void SimulatedRuns_ReplayedByTheRelease_AreTheSame(string commit)
     {
-        using var released = BuildContext.OfRelease(ReleasedFiles.Latest);
-        var replay = new ReleaseReplay(new Build(), released.Build);
+        var release = ReleasedFiles.Of(commit);
+        var replay = new ReleaseReplay(new Build(), release);
         var campaign = Campaign.Run("released", Settings.FirstSeed, Settings.Replays, Settings.Limit, failuresMax: 5, _ => replay.Run);
         output.WriteLine(string.Join('\n', replay.Reached.All));
         Closing.Check(campaign, Settings.Replays, [], runsForProbes: long.MaxValue, static failure => failure.ToString(), output);
 
-        // All that the released machines can do and refuse, and all that groups do with each other. (Unheard takes 2 MiB of answers; Tentative needs a level that the release does not know.)
+        // All that the released machines can do and refuse, and all that groups do with each other. (Unheard takes 2 MiB of answers.)
         Assert.Empty(replay.Reached.Missing(
         [
             .. replay.Plan.Operations.Select(static operation => $"call {operation.Name}"),
-            .. replay.Plan.Groups.SelectMany(static group => group.Machine.Definition.AsOf(MachineDefinition.FirstVersion).Operations)
-                .SelectMany(static operation => operation.Refusals).Select(static refusal => $"Refused {refusal.Code}"),
+            .. replay.Plan.Groups.Select(static group => group.Machine.Definition)
+                .SelectMany(machine => machine.AsOf(machine.VersionAt(release.Level, MachineDefinition.FirstVersion)).Operations)
+                .SelectMany(static operation => operation.Refusals).Select(static refusal => refusal.Code).Except(TooLargeToReach)
+                .Select(static code => $"Refused {code}"),
             .. Enum.GetNames<CommandReplyKind>().Except([nameof(CommandReplyKind.Unheard), nameof(CommandReplyKind.Tentative)]).Select(static kind => $"reply {kind}"),
             "cut", "restored", "moved", "members changed", "damaged", "Refused keys-moved", "Refused restore.not-staged", "Refused restore.bad-state", "Refused step.overflow", "Fault bad-invocation",
+            .. release.Level > Levels.First ? OfLevel7 : [],
         ]));
     }
 
-    /// <summary>The test of the test: a change that must not be made within a release level is found.</summary>
+    /// <summary>The test of the test: a change that must not be made within a release level is found. Its file names the release.</summary>
     [Theory]
+    [Trait("Long", "defects")]
     [MemberData(nameof(Names))]
     public void Mutant_OfWhatWasReleased_IsCaught(string name)
     {
         var mutant = Mutant.Read(Path.Combine(Mutants, name + ".txt"));
         var room = mutant.Edits[0].File.Split('/')[1];
-        using var released = BuildContext.OfRelease(ReleasedFiles.Latest);
         using var changed = BuildContext.OfToday(room, new MutantCompiler(System.Reflection.Assembly.Load(room)).Compile(mutant));
-        var replay = new ReleaseReplay(changed.Build, released.Build);
-        var found = Enumerable.Range((int)mutant.Catches[0].FirstSeed, mutant.Catches[0].SeedsMax).Select(seed => replay.Run((ulong)seed).Violation).FirstOrDefault(static violation => violation is not null);
+        foreach (var means in mutant.Catches)
+        {
+            var replay = new ReleaseReplay(changed.Build, ReleasedFiles.Of(means.Means));
+            var found = Enumerable.Range((int)means.FirstSeed, means.SeedsMax)
+                .Select(seed => replay.Run((ulong)seed))
+                .FirstOrDefault(static outcome => outcome.Violation is not null);
 
-        Assert.NotNull(found);
-        output.WriteLine($"{found.Id}: {found.What}");
-        Assert.Contains(found.Id, mutant.Breaks);
+            Assert.NotNull(found?.Violation);
+            output.WriteLine($"seed {found.Seed}: {found.Violation.Id}: {found.Violation.What}");
+            Assert.Contains(found.Violation.Id, mutant.Breaks);
+        }
     }
 }

@@ -17,7 +17,7 @@ internal sealed partial class ReplayWalk
     private void Call()
     {
         var operation = _operations[_random.Below(_operations.Length)];
-        var arguments = new CallArguments(_arguments).Next(operation);
+        var arguments = FollowLastAnswer(operation, new CallArguments(_arguments).Next(operation));
         var gateways = _gateways[_random.Below(GatewayCount)];
         var sent = Array.ConvertAll(gateways, gateway => gateway.Send(operation.Name, arguments));
         var (today, there) = (string.Join(", ", sent[0]), string.Join(", ", sent[1]));
@@ -27,10 +27,10 @@ internal sealed partial class ReplayWalk
         }
 
         reached.Add($"call {operation.Name}");
-        Send(sent[_random.Below(sent.Length)], operation.Access == OperationAccess.Read);
+        Send(new Called(operation.Name, operation, arguments), sent[_random.Below(sent.Length)], operation.Access == OperationAccess.Read);
     }
 
-    private void Send(IReadOnlyList<SentCall> calls, bool isRead)
+    private void Send(Called called, IReadOnlyList<SentCall> calls, bool isRead)
     {
         foreach (var call in calls.Where(static call => !call.IsComposite))
         {
@@ -46,7 +46,8 @@ internal sealed partial class ReplayWalk
 
         if (calls.Count > 0)
         {
-            var command = Command(calls[0].Body, calls[0].IsComposite);
+            var command = MayBeTentative(Command(calls[0].Body, calls[0].IsComposite), calls);
+            _called[command.Id] = called;
             foreach (var call in calls)
             {
                 // Gateways stop between any two sends.
@@ -126,7 +127,12 @@ internal sealed partial class ReplayWalk
 
         var commands = CommandBatch.Read(flight.Proposal).ToList();
         var other = CommandBatch.Read(_sent.FindLast(sent => sent.Group == flight.Group && sent.Commands > 0)!.Proposal)[0];
-        commands.Add(_random.Chance(500) ? other : commands[0] with { Invocation = other.Invocation, IsComposite = other.IsComposite });
+        commands.Add(_random.Chance(500) ? other : commands[0] with
+        {
+            Invocation = other.Invocation,
+            IsComposite = other.IsComposite,
+            AllowsTentative = commands[0].AllowsTentative && other.IsComposite,
+        });
         var writer = new WireWriter();
         CommandBatch.Write(commands, writer);
         return new Flight(flight.Group, writer.ToArray(), commands.Count);

@@ -11,7 +11,7 @@ namespace Csmr.Simulation.Tests.Released;
 /// <content>Checkpoints, restores, and keys that are moved.</content>
 internal sealed partial class ReplayWalk
 {
-    private readonly Dictionary<string, byte[][]> _cuts = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (byte[][] Parts, int Level)> _cuts = new(StringComparer.Ordinal);
     private readonly List<MovedKeys> _moved = [];
     private readonly Dictionary<RequestId, string> _jobs = [];
 
@@ -19,7 +19,7 @@ internal sealed partial class ReplayWalk
     {
         if (cuts.Length > 0)
         {
-            _cuts[group.Plan.Machine.Definition.Name] = cuts;
+            _cuts[group.Plan.Machine.Definition.Name] = (cuts, group.Configuration.Level);
         }
     }
 
@@ -41,8 +41,8 @@ internal sealed partial class ReplayWalk
         foreach (var group in groups)
         {
             var machine = _random.Chance(900) ? group.Plan.Machine.Definition.Name : Any().Plan.Machine.Definition.Name;
-            var parts = _cuts.GetValueOrDefault(machine, []);
-            Transfer(group, TransferOperations.Stage, Value.Of(id));
+            var (parts, cutAt) = _cuts.GetValueOrDefault(machine, ([], Levels.First));
+            Transfer(group, TransferOperations.Stage, cutAt < Levels.StagesVersions ? [Value.Of(id)] : [Value.Of(id), Value.Of(cutAt)]);
             for (var i = 0; i < parts.Length; i++)
             {
                 Transfer(group, TransferOperations.Load, Value.Of(id), Value.Of(_random.Chance(30) ? i + 1 : i), Value.OfJson(parts[i]));

@@ -12,8 +12,9 @@ namespace Csmr.Simulation.Tests.Released;
 /// </summary>
 /// <param name="plan">The composition, as today's build has it.</param>
 /// <param name="builds">The composition, as today's build and another one have it.</param>
+/// <param name="level">The newest level that both builds know. The groups are raised to it.</param>
 /// <param name="reached">Counts what the runs have come to.</param>
-internal sealed partial class ReplayWalk(Plan plan, IBuiltPlan[] builds, Reached reached)
+internal sealed partial class ReplayWalk(Plan plan, IBuiltPlan[] builds, int level, Reached reached)
 {
     private const int StepsMax = 500;
     private const int GatewayCount = 2;
@@ -43,7 +44,9 @@ internal sealed partial class ReplayWalk(Plan plan, IBuiltPlan[] builds, Reached
             Begin(seed);
             for (_step = 0; _step < StepsMax; _step++)
             {
+                RaiseInTime();
                 Step();
+                ProposeDue();
             }
 
             End();
@@ -92,6 +95,7 @@ internal sealed partial class ReplayWalk(Plan plan, IBuiltPlan[] builds, Reached
 
         // Those that begin at a few services, so that calls meet each other.
         _operations = [.. plan.Operations.GroupBy(static operation => operation.Steps[0].Service).OrderBy(_ => _random.Next()).Take(_random.Below(3) + 2).SelectMany(static service => service)];
+        PlanRaises();
     }
 
     private void Step()
@@ -199,6 +203,7 @@ internal sealed partial class ReplayWalk(Plan plan, IBuiltPlan[] builds, Reached
             reached.Add(reply, commands?[i].IsComposite ?? false, commands is null ? null : _jobs.GetValueOrDefault(commands[i].Id));
             if (reply.Outcome is { } outcome)
             {
+                CountEffect(commands?[i].Id, outcome);
                 _arguments.See(outcome);
             }
             else if (reply.Moved is { } moved)

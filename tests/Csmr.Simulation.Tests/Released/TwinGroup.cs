@@ -94,6 +94,10 @@ internal sealed class TwinGroup
         return packed[0];
     }
 
+    /// <summary>The updates that a leader proposes without a call. They are no replicated state, so the builds may differ.</summary>
+    /// <param name="build">The build that leads: 0 or 1.</param>
+    public byte[][] PackDue(int build) => _replicas[build].PackDue(TimeMs);
+
     /// <summary>Each build starts again, from the snapshot of the other one.</summary>
     public void Restart()
     {

@@ -14,10 +14,13 @@ public sealed class WireRecordTests
     // A surrogate is the encoding of a type in an assembly without Orleans. It stands for the record of the same name.
     private const string Surrogate = "Surrogate";
 
-    [Fact]
-    public void Records_KeepTheMembersOfARelease()
+    public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];
+
+    [Theory]
+    [MemberData(nameof(Commits))]
+    public void Records_KeepTheMembersOfARelease(string commit)
     {
-        var context = new ReleasedContext(ReleasedFiles.Latest.ReadAssemblies());
+        var context = new ReleasedContext(ReleasedFiles.Of(commit).ReadAssemblies());
         try
         {
             var then = Rooms.SelectMany(room => RecordsOf(context.LoadFromAssemblyName(new AssemblyName(room)))).ToDictionary(StringComparer.Ordinal);
@@ -69,7 +72,9 @@ public sealed class WireRecordTests
             ? alias.EndsWith(Surrogate, StringComparison.Ordinal) ? alias[..^Surrogate.Length] : alias
             : type.FullName!;
 
-    private static Type? FindSurrogate(Type type) => type.Assembly.GetName().Name == "Csmr.Client.Core" ? Assembly.Load("Csmr.Client").GetType($"{type.FullName}{Surrogate}") : null;
+    private static Type? FindSurrogate(Type type) => type.Assembly.GetName().Name == "Csmr.Client.Core"
+        ? AssemblyLoadContext.GetLoadContext(type.Assembly)!.LoadFromAssemblyName(new("Csmr.Client")).GetType($"{type.FullName}{Surrogate}")
+        : null;
 
     private sealed class ReleasedContext(IReadOnlyDictionary<string, byte[]> assemblies) : AssemblyLoadContext("released records", isCollectible: true)
     {

@@ -6,10 +6,20 @@ namespace Csmr.TestKit.Released;
 
 /// <summary>What is kept of a released commit, in <c>tests/Released</c>.</summary>
 /// <param name="commit">The commit.</param>
-public sealed class ReleasedFiles(string commit)
+/// <param name="level">The newest level that it knows.</param>
+public sealed class ReleasedFiles(string commit, int level)
 {
+    /// <summary>All releases, the oldest first.</summary>
+    public static IReadOnlyList<ReleasedFiles> All { get; } = [new("c0f77ba", 6), new("964f2bb", 7)];
+
     /// <summary>The release that today's build follows.</summary>
-    public static ReleasedFiles Latest { get; } = new("c0f77ba");
+    public static ReleasedFiles Latest => All[^1];
+
+    /// <summary>The commits of all releases, the oldest first.</summary>
+    public static IEnumerable<string> Commits => All.Select(static release => release.Commit);
+
+    /// <summary>The newest level that the release knows. Its stored data have this level.</summary>
+    public int Level { get; } = level;
 
     /// <summary>The commit.</summary>
     public string Commit { get; } = commit;
@@ -17,7 +27,15 @@ public sealed class ReleasedFiles(string commit)
     /// <summary>The folder of manifests that the release takes.</summary>
     public string Manifests => Path.Combine(Folder, "manifests");
 
+    /// <summary>The folder of the release's schemas of manifests.</summary>
+    public string Schemas => Path.Combine(Folder, "schemas");
+
     private string Folder { get; } = Repository.At("tests", "Released", commit);
+
+    /// <summary>Finds a release.</summary>
+    /// <param name="commit">One of <see cref="Commits"/>.</param>
+    /// <returns>The release.</returns>
+    public static ReleasedFiles Of(string commit) => All.Single(release => release.Commit == commit);
 
     /// <summary>Reads the assemblies of the product.</summary>
     /// <returns>Their bytes, by name.</returns>
@@ -41,7 +59,7 @@ public sealed class ReleasedFiles(string commit)
     }
 
     /// <summary>Reads what that server answered.</summary>
-    /// <returns>A JSON object for each call: operation, body and answer.</returns>
+    /// <returns>A JSON object for each call: operation, body and answer; and "until", if the answer ends at that date.</returns>
     public IEnumerable<string> ReadAnswers()
     {
         using var lines = new StreamReader(new BrotliStream(File.OpenRead(Path.Combine(Folder, "answers.jsonl.br")), CompressionMode.Decompress));

@@ -4,12 +4,19 @@ using Csmr.TestKit.Released;
 
 namespace Csmr.Unit.Tests.Services;
 
-/// <summary>The shipped machines, beside those of the release that today's build follows.</summary>
-public abstract class ShippedUpgradeTests(string name) : MachineUpgradeContract
+/// <summary>The shipped machines, beside those of a release.</summary>
+public abstract class ShippedUpgradeTests(string name, string commit = "c0f77ba") : MachineUpgradeContract
 {
-    private static readonly EarlierMachines Released = EarlierMachines.Of(ReleasedFiles.Latest.ReadAssemblies()["Csmr.Services"]);
+    protected static readonly (string Name, Value Value)[] ShortLives =
+    [
+        ("leaseSecondsDefault", Value.Of(1)), ("attemptsMax", Value.Of(2)), ("jobsMax", Value.Of(3)), ("deadMax", Value.Of(2)),
+        ("bodyBytesMax", Value.Of(4)),
+    ];
 
-    protected override IStateMachineType Earlier { get; } = Released.Find(name);
+    private static readonly Dictionary<string, EarlierMachines> Released = ReleasedFiles.All.ToDictionary(
+        static release => release.Commit, static release => EarlierMachines.Of(release.ReadAssemblies()["Csmr.Services"]));
+
+    protected override IStateMachineType Earlier { get; } = Released[commit].Find(name);
 
     protected override IStateMachineType Machine { get; } = ShippedMachines.Catalog.Find(name)!;
 }
@@ -31,10 +38,38 @@ public sealed class QueueUpgradeTests() : ShippedUpgradeTests("queue");
 
 public sealed class QueueOfShortLivesUpgradeTests() : ShippedUpgradeTests("queue")
 {
-    protected override (string Name, Value Value)[] Settings =>
-        [("leaseSecondsDefault", Value.Of(1)), ("attemptsMax", Value.Of(2)), ("jobsMax", Value.Of(3)), ("deadMax", Value.Of(2)), ("bodyBytesMax", Value.Of(4))];
+    protected override (string Name, Value Value)[] Settings => ShortLives;
 }
 
 public sealed class RecordLogUpgradeTests() : ShippedUpgradeTests("log");
 
 public sealed class RegistryUpgradeTests() : ShippedUpgradeTests("registry");
+
+/// <summary>The shipped machines at level 7, beside those of the release that brought this level.</summary>
+public abstract class Level7UpgradeTests(string name) : ShippedUpgradeTests(name, "964f2bb");
+
+public sealed class CounterLevel7UpgradeTests() : Level7UpgradeTests("counter");
+
+public sealed class KvLevel7UpgradeTests() : Level7UpgradeTests("kv");
+
+public sealed class LockLevel7UpgradeTests() : Level7UpgradeTests("lock");
+
+public sealed class LockWithDefaultLeaseLevel7UpgradeTests() : Level7UpgradeTests("lock")
+{
+    protected override (string Name, Value Value)[] Settings => [("leaseSecondsDefault", Value.Of(1))];
+}
+
+public sealed class PrngLevel7UpgradeTests() : Level7UpgradeTests("prng");
+
+public sealed class QueueLevel7UpgradeTests() : Level7UpgradeTests("queue");
+
+public sealed class QueueOfShortLivesLevel7UpgradeTests() : Level7UpgradeTests("queue")
+{
+    protected override (string Name, Value Value)[] Settings => ShortLives;
+}
+
+public sealed class RecordLogLevel7UpgradeTests() : Level7UpgradeTests("log");
+
+public sealed class RegistryLevel7UpgradeTests() : Level7UpgradeTests("registry");
+
+public sealed class ScheduleLevel7UpgradeTests() : Level7UpgradeTests("schedule");
