@@ -84,7 +84,7 @@ public sealed class SiloLevelTests
         files["identity"] = JournalIdentity.TryDecode(files["identity"])!.Raised(new SiloLevel(Levels.Newest + 1, Next.Machines)).Encode();
         var refusal = Assert.Throws<DataDirectoryException>(() => Journals.OpenByHand(new SimulatedDisk(files)));
         Assert.Equal(DataDirectoryProblem.FormatTooNew, refusal.Problem);
-        Assert.Contains("level 8, and this version knows 7", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains($"level {Levels.Newest + 1}, and this version knows {Levels.Newest}", refusal.Message, StringComparison.Ordinal);
     }
 
     [Theory]
