@@ -27,6 +27,7 @@ public sealed class ReleasedDataTests
         }
     }
 
+    /// <summary>A new cluster has the newest level, so the release refuses its directory.</summary>
     [Theory]
     [MemberData(nameof(Commits))]
     public async Task Checkpoint_IsRestoredIntoAnEmptyServer(string commit)
@@ -39,6 +40,17 @@ public sealed class ReleasedDataTests
         await using var server = await ServerProcess.StartReadyAsync("--manifest", manifest, "--data", folder.Sub("empty"));
         await DoJobAsync(server.Http, "/v1/checkpoints/whole/restore", new { });
         await CheckAnswersAsync(server.Http, release);
+
+        Assert.True(await Wait.UntilAsync(TimeSpan.FromMinutes(2), async () =>
+            (await server.Http.GetFromJsonAsync<JsonElement>("/v1/upgrade", TestContext.Current.CancellationToken))
+            .GetProperty("isFinished").GetBoolean()));
+        await server.KillAsync();
+        await using var released = new ReleasedServer(release);
+        await using var old = ServerProcess.Start(
+            null, new Place { Build = released.Folder }, null,
+            "--manifest", manifest, "--data", folder.Sub("empty"), "--urls", $"http://127.0.0.1:{PortAllocator.Next()}");
+        Assert.NotEqual(0, await old.WaitForExitAsync(TimeSpan.FromMinutes(2)));
+        Assert.Contains(released.RefusalOfNewerData, old.Output, StringComparison.Ordinal);
     }
 
     /// <summary>The way back from an upgrade that is not finished: the released server restores what today's has saved.</summary>

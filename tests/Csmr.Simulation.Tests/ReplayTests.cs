@@ -57,5 +57,6 @@ public sealed class ReplayTests(ITestOutputHelper output)
 
     // The seed runs beside each release. A run that fails comes first.
     private static RunOutcome ReplayOfARelease(ulong seed) =>
-        ReleasedFiles.All.Select(release => new ReleaseReplay(new Build(), release).Run(seed)).MaxBy(static run => run.Violation is not null)!;
+        ReleasedFiles.All.Select(release => new ReleaseReplay(new Build(), release).Run(seed))
+            .MaxBy(static run => run.Violation is not null)!;
 }

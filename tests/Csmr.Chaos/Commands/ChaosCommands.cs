@@ -81,7 +81,12 @@ internal static class ChaosCommands
             Description = "The release that the cluster begins with.",
             DefaultValueFactory = static _ => ReleasedFiles.Latest.Commit,
         }.AcceptOnlyFromAmong([.. ReleasedFiles.Commits]);
-        var command = new Command("upgrade", "Upgrades a cluster of a release to today's build, with one replica rolled back on the way. Exit code 1 where a promise was broken.") { from, faults, seed, keep, log };
+        var command = new Command(
+            "upgrade",
+            "Upgrades a cluster of a release to today's build, and rolls one replica back on the way. Exit code 1 if a promise was broken.")
+        {
+            from, faults, seed, keep, log,
+        };
         command.SetAction((result, cancellation) => RunAsync(
             UpgradeRun.RunAsync,
             UpgradeRun.OptionsWith(

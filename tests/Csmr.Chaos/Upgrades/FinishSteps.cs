@@ -156,8 +156,7 @@ public sealed class OldBuild : UpgradeStep
         ArgumentNullException.ThrowIfNull(context);
         var (gateway, replica) = (context.Cluster.Gateways[^1], context.Cluster.Replicas[^1]);
         await ExpectRefusalAsync(context, gateway, null, "cannot join the cluster");
-        var knowsLevels = ReleasedServer.Of(context.Cluster).Release.Level > Levels.First;
-        await ExpectRefusalAsync(context, replica, null, knowsLevels ? $"its silo works at level {Levels.Newest}" : "a newer version wrote it");
+        await ExpectRefusalAsync(context, replica, null, ReleasedServer.Of(context.Cluster).RefusalOfNewerData);
         await ExpectRefusalAsync(context, replica, context.Cluster.Sub("old"), "cannot join the cluster");
     }
 

@@ -28,6 +28,10 @@ public sealed class ReleasedServer : IAsyncDisposable
     /// <summary>The release.</summary>
     public ReleasedFiles Release { get; }
 
+    /// <summary>A part of its message when it refuses a data directory of today's level.</summary>
+    public string RefusalOfNewerData =>
+        Release.Level == Levels.First ? "a newer version wrote it" : $"its silo works at level {Levels.Newest}";
+
     /// <summary>The folder of its program.</summary>
     public string Folder => _directory.Path;
 

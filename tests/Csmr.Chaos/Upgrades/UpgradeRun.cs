@@ -19,7 +19,7 @@ public static class UpgradeRun
     ];
 
     // The run from the latest release has these steps. Runs from older releases leave them out.
-    private static readonly string[] OnlyFromLatest = ["kill-leader"];
+    private static readonly string[] OnlyFromLatest = [Ordinary, "kill-leader", "old-build"];
 
     // One replica has today's build; all replicas have it, and one gateway does not; the cluster works at the new level.
     private static readonly string[] FaultsAfter = ["upgrade-replica", "upgrade-replicas", "finish-upgrade"];
@@ -55,10 +55,10 @@ public static class UpgradeRun
             report.Checks.Require(step.Unanswered == 0, () => $"{step.Unanswered} calls got no answer in the step {step.Name}, whatever their clients tried");
             report.Checks.Require(
                 step.FailedTries.Count <= ordinary + ChanceMax,
-                () => $"{step.FailedTries.Count} tries failed in the step {step.Name}, and {ordinary} when a replica and a gateway of the release were restarted");
+                () => $"{step.FailedTries.Count} tries failed in the step {step.Name}, and at most {ordinary + ChanceMax} may");
         }
 
-        report.Checks.Checked($"every call of the steps was answered in the end; in none did many more tries fail than at the ordinary restart ({ordinary})");
+        report.Checks.Checked($"every call of the steps was answered in the end; in none did more than {ordinary + ChanceMax} tries fail");
         return report;
     }
 }

@@ -78,7 +78,7 @@ public sealed class CheckpointTests
             using var stop = new CancellationTokenSource();
             var added = new ConcurrentQueue<string>();
             var workers = Enumerable.Range(0, 6).Select(worker => Task.Run(() => AddAndGetAsync($"{round}-{worker}"))).ToArray();
-            await Until.TrueAsync(() => added.Count >= 6 || Array.Exists(workers, static worker => worker.IsCompleted), "calls are answered");
+            await Until.TrueAsync(() => added.Count >= 6 || Array.Exists(workers, static task => task.IsFaulted), "calls are answered");
             await DoneAsync(cluster, Checkpoints(cluster).Restore("empty", services: null, key: null));
             await stop.CancelAsync();
             await Task.WhenAll(workers);

@@ -41,7 +41,7 @@ public sealed class DirectoryLevelTests
         Assert.Contains("ReplicaPorts.Level", error.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Replicas of release 964f2bb with <c>--urls</c> leave such directories. After a stop, no server remembers the level.</summary>
+    /// <summary>Replicas of release 964f2bb with <c>--urls</c> leave such directories. No server remembers the level.</summary>
     [Fact]
     public async Task DirectoryWithoutALevel_GetsThatOfItsGroups_AndTheUpgradeWaits()
     {

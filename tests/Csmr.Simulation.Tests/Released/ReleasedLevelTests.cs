@@ -39,5 +39,5 @@ public sealed class ReleasedLevelTests
     }
 
     private static SortedDictionary<string, int> ConstantsOf(Type levels) =>
-        new(levels.GetFields().ToDictionary(static field => field.Name, static field => (int)field.GetRawConstantValue()!), StringComparer.Ordinal);
+        new(levels.GetFields().ToDictionary(static one => one.Name, static one => (int)one.GetValue(null)!), StringComparer.Ordinal);
 }

@@ -90,7 +90,9 @@ internal sealed partial class ReplayWalk
             var known = _lastAnswers[step.Service] = JsonNode.Parse(called.Arguments)!.AsObject();
             foreach (var (field, value) in step.Operation.Fields.Zip(outcome.Fields.ToArray()))
             {
-                known[field.Name] = value.Kind == ValueKind.Long ? value.AsLong() : value.Kind == ValueKind.String ? value.AsString() : null;
+                known[field.Name] = value.Kind == ValueKind.Long ? value.AsLong()
+                    : value.Kind == ValueKind.String ? value.AsString()
+                    : null;
             }
         }
     }

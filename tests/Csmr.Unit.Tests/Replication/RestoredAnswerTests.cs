@@ -46,7 +46,9 @@ public sealed class RestoredAnswerTests
         {
             var again = Apply(replica, before, restore, behind);
             Assert.Equal([CommandReplyKind.Superseded, CommandReplyKind.Replayed, CommandReplyKind.Replayed], KindsOf(again));
-            Assert.Equal((1L, (long?)null, (long?)1), (again[2].Outcome!.Fields[0].AsLong(), Get(replica, "before"), Get(replica, "behind")));
+            Assert.Equal(1, again[2].Outcome!.Fields[0].AsLong());
+            Assert.Null(Get(replica, "before"));
+            Assert.Equal(1, Get(replica, "behind"));
         }
     }
 
