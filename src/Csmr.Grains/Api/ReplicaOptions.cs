@@ -16,7 +16,7 @@ public sealed record ReplicaPorts(Plan Plan, Func<GroupPlan, IJournal> JournalOf
     /// <summary>The history of the disk that the journals are on, after the journals are open; null if the host keeps none.</summary>
     public Func<IDiskHistory?>? Disk { get; init; }
 
-    /// <summary>The level that the silo has agreed to, stored with its journals. The silo does not start without it.</summary>
+    /// <summary>The level that the silo has agreed to, stored with its journals; null if the host keeps none.</summary>
     public Func<ISiloLevel?>? Level { get; init; }
 
     /// <summary>Called once in a process for each replica that belongs to a formed group. Must be quick.</summary>

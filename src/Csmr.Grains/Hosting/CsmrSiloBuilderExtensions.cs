@@ -41,8 +41,8 @@ public static class CsmrSiloBuilderExtensions
     {
         silo.AddCsmrGateway(ports.Plan);
         silo.Services.AddSingleton(ports);
-        silo.Services.AddSingleton(_ => ports.Level?.Invoke() ?? throw new InvalidOperationException(
-            "A silo with replicas must store its level on disk. Set ReplicaPorts.Level, and open the journal before any service is used."));
+        silo.Services.AddSingleton(_ => ports.Level is null ? new SiloLevelInMemory() : ports.Level() ?? throw new InvalidOperationException(
+            "The stored level of the silo is not there yet. Open the journal before any service is used."));
         silo.Services.AddSingleton<AgreedLevels>();
         silo.Services.AddSingleton<UpgradeCountdown>();
         silo.Services.AddHostedService<UpgradeWatch>();

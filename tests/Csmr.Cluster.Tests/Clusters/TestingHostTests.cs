@@ -22,11 +22,7 @@ public sealed class TestingHostTests : IAsyncLifetime
     {
         var plan = Plans.OnNodes(Plans.Store(), "Silo_0", "Silo_1", "Silo_2");
         var builder = new InProcessTestClusterBuilder(3);
-        builder.ConfigureSilo((options, silo) =>
-        {
-            var journal = JournalOf(options.SiloName);
-            silo.AddCsmrReplicas(new ReplicaPorts(plan, _ => journal, SnapshotsOf(options.SiloName)) { Level = () => journal.Level });
-        });
+        builder.ConfigureSilo((options, silo) => silo.AddCsmrReplicas(new ReplicaPorts(plan, JournalOf(options.SiloName), SnapshotsOf(options.SiloName))));
         _cluster = builder.Build();
         await _cluster.DeployAsync();
         await UntilReadyAsync(0);
@@ -81,7 +77,7 @@ public sealed class TestingHostTests : IAsyncLifetime
         }
     }
 
-    private SegmentedJournal JournalOf(string silo)
+    private Func<GroupPlan, Csmr.Replication.Ports.IJournal> JournalOf(string silo)
     {
         var journal = SegmentedJournal.Open(new JournalOptions
         {
@@ -95,7 +91,7 @@ public sealed class TestingHostTests : IAsyncLifetime
             _journals.Add(journal);
         }
 
-        return journal;
+        return _ => journal;
     }
 
     private Func<GroupPlan, Csmr.Replication.Ports.ISnapshotStore> SnapshotsOf(string silo)

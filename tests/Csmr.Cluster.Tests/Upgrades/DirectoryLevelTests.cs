@@ -30,15 +30,18 @@ public sealed class DirectoryLevelTests
     }
 
     [Fact]
-    public void Replicas_WithoutAPlaceForTheirLevel_AreAnError()
+    public void Level_AskedForBeforeItsJournalIsOpen_IsAnError()
     {
-        var ports = new ReplicaPorts(Plans.Store(), _ => throw new NotSupportedException(), _ => throw new NotSupportedException());
+        var ports = new ReplicaPorts(Plans.Store(), _ => throw new NotSupportedException(), _ => throw new NotSupportedException())
+        {
+            Level = static () => null,
+        };
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.UseOrleans(silo => silo.UseLocalhostClustering().AddCsmrReplicas(ports));
         using var host = builder.Build();
 
         var error = Assert.Throws<InvalidOperationException>(host.Services.GetRequiredService<ISiloLevel>);
-        Assert.Contains("ReplicaPorts.Level", error.Message, StringComparison.Ordinal);
+        Assert.Contains("Open the journal", error.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Replicas of release 964f2bb with <c>--urls</c> leave such directories. No server remembers the level.</summary>
