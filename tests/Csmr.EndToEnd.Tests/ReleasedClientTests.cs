@@ -4,6 +4,7 @@ using Csmr.TestKit.Released;
 namespace Csmr.EndToEnd.Tests;
 
 /// <summary>A program that was compiled against a released <c>Csmr.Client</c> runs against today's server, with that client and with today's.</summary>
+[Trait("Long", "upgrade")]
 public sealed class ReleasedClientTests
 {
     private const string Answers = """

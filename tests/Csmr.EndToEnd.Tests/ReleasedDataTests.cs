@@ -29,6 +29,7 @@ public sealed class ReleasedDataTests
 
     /// <summary>A new cluster has the newest level, so the release refuses its directory.</summary>
     [Theory]
+    [Trait("Long", "upgrade")]
     [MemberData(nameof(Commits))]
     public async Task Checkpoint_IsRestoredIntoAnEmptyServer(string commit)
     {
@@ -55,6 +56,7 @@ public sealed class ReleasedDataTests
 
     /// <summary>The way back from an upgrade that is not finished: the released server restores what today's has saved.</summary>
     [Theory]
+    [Trait("Long", "upgrade")]
     [MemberData(nameof(Commits))]
     public async Task Checkpoint_OfTodaysServerBeforeTheFinish_IsRestoredIntoTheReleasedOne(string commit)
     {

@@ -8,6 +8,7 @@ namespace Csmr.EndToEnd.Tests;
 /// A cluster of each release is upgraded to today's build, process by process, under load; one replica is rolled back on the way. The run with further
 /// faults is the command <c>upgrade</c> of <c>tests/Csmr.Chaos</c> (docs/inside/reliability.md).
 /// </summary>
+[Collection(AloneCollection.Name)]
 public sealed class UpgradeTests(ITestOutputHelper output)
 {
     public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];

@@ -17,9 +17,6 @@ internal static class Settings
     /// <summary>The first seed.</summary>
     public static ulong FirstSeed { get; } = (ulong)(Number("CSMR_SIM_FIRST_SEED") ?? 1);
 
-    /// <summary>How many runs at most are replayed by a released build too.</summary>
-    public static long Replays { get; } = SoakSeconds is null ? Number("CSMR_SIM_RELEASED") ?? 200 : long.MaxValue;
-
     /// <summary>A run to be seen again: <c>timed:17</c>, <c>walk:17</c>, <c>multicast:17</c> or <c>groups:17</c>.</summary>
     public static string? Replay { get; } = Environment.GetEnvironmentVariable("CSMR_SIM_REPLAY");
 

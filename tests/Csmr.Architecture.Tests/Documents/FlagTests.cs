@@ -54,7 +54,7 @@ public sealed partial class FlagTests : IAsyncLifetime
     public void Variables_OfThePages_AreRead()
     {
         var read = Repository.Files()
-            .Where(static file => !file.EndsWith(".md", StringComparison.Ordinal) && !file.Contains("/Released/", StringComparison.Ordinal) && Path.GetExtension(file) is "" or ".cs")
+            .Where(static file => !file.EndsWith(".md", StringComparison.Ordinal) && !file.StartsWith("tests/Released/", StringComparison.Ordinal) && Path.GetExtension(file) is "" or ".cs")
             .SelectMany(static file => Variable().Matches(File.ReadAllText(Repository.At(file)))).Select(static name => name.Value)
             .Concat(_programs.ServerFlags.Select(static flag => $"CSMR_{flag[2..].Replace('-', '_').ToUpperInvariant()}"))
             .ToHashSet(StringComparer.Ordinal);

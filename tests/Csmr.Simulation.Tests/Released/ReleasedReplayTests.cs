@@ -30,13 +30,15 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Commits))]
+    public void FewSimulatedRuns_ReplayedByTheRelease_AreTheSame(string commit) => Replay(ReleasedFiles.Of(commit), seeds: 15);
+
+    [Theory]
+    [Trait("Long", "seeds")]
+    [MemberData(nameof(Commits))]
     public void SimulatedRuns_ReplayedByTheRelease_AreTheSame(string commit)
     {
         var release = ReleasedFiles.Of(commit);
-        var replay = new ReleaseReplay(new Build(), release);
-        var campaign = Campaign.Run("released", Settings.FirstSeed, Settings.Replays, Settings.Limit, failuresMax: 5, _ => replay.Run);
-        output.WriteLine(string.Join('\n', replay.Reached.All));
-        Closing.Check(campaign, Settings.Replays, [], runsForProbes: long.MaxValue, static failure => failure.ToString(), output);
+        var replay = Replay(release, seeds: 200);
 
         // All that the released machines can do and refuse, and all that groups do with each other. (Unheard takes 2 MiB of answers.)
         Assert.Empty(replay.Reached.Missing(
@@ -72,5 +74,15 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
             output.WriteLine($"seed {found.Seed}: {found.Violation.Id}: {found.Violation.What}");
             Assert.Contains(found.Violation.Id, mutant.Breaks);
         }
+    }
+
+    private ReleaseReplay Replay(ReleasedFiles release, long seeds)
+    {
+        var runs = Settings.Runs("CSMR_SIM_RELEASED", seeds);
+        var replay = new ReleaseReplay(new Build(), release);
+        var campaign = Campaign.Run("released", Settings.FirstSeed, runs, Settings.Limit, failuresMax: 5, _ => replay.Run);
+        output.WriteLine(string.Join('\n', replay.Reached.All));
+        Closing.Check(campaign, runs, [], runsForProbes: long.MaxValue, static failure => failure.ToString(), output);
+        return replay;
     }
 }
