@@ -1,4 +1,5 @@
 using Csmr.Composition.Plans;
+using Csmr.Grains.Administration.Upgrades;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Replicas;
@@ -34,7 +35,6 @@ internal sealed class ClusterView(
 
     private volatile bool _isReady;
     private volatile bool _takesCalls;
-    private bool _wasReady;
 
     /// <inheritdoc/>
     public bool IsReady
@@ -52,6 +52,9 @@ internal sealed class ClusterView(
 
     /// <inheritdoc/>
     public LocalReplicaStatus? LocalReplicas { get; internal set; }
+
+    /// <summary>Whether the start is over: the silo was ready once, or has waited long enough.</summary>
+    internal bool HasStarted { get; private set; }
 
     /// <inheritdoc/>
     public async Task<ClusterStatus> GetStatusAsync(CancellationToken cancellationToken = default)
@@ -72,11 +75,12 @@ internal sealed class ClusterView(
     /// <summary>Notes which groups this silo reaches.</summary>
     /// <param name="isServing">For each group whether it has a serving leader that this silo reaches.</param>
     /// <param name="isAnswering">Whether any replica of any group answers. Without a leader it still reads, and only this gateway can tell callers that their writes are not done.</param>
-    internal void Note(bool[] isServing, bool isAnswering)
+    /// <param name="isRaising">Whether the groups of a new cluster are still being raised.</param>
+    internal void Note(bool[] isServing, bool isAnswering, bool isRaising = false)
     {
-        IsReady = Array.TrueForAll(isServing, static serves => serves);
-        _wasReady |= IsReady || clock.GetElapsedTime(_startedAt) > StartPatience;
-        TakesCalls = IsReady || (_wasReady && isAnswering);
+        IsReady = !isRaising && Array.TrueForAll(isServing, static serves => serves);
+        HasStarted |= IsReady || clock.GetElapsedTime(_startedAt) > StartPatience;
+        TakesCalls = IsReady || (HasStarted && isAnswering);
     }
 
     /// <summary>Callers may use every operation: its series begin at 0.</summary>
@@ -127,6 +131,7 @@ internal sealed class ClusterView(
 /// </summary>
 /// <param name="groups">The ways to the groups.</param>
 /// <param name="view">Gets the result.</param>
+/// <param name="upgrade">Tells whether a new cluster is still being raised.</param>
 /// <param name="events">Gets the leaders and the silos.</param>
 /// <param name="membership">The members of the cluster.</param>
 /// <param name="local">The replicas of this silo, if it has some.</param>
@@ -134,7 +139,8 @@ internal sealed class ClusterView(
 /// <param name="options">The timing.</param>
 /// <param name="clock">The time.</param>
 internal sealed class ClusterWatch(
-    GroupClient groups, ClusterView view, ClusterEvents events, IClusterMembershipService membership, IEnumerable<LocalReplicas> local, IGrainFactory grains, IOptions<GatewayOptions> options, TimeProvider clock) : BackgroundService
+    GroupClient groups, ClusterView view, ClusterUpgrade upgrade, ClusterEvents events, IClusterMembershipService membership,
+    IEnumerable<LocalReplicas> local, IGrainFactory grains, IOptions<GatewayOptions> options, TimeProvider clock) : BackgroundService
 {
     // Until all groups have a leader, check more often, because the operator or a test waits for the start.
     private static readonly TimeSpan EagerPeriod = TimeSpan.FromMilliseconds(50);
@@ -158,7 +164,8 @@ internal sealed class ClusterWatch(
             }
 
             var isServing = await Task.WhenAll(groups.All.Select(static group => group.Leaders.CheckAsync()));
-            view.Note(isServing, groups.All.Any(static group => group.Leaders.IsAnswered));
+            var isRaising = !view.HasStarted && !isServing.Contains(false) && await upgrade.IsNewAndBehindAsync();
+            view.Note(isServing, groups.All.Any(static group => group.Leaders.IsAnswered), isRaising);
             foreach (var group in groups.All)
             {
                 events.NoteLeader(group.Group.Id.Name, group.Leaders.Known?.Node);

@@ -12,9 +12,10 @@ namespace Csmr.Cluster.Tests.Upgrades;
 public sealed class UpgradeTests
 {
     [Fact]
-    public async Task NewCluster_IsRaisedByItself()
+    public async Task NewCluster_IsRaisedByItself_BeforeItIsReady()
     {
-        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store(), static silo => silo.AddIncomingGrainCallFilter<LateAgreement>());
+        Assert.Contains($"level {Levels.Newest}", File.ReadLines(Path.Combine(cluster.DirectoryOf("n2"), "identity")));
         var status = await cluster.UntilUpgradeAsync(static status => status.IsFinished);
         Assert.Equal(Levels.Newest, status.Level);
         Assert.All(status.Groups, static group => Assert.Equal(Levels.Newest, group.Level));
@@ -90,6 +91,15 @@ public sealed class UpgradeTests
     /// <summary>The silo takes its directory for one that an older program has made.</summary>
     private static void HaveOldData(ISiloBuilder silo) =>
         silo.Services.AddSingleton<ISiloLevel>(static services => new OldData(services.GetService<ReplicaPorts>()?.Level?.Invoke() ?? new SiloLevelInMemory()));
+
+    /// <summary>A silo that agrees to a level only when it is asked for the third time.</summary>
+    private sealed class LateAgreement : IIncomingGrainCallFilter
+    {
+        private int _calls;
+
+        public Task Invoke(IIncomingGrainCallContext context) =>
+            context.MethodName == "AgreeAsync" && Interlocked.Increment(ref _calls) < 3 ? throw new TimeoutException() : context.Invoke();
+    }
 
     private sealed class OldData(ISiloLevel kept) : ISiloLevel
     {

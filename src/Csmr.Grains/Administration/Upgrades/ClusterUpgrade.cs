@@ -73,6 +73,15 @@ internal sealed class ClusterUpgrade(
         return status with { Obstacles = left };
     }
 
+    /// <summary>
+    /// Whether this is a new cluster whose groups do not have the newest level yet. It is not ready then: a server that restarts now is not
+    /// new any more, and the cluster would wait for the end of an upgrade.
+    /// </summary>
+    /// <returns>Whether it is.</returns>
+    internal async Task<bool> IsNewAndBehindAsync() =>
+        callers.All.Any(static group => group.Leaders.Level < Levels.Newest)
+        && Array.TrueForAll(await AskAsync(), static silo => silo.Hello is null or { IsNew: true, Protocol: >= Levels.Newest });
+
     /// <summary>Asks every silo for the levels that it knows and has agreed to.</summary>
     /// <returns>The answers, in order of the names.</returns>
     internal Task<AskedSilo[]> AskAsync() => Task.WhenAll(membership.CurrentSnapshot.Members.Values

@@ -18,6 +18,7 @@ namespace Csmr.Grains.Administration.Upgrades;
 /// <param name="countdown">Tells other silos how long it takes.</param>
 /// <param name="self">This silo.</param>
 /// <param name="silos">Knows which nodes run.</param>
+/// <param name="level">The level of this silo.</param>
 /// <param name="options">How long to wait.</param>
 /// <param name="clock">The time.</param>
 /// <param name="logger">Takes the log.</param>
@@ -27,6 +28,7 @@ internal sealed partial class UpgradeWatch(
     UpgradeCountdown countdown,
     ILocalSiloDetails self,
     SiloMap silos,
+    ISiloLevel level,
     IOptions<UpgradeOptions> options,
     TimeProvider clock,
     ILogger<UpgradeWatch> logger) : BackgroundService
@@ -39,10 +41,11 @@ internal sealed partial class UpgradeWatch(
     {
         while (!stoppingToken.IsCancellationRequested)
         {
-            var isEager = false;
+            // The gateways of a new cluster wait for its level, and this silo may be the first one in a moment.
+            var isEager = level is { IsNew: true, Current.Level: Levels.First };
             try
             {
-                isEager = IsFirst() && await LookAsync(stoppingToken);
+                isEager = IsFirst() ? await LookAsync(stoppingToken) : isEager;
             }
             catch (Exception cause) when (!stoppingToken.IsCancellationRequested)
             {
