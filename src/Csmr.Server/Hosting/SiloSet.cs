@@ -24,7 +24,7 @@ internal sealed partial class SiloSet : IAsyncDisposable
     /// <summary>The maximum time for stopping one silo. It is longer than the time-outs within the stop.</summary>
     public TimeSpan StopLimit { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>The maximum time for a cancelled start, and the reserve beyond all other limits of a stop.</summary>
+    /// <summary>The maximum time for a cancelled or failed start, and the reserve beyond all other limits of a stop.</summary>
     public TimeSpan CalledOffLimit { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The maximum time for which the silos serve calls after a signal to stop.</summary>
@@ -63,7 +63,7 @@ internal sealed partial class SiloSet : IAsyncDisposable
         }
         catch (Exception cause)
         {
-            EndInTime(StopLimit, StartFailures.Explain(cause));
+            EndInTime(CalledOffLimit, StartFailures.Explain(cause));
             throw;
         }
     }

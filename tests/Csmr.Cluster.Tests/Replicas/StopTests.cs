@@ -135,7 +135,8 @@ public sealed class StopTests(HealthyCluster healthy) : IClassFixture<HealthyClu
         var ended = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var set = new SiloSet([healthy.Cluster.SettingsOf("failing") with { Further = static silo => silo.Services.AddSingleton<IHostedService, FailingService>() }])
         {
-            StopLimit = TimeSpan.FromMilliseconds(200),
+            StopLimit = TimeSpan.FromHours(1),
+            CalledOffLimit = TimeSpan.FromMilliseconds(200),
             EndProcess = ended.SetResult,
         };
         await Assert.ThrowsAnyAsync<Exception>(() => set.StartAsync(TestContext.Current.CancellationToken));
