@@ -7,6 +7,7 @@ using Microsoft.Playwright;
 namespace Csmr.EndToEnd.Tests;
 
 /// <summary>The tasks of the console that change a cluster. Each test has a server of its own.</summary>
+[Trait("Long", "console")]
 public sealed class ConsoleOperateTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;

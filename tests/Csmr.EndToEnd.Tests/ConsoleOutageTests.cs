@@ -38,6 +38,7 @@ public sealed class ConsoleOutageTests(SharedCluster shared)
     }
 
     [Fact]
+    [Trait("Long", "console")]
     public async Task Console_WithAccessControl_AsksForAKey_AndOffersWhatItMayDo()
     {
         const string Key = "csmr_0123456789abcdefghijklmnopqrstuvwxyzABCDEFG";

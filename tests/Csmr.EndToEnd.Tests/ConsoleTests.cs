@@ -51,9 +51,9 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
     /// <summary>Nothing scrolls sideways, nothing comes from another site, and neither the browser nor the accessibility checker complains.</summary>
     [Theory]
     [InlineData("overview")]
-    [InlineData("operations/transfer")]
-    [InlineData("data/store")]
-    [InlineData("operate")]
+    [InlineData("operations/transfer", Traits = ["Long", "console"])]
+    [InlineData("data/store", Traits = ["Long", "console"])]
+    [InlineData("operate", Traits = ["Long", "console"])]
     public async Task Page_AtEachSize_FitsAndIsAccessible(string path)
     {
         await CallAsync("put", new { key = "a-" + new string('k', 200), value = new string('v', 5_000) });
