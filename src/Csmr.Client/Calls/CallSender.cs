@@ -5,6 +5,8 @@ namespace Csmr.Client;
 /// <summary>Sends calls and waits for their answers.</summary>
 internal sealed class CallSender : IAsyncDisposable
 {
+    private const string NoConnection = "There is no connection to the cluster.";
+
     /// <summary>The time that the network may add to the server's time for a call.</summary>
     public static readonly TimeSpan Transit = TimeSpan.FromMilliseconds(500);
 
@@ -175,6 +177,12 @@ internal sealed class CallSender : IAsyncDisposable
     private async Task<InvocationReply> SendOnceAsync(InvocationRequest request, TimeSpan wait, Func<CallResult, Task>? onLateAnswer, CancellationToken cancellationToken)
     {
         var calls = Find(onLateAnswer is not null && request.IdempotencyKey is null);
+        if (_connections is { HasOnlyEnded: true })
+        {
+            // The call would get no answer, and its outcome would be unknown.
+            throw new NotSentException(new IOException(NoConnection));
+        }
+
         Learn();
         var (end, opened, isConnected) = (_connections?.Next, _connections?.Opened ?? 0, _connections?.IsConnected ?? true);
         var (begun, sentAt) = (_time.GetTimestamp(), Stopwatch.GetTimestamp());
@@ -220,7 +228,7 @@ internal sealed class CallSender : IAsyncDisposable
         catch (Exception cause) when (!isConnected && _connections!.Opened == opened)
         {
             // Orleans gave the message up, and there was no connection in the whole time.
-            throw new NotSentException(new IOException("There is no connection to the cluster.", cause));
+            throw new NotSentException(new IOException(NoConnection, cause));
         }
     }
 

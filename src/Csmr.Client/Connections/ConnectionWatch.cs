@@ -22,6 +22,7 @@ internal sealed partial class ConnectionWatch(Func<EndPoint?, ReadOnlySequence<b
     private long _opened;
     private long? _lostAt;
     private bool _isClosing;
+    private volatile bool _hasOnlyEnded;
 
     /// <summary>The signal for the next connection that ends.</summary>
     public ConnectionEnd Next => Volatile.Read(ref _next);
@@ -31,6 +32,9 @@ internal sealed partial class ConnectionWatch(Func<EndPoint?, ReadOnlySequence<b
 
     /// <summary>Whether there is a connection.</summary>
     public bool IsConnected => Volatile.Read(ref _count) > 0;
+
+    /// <summary>Whether all connections have ended, and Orleans has not removed them yet. It would put a call on one of them.</summary>
+    public bool HasOnlyEnded => _hasOnlyEnded;
 
     /// <summary>Whether there is a connection to a server.</summary>
     /// <param name="server">The server's address.</param>
@@ -58,7 +62,7 @@ internal sealed partial class ConnectionWatch(Func<EndPoint?, ReadOnlySequence<b
             _open.Add(pipe);
 
             // The order matters: if a caller reads the number and then finds no connection, it sees the number change later.
-            Volatile.Write(ref _count, _open.Count);
+            Count();
             Volatile.Write(ref _opened, _opened + 1);
         }
 
@@ -75,7 +79,7 @@ internal sealed partial class ConnectionWatch(Func<EndPoint?, ReadOnlySequence<b
             lock (_lock)
             {
                 _open.Remove(pipe);
-                Volatile.Write(ref _count, _open.Count);
+                Count();
             }
         }
     };
@@ -119,6 +123,7 @@ internal sealed partial class ConnectionWatch(Func<EndPoint?, ReadOnlySequence<b
             }
 
             ending.IsClosing = true;
+            Count();
 
             // A client uses one connection until that one ends. A call from before another connection's last message may have used that connection.
             End(_open.Where(static pipe => !pipe.IsClosing).Select(static pipe => pipe.SentAt).DefaultIfEmpty(long.MinValue).Max(), ending.SentAt);
@@ -128,6 +133,12 @@ internal sealed partial class ConnectionWatch(Func<EndPoint?, ReadOnlySequence<b
                 LogLost();
             }
         }
+    }
+
+    private void Count()
+    {
+        _hasOnlyEnded = _open.Count > 0 && _open.TrueForAll(static pipe => pipe.IsClosing);
+        Volatile.Write(ref _count, _open.Count);
     }
 
     private void End(long after, long until) => Interlocked.Exchange(ref _next, _next.Next).Signal(after, until);

@@ -51,6 +51,22 @@ public sealed class ConnectionWatchTests : IDisposable
         Assert.True(end.Covers(Stopwatch.GetTimestamp()));
     }
 
+    [Fact]
+    public async Task Call_WhileTheLastConnectionIsBeingRemoved_IsNotSent()
+    {
+        var removal = new TaskCompletionSource();
+        var line = new Line(_watch, removal.Task);
+        var closing = line.DisposeAsync();
+        await Until.TrueAsync(() => _watch.HasOnlyEnded, "the end is seen");
+        await using var sender = new CallSender(static () => new FakeProxy(), references: null, _watch, TimeProvider.System);
+
+        var request = new InvocationRequest { Operation = "put", Arguments = "{}"u8.ToArray() };
+        await Assert.ThrowsAsync<NotSentException>(() => sender.SendAtOnceAsync(request, TimeSpan.FromMinutes(1), null, CancellationToken.None));
+        removal.SetResult();
+        await closing;
+        Assert.False(_watch.HasOnlyEnded);
+    }
+
     private Line Open() => new(_watch);
 
     /// <summary>A connection whose other end is the test's.</summary>
@@ -61,14 +77,16 @@ public sealed class ConnectionWatchTests : IDisposable
         private readonly DefaultConnectionContext _context;
         private readonly Task _running;
 
-        public Line(ConnectionWatch watch)
+        public Line(ConnectionWatch watch, Task? removal = null)
         {
             _context = new DefaultConnectionContext("line") { Transport = new Ends(_incoming.Reader, _outgoing.Writer) };
-            _running = watch.Watch(static async context =>
+            _running = watch.Watch(async context =>
             {
                 while (!(await context.Transport.Input.ReadAsync()).IsCompleted)
                 {
                 }
+
+                await (removal ?? Task.CompletedTask);
             })(_context);
         }
 
