@@ -23,12 +23,12 @@ public sealed class LateAnswerTests
     {
         var leader = new BusyLeader();
         var queue = QueueTo(FakeReplicas.FinderOf(Options, leader), isRead);
-        var small = NewRequest(1);
+        var (small, large) = (NewRequest(1), NewRequest(Large));
+
+        // The large call starts while the small one is sent for the first time, however slow this machine is.
+        leader.OnFirstBatch = () => _ = queue.AddAsync(large);
         _ = queue.AddAsync(small);
-        await UntilAsync(queue, () => leader.Sent(1) == 1);
-        var large = NewRequest(Large);
-        _ = queue.AddAsync(large);
-        await UntilAsync(queue, () => leader.Sent(1) == 2);
+        await UntilAsync(queue, () => leader.Sent(1) >= 2 && leader.Sent(Large) > 0);
         await leader.AnswerAsync();
         await RequireAnswerAsync(large, mayHaveRun: false);
         Assert.Equal(GroupResultKind.Answered, (await small.Task.WaitAsync(Limit, TestContext.Current.CancellationToken)).Kind);
@@ -128,6 +128,8 @@ public sealed class LateAnswerTests
 
         public string Ballot { get; set; } = "3.0";
 
+        public Action? OnFirstBatch { get; set; }
+
         /// <summary>How often a call of this size has come.</summary>
         public int Sent(int bytes) => _sent.Count(size => size == bytes);
 
@@ -147,7 +149,13 @@ public sealed class LateAnswerTests
 
         private async Task<GroupReply> AnswerAsync(int[] sizes)
         {
+            var isFirst = _sent.IsEmpty;
             Array.ForEach(sizes, _sent.Enqueue);
+            if (isFirst)
+            {
+                OnFirstBatch?.Invoke();
+            }
+
             await _mayAnswer.Task;
             var writer = new WireWriter();
             Array.ForEach(sizes, _ => CommandBatch.WriteReply(new CommandReply(CommandReplyKind.Executed, new Slot(1), Outcome.Done(Value.Of(1))), writer));
