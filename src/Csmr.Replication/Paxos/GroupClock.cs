@@ -11,12 +11,16 @@ public readonly record struct HostTime(long WallMs, long MonotonicMs);
 /// leases and sessions too early. A new leader continues from the highest estimate of its quorum. It uses its wall clock only if
 /// no replica of the quorum has heard from a leader since its start. It never starts below the newest entry time that it knows, or the
 /// time in the replicated state would stop. (The estimate of a machine that was suspended is as old as the suspension.)
+/// A message may have waited for seconds while this process stood still. So it lowers the estimate only as far as the leader's time can have fallen behind this host's clock.
 /// </summary>
 /// <remarks>Only leases and expiry depend on it, never which entry is chosen.</remarks>
 internal sealed class GroupClock
 {
     /// <summary>The limit for the approach to the wall clock, also the unit of <see cref="_parts"/>, so that no rounding adds up.</summary>
     private const long Parts = 64;
+
+    /// <summary>A leader with a new ballot may really have an earlier time, if its whole quorum has restarted. After so many readings in a row, that time is believed.</summary>
+    private const int ReadingsToBelieve = 20;
 
     private HostTime _now;
     private (Ballot Ballot, long TimeMs) _heard;
@@ -30,13 +34,22 @@ internal sealed class GroupClock
     /// </summary>
     private bool _isNew;
 
+    /// <summary>While <see cref="_isNew"/>: the estimate at <see cref="_atMs"/>; 0 if there was none.</summary>
+    private long _partsBefore;
+
+    /// <summary>The readings that are left until an earlier time of a new leader is believed; 0 if the estimate comes from the present leader.</summary>
+    private int _doubts;
+
     /// <summary>The host's monotonic clock when the clocks were last read, in milliseconds.</summary>
     public long MonotonicMs => _now.MonotonicMs;
 
     /// <summary>The estimate, in milliseconds; 0 while there is none.</summary>
-    public long EstimateMs => _isKnown ? (_parts / Parts) + Elapsed : 0;
+    public long EstimateMs => !_isKnown ? 0 : _isNew ? Math.Max(_parts, PartsMin) / Parts : (_parts / Parts) + Elapsed;
 
     private long Elapsed => _isNew ? 0 : _now.MonotonicMs - _atMs;
+
+    // The leader's time runs at 63 parts at least. The monotonic clocks of two hosts may differ by another thousandth.
+    private long PartsMin => _partsBefore == 0 ? 0 : _partsBefore + (((_now.MonotonicMs - _atMs) * ((16 * (Parts - 1)) - 1)) / 16);
 
     /// <summary>Sets the host's clocks.</summary>
     public void SetHostTime(HostTime now)
@@ -44,6 +57,8 @@ internal sealed class GroupClock
         _now = now with { MonotonicMs = Math.Max(now.MonotonicMs, _now.MonotonicMs) };
         if (_isNew)
         {
+            var isBelieved = _parts >= PartsMin || _doubts == 1;
+            (_parts, _doubts) = isBelieved ? (_parts, 0) : (PartsMin, Math.Max(_doubts - 1, 0));
             (_atMs, _isNew) = (_now.MonotonicMs, false);
         }
     }
@@ -53,7 +68,7 @@ internal sealed class GroupClock
     {
         if (timeMs > 0 && (ballot > _heard.Ballot || (ballot == _heard.Ballot && timeMs > _heard.TimeMs)))
         {
-            _heard = (ballot, timeMs);
+            (_heard, _doubts) = ((ballot, timeMs), ballot > _heard.Ballot ? ReadingsToBelieve : _doubts);
             SetTime(timeMs);
         }
     }
@@ -63,6 +78,7 @@ internal sealed class GroupClock
     /// <param name="stampedMs">The newest entry time that it knows; 0 for none.</param>
     public void BeginLeading(long promisedMs, long stampedMs)
     {
+        _doubts = 0;
         var known = Math.Max(promisedMs, EstimateMs);
         SetTime(Math.Max(known > 0 ? known : _now.WallMs, stampedMs));
     }
@@ -72,9 +88,13 @@ internal sealed class GroupClock
     {
         var elapsed = Elapsed;
         _parts += Math.Clamp((_now.WallMs * Parts) - _parts, elapsed * (Parts - 1), elapsed * (Parts + 1));
-        _atMs = _now.MonotonicMs;
+        _atMs = _isNew ? _atMs : _now.MonotonicMs;
         return _parts / Parts;
     }
 
-    private void SetTime(long timeMs) => (_parts, _isKnown, _isNew) = (timeMs * Parts, true, true);
+    private void SetTime(long timeMs)
+    {
+        _partsBefore = _isNew ? _partsBefore : _parts;
+        (_parts, _isKnown, _isNew) = (timeMs * Parts, true, true);
+    }
 }

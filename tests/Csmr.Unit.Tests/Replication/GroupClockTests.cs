@@ -116,6 +116,50 @@ public sealed class GroupClockTests
         Assert.InRange(StampOfNext(group) - after, 97 * NodeGroup.TickMs, 103 * NodeGroup.TickMs);
     }
 
+    /// <summary>The heartbeats have waited in the socket while the process stood still for 5 s. Its first tick comes before them, or after them.</summary>
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 1)]
+    [InlineData(true, 2)]
+    [InlineData(false, 2)]
+    public void LateHeartbeats_DoNotSetTheTimeBack(bool isTickFirst, int round)
+    {
+        var clock = Following();
+        clock.SetHostTime(new HostTime(0, isTickFirst ? 6_000 : 1_000));
+        for (var late = 1; late <= 3; late++)
+        {
+            clock.OnLeaderTime(BallotOf(round), HourMs + (100 * late));
+            clock.SetHostTime(new HostTime(0, 6_000));
+        }
+
+        clock.BeginLeading(promisedMs: HourMs + 300, stampedMs: HourMs);
+        Assert.InRange(clock.ReadMs() - HourMs, 4_900, 5_000);
+    }
+
+    /// <summary>Its quorum has restarted with clocks that are behind.</summary>
+    [Fact]
+    public void NewLeaderWithAnEarlierTime_IsBelievedAfterAWhile()
+    {
+        var clock = Following();
+        for (var ms = 100; ms <= 3_000; ms += 100)
+        {
+            clock.OnLeaderTime(BallotOf(2), (HourMs / 2) + ms);
+            clock.SetHostTime(new HostTime(0, 1_000 + ms));
+        }
+
+        Assert.Equal((HourMs / 2) + 3_000, clock.EstimateMs);
+    }
+
+    private static GroupClock Following()
+    {
+        var clock = new GroupClock();
+        clock.OnLeaderTime(BallotOf(1), HourMs);
+        clock.SetHostTime(new HostTime(0, 1_000));
+        return clock;
+    }
+
+    private static Ballot BallotOf(int round) => new(round, new ReplicaId(0));
+
     private static void AssertNotAhead(long passedMs, int ticks) =>
         Assert.InRange(passedMs, ticks * NodeGroup.TickMs / 2, (ticks + 1) * NodeGroup.TickMs * 65 / 64);
 
