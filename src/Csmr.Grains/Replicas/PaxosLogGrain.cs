@@ -186,7 +186,11 @@ internal sealed partial class PaxosLogGrain(LocalReplicas local, SiloMap silos, 
             _executor = isWitness ? null : GrainFactory.GetGrain<IReplicaGrain>(this.GetPrimaryKeyString());
             _outboxes = new OutboxSender(_executor!, groups, batch => _ = ProposeNowAsync(batch), clock);
             _execution = new ExecutionQueue(_executor!, _pending, OnExecuted, Fail);
-            _due = new DueSender(_group.Id, _executor!, groups, () => _isServing && ReferenceEquals(node, _node) && node.TimeMs >= _execution.DueAtMs ? node.TimeMs : null, clock);
+            _due = new DueSender(
+                nowMs => _executor!.PackDueAsync(nowMs),
+                (command, retention, limit) => groups.SendOnceAsync(_group.Id, command, retention, limit),
+                () => _isServing && ReferenceEquals(node, _node) && node.TimeMs >= _execution.DueAtMs ? node.TimeMs : null,
+                clock);
             _peers = new PeerLinks(node, _group.Id, local.Silo, silos, GrainFactory, clock);
             _snapshots = new SnapshotScheduler(node, _group, local, _executor, () => _execution.AppliedUpTo, StepOwn, clock);
             var transfer = new SnapshotTransfer(_group, local, _peers, StepOwn, _snapshots.Request);
