@@ -121,8 +121,10 @@ internal sealed class ClusterView(
     private async Task<ReplicaStatus?> AskAsync(GroupId group, string node, bool withDigest, CancellationToken cancellationToken)
     {
         var grain = grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, group));
-        var timeout = withDigest ? DigestTimeout : 2 * options.Value.ProbeTimeout;
-        return (await LeaderFinder.AskAsync(grain, timeout, withDigest, cancellationToken)).Status;
+
+        // A replica whose digest takes too long is still there.
+        var whole = withDigest ? (await LeaderFinder.AskAsync(grain, DigestTimeout, withDigest: true, cancellationToken)).Status : null;
+        return whole ?? (await LeaderFinder.AskAsync(grain, 2 * options.Value.ProbeTimeout, withDigest: false, cancellationToken)).Status;
     }
 }
 

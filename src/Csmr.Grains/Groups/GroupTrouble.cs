@@ -1,3 +1,4 @@
+using System.Globalization;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Routing;
 
@@ -15,6 +16,11 @@ internal static class GroupTrouble
         if (asked.Any(static answer => answer.Status is { IsServing: true }))
         {
             return null;
+        }
+
+        if (asked.FirstOrDefault(static answer => answer.Status is { Role: "leader" } leader && leader.AppliedUpTo < leader.ChosenUpTo) is (var node, { } replaying))
+        {
+            return string.Create(CultureInfo.InvariantCulture, $"Its leader {node} replays its log: slot {replaying.AppliedUpTo:N0} of {replaying.ChosenUpTo:N0}. It serves when it is done.");
         }
 
         // A replica that belongs to the group knows its members. One that forms the group knows only the plan of its node.

@@ -1,5 +1,6 @@
 using Csmr.Grains.Groups;
 using Csmr.Grains.Routing;
+using Csmr.Replication.Machine;
 
 namespace Csmr.Grains.Replicas;
 
@@ -7,6 +8,9 @@ namespace Csmr.Grains.Replicas;
 internal sealed partial class PaxosLogGrain
 {
     private static readonly TimeSpan WatchLimit = TimeSpan.FromMilliseconds(FootprintWatches.LifetimeMs);
+
+    // An executor that replays a long log answers late. The status must not wait for it.
+    private static readonly TimeSpan ExecutorLimit = TimeSpan.FromSeconds(3);
 
     /// <inheritdoc/>
     public async Task<ReplicaStatus> StatusAsync(bool withDigest)
@@ -17,9 +21,9 @@ internal sealed partial class PaxosLogGrain
         }
 
         // A digest takes as long as writing the whole state. So it is computed outside of the turns of both grains.
-        var view = withDigest && _executor is not null ? (await _executor.CaptureAsync()).View : null;
+        var view = withDigest && _executor is not null ? await CaptureInTimeAsync(_executor) : null;
         var digest = view is null ? 0 : await LongWork.RunAsync(view.Digest);
-        var pending = withDigest && _executor is not null ? await _executor.PendingAsync(_node?.TimeMs ?? 0) : null;
+        var pending = view is not null && _executor is not null ? await _executor.PendingAsync(_node?.TimeMs ?? 0) : null;
         var status = _node?.Status ?? default;
         var snapshot = local.GetSnapshots(_group).Find(_group.Id);
         return new ReplicaStatus
@@ -77,6 +81,20 @@ internal sealed partial class PaxosLogGrain
         _execution!.AddReads([token]);
         _execution.SendNext();
         return await answer with { AgeMs = ageMs };
+    }
+
+    private async Task<MachineView?> CaptureInTimeAsync(IReplicaGrain executor)
+    {
+        var capture = executor.CaptureAsync();
+        capture.Ignore();
+        try
+        {
+            return (await capture.WaitAsync(ExecutorLimit, clock)).View;
+        }
+        catch (TimeoutException)
+        {
+            return null;
+        }
     }
 
     private async Task<GroupReply> WatchAsync(byte[] watch, long? waitedMs, CancellationToken gone)

@@ -25,6 +25,12 @@ public sealed class GroupTroubleTests
         Assert.True(reason is null ? trouble is null : trouble?.Contains(reason, StringComparison.Ordinal) == true, trouble);
     }
 
+    [Fact]
+    public void Group_WhoseLeaderReplaysItsLog_SaysHowFarItIs() => Assert.Contains(
+        "n2 replays its log: slot 512 of 1,011",
+        GroupTrouble.Of(Plans.Store().Groups[0], [("n1", null), ("n2", new ReplicaStatus { Role = "leader", AppliedUpTo = 512, ChosenUpTo = 1011 })]),
+        StringComparison.Ordinal);
+
     /// <summary>The first start needs every node, and so does a service that comes into a running composition.</summary>
     [Fact]
     public async Task FirstStart_WithoutOneNode_NamesItInTheRefusal()
