@@ -11,4 +11,7 @@ public sealed class ServingState
         get => _isDraining;
         set => _isDraining = value;
     }
+
+    /// <summary>Finds the replicas in this process that have stopped, each with its group and a sentence. They stay stopped until the process restarts.</summary>
+    public Func<IEnumerable<(GroupId Group, string Reason)>> FindStoppedReplicas { get; set; } = static () => [];
 }

@@ -10,7 +10,7 @@ namespace Csmr.Gateway.Status;
 /// <summary>
 /// The health checks of an orchestrator. A process is alive if it answers, independently of other silos. A silo with replicas is ready
 /// if each of them takes part in its group and has nearly all chosen slots. A silo without replicas is ready if it accepts calls
-/// (<see cref="IClusterView.TakesCalls"/>).
+/// (<see cref="IClusterView.TakesCalls"/>). No process with a stopped replica is ready.
 /// </summary>
 internal static class HealthRoutes
 {
@@ -24,10 +24,21 @@ internal static class HealthRoutes
         health.MapRead("/live", static context => JsonAnswer.WriteAsync(context, Live));
         health.MapRead("/ready", context =>
             state.IsDraining ? AnswerAsync(context, "This silo is stopping.", [])
+            : context.Request.Query["groups"] == "all" ? AnswerGroupsAsync(context, view)
+            : state.FindStoppedReplicas().ToArray() is { Length: > 0 } stopped ? AnswerStoppedAsync(context, stopped)
             : view.LocalReplicas is { } replicas ? AnswerReplicaAsync(context, replicas)
             : view.TakesCalls ? JsonAnswer.WriteAsync(context, Ready)
-            : AnswerNotReadyAsync(context, view));
+            : AnswerNotReadyAsync(context, view, isReadyWithLeaders: false));
     }
+
+    // The question of a client's health check: whether every group has a leader.
+    private static Task AnswerGroupsAsync(HttpContext context, IClusterView view) =>
+        view.IsReady ? JsonAnswer.WriteAsync(context, Ready) : AnswerNotReadyAsync(context, view, isReadyWithLeaders: true);
+
+    private static Task AnswerStoppedAsync(HttpContext context, (GroupId Group, string Reason)[] stopped) => AnswerAsync(
+        context,
+        $"Some replicas of this server have stopped. Restart the server. {string.Join(" ", stopped.Select(static replica => replica.Reason))}",
+        [.. stopped.Select(static replica => replica.Group.Name).Distinct(StringComparer.Ordinal)]);
 
     private static Task AnswerReplicaAsync(HttpContext context, LocalReplicaStatus replicas) => replicas.Absent.Count == 0
         ? JsonAnswer.WriteAsync(context, Ready)
@@ -36,10 +47,16 @@ internal static class HealthRoutes
             $"Some replicas of this silo do not take part in their groups: {string.Join("; ", replicas.Absent.Select(static absent => $"{absent.Key}: {absent.Value}"))}.",
             [.. replicas.Absent.Keys.Select(static group => group.Name)]);
 
-    private static async Task AnswerNotReadyAsync(HttpContext context, IClusterView view)
+    private static async Task AnswerNotReadyAsync(HttpContext context, IClusterView view, bool isReadyWithLeaders)
     {
         var status = await view.GetStatusAsync(context.RequestAborted);
         GroupStatus[] missing = [.. status.Groups.Where(static group => !group.IsServed())];
+        if (missing.Length == 0 && isReadyWithLeaders)
+        {
+            await JsonAnswer.WriteAsync(context, Ready);
+            return;
+        }
+
         var reasons = missing.GroupBy(static group => group.Trouble, static group => group.Id.Name, StringComparer.Ordinal).Select(static groups => $"{string.Join(", ", groups)}: {groups.Key}");
         await AnswerAsync(
             context,

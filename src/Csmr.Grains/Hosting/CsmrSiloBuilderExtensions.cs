@@ -98,6 +98,7 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton<ClusterView>();
         services.TryAddSingleton<IClusterView>(static provider => provider.GetRequiredService<ClusterView>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<Microsoft.Extensions.Hosting.IHostedService, ClusterWatch>());
+        services.TryAddSingleton<StopReason>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<Microsoft.Extensions.Hosting.IHostedService, NameWatcher>());
         return silo;
     }
@@ -126,6 +127,7 @@ public static class CsmrSiloBuilderExtensions
         services.AddSingleton<SiloConnections>();
         services.AddOptions<SiloConnectionOptions>().Configure<SiloConnections>(static (options, connections) =>
             options.ConfigureSiloOutboundConnection(builder => builder.Use(connections.Track)));
+        services.TryAddSingleton<StopReason>();
         services.AddSingleton<IFatalErrorHandler, FatalErrorStop>();
         services.AddSingleton<IGrainDirectoryCache, PinnedCache>();
         silo.AddPlacementDirector<PinnedStrategy, PinnedDirector>();

@@ -10,8 +10,9 @@ namespace Csmr.Grains.Hosting;
 /// </summary>
 /// <param name="lifetime">Stops the host.</param>
 /// <param name="self">This silo.</param>
+/// <param name="reason">Gets the reason.</param>
 /// <param name="logger">The log.</param>
-internal sealed partial class FatalErrorStop(IHostApplicationLifetime lifetime, ILocalSiloDetails self, ILogger<FatalErrorStop> logger) : IFatalErrorHandler
+internal sealed partial class FatalErrorStop(IHostApplicationLifetime lifetime, ILocalSiloDetails self, StopReason reason, ILogger<FatalErrorStop> logger) : IFatalErrorHandler
 {
     /// <inheritdoc/>
     public bool IsUnexpected(Exception exception) => true;
@@ -19,7 +20,9 @@ internal sealed partial class FatalErrorStop(IHostApplicationLifetime lifetime, 
     /// <inheritdoc/>
     public void OnFatalException(object? sender = null, string? context = null, Exception? exception = null)
     {
-        LogFatal(self.Name, context?.Split('\n')[0] ?? exception?.Message ?? "unknown");
+        var cause = context?.Split('\n')[0] ?? exception?.Message ?? "unknown";
+        LogFatal(self.Name, cause);
+        reason.Note(cause.Contains("I am dead", StringComparison.Ordinal) ? "the other silos have declared it dead, because it did not answer them in time. Start it again" : cause.TrimEnd('.'));
         lifetime.StopApplication();
     }
 

@@ -10,7 +10,7 @@ namespace Csmr.Grains.Hosting;
 /// <summary>
 /// Keeps this silo out of the cluster while another silo with the same name answers. The replicas and the data of the name belong to that one. If it does not answer, it
 /// has crashed or cannot be reached, and this silo replaces it. If it still runs, <see cref="NameWatcher"/> stops it. A silo with an empty disk
-/// waits until the cluster has declared the other one dead, because it would replace a slow replica by one that cannot vote.
+/// waits until the cluster has declared the other one dead, because it would replace a slow replica by one that cannot vote. A silo with data replaces one without.
 /// </summary>
 /// <param name="membership">The members of the cluster.</param>
 /// <param name="self">This silo.</param>
@@ -67,8 +67,12 @@ internal sealed partial class NameCheck(
     {
         foreach (var member in membership.CurrentSnapshot.Members.Values.Where(IsNamesake))
         {
-            if (await AnswersAsync(member.SiloAddress, cancellationToken)
-                || (options.Value.HasEmptyDisk && await AnswersBeforeDeathAsync(member.SiloAddress, cancellationToken)))
+            var hello = await AskAsync(member.SiloAddress, cancellationToken);
+            if (hello is { HasNoData: true } && options.Value.HasData)
+            {
+                LogTakesName(self.Name, member.SiloAddress);
+            }
+            else if (hello is not null || (options.Value.HasEmptyDisk && await AnswersBeforeDeathAsync(member.SiloAddress, cancellationToken)))
             {
                 return member;
             }
@@ -89,7 +93,7 @@ internal sealed partial class NameCheck(
         var started = Stopwatch.GetTimestamp();
         while (membership.CurrentSnapshot.GetSiloStatus(silo) == SiloStatus.Active && Stopwatch.GetElapsedTime(started) < EmptyDiskLimit)
         {
-            if (await AnswersAsync(silo, cancellationToken))
+            if (await AskAsync(silo, cancellationToken) is not null)
             {
                 return true;
             }
@@ -101,21 +105,23 @@ internal sealed partial class NameCheck(
         return false;
     }
 
-    private async Task<bool> AnswersAsync(SiloAddress silo, CancellationToken cancellationToken)
+    private async Task<SiloHello?> AskAsync(SiloAddress silo, CancellationToken cancellationToken)
     {
         try
         {
-            await grains.GetGrain<ISiloGrain>(ReplicaKey.OfSilo(silo)).HelloAsync().WaitAsync(AnswerLimit, cancellationToken);
-            return true;
+            return await grains.GetGrain<ISiloGrain>(ReplicaKey.OfSilo(silo)).HelloAsync().WaitAsync(AnswerLimit, cancellationToken);
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)
         {
-            return false;
+            return null;
         }
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Another silo {Name} runs at {Other}. This silo waits a few seconds for it to stop.")]
     private partial void LogWaits(string name, SiloAddress other);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Another silo {Name} runs at {Other}, and has no data. This silo has the data of that name, so it takes the other one's place.")]
+    private partial void LogTakesName(string name, SiloAddress other);
 
     [LoggerMessage(
         Level = LogLevel.Warning,

@@ -5,4 +5,7 @@ public sealed class NameCheckOptions
 {
     /// <summary>Whether the silo has a data directory, and no group has a record in it.</summary>
     public bool HasEmptyDisk { get; set; }
+
+    /// <summary>Whether the silo has a data directory with records of a group.</summary>
+    public bool HasData { get; set; }
 }

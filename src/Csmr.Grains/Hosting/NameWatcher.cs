@@ -10,11 +10,13 @@ namespace Csmr.Grains.Hosting;
 /// <param name="membership">The members of the cluster.</param>
 /// <param name="self">This silo.</param>
 /// <param name="lifetime">Stops the host.</param>
+/// <param name="reason">Gets the reason.</param>
 /// <param name="logger">The log.</param>
 internal sealed partial class NameWatcher(
     IClusterMembershipService membership,
     ILocalSiloDetails self,
     IHostApplicationLifetime lifetime,
+    StopReason reason,
     ILogger<NameWatcher> logger) : BackgroundService
 {
     /// <inheritdoc/>
@@ -25,6 +27,7 @@ internal sealed partial class NameWatcher(
             if (view.Members.Values.FirstOrDefault(IsNewerNamesake) is { } newer)
             {
                 LogNamesake(self.Name, newer.SiloAddress);
+                reason.Note($"a newer silo with its name has joined the cluster, at {newer.SiloAddress.Endpoint}. Give each silo a name of its own");
                 lifetime.StopApplication();
                 return;
             }

@@ -70,6 +70,9 @@ internal sealed partial class LocalReplicas
     /// <summary>Whether the silo is stopping. Failures are not logged then.</summary>
     public bool IsStopping { get; set; }
 
+    /// <summary>Whether a replica of this silo has belonged to a formed group since the start.</summary>
+    public bool HasJoinedGroup { get; private set; }
+
     /// <summary>Lets the replicas start, because the other silos have accepted this one.</summary>
     public void Admit() => _admitted.TrySetResult();
 
@@ -112,7 +115,11 @@ internal sealed partial class LocalReplicas
 
     /// <summary>Reports that a replica belongs to a formed group.</summary>
     /// <param name="group">The group.</param>
-    public void ReportFormed(GroupPlan group) => _ports.OnReplicaFormed?.Invoke(group);
+    public void ReportFormed(GroupPlan group)
+    {
+        HasJoinedGroup = true;
+        _ports.OnReplicaFormed?.Invoke(group);
+    }
 
     /// <summary>Reports that a replica has begun or ceased to serve as its group's leader.</summary>
     /// <param name="group">The group.</param>

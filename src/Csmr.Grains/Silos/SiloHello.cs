@@ -64,6 +64,10 @@ internal sealed record SiloHello(
     [Id(12)]
     public long? FinishesInSeconds { get; init; }
 
+    /// <summary>Whether the silo has started with an empty disk, and none of its replicas has joined a group since.</summary>
+    [Id(13)]
+    public bool HasNoData { get; init; }
+
     /// <summary>Describes this silo.</summary>
     /// <param name="plan">The plan.</param>
     /// <param name="version">The levels at which this program can work.</param>

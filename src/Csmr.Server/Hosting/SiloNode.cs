@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Csmr.Composition.Plans;
@@ -46,6 +47,7 @@ internal sealed partial class SiloNode : IAsyncDisposable
     private readonly SnapshotStore _memorySnapshots;
     private readonly CheckpointStore? _checkpoints;
     private readonly List<Socket> _heldPorts = [];
+    private readonly ConcurrentDictionary<GroupId, bool> _stopped = new();
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private SiloNode(SiloSettings settings)
@@ -90,6 +92,9 @@ internal sealed partial class SiloNode : IAsyncDisposable
 
     /// <summary>Completes with the cause when the silo cannot continue because its disk has failed.</summary>
     public Task<Exception> Failed => _failed.Task;
+
+    /// <summary>The groups whose replicas in this silo have stopped.</summary>
+    public IEnumerable<GroupId> StoppedGroups => _stopped.Keys;
 
     /// <summary>Opens the journal and builds the host. Nothing runs yet.</summary>
     /// <param name="settings">The silo's settings.</param>
@@ -316,7 +321,11 @@ internal sealed partial class SiloNode : IAsyncDisposable
                 options => (options.Cluster, options.SnapshotJournalBytes, options.AcceptsOlderData) = (Settings.Cluster, Settings.SnapshotJournalBytes, Settings.AcceptsOlderData));
             silo.Configure<UpgradeOptions>(options => options.FinishAfter = Settings.FinishUpgradeAfter);
             silo.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<LostDataWatch>(services, Settings));
-            silo.Configure<NameCheckOptions>(options => options.HasEmptyDisk = Settings.Plan.Groups.All(group => _journal!.Peek(group.Id).Count == 0));
+            silo.Configure<NameCheckOptions>(options =>
+            {
+                options.HasData = Settings.Plan.Groups.Any(group => _journal!.Peek(group.Id).Count > 0);
+                options.HasEmptyDisk = !options.HasData;
+            });
         }
 
         // REST and Orleans share this limit, so it must cover the largest body of REST. It never falls below the default for Orleans clients.
@@ -356,6 +365,7 @@ internal sealed partial class SiloNode : IAsyncDisposable
     // A failed disk ends the process. A broken invariant stops one replica, which the status shows.
     private void OnReplicaStopped(GroupId group, Exception cause)
     {
+        _stopped[group] = true;
         if (cause is JournalFailedException or SnapshotException { IsDiskError: true })
         {
             _failed.TrySetResult(cause);

@@ -1,8 +1,10 @@
-using System.Net;
 using System.Runtime.InteropServices;
+using Csmr.Gateway.Hosting;
+using Csmr.Grains.Hosting;
 using Csmr.Server.Options;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Orleans.Runtime;
 
 namespace Csmr.Server.Hosting;
 
@@ -51,6 +53,9 @@ internal sealed partial class SiloSet : IAsyncDisposable
             _nodes.Add(SiloNode.Open(settings));
         }
 
+        Services.GetService<ServingState>()?.FindStoppedReplicas = () =>
+            _nodes.SelectMany(static node => node.StoppedGroups.Select(group => (group, $"The replica of {group} at {node.Settings.Name} has stopped.")));
+
         try
         {
             await Task.WhenAll(_nodes.Select(node => node.StartAsync(cancellationToken)));
@@ -91,13 +96,21 @@ internal sealed partial class SiloSet : IAsyncDisposable
 
         if (Array.IndexOf(endings, first) is >= 0 and var index)
         {
-            // If several containers or machines advertise the same loopback address, each new silo replaces the one before.
-            var silo = _nodes[index].Settings;
-            var advice = _nodes.Count == 1 && IPAddress.IsLoopback(silo.Advertised)
-                ? $". The other silos know it as {silo.Advertised}:{silo.SiloPort}, which only this machine can reach. If the cluster has several machines or containers, start each process with --advertise and its IP address, its host name, or auto"
-                : "";
-            throw new StartException(StartException.Trouble, $"silo {silo.Name} has stopped unexpectedly. The lines above contain the reason{advice}");
+            throw new StartException(StartException.Trouble, ExplainStop(_nodes[index]));
         }
+    }
+
+    private static string ExplainStop(SiloNode node)
+    {
+        var (silo, services) = (node.Settings, node.Host.Services);
+        var self = services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+        var reason = services.GetRequiredService<StopReason>().Text is { } known ? $": {known}" : ". The lines above contain the reason";
+
+        // If several containers or machines advertise the same address, each new silo replaces the one before.
+        var isReplaced = services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Keys.Any(other => other.IsSuccessorOf(self));
+        return $"silo {silo.Name} has stopped unexpectedly{reason}" + (isReplaced
+            ? $". Another silo advertises {silo.Advertised}:{silo.SiloPort} too. If the cluster has several machines or containers, start each process with --advertise and its IP address, its host name, or auto"
+            : "");
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using Csmr.Client;
+using Csmr.Grains.Hosting;
 using Csmr.Grains.Hosting.Compatibility;
 using Csmr.Grains.Routing;
 using Csmr.Server.Hosting;
@@ -56,6 +57,24 @@ public sealed class NamesakeTests
         var request = new InvocationRequest { Operation = "put", Arguments = """{"key": "a", "value": 1}"""u8.ToArray() };
         var reply = await newer.Host.Services.GetRequiredService<IInvoker>().InvokeAsync(request, cancellationToken: TestContext.Current.CancellationToken);
         Assert.Equal(CallStatus.Done, reply.Status);
+    }
+
+    [Fact]
+    public async Task Silo_WithTheDataOfItsName_TakesThePlaceOfOneWithout()
+    {
+        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await cluster.UntilEveryReplicaFollowsAsync("kv");
+        await cluster.StopSiloAsync("n2");
+        await using var empty = SiloNode.Open(SecondOf(cluster, "n2"));
+        await empty.StartAsync(TestContext.Current.CancellationToken);
+        var generation = empty.Host.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress.Generation;
+        await Until.TrueAsync(() => SiloAddress.AllocateNewGeneration() > generation, "the next second begins");
+
+        await cluster.StartSiloAsync("n2");
+        var reason = empty.Host.Services.GetRequiredService<StopReason>();
+        await Until.TrueAsync(() => reason.Text is not null, "the empty silo stops itself");
+        Assert.StartsWith("a newer silo with its name has joined", reason.Text, StringComparison.Ordinal);
+        await cluster.UntilEveryReplicaFollowsAsync("kv");
     }
 
     // The running one has its directories yet.

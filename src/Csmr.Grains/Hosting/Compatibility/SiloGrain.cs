@@ -1,9 +1,11 @@
 using Csmr.Composition.Plans;
 using Csmr.Grains.Administration.Upgrades;
+using Csmr.Grains.Replicas;
 using Csmr.Grains.Silos;
 using Csmr.Replication.Ports;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Orleans.Concurrency;
 using Orleans.GrainDirectory;
 using Orleans.Runtime;
@@ -33,6 +35,7 @@ internal sealed partial class SiloGrain(
         return Task.FromResult(SiloHello.Create(plan, version, level) with
         {
             FinishesInSeconds = services.GetService<UpgradeCountdown>()?.SecondsLeft,
+            HasNoData = services.GetService<IOptions<NameCheckOptions>>()?.Value.HasEmptyDisk == true && services.GetService<LocalReplicas>() is { HasJoinedGroup: false },
             Disk = disk?.Disk,
             Marks = disk?.Past.TakeLast(MarksMax).Select(static mark => mark.ToString()).ToArray(),
             Disks = disk?.Others.ToDictionary(StringComparer.Ordinal),
