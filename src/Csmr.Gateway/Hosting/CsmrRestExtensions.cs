@@ -35,6 +35,7 @@ public static class CsmrRestExtensions
         services.AddSingleton(options);
         services.AddSingleton(new ServedPlan(plan));
         services.AddSingleton<ServingState>();
+        services.AddSingleton(new UnsentAnswers(options.UnsentBytesMax, TimeProvider.System));
         services.AddSingleton(provider => new OperationEndpoints(
             plan, options, provider.GetRequiredService<IInvoker>(), provider.GetRequiredService<ILogger<InvocationEndpoint>>(), provider.GetService<AuditLog>()));
         AddAccess(services, plan, options);
@@ -66,7 +67,7 @@ public static class CsmrRestExtensions
         MoveRoutes.Map(app, plan, app.Services.GetRequiredService<IKeyMoves>());
         CheckpointRoutes.Map(app, app.Services.GetRequiredService<IClusterCheckpoints>(), app.Services.GetRequiredService<ICheckpoints>());
         var options = app.Services.GetRequiredService<RestOptions>();
-        new ChangeRoutes(plan, invoker, app.Services.GetService<AccessControl>(), app.Services.GetService<AuditLog>(), app.Lifetime.ApplicationStopping)
+        new ChangeRoutes(plan, invoker, view, app.Services.GetService<AccessControl>(), app.Services.GetService<AuditLog>(), app.Lifetime.ApplicationStopping)
             .Map(app, options, app.Services.GetRequiredService<ILogger<InvocationEndpoint>>());
         if (options.ServesConsole && app.Services.GetService<IClusterHistory>() is { } history)
         {

@@ -111,6 +111,12 @@ internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions o
         {
             var problem = Problem.Of(request, reply);
             Log(problem);
+            if (reply is { Status: CallStatus.Overloaded, RequestId.Length: 0 })
+            {
+                // No call was made, because too many wait already.
+                RestMeter.Refused(problem.Type.Slug);
+            }
+
             return ProblemWriter.WriteAsync(context, problem);
         }
 
@@ -127,7 +133,9 @@ internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions o
         response.ContentType = JsonContent.Type;
         var body = request.IsExplained ? StepsJson.AddTo(reply.Body, reply.Steps) : reply.Body;
         response.ContentLength = body.Length;
-        return response.BodyWriter.WriteAsync(body, context.RequestAborted).AsTask();
+        return body.Length <= UnsentAnswers.PieceBytes
+            ? response.BodyWriter.WriteAsync(body, context.RequestAborted).AsTask()
+            : context.RequestServices.GetRequiredService<UnsentAnswers>().WriteAsync(context, body);
     }
 
     /// <summary>Finds an argument in the query string if the body has no arguments. Without this check, the operation would be called without it.</summary>

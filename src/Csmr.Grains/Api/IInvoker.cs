@@ -17,4 +17,15 @@ public interface IInvoker
     /// <summary>The operations that clients see, as the JSON of <c>GET /v1/operations</c>. The array is shared: do not change it.</summary>
     /// <returns>UTF-8 text.</returns>
     byte[] Describe();
+
+    /// <summary>Takes one of the places of calls that wait, for a whole stream of changes.</summary>
+    /// <returns>The reader of the stream; null if no place is free.</returns>
+    IChangeReader? TryFollowChanges();
+}
+
+/// <summary>Reads the pages of one stream of changes. It keeps its place among the calls that wait until it is disposed of.</summary>
+public interface IChangeReader : IDisposable
+{
+    /// <summary>Reads the next page, as the operation <c>$changes</c> does.</summary>
+    Task<InvocationReply> ReadAsync(InvocationRequest request, CancellationToken cancellationToken);
 }

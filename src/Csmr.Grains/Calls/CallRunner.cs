@@ -89,6 +89,9 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     }
 
     /// <inheritdoc/>
+    public IChangeReader? TryFollowChanges() => _waiting.TryTakePlace() ? new ChangeReader(_changes, _options, _waiting.FreePlace) : null;
+
+    /// <inheritdoc/>
     public ValueTask<InvocationReply> ReadAsync(GroupId group, string operation, byte[] arguments, GroupId? at, CancellationToken cancellationToken = default) =>
         InvokeAsync(new InvocationRequest { Operation = operation, Arguments = arguments }, _reads.Find(group, operation, at), null, cancellationToken);
 

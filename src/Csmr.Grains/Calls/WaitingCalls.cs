@@ -61,17 +61,35 @@ internal sealed class WaitingCalls(GroupClient groups, GatewayOptions options, T
     /// <returns>The answer.</returns>
     public async Task<InvocationReply> AdmitAsync(Func<Task<InvocationReply>> call)
     {
+        if (!TryTakePlace())
+        {
+            return CallReplies.TooManyWait(options.PatientCallsMax);
+        }
+
         try
         {
-            return Interlocked.Increment(ref _count) > options.PatientCallsMax
-                ? CallReplies.TooManyWait(options.PatientCallsMax)
-                : await call();
+            return await call();
         }
         finally
         {
-            Interlocked.Decrement(ref _count);
+            FreePlace();
         }
     }
+
+    /// <summary>Takes the place of a call that waits, unless too many wait already.</summary>
+    public bool TryTakePlace()
+    {
+        if (Interlocked.Increment(ref _count) <= options.PatientCallsMax)
+        {
+            return true;
+        }
+
+        FreePlace();
+        return false;
+    }
+
+    /// <summary>Frees a place that was taken.</summary>
+    public void FreePlace() => Interlocked.Decrement(ref _count);
 
     private static Invocation? Read(byte[] packed, MachineDefinition machine)
     {

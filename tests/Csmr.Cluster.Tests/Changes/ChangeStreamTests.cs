@@ -50,6 +50,12 @@ public sealed class ChangeStreamTests
         await using var late = await EventStream.OpenAsync(sample.Rest.Http, "?prefix=a", old);
         await late.ExpectAsync("reset history-lost", "put a\n\ndata: 1 2", "put ab 3", "synced");
 
+        // Libraries for browsers add the newest id to the first address.
+        await using var again = await EventStream.OpenAsync(sample.Rest.Http, $"?prefix=a&after={old}&lastEventId={stream.LastId}");
+        await PutAsync(sample, "ac", "4");
+        await again.ExpectAsync("put ac 4");
+        await stream.ExpectAsync("put ac 4");
+
         await sample.RunJobAsync("checkpoints/before/restore", "{}");
         await stream.ExpectAsync("reset restored");
         await using var all = await EventStream.OpenAsync(sample.Rest.Http, "", stream.LastId);

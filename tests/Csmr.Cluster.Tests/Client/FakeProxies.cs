@@ -49,7 +49,9 @@ internal sealed class FakeProxy : IProxyGrain, IInvoker
 
     public Task<byte[]> DescribeAsync() => Task.FromResult(((IInvoker)this).Describe());
 
-    ValueTask<InvocationReply> IInvoker.InvokeAsync(InvocationRequest request, string? caller, CancellationToken cancellationToken) => new(InvokeAsync(request));
+    ValueTask<InvocationReply> IInvoker.InvokeAsync(InvocationRequest request, string? caller, CancellationToken cancellationToken) => new(InvokeAsync(request).WaitAsync(cancellationToken));
+
+    IChangeReader? IInvoker.TryFollowChanges() => null;
 
     byte[] IInvoker.Describe() => Encoding.UTF8.GetBytes(Description);
 

@@ -43,7 +43,18 @@ internal sealed class FakeInvoker(Plan plan) : IInvoker
         return new(Answer?.Invoke(request) ?? Done(operation));
     }
 
+    public IChangeReader? TryFollowChanges() => new Pages(this);
+
     public byte[] Describe() => OperationsJson.Describe(plan);
+
+    private sealed class Pages(IInvoker invoker) : IChangeReader
+    {
+        public Task<InvocationReply> ReadAsync(InvocationRequest request, CancellationToken cancellationToken) => invoker.InvokeAsync(request, null, cancellationToken).AsTask();
+
+        public void Dispose()
+        {
+        }
+    }
 
     private static InvocationReply Done(OperationPlan operation)
     {

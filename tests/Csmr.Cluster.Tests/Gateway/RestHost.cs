@@ -27,6 +27,11 @@ public sealed class RestHost : IAsyncLifetime
 
     internal FakeInvoker Invoker { get; private set; } = null!;
 
+    /// <summary>Takes the calls in the place of <see cref="Invoker"/>.</summary>
+    internal IInvoker? OtherInvoker { get; init; }
+
+    internal IServiceProvider Services => _app!.Services;
+
     internal FakeView View { get; private set; } = null!;
 
     internal FakeCheckpoints Checkpoints { get; } = new();
@@ -65,7 +70,7 @@ public sealed class RestHost : IAsyncLifetime
         builder.Logging.ClearProviders();
         builder.Logging.AddProvider(Log);
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.Services.AddSingleton(Cluster?.ServicesOf(Silo).GetRequiredService<IInvoker>() ?? Invoker);
+        builder.Services.AddSingleton(Cluster?.ServicesOf(Silo).GetRequiredService<IInvoker>() ?? OtherInvoker ?? Invoker);
         builder.Services.AddSingleton(Cluster?.View ?? View);
         builder.Services.AddSingleton(Cluster?.ServicesOf("gateway").GetRequiredService<IClusterAdmin>() ?? new FakeAdmin());
         builder.Services.AddSingleton(Cluster?.ServicesOf(Silo).GetRequiredService<ICheckpoints>() ?? Checkpoints);

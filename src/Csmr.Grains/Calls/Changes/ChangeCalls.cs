@@ -16,6 +16,12 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
     // The answer must reach the client within the call's time.
     private const int AnswerMs = 500;
 
+    // A page takes some MiB on its way from a leader, and thousands of clients may ask for one at the same moment.
+    private const int PagesAtOnceMax = 8;
+
+    private readonly FrozenDictionary<string, SemaphoreSlim> _turns =
+        plan.Followed.ToFrozenDictionary(static store => store.Name, static _ => new SemaphoreSlim(PagesAtOnceMax), StringComparer.Ordinal);
+
     private readonly FrozenDictionary<GroupId, GroupFeed> _feeds =
         plan.Groups.Where(static group => group.IsFollowed).ToFrozenDictionary(static group => group.Id, group => new GroupFeed(group.Id, groups, clock));
 
@@ -31,26 +37,32 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
             return CallReplies.InvalidArgument(problem.Code, problem.Argument, problem.Message);
         }
 
-        var (store, deadline) = (request.Store.Groups, Environment.TickCount64 + timeoutMs);
+        var (store, deadline) = (request.Store, Environment.TickCount64 + timeoutMs);
         var waitMs = Math.Min((int)request.Wait.TotalMilliseconds, timeoutMs - AnswerMs);
-        var failure = await levels.RefuseAsync("changes", store, Levels.StreamsChanges, deadline, cancellationToken)
+        var failure = await levels.RefuseAsync("changes", store.Groups, Levels.StreamsChanges, deadline, cancellationToken)
             ?? await (waitMs > 0 ? WaitAsync(follower, store, waitMs, deadline, cancellationToken) : ReadAsync(follower, store, mayLag: false, deadline, cancellationToken));
         return failure ?? new InvocationReply { Status = CallStatus.Done, Certainty = Certainty.Done, Body = follower.Finish() };
     }
 
-    private async Task<InvocationReply?> WaitAsync(Follower follower, IReadOnlyList<GroupId> store, int waitMs, long deadline, CancellationToken cancellationToken)
+    private async Task<InvocationReply?> WaitAsync(Follower follower, FollowedStore store, int waitMs, long deadline, CancellationToken cancellationToken)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, groups.Stopping);
         over.CancelAfter(waitMs);
         var ended = Task.Delay(Timeout.Infinite, over.Token);
         do
         {
-            PrefixWait[] waits = [.. store.Select(group => _feeds[group].BeginWait(follower.Prefix))];
+            PrefixWait[] waits = [.. store.Groups.Select(group => _feeds[group].BeginWait(follower.Prefix))];
             try
             {
                 if (await ReadAsync(follower, store, mayLag: true, deadline, cancellationToken) is var failure && (failure is not null || follower.HasEvents))
                 {
                     return failure;
+                }
+
+                // An empty page would say that the client has all changes.
+                if (store.Groups.Where(group => _feeds[group].IsCutOff).ToArray() is [var silent, ..])
+                {
+                    return CallReplies.NoLeader(silent, groups[silent].Leaders.Trouble ?? "Its leader does not answer this silo.");
                 }
 
                 await Task.WhenAny([ended, .. waits.Select(static wait => wait.Task)]);
@@ -59,7 +71,7 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
             {
                 for (var i = 0; i < waits.Length; i++)
                 {
-                    if (_feeds[store[i]].EndWait(waits[i]) is var (from, to))
+                    if (_feeds[store.Groups[i]].EndWait(waits[i]) is var (from, to))
                     {
                         follower.Skip(i, from, to);
                     }
@@ -69,30 +81,43 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
         while (!over.IsCancellationRequested);
 
         // After an empty page, a client asks again at once.
-        return groups.Stopping.IsCancellationRequested ? CallReplies.NoLeader(store[0], "This silo is stopping.") : null;
+        return groups.Stopping.IsCancellationRequested ? CallReplies.NoLeader(store.Groups[0], "This silo is stopping.") : null;
     }
 
     /// <summary>Gives the follower one page of each group.</summary>
     /// <returns>The failure; null if all groups have answered.</returns>
-    private async Task<InvocationReply?> ReadAsync(Follower follower, IReadOnlyList<GroupId> store, bool mayLag, long deadline, CancellationToken cancellationToken)
+    private async Task<InvocationReply?> ReadAsync(Follower follower, FollowedStore store, bool mayLag, long deadline, CancellationToken cancellationToken)
     {
-        for (var i = 0; follower.Ask(i) is { } query; i++)
+        var (turns, hasTurn) = (_turns[store.Name], false);
+        try
         {
-            var page = mayLag ? _feeds[store[i]].Read(query) : null;
-            if (page is null)
+            for (var i = 0; follower.Ask(i) is { } query; i++)
             {
-                var result = await groups.AskAsync(store[i], query.Pack(), deadline, cancellationToken);
-                if (result.Outcome is not { IsDone: true } answer)
+                var group = store.Groups[i];
+                var page = mayLag ? _feeds[group].Read(query) : null;
+                if (page is null)
                 {
-                    return CallReplies.NoChanges(store[i], result);
+                    hasTurn = hasTurn || await turns.WaitAsync((int)Math.Max(deadline - Environment.TickCount64, 0), cancellationToken);
+                    var result = hasTurn ? await groups.AskAsync(group, query.Pack(), deadline, cancellationToken) : GroupResult.NotExecuted(NotExecutedReason.Unavailable);
+                    if (result.Outcome is not { IsDone: true } answer)
+                    {
+                        return CallReplies.NoChanges(group, result);
+                    }
+
+                    page = ChangePage.Read(answer.Fields[0].AsJson());
                 }
 
-                page = ChangePage.Read(answer.Fields[0].AsJson());
+                follower.Take(i, page);
             }
 
-            follower.Take(i, page);
+            return null;
         }
-
-        return null;
+        finally
+        {
+            if (hasTurn)
+            {
+                turns.Release();
+            }
+        }
     }
 }

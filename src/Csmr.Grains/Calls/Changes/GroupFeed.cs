@@ -26,7 +26,11 @@ internal sealed class GroupFeed(GroupId group, GroupClient groups, TimeProvider 
     private readonly HashSet<int> _prefixLengths = [];
     private ChangeHistory? _history;
     private bool _isRunning;
+    private volatile bool _isCutOff;
     private long _usedAtMs;
+
+    /// <summary>Whether the leader has not answered for some seconds. The copy may lack changes then.</summary>
+    public bool IsCutOff => _isCutOff;
 
     /// <summary>Answers a query from the copy; null if the leader has to answer it.</summary>
     public ChangePage? Read(ChangeQuery query)
@@ -88,7 +92,12 @@ internal sealed class GroupFeed(GroupId group, GroupClient groups, TimeProvider 
             var query = new ChangeQuery(after, "", null, ChangeQuery.LimitMax);
             var answer = (await groups.AskAsync(group, query.Pack(), Environment.TickCount64 + ReadMs, CancellationToken.None)).Outcome;
             var page = answer is { IsDone: true } ? ChangePage.Read(answer.Fields[0].AsJson()) : null;
-            if (answer is not null)
+            _isCutOff = answer is null;
+            if (answer is null)
+            {
+                WakeAll();
+            }
+            else
             {
                 Take(page);
             }
@@ -106,6 +115,7 @@ internal sealed class GroupFeed(GroupId group, GroupClient groups, TimeProvider 
         {
             _isRunning = !groups.Stopping.IsCancellationRequested && (_waits.Count > 0 || Environment.TickCount64 - _usedAtMs < IdleMs);
             _history = _isRunning ? _history : null;
+            _isCutOff &= _isRunning;
             after = _history?.End;
             return _isRunning;
         }
@@ -119,12 +129,7 @@ internal sealed class GroupFeed(GroupId group, GroupClient groups, TimeProvider 
             if (_history is null || page is not { Reset: null })
             {
                 // The copy has a gap. Each client asks the leader, which knows what the client has missed.
-                foreach (var wait in _waits.Values)
-                {
-                    wait.Wake(_history?.End);
-                }
-
-                _waits.Clear();
+                WakeAll();
                 _history = page is null ? null : new ChangeHistory();
                 _history?.Restart(page!.End);
                 return;
@@ -142,6 +147,19 @@ internal sealed class GroupFeed(GroupId group, GroupClient groups, TimeProvider 
             {
                 _prefixLengths.Clear();
             }
+        }
+    }
+
+    private void WakeAll()
+    {
+        lock (_lock)
+        {
+            foreach (var wait in _waits.Values)
+            {
+                wait.Wake(_history?.End);
+            }
+
+            _waits.Clear();
         }
     }
 
