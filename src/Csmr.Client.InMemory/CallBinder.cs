@@ -26,7 +26,7 @@ internal sealed class CallBinder(Plan plan)
 
         if (!_operations.TryGetValue(name, out var operation) || (options.Service is { } service && service != operation.Service))
         {
-            return Refuse(CallStatus.UnknownOperation, "unknown-operation", options.Service is null ? $"The composition has no operation '{name}'." : $"Service '{options.Service}' offers no operation '{name}'.");
+            return Refuse(CallStatus.UnknownOperation, "unknown-operation", UnknownOperations.Explain(plan, options.Service, name));
         }
 
         return operation.RemovedReason is { } reason ? Refuse(CallStatus.RemovedOperation, "removed-operation", $"Operation '{name}' was removed: {reason}")
@@ -37,7 +37,6 @@ internal sealed class CallBinder(Plan plan)
     private static (OperationPlan?, Value[], CallFailure?)? Check(OperationPlan operation, CallOptions options) =>
         options.AgeMax is not null && operation.Access == OperationAccess.Update ? Refuse(CallStatus.InvalidArgument, "max-age", $"'{operation.Name}' changes state: call it without {nameof(CallOptions.AgeMax)}.", "max-age")
         : options is { AgeMax: not null, WaitWhile: not null } ? Refuse(CallStatus.InvalidArgument, "wait-while", $"A call cannot have both {nameof(CallOptions.WaitWhile)} and {nameof(CallOptions.AgeMax)}.", "wait-while")
-        : options is { IdempotencyKey: not null, WaitWhile: not null } && !operation.ChangesNothing ? Refuse(CallStatus.InvalidArgument, "wait-while", $"'{operation.Name}' changes state: it cannot wait with an idempotency key.", "wait-while")
         : null;
 
     private static (OperationPlan?, Value[], CallFailure?) Refuse(CallStatus status, string code, string message, string? argument = null) =>

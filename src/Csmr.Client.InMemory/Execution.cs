@@ -12,6 +12,9 @@ internal sealed record Execution
     /// <summary>Whether the call has changed state.</summary>
     public bool HasWritten { get; init; }
 
+    /// <summary>The time at which the first lease in the result ends; null if it has none.</summary>
+    public long? HoldsUntilMs { get; init; }
+
     /// <summary>Whether the answer is the one that the caller does not want, and the call can be made again.</summary>
     public bool IsUnwanted { get; init; }
 }

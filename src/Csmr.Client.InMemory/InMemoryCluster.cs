@@ -89,6 +89,7 @@ public sealed class InMemoryCluster : ICsmrCaller, IHealthCaller
     {
         ArgumentException.ThrowIfNullOrEmpty(operation);
         var (timeout, json) = (CallOptions.GetTimeout(options, TimeoutDefault), JsonArguments.Write(arguments));
+        options.Validate();
         var begun = _time.GetTimestamp();
         while (true)
         {

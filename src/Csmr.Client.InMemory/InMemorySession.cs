@@ -10,4 +10,7 @@ internal sealed class InMemorySession(InMemoryCluster cluster) : ICsmrCaller
     public Task<CallResult> InvokeAsync(string operation, object? arguments = null, CallOptions? options = null, CancellationToken cancellationToken = default) => options?.IdempotencyKey is null
         ? cluster.InvokeAsync(operation, arguments, options ?? new CallOptions(), _id, cancellationToken)
         : throw new ArgumentException("A session sets the ids of its calls itself. Do not give an idempotency key.", nameof(options));
+
+    /// <inheritdoc/>
+    public ICsmrCaller NewSession() => cluster.NewSession();
 }

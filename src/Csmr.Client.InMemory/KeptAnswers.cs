@@ -24,7 +24,11 @@ internal sealed class KeptAnswers(TimeProvider time)
         if (!_answers.TryGetValue(key, out var kept) || now - kept.At > KeptFor)
         {
             var execution = execute();
-            _answers[key] = new Kept(operation, arguments, execution, now);
+            if (!execution.IsUnwanted)
+            {
+                _answers[key] = new Kept(operation, arguments, execution, now);
+            }
+
             return execution;
         }
 
@@ -38,6 +42,20 @@ internal sealed class KeptAnswers(TimeProvider time)
                     Certainty = Certainty.NotDone,
                     Code = "key-reused",
                     Message = "This key was used before for another request. Use a new key for each new request.",
+                },
+            };
+        }
+
+        if (kept.Execution.HoldsUntilMs <= now.ToUnixTimeMilliseconds())
+        {
+            return new Execution
+            {
+                Failure = new CallFailure
+                {
+                    Status = CallStatus.Expired,
+                    Certainty = kept.Execution.Result!.Steps.Count > 1 ? Certainty.Done : Certainty.Unknown,
+                    Code = "superseded",
+                    Message = "The request was executed before, and a lease that it got has ended. To get a new lease, send a new request.",
                 },
             };
         }

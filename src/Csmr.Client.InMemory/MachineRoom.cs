@@ -45,7 +45,7 @@ internal sealed class MachineRoom(Plan plan, TimeProvider time)
         }
 
         var steps = StepTraces.Describe(operation, run, slots, options.IsExplained);
-        return result.IsDone ? Answer(operation, run, result, options, effects.HasWritten, requestId, steps) : new Execution
+        return result.IsDone ? Answer(operation, run, result, options, effects.HasWritten, requestId, steps) with { HoldsUntilMs = effects.HoldsUntilMs } : new Execution
         {
             Failure = new CallFailure
             {
@@ -115,6 +115,9 @@ internal sealed class MachineRoom(Plan plan, TimeProvider time)
         /// <summary>Whether a step has changed state.</summary>
         public bool HasWritten { get; private set; }
 
+        /// <summary>The time at which the first lease that a step has got ends.</summary>
+        public long? HoldsUntilMs { get; private set; }
+
         public void Save(Group group)
         {
             if (!_saved.ContainsKey(group))
@@ -128,6 +131,7 @@ internal sealed class MachineRoom(Plan plan, TimeProvider time)
             var mayChange = operation is { Access: OperationAccess.Update, ChangesNothing: false } && outcome.IsDone;
             HasChanged |= mayChange;
             HasWritten |= mayChange && !outcome.IsNegative;
+            HoldsUntilMs = outcome.IsDone && AnswerEnd.Find(operation, outcome) is { } end ? Math.Min(end, HoldsUntilMs ?? end) : HoldsUntilMs;
         }
 
         /// <summary>Restores the state before an operation that takes back its steps.</summary>

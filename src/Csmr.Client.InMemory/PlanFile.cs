@@ -10,8 +10,11 @@ namespace Csmr.Client.InMemory;
 internal static class PlanFile
 {
     /// <summary>Compiles a file.</summary>
-    public static Plan Read(string path) => Compile(
-        new ManifestSource(path.Replace('\\', '/'), static file => File.Exists(file) ? File.ReadAllText(file) : null) { AddAssembly = AddAssembly });
+    public static Plan Read(string path) => File.Exists(path)
+        ? Compile(new ManifestSource(path.Replace('\\', '/'), static file => File.Exists(file) ? File.ReadAllText(file) : null) { AddAssembly = AddAssembly })
+        : throw new InvalidOperationException(
+            $"The manifest cannot be read: there is no file {Path.GetFullPath(path)}. To copy it beside the tests, add this to their project: "
+            + $"<None Include=\"{Path.GetFileName(path)}\" CopyToOutputDirectory=\"PreserveNewest\" />");
 
     /// <summary>Compiles a text.</summary>
     public static Plan Parse(string yaml) => Compile(ManifestSource.FromText("manifest.yaml", yaml));

@@ -5,18 +5,17 @@ using Microsoft.Extensions.Logging;
 namespace Csmr.Client.Rest;
 
 /// <summary>
-/// Calls the operations of a composition over REST. Thread-safe: make one client for the whole application. A call with an <see cref="CallOptions.IdempotencyKey"/>, and a call that
-/// only reads, is repeated within its time if its answer is lost. Other calls are sent once. For calls that are repeated and executed once, use <see cref="NewSession"/>.
+/// Calls the operations of a composition over REST. Thread-safe: make one client for the whole application. If an answer is lost, the client retries the call within its
+/// time, and the cluster executes it once. To repeat a call after that time, or after a restart, give it an <see cref="CallOptions.IdempotencyKey"/>.
 /// </summary>
 public sealed partial class CsmrRestClient : ICsmrCaller, IClosingCaller, IHealthCaller, IAsyncDisposable, IDisposable
 {
     private readonly CsmrRestClientOptions _options;
-    private readonly ReadOnlyOperations _operations;
-    private readonly CancellationTokenSource _closing = new();
+    private readonly RetryOptions _retries;
+    private readonly Gateways _gateways;
     private readonly HttpClient? _own;
     private readonly ILogger? _log;
     private int _isDisposed;
-    private volatile bool _isClosed;
 
     /// <summary>Creates a client with its own connections.</summary>
     /// <param name="options">The address of a gateway, and further options.</param>
@@ -25,9 +24,7 @@ public sealed partial class CsmrRestClient : ICsmrCaller, IClosingCaller, IHealt
         : this(new HttpClient(CreateHandler()) { Timeout = System.Threading.Timeout.InfiniteTimeSpan }, options) => _own = Http;
 
     /// <summary>Creates a client that uses an application's HTTP client.</summary>
-    /// <param name="http">
-    /// The HTTP client. The caller disposes of it. Its handler must not repeat requests or follow redirections, because a write could be executed twice.
-    /// </param>
+    /// <param name="http">The HTTP client. The caller disposes of it. Its handlers may repeat requests, and must not follow redirections.</param>
     /// <param name="options">The address of a gateway, and further options.</param>
     /// <param name="log">Receives events that no caller sees; null for none.</param>
     /// <exception cref="InvalidOperationException">An option is missing or invalid. The message says which.</exception>
@@ -36,24 +33,21 @@ public sealed partial class CsmrRestClient : ICsmrCaller, IClosingCaller, IHealt
         ArgumentNullException.ThrowIfNull(http);
         ArgumentNullException.ThrowIfNull(options);
         (Http, _options, _log) = (http, options, log);
-        Gateways = new Gateways(http, options.Validate(), options.ApiKey);
-        _operations = new ReadOnlyOperations(DescribeForSelfAsync);
+        (_gateways, _retries) = (new Gateways(http, options.Validate(), options.ApiKey), new RetryOptions { TryTimeout = options.TryTimeout, IsPatientWithReads = true });
+        Caller = new RetryingCaller(new RestTransport(_gateways, DescribeForSelfAsync), options.Timeout, _retries, TimeProvider.System);
     }
 
     /// <inheritdoc/>
     bool IClosingCaller.IsSession => false;
 
     /// <inheritdoc/>
-    CancellationToken IClosingCaller.Closing => _closing.Token;
+    CancellationToken IClosingCaller.Closing => Caller.Closing;
 
     /// <inheritdoc/>
-    PendingCalls IClosingCaller.Work => Work;
+    PendingCalls IClosingCaller.Work => Caller.Work;
 
-    /// <summary>The calls that must end before the client closes.</summary>
-    internal PendingCalls Work { get; } = new();
-
-    /// <summary>The gateways.</summary>
-    internal Gateways Gateways { get; }
+    /// <summary>Makes the calls of the client and of its sessions.</summary>
+    internal RetryingCaller Caller { get; }
 
     private HttpClient Http { get; }
 
@@ -71,36 +65,18 @@ public sealed partial class CsmrRestClient : ICsmrCaller, IClosingCaller, IHealt
     };
 
     /// <inheritdoc/>
-    public async Task<CallResult> InvokeAsync(string operation, object? arguments = null, CallOptions? options = null, CancellationToken cancellationToken = default)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(operation);
-        return await InvokeAsync(new RestRequest { Operation = operation, Arguments = [], Options = options ?? new CallOptions() }, arguments, cancellationToken).ConfigureAwait(false);
-    }
+    public Task<CallResult> InvokeAsync(string operation, object? arguments = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        Caller.InvokeAsync(operation, arguments, options, session: null, cancellationToken);
 
     /// <summary>Returns the operations of the composition, as <c>GET /v1/operations</c> shows them.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>A JSON object.</returns>
     /// <exception cref="CsmrException">No gateway was reached, or it refused the key.</exception>
-    public async Task<JsonElement> DescribeAsync(CancellationToken cancellationToken = default)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(_options.Timeout);
-        try
-        {
-            using var response = await Gateways.SendAsync(static gateway => new HttpRequestMessage(HttpMethod.Get, new Uri(gateway, "v1/operations")), limit.Token).ConfigureAwait(false);
-            return response.IsSuccessStatusCode
-                ? JsonElement.Parse(await response.Content.ReadAsByteArrayAsync(limit.Token).ConfigureAwait(false))
-                : throw (await RestReply.ReadAsync(response, isExplained: false).ConfigureAwait(false)).Failure!.ToException();
-        }
-        catch (Exception cause) when (cause is not CsmrException && !cancellationToken.IsCancellationRequested)
-        {
-            throw new CsmrUnavailableException($"The gateway did not tell its operations: {cause.Message}", cause);
-        }
-    }
+    public Task<JsonElement> DescribeAsync(CancellationToken cancellationToken = default) =>
+        _gateways.GetAsync("v1/operations", _options.Timeout, RestReply.ReadDescriptionAsync, cancellationToken);
 
-    /// <summary>Starts a session. It repeats its calls until their outcome is known or their time is over, and the cluster executes them once.</summary>
-    /// <returns>The session.</returns>
-    public ICsmrCaller NewSession() => new RestSession(this);
+    /// <inheritdoc/>
+    public ICsmrCaller NewSession() => new RestSession(this, new Session(_retries));
 
     /// <summary>Gives back the locks and registrations that the client keeps, and closes its connections.</summary>
     /// <returns>Completes when everything is given back, at the latest after <see cref="CsmrRestClientOptions.CloseTimeout"/>.</returns>
@@ -108,9 +84,7 @@ public sealed partial class CsmrRestClient : ICsmrCaller, IClosingCaller, IHealt
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) == 0)
         {
-            await _closing.CancelAsync().ConfigureAwait(false);
-            await Work.EndAsync(_options.CloseTimeout).ConfigureAwait(false);
-            _isClosed = true;
+            await Caller.CloseAsync(_options.CloseTimeout).ConfigureAwait(false);
             _own?.Dispose();
         }
     }
@@ -123,16 +97,13 @@ public sealed partial class CsmrRestClient : ICsmrCaller, IClosingCaller, IHealt
     /// <inheritdoc/>
     async Task<string[]> IHealthCaller.FindGroupsWithoutLeaderAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(wait);
         try
         {
-            using var response = await Gateways.SendAsync(static gateway => new HttpRequestMessage(HttpMethod.Get, new Uri(gateway, "health/ready")), limit.Token).ConfigureAwait(false);
-            return response.IsSuccessStatusCode ? [] : await RestReply.ReadGroupsAsync(response).ConfigureAwait(false);
+            return await _gateways.GetAsync("health/ready?groups=all", wait, RestReply.ReadGroupsAsync, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception cause) when (!cancellationToken.IsCancellationRequested)
+        catch (CsmrInvalidCallException refusal)
         {
-            throw new CsmrUnavailableException($"No gateway answers. {cause.Message}", cause);
+            throw new CsmrUnavailableException($"No gateway answers. {refusal.Message}", refusal);
         }
     }
 
@@ -145,33 +116,11 @@ public sealed partial class CsmrRestClient : ICsmrCaller, IClosingCaller, IHealt
         }
     }
 
-    /// <summary>Makes a call.</summary>
-    internal async Task<CallResult> InvokeAsync(RestRequest request, object? arguments, CancellationToken cancellationToken)
-    {
-        request = request with { Arguments = JsonArguments.Write(arguments) };
-        request.Validate();
-        var timeout = CallOptions.GetTimeout(request.Options, _options.Timeout);
-        _operations.Learn(Gateways.Current);
-        var call = new RestCall(this, request, timeout).RunAsync(cancellationToken);
-        if (request.Options.OnLateAnswer is not null)
-        {
-            Work.Add(call);
-        }
-
-        return await call.ConfigureAwait(false);
-    }
-
-    /// <summary>Whether the client sends no further attempts of a call. A client that closes still gives locks and jobs back, but takes none.</summary>
-    internal bool Refuses(CallOptions options) => _isClosed || (_closing.IsCancellationRequested && options is { OnLateAnswer: not null, IdempotencyKey: null });
-
-    /// <summary>Whether an operation only reads. Such a call changed nothing, even if its answer is lost.</summary>
-    internal bool IsRead(string operation, CallOptions options) => _operations.IsRead(operation, options.OnlyReads);
-
     private async Task<byte[]> DescribeForSelfAsync()
     {
         try
         {
-            return JsonSerializer.SerializeToUtf8Bytes(await DescribeAsync(_closing.Token).ConfigureAwait(false));
+            return JsonSerializer.SerializeToUtf8Bytes(await DescribeAsync(Caller.Closing).ConfigureAwait(false));
         }
         catch (CsmrInvalidCallException)
         {

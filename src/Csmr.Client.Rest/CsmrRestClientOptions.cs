@@ -7,7 +7,7 @@ public sealed class CsmrRestClientOptions
     public const string Section = "Csmr";
 
     /// <summary>
-    /// The address of a gateway, such as <c>https://gateway:8080</c>. For several gateways, separate the addresses with commas. The client uses the first one that it reaches.
+    /// The address of a gateway, such as <c>https://gateway:8080</c>. For several gateways, separate the addresses with commas. The client uses one until it fails, and then the next one.
     /// </summary>
     public string? Address { get; set; }
 
@@ -20,6 +20,9 @@ public sealed class CsmrRestClientOptions
     /// <summary>How long a call waits for its answer by default: above 0, at most 24 hours.</summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>How long the first attempt of a call waits for its answer. If an attempt needs all its time, the next one gets twice as much, at another gateway.</summary>
+    public TimeSpan TryTimeout { get; set; } = RetryOptions.Default.TryTimeout;
+
     /// <summary>The maximum time that <see cref="CsmrRestClient.DisposeAsync"/> waits until locks and registrations are given back.</summary>
     public TimeSpan CloseTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
@@ -29,6 +32,7 @@ public sealed class CsmrRestClientOptions
     internal Uri[] Validate()
     {
         Require(Timeout > TimeSpan.Zero && Timeout <= CallOptions.TimeoutMax, $"{nameof(Timeout)} must be above 0, and at most 24 hours.");
+        Require(TryTimeout > TimeSpan.Zero && TryTimeout <= CallOptions.TimeoutMax, $"{nameof(TryTimeout)} must be above 0, and at most 24 hours.");
         Require(CloseTimeout >= TimeSpan.Zero && CloseTimeout <= CallOptions.TimeoutMax, $"{nameof(CloseTimeout)} must be from 0 to 24 hours.");
         Require(ApiKey is null || ApiKey.Trim().All(static letter => letter is > ' ' and <= '~'), $"{nameof(ApiKey)} must have visible ASCII characters only.");
         var addresses = (Address ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(Read).ToArray();

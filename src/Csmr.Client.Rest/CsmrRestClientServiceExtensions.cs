@@ -20,12 +20,11 @@ public static class CsmrRestClientServiceExtensions
     /// </remarks>
     /// <param name="services">The application's services.</param>
     /// <param name="configure">Changes the options that the section <c>Csmr</c> of the configuration gives; null to use them as they are.</param>
-    /// <returns>The client's HTTP connections, to add handlers, certificates or a proxy. A handler must not repeat requests, because a write could be executed twice.</returns>
+    /// <returns>The client's HTTP connections, to add handlers, certificates or a proxy. A handler may repeat requests, because each write has an identity.</returns>
     public static IHttpClientBuilder AddCsmrRestClient(this IServiceCollection services, Action<CsmrRestClientOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
-        services.AddOptions<CsmrRestClientOptions>().Configure<IServiceProvider>(static (options, provider) =>
-            provider.GetService<IConfiguration>()?.GetSection(CsmrRestClientOptions.Section).Bind(options));
+        services.AddOptions<CsmrRestClientOptions>().Configure<IServiceProvider>(static (options, provider) => Read(provider.GetService<IConfiguration>(), options));
         if (configure is not null)
         {
             services.Configure(configure);
@@ -42,5 +41,28 @@ public static class CsmrRestClientServiceExtensions
             .ConfigurePrimaryHttpMessageHandler(CsmrRestClient.CreateHandler)
             .SetHandlerLifetime(Timeout.InfiniteTimeSpan)
             .RemoveAllLoggers();
+    }
+
+    private static void Read(IConfiguration? configuration, CsmrRestClientOptions options)
+    {
+        if (configuration?.GetSection(CsmrRestClientOptions.Section) is not { } section)
+        {
+            return;
+        }
+
+        if (ConfiguredTimes.FindBareNumbers(section).FirstOrDefault() is { } problem)
+        {
+            throw new InvalidOperationException(problem);
+        }
+
+        // A file may list the addresses. An environment variable has all of them in one text, and replaces the list.
+        var address = section.GetSection(nameof(options.Address));
+        var listed = string.Join(',', address.GetChildren().Select(static item => item.Value));
+        options.Address = address.Value is { Length: > 0 } one ? one : listed.Length > 0 ? listed : options.Address;
+        options.ApiKey = section[nameof(options.ApiKey)] ?? options.ApiKey;
+        options.Service = section[nameof(options.Service)] ?? options.Service;
+        options.Timeout = section.GetValue<TimeSpan?>(nameof(options.Timeout)) ?? options.Timeout;
+        options.TryTimeout = section.GetValue<TimeSpan?>(nameof(options.TryTimeout)) ?? options.TryTimeout;
+        options.CloseTimeout = section.GetValue<TimeSpan?>(nameof(options.CloseTimeout)) ?? options.CloseTimeout;
     }
 }

@@ -4,10 +4,8 @@ using System.Text.Json;
 
 namespace Csmr.Client.Rest;
 
-/// <summary>The answer to one attempt of a call: a result or a failure.</summary>
-/// <param name="Result">The result; null for a failure.</param>
-/// <param name="Failure">The failure; null for a result.</param>
-internal readonly record struct RestReply(CallResult? Result, CallFailure? Failure)
+/// <summary>Reads the HTTP answers of gateways, and of the proxies before them.</summary>
+internal static class RestReply
 {
     private const string ProblemType = "application/problem+json";
     private const string ProblemPrefix = "urn:csmr:problem:";
@@ -16,19 +14,19 @@ internal readonly record struct RestReply(CallResult? Result, CallFailure? Failu
     /// <param name="response">The answer.</param>
     /// <param name="isExplained">Whether the answer contains the steps.</param>
     /// <returns>The reply.</returns>
-    public static async Task<RestReply> ReadAsync(HttpResponseMessage response, bool isExplained)
+    public static async Task<Attempt> ReadAsync(HttpResponseMessage response, bool isExplained)
     {
         var body = await response.Content.ReadAsByteArrayAsync().ConfigureAwait(false);
         try
         {
             if (response.IsSuccessStatusCode)
             {
-                return new RestReply(ReadResult(response, body, isExplained), null);
+                return new Attempt(ReadResult(response, body, isExplained), null);
             }
 
             if (response.Content.Headers.ContentType?.MediaType == ProblemType)
             {
-                return new RestReply(null, ReadProblem(body));
+                return ReadProblem(body);
             }
         }
         catch (Exception cause) when (cause is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
@@ -36,15 +34,24 @@ internal readonly record struct RestReply(CallResult? Result, CallFailure? Failu
             // Another program than a gateway has answered.
         }
 
-        return new RestReply(null, Judge(response));
+        return new Attempt(null, Judge(response));
     }
 
-    /// <summary>Reads the groups that are not ready.</summary>
-    /// <param name="response">The answer of a gateway that is not ready.</param>
-    /// <returns>Their names.</returns>
+    /// <summary>Reads the description of the operations.</summary>
+    /// <exception cref="CsmrException">The answer is a failure.</exception>
+    public static async Task<JsonElement> ReadDescriptionAsync(HttpResponseMessage response) => response.IsSuccessStatusCode
+        ? JsonElement.Parse(await response.Content.ReadAsByteArrayAsync().ConfigureAwait(false))
+        : throw (await ReadAsync(response, isExplained: false).ConfigureAwait(false)).Failure!.ToException();
+
+    /// <summary>Reads the names of the groups that are not ready.</summary>
     /// <exception cref="CsmrException">The answer names no groups.</exception>
     public static async Task<string[]> ReadGroupsAsync(HttpResponseMessage response)
     {
+        if (response.IsSuccessStatusCode)
+        {
+            return [];
+        }
+
         if (response.Content.Headers.ContentType?.MediaType == ProblemType)
         {
             using var problem = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync().ConfigureAwait(false));
@@ -56,16 +63,6 @@ internal readonly record struct RestReply(CallResult? Result, CallFailure? Failu
 
         throw (await ReadAsync(response, isExplained: false).ConfigureAwait(false)).Failure!.ToException();
     }
-
-    /// <summary>Creates the reply for an attempt without an answer.</summary>
-    public static RestReply Fail(CallStatus status, Certainty certainty, string message, Exception? cause) => new(null, new CallFailure
-    {
-        Status = status,
-        Certainty = certainty,
-        Code = status == CallStatus.OutcomeUnknown ? "outcome-unknown" : "unavailable",
-        Message = message,
-        Cause = cause,
-    });
 
     private static CallResult ReadResult(HttpResponseMessage response, byte[] body, bool isExplained)
     {
@@ -104,13 +101,13 @@ internal readonly record struct RestReply(CallResult? Result, CallFailure? Failu
         return end;
     }
 
-    private static CallFailure ReadProblem(byte[] body)
+    private static Attempt ReadProblem(byte[] body)
     {
         using var document = JsonDocument.Parse(body);
         var problem = document.RootElement;
         var type = problem.GetProperty("type").GetString()!;
         var slug = type.StartsWith(ProblemPrefix, StringComparison.Ordinal) ? type[ProblemPrefix.Length..] : throw new JsonException("This is no problem of a gateway.");
-        return new CallFailure
+        var failure = new CallFailure
         {
             Status = ReadStatus(slug),
             Certainty = GetText(problem, "outcome") switch
@@ -120,12 +117,16 @@ internal readonly record struct RestReply(CallResult? Result, CallFailure? Failu
                 _ => Certainty.Unknown,
             },
             Code = GetText(problem, "code"),
-            Message = GetText(problem, "detail"),
+            Message = GetText(problem, "detail").Replace($" {GatewayRemarks.OnlyLastAttempt}", "", StringComparison.Ordinal),
             Argument = GetText(problem, "argument") is { Length: > 0 } argument ? argument : null,
             RequestId = GetText(problem, "requestId"),
             RetryAfter = problem.TryGetProperty("retryAfterMs", out var pause) ? TimeSpan.FromMilliseconds(pause.GetInt64()) : null,
             Steps = ReadSteps(problem),
         };
+
+        // If the only step of a call has expired, this attempt has executed nothing.
+        var groupTimeMs = problem.TryGetProperty("groupTimeMs", out var time) ? time.GetInt64() : 0;
+        return new Attempt(null, failure) { GroupTimeMs = groupTimeMs, MayStampAgain = groupTimeMs > 0 && failure.Steps.Count == 1 };
     }
 
     private static CallStatus ReadStatus(string slug) => slug switch
@@ -166,12 +167,28 @@ internal readonly record struct RestReply(CallResult? Result, CallFailure? Failu
             ? $"{address} answered with status {status} and leads to {location}. Use that server's address."
             : $"{address} answered with status {status}, and not as a gateway does. Check the address, and the proxies before the gateway.";
 
-        // A proxy may have passed the request on before it lost the gateway.
-        return response.IsSuccessStatusCode || status >= (int)HttpStatusCode.InternalServerError
-            ? new CallFailure { Status = CallStatus.OutcomeUnknown, Certainty = Certainty.Unknown, Code = "outcome-unknown", Message = message }
-            : status == (int)HttpStatusCode.TooManyRequests
-                ? new CallFailure { Status = CallStatus.Overloaded, Certainty = Certainty.NotDone, Code = "overloaded", Message = message, RetryAfter = response.Headers.RetryAfter?.Delta }
-                : new CallFailure { Status = CallStatus.UnknownOperation, Certainty = Certainty.NotDone, Code = "not-found", Message = message };
+        var (kind, code) = response.StatusCode switch
+        {
+            // A proxy may have passed the request on before it lost the gateway.
+            < HttpStatusCode.MultipleChoices or >= HttpStatusCode.InternalServerError => (CallStatus.OutcomeUnknown, "outcome-unknown"),
+            HttpStatusCode.TooManyRequests => (CallStatus.Overloaded, "overloaded"),
+            HttpStatusCode.RequestTimeout => (CallStatus.Unavailable, "request-timeout"),
+            HttpStatusCode.RequestEntityTooLarge => (CallStatus.TooLarge, "too-large"),
+            HttpStatusCode.Unauthorized or HttpStatusCode.ProxyAuthenticationRequired => (CallStatus.InvalidArgument, "unauthenticated"),
+            HttpStatusCode.Forbidden => (CallStatus.InvalidArgument, "forbidden"),
+            HttpStatusCode.MethodNotAllowed => (CallStatus.InvalidArgument, "method-not-allowed"),
+            HttpStatusCode.UnsupportedMediaType => (CallStatus.InvalidArgument, "unsupported-media-type"),
+            HttpStatusCode.NotFound or HttpStatusCode.Gone or < HttpStatusCode.BadRequest => (CallStatus.UnknownOperation, "not-found"),
+            _ => (CallStatus.InvalidArgument, "invalid-request"),
+        };
+        return new CallFailure
+        {
+            Status = kind,
+            Certainty = kind == CallStatus.OutcomeUnknown ? Certainty.Unknown : Certainty.NotDone,
+            Code = code,
+            Message = message,
+            RetryAfter = response.Headers.RetryAfter?.Delta,
+        };
     }
 
     private static string GetText(JsonElement json, string name) => json.TryGetProperty(name, out var text) ? text.GetString() ?? "" : "";

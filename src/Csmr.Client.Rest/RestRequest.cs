@@ -1,60 +1,40 @@
 using System.Globalization;
-using System.Net.Http.Headers;
+using System.Security.Cryptography;
+using System.Text;
 
 namespace Csmr.Client.Rest;
 
-/// <summary>A call as an HTTP request.</summary>
-internal sealed record RestRequest
+/// <summary>Writes a call as an HTTP request.</summary>
+internal static class RestRequest
 {
     private const string Transaction = "$transaction";
-    private const int KeyCharsMax = 255;
+    private const int HeaderKeyCharsMax = 255;
 
-    private static readonly MediaTypeHeaderValue Json = new("application/json");
-
-    /// <summary>The operation.</summary>
-    public required string Operation { get; init; }
-
-    /// <summary>The arguments: a JSON object as UTF-8 text.</summary>
-    public required byte[] Arguments { get; init; }
-
-    /// <summary>The caller's options.</summary>
-    public required CallOptions Options { get; init; }
-
-    /// <summary>The session; null if there is none.</summary>
-    public string? Session { get; init; }
-
-    /// <summary>The call's number in its session.</summary>
-    public long Sequence { get; init; }
-
-    /// <summary>Returns the number below which the session has all its answers.</summary>
-    public Func<long>? AcknowledgedBelow { get; init; }
-
-    /// <summary>Whether the gateway recognizes a repetition of the call.</summary>
-    public bool HasIdentity => Session is not null || Options.IdempotencyKey is not null;
+    // A gateway refuses an expiry that is more than 24 hours ahead of its own clock.
+    private static readonly TimeSpan ExpiryMax = TimeSpan.FromHours(23);
 
     /// <summary>Creates the message.</summary>
+    /// <param name="call">The call.</param>
     /// <param name="gateway">The gateway's address, with a slash at its end.</param>
-    /// <param name="timeout">The time for the call.</param>
-    /// <returns>The message.</returns>
-    public HttpRequestMessage ToMessage(Uri gateway, TimeSpan timeout)
+    /// <param name="body">The arguments.</param>
+    /// <param name="given">The time within which the gateway answers.</param>
+    public static HttpRequestMessage Create(Call call, Uri gateway, HttpContent body, TimeSpan given)
     {
-        var path = Operation == Transaction && Options.Service is null ? "v1/transactions"
-            : Operation == CsmrChangeExtensions.Operation ? "v1/changes"
-            : Options.Service is { } service ? $"v1/services/{Uri.EscapeDataString(service)}/{Uri.EscapeDataString(Operation)}"
-            : $"v1/{Uri.EscapeDataString(Operation)}";
-        var message = new HttpRequestMessage(HttpMethod.Post, new Uri(gateway, path)) { Content = new ByteArrayContent(Arguments) { Headers = { ContentType = Json } } };
-        Add("Csmr-Timeout-Ms", ToMilliseconds(timeout));
-        Add("Idempotency-Key", Options.IdempotencyKey is { } key ? Quote(key) : null);
-        Add("Csmr-Explain", Options.IsExplained ? "true" : null);
-        Add("Csmr-Max-Age-Ms", Options.AgeMax is { } age ? ToMilliseconds(age) : null);
-        Add("Csmr-Wait-While", Options.WaitWhile);
-        if (Session is not null)
-        {
-            Add("Csmr-Session", Session);
-            Add("Csmr-Sequence", Sequence.ToString(CultureInfo.InvariantCulture));
-            Add("Csmr-Acknowledged-Below", AcknowledgedBelow!().ToString(CultureInfo.InvariantCulture));
-        }
-
+        var (operation, options) = (call.Operation, call.Options);
+        var path = operation == Transaction && options.Service is null ? "v1/transactions"
+            : operation == CsmrChangeExtensions.Operation ? "v1/changes"
+            : options.Service is { } service ? $"v1/services/{Uri.EscapeDataString(service)}/{Uri.EscapeDataString(operation)}"
+            : $"v1/{Uri.EscapeDataString(operation)}";
+        var message = new HttpRequestMessage(HttpMethod.Post, new Uri(gateway, path)) { Content = body };
+        Add("Csmr-Timeout-Ms", ToMilliseconds(given));
+        Add("Idempotency-Key", call.Key is { } key ? Quote(key) : null);
+        Add("Csmr-Explain", options.IsExplained ? "true" : null);
+        Add("Csmr-Max-Age-Ms", options.AgeMax is { } age ? ToMilliseconds(age) : null);
+        Add("Csmr-Wait-While", options.WaitWhile);
+        Add("Csmr-Session", call.Session?.Text);
+        Add("Csmr-Sequence", ToText(call.Sequence));
+        Add("Csmr-Acknowledged-Below", ToText(call.Session?.AcknowledgedBelow() ?? 0));
+        Add("Csmr-Expires-At-Ms", ToText(Math.Min(call.ExpiresAtMs, (DateTimeOffset.UtcNow + ExpiryMax).ToUnixTimeMilliseconds())));
         return message;
 
         void Add(string name, string? value)
@@ -66,24 +46,12 @@ internal sealed record RestRequest
         }
     }
 
-    /// <summary>Checks the texts that become headers. HTTP cannot carry others.</summary>
-    /// <exception cref="CsmrInvalidCallException">A text is invalid.</exception>
-    public void Validate()
-    {
-        if (Options.IdempotencyKey is { } key && (key.Length is 0 or > KeyCharsMax || !IsVisible(key)))
-        {
-            throw new CsmrInvalidCallException("request-id", $"An idempotency key has 1 to {KeyCharsMax} visible ASCII characters.") { Argument = "idempotency-key" };
-        }
+    // A header cannot carry every text. The hash of such a key names the request just as well.
+    private static string Quote(string key) => key.Length <= HeaderKeyCharsMax && !key.AsSpan().ContainsAnyExceptInRange(' ', '~')
+        ? $"\"{key.Replace(@"\", @"\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\""
+        : $"\"sha256:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)))}\"";
 
-        if (Options.WaitWhile is { } tag && !AnswerTag.IsOne(tag))
-        {
-            throw new CsmrInvalidCallException("wait-while", $"{nameof(CallOptions.WaitWhile)} must be the tag of an earlier answer, or '{AnswerTag.None}'.") { Argument = "wait-while" };
-        }
-    }
+    private static string? ToText(long number) => number > 0 ? number.ToString(CultureInfo.InvariantCulture) : null;
 
-    private static bool IsVisible(string text) => text.All(static letter => letter is > ' ' and <= '~');
-
-    private static string Quote(string text) => $"\"{text.Replace(@"\", @"\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
-
-    private static string ToMilliseconds(TimeSpan time) => ((int)Math.Clamp(time.TotalMilliseconds, 1, int.MaxValue)).ToString(CultureInfo.InvariantCulture);
+    private static string? ToMilliseconds(TimeSpan time) => ToText((int)Math.Clamp(time.TotalMilliseconds, 1, int.MaxValue));
 }

@@ -11,6 +11,12 @@ public sealed record InvocationRequest
     /// <summary>The operation of health checks. Its result is a list: the names of the groups without a leader.</summary>
     public const string HealthOperation = "$health";
 
+    /// <summary>
+    /// The <see cref="Session"/> of a call whose <see cref="IdempotencyKey"/> has a <see cref="Sequence"/>. A higher number acknowledges the lower ones. Such a call must not be
+    /// repeated for more than a minute.
+    /// </summary>
+    public const string NumberedKey = "key";
+
     /// <summary>The operation's name.</summary>
     [Id(0)]
     public required string Operation { get; init; }

@@ -23,6 +23,9 @@ public sealed record CsmrClientOptions
     /// <summary>How long a call waits for its answer by default: above 0, at most 24 hours.</summary>
     public TimeSpan Timeout { get; init; } = TimeoutDefault;
 
+    /// <summary>How long the first attempt of a call waits for its answer. If an attempt needs all its time, the next one gets twice as much, at another gateway.</summary>
+    public TimeSpan TryTimeout { get; init; } = RetryOptions.Default.TryTimeout;
+
     /// <summary>
     /// The maximum time that <see cref="CsmrClient.DisposeAsync"/> waits for the answers of cancelled calls. If such an answer contains a lock or a job, the client gives it
     /// back; otherwise it would stay taken until its lease ends.
@@ -53,6 +56,11 @@ public sealed record CsmrClientOptions
         if (Timeout <= TimeSpan.Zero || Timeout > TimeoutMax)
         {
             throw new InvalidOperationException($"{nameof(Timeout)} must be above 0, and at most 24 hours.");
+        }
+
+        if (TryTimeout <= TimeSpan.Zero || TryTimeout > TimeoutMax)
+        {
+            throw new InvalidOperationException($"{nameof(TryTimeout)} must be above 0, and at most 24 hours.");
         }
 
         if (CloseTimeout < TimeSpan.Zero || CloseTimeout > TimeoutMax)

@@ -3,9 +3,12 @@ namespace Csmr.Client;
 /// <summary>Options of one call.</summary>
 public sealed record CallOptions
 {
+    /// <summary>The most characters of an idempotency key.</summary>
+    internal const int KeyCharsMax = 1024;
+
     /// <summary>
     /// Executes the call exactly once, even if the caller restarts. If the call is repeated with the same key and arguments, it returns the first answer. Answers are
-    /// kept for an hour, or for 30 s after the call's time-out if a group holds very many of them. 1 to 255 visible ASCII characters. Not allowed within a
+    /// kept for an hour, or for 30 s after the call's time-out if a group holds very many of them. 1 to 1,024 characters. Not allowed within a
     /// session, which sets its own ids.
     /// </summary>
     public string? IdempotencyKey { get; init; }
@@ -28,8 +31,7 @@ public sealed record CallOptions
 
     /// <summary>
     /// Waits until the answer changes. Give the <see cref="CallResult.Tag"/> of the answer that you know, or <see cref="AnswerTag.None"/> to wait for a key, a lock or
-    /// a job. If no other answer comes within <see cref="Timeout"/> (the server allows at most a minute), the call returns the known one. The server retries an operation
-    /// that changes state, so do not use an idempotency key or a session with it.
+    /// a job. If no other answer comes within <see cref="Timeout"/>, the call returns the known one. A write with an <see cref="IdempotencyKey"/> waits a minute at most.
     /// </summary>
     public string? WaitWhile { get; init; }
 
@@ -39,8 +41,25 @@ public sealed record CallOptions
     /// <summary>Handles an answer that arrives after the caller gave up, so that a lock or job in it can be given back.</summary>
     internal Func<CallResult, Task>? OnLateAnswer { get; init; }
 
+    internal static CallOptions None { get; } = new();
+
     // A call may be executed until its time-out, and groups do not keep results much longer than this.
     internal static TimeSpan TimeoutMax { get; } = TimeSpan.FromHours(24);
+
+    /// <summary>Checks the texts.</summary>
+    /// <exception cref="CsmrInvalidCallException">A text is invalid.</exception>
+    internal void Validate()
+    {
+        if (IdempotencyKey is { Length: 0 or > KeyCharsMax })
+        {
+            throw new CsmrInvalidCallException("request-id", $"An idempotency key has 1 to {KeyCharsMax} characters.") { Argument = "idempotency-key" };
+        }
+
+        if (WaitWhile is { } tag && !AnswerTag.IsOne(tag))
+        {
+            throw new CsmrInvalidCallException("wait-while", $"{nameof(WaitWhile)} must be the tag of an earlier answer, or '{AnswerTag.None}'.") { Argument = "wait-while" };
+        }
+    }
 
     /// <summary>Returns the time-out of a call.</summary>
     /// <param name="options">The caller's options.</param>

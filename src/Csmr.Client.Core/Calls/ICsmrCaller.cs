@@ -1,6 +1,6 @@
 namespace Csmr.Client;
 
-/// <summary>Calls operations of a composition. A client sends each call once; a session retries until the outcome is known.</summary>
+/// <summary>Calls operations of a composition. If an answer is lost, a client retries the call within its time. The cluster executes it once.</summary>
 public interface ICsmrCaller
 {
     /// <summary>Calls an operation.</summary>
@@ -17,4 +17,9 @@ public interface ICsmrCaller
     /// <exception cref="CsmrCanceledException">The token was cancelled. <see cref="CsmrCanceledException.Certainty"/> tells whether the call was executed.</exception>
     Task<CallResult> InvokeAsync(
         string operation, object? arguments = null, CallOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Starts a session. It is the owner of the locks that it takes. It also retries its calls while the cluster is away or overloaded.</summary>
+    /// <returns>The session.</returns>
+    /// <exception cref="NotSupportedException">The caller is a class of the application that does not implement this method.</exception>
+    ICsmrCaller NewSession() => throw new NotSupportedException($"{GetType().Name} has no sessions. Implement {nameof(ICsmrCaller)}.{nameof(NewSession)} there.");
 }

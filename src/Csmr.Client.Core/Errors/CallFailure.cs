@@ -30,6 +30,9 @@ internal sealed record CallFailure
     /// <summary>The cause, if there was no answer.</summary>
     public Exception? Cause { get; init; }
 
+    /// <summary>Whether another attempt can have another outcome.</summary>
+    public bool IsTransient => Status is CallStatus.Unavailable or CallStatus.Overloaded or CallStatus.OutcomeUnknown || (Status == CallStatus.Fault && Certainty == Certainty.Unknown);
+
     /// <summary>Creates the exception for this answer.</summary>
     /// <returns>The exception, to be thrown.</returns>
     public CsmrException ToException()

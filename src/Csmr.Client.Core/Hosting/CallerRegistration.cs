@@ -33,7 +33,7 @@ internal static class CallerRegistration
     private static IServiceCollection AddTyped<T>(this IServiceCollection services, Func<IServiceProvider, string?> findService)
         where T : class
     {
-        services.TryAddSingleton(provider => provider.GetRequiredService<ICsmrCaller>().Service<T>(findService(provider)));
+        services.TryAddSingleton(provider => provider.GetRequiredService<ICsmrCaller>().Service<T>(findService(provider) is var service && string.IsNullOrWhiteSpace(service) ? null : service));
         services.TryAddKeyedSingleton(KeyedService.AnyKey, static (provider, service) =>
             provider.GetRequiredService<ICsmrCaller>().Service<T>(service as string ?? throw new InvalidOperationException($"The key of a keyed {typeof(T).Name} must be the name of an exposed service.")));
         return services;

@@ -16,7 +16,9 @@ internal sealed class CsmrHealthCheck(ICsmrCaller caller) : IHealthCheck
     {
         try
         {
-            return caller is IHealthCaller client && await client.FindGroupsWithoutLeaderAsync(AnswerMax, cancellationToken).ConfigureAwait(false) is { Length: > 0 } groups
+            // The check ends a little before its registration cancels it, so that the result has a reason.
+            var wait = context.Registration.Timeout > TimeSpan.Zero ? context.Registration.Timeout * 0.9 : AnswerMax;
+            return caller is IHealthCaller client && await client.FindGroupsWithoutLeaderAsync(wait, cancellationToken).ConfigureAwait(false) is { Length: > 0 } groups
                 ? HealthCheckResult.Degraded($"No leader answers for {string.Join(", ", groups)}. Calls that need these groups fail.")
                 : HealthCheckResult.Healthy();
         }

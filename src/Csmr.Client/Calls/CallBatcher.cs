@@ -25,6 +25,9 @@ internal sealed class CallBatcher(IProxyGrain proxy, Func<IAnswerObserver, IAnsw
     // The last batches had few calls: the next calls are sent at once, each in its own message.
     private bool _isQuiet = true;
 
+    /// <summary>The grain that receives the calls.</summary>
+    public IProxyGrain Proxy => proxy;
+
     /// <summary>Sends a call once.</summary>
     /// <param name="request">The call.</param>
     /// <returns>The answer. If it throws, the outcome is unknown.</returns>
@@ -33,7 +36,7 @@ internal sealed class CallBatcher(IProxyGrain proxy, Func<IAnswerObserver, IAnsw
         if (request.WaitWhile is not null)
         {
             // The message of a waiting call is open for the whole wait. It does not show how busy this client is.
-            return proxy.InvokeAsync(request);
+            return SendWaitingAsync(request);
         }
 
         SentCall? call = null;
@@ -79,6 +82,8 @@ internal sealed class CallBatcher(IProxyGrain proxy, Func<IAnswerObserver, IAnsw
             CompleteCalls(calls, replies);
         }
     }
+
+    private async Task<InvocationReply> SendWaitingAsync(InvocationRequest request) => await proxy.InvokeAsync(request).ConfigureAwait(false);
 
     private void SendGathered()
     {

@@ -2,11 +2,17 @@ using System.Collections.ObjectModel;
 
 namespace Csmr.Client;
 
-/// <summary>Converts an answer of the cluster to the result or the exception that the caller gets.</summary>
+/// <summary>Converts an answer of the cluster to the result or the failure of an attempt.</summary>
 internal static class ReplyExtensions
 {
-    /// <summary>Converts the answer to a call that was executed.</summary>
-    public static CallResult ToResult(this InvocationReply reply) => new(reply.Body.AsSpan())
+    public static Attempt ToAttempt(this InvocationReply reply) => (reply.Status == CallStatus.Done ? new Attempt(ToResult(reply), null) : new Attempt(null, ToFailure(reply))) with
+    {
+        IsUnwanted = reply.IsUnwanted,
+        GroupTimeMs = reply.GroupTimeMs,
+        MayStampAgain = reply is { MayStampAgain: true, GroupTimeMs: > 0 },
+    };
+
+    private static CallResult ToResult(InvocationReply reply) => new(reply.Body.AsSpan())
     {
         RequestId = reply.RequestId,
         IsReplayed = reply.IsReplayed,
@@ -14,18 +20,15 @@ internal static class ReplyExtensions
         Age = TimeSpan.FromMilliseconds(reply.AgeMs),
     };
 
-    /// <summary>Converts the answer to a call that failed.</summary>
-    /// <param name="reply">The answer.</param>
-    /// <param name="certainty">The known effect of the call, with all its attempts.</param>
-    public static CsmrException ToException(this InvocationReply reply, Certainty certainty) => new CallFailure
+    private static CallFailure ToFailure(InvocationReply reply) => new()
     {
         Status = reply.Status,
-        Certainty = certainty,
+        Certainty = reply.Certainty,
         Code = reply.Code,
         Message = reply.Message,
         Argument = reply.Argument,
         RequestId = reply.RequestId,
         Steps = reply.Steps,
         RetryAfter = reply.RetryAfterMs > 0 ? TimeSpan.FromMilliseconds(reply.RetryAfterMs) : null,
-    }.ToException();
+    };
 }

@@ -28,6 +28,9 @@ public sealed class CsmrClientSettings
     /// <summary>How long a call waits for its answer by default: above 0, at most 24 hours.</summary>
     public TimeSpan Timeout { get; set; } = CsmrClientOptions.TimeoutDefault;
 
+    /// <summary>How long the first attempt of a call waits for its answer. If an attempt needs all its time, the next one gets twice as much, at another gateway.</summary>
+    public TimeSpan TryTimeout { get; set; } = RetryOptions.Default.TryTimeout;
+
     /// <summary>How long the application waits at its end to give back locks and jobs (<see cref="CsmrClientOptions.CloseTimeout"/>).</summary>
     public TimeSpan CloseTimeout { get; set; } = CsmrClientOptions.CloseTimeoutDefault;
 
@@ -43,11 +46,12 @@ public sealed class CsmrClientSettings
     internal CsmrClientOptions ToOptions(ILoggerFactory? logs) => new()
     {
         ClusterId = ClusterId!,
-        ServiceId = ServiceId,
+        ServiceId = string.IsNullOrWhiteSpace(ServiceId) ? null : ServiceId,
         Addresses = [.. Gateways],
         Timeout = Timeout,
+        TryTimeout = TryTimeout,
         CloseTimeout = CloseTimeout,
-        TlsDirectory = TlsDirectory,
+        TlsDirectory = string.IsNullOrWhiteSpace(TlsDirectory) ? null : TlsDirectory,
         LoggerFactory = logs,
         Configure = Configure,
     };

@@ -49,7 +49,13 @@ internal sealed class SettingsSource(IServiceProvider services) : IConfigureOpti
         }
 
         CheckTime(problems, nameof(options.Timeout), options.Timeout, options.Timeout > TimeSpan.Zero);
+        CheckTime(problems, nameof(options.TryTimeout), options.TryTimeout, options.TryTimeout > TimeSpan.Zero);
         CheckTime(problems, nameof(options.CloseTimeout), options.CloseTimeout, options.CloseTimeout >= TimeSpan.Zero);
+        if (problems.Count == 0 && services.GetService<IConfiguration>()?.GetSection(CsmrClientSettings.Section) is { } section)
+        {
+            problems.AddRange(ConfiguredTimes.FindBareNumbers(section));
+        }
+
         return problems.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(problems);
     }
 

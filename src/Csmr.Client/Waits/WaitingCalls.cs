@@ -11,14 +11,15 @@ internal sealed class WaitingCalls(IGrainFactory? cluster) : IWaitingCaller
 {
     private static readonly TimeSpan NotifyTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<long, bool> _open = new();
+    private readonly ConcurrentDictionary<long, IProxyGrain> _open = new();
     private string? _name;
     private long _last;
 
     /// <summary>Begins a wait.</summary>
     /// <param name="request">The call.</param>
+    /// <param name="proxy">The grain that gets the call.</param>
     /// <returns>The call with the data that identifies its wait.</returns>
-    public InvocationRequest Begin(InvocationRequest request)
+    public InvocationRequest Begin(InvocationRequest request, IProxyGrain proxy)
     {
         if (cluster is null)
         {
@@ -27,18 +28,18 @@ internal sealed class WaitingCalls(IGrainFactory? cluster) : IWaitingCaller
 
         _name ??= cluster.CreateObjectReference<IWaitingCaller>(this).GetGrainId().ToString();
         var wait = Interlocked.Increment(ref _last);
-        _open[wait] = true;
+        _open[wait] = proxy;
         return request with { Caller = _name, Wait = wait };
     }
 
     /// <summary>Ends a wait.</summary>
-    /// <param name="request">The call that <see cref="Begin"/> returned.</param>
+    /// <param name="wait">The number that <see cref="Begin"/> gave it; 0 for a call that does not wait.</param>
     /// <param name="isAnswered">Whether the call has its answer. Otherwise the silo is told that the wait is over.</param>
-    public void End(InvocationRequest request, bool isAnswered)
+    public void End(long wait, bool isAnswered)
     {
-        if (_open.TryRemove(request.Wait, out _) && !isAnswered)
+        if (wait != 0 && _open.TryRemove(wait, out var proxy) && !isAnswered)
         {
-            NotifyAsync(request.Wait).Ignore();
+            NotifyAsync(proxy, wait).Ignore();
         }
     }
 
@@ -46,18 +47,16 @@ internal sealed class WaitingCalls(IGrainFactory? cluster) : IWaitingCaller
     /// <returns>Completes when the silo knows it, or cannot be reached.</returns>
     public async Task EndAllAsync()
     {
-        if (!_open.IsEmpty)
-        {
-            _open.Clear();
-            await NotifyAsync(0).WaitAsync(NotifyTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        IProxyGrain[] proxies = [.. _open.Values.Distinct()];
+        _open.Clear();
+        await Task.WhenAll(proxies.Select(proxy => NotifyAsync(proxy, 0))).WaitAsync(NotifyTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <inheritdoc/>
     public Task<bool> IsWaitingAsync(long wait) => Task.FromResult(_open.ContainsKey(wait));
 
     // If the message does not arrive, the silo ends the wait by itself after some seconds. Silos that do not support waiting calls refuse the message.
-    private async Task NotifyAsync(long wait) => await cluster!.GetGrain<IProxyGrain>(0)
+    private async Task NotifyAsync(IProxyGrain proxy, long wait) => await proxy
         .InvokeAsync(new InvocationRequest { Operation = "", Arguments = [], Caller = _name, Wait = wait })
         .ConfigureAwait(false);
 }

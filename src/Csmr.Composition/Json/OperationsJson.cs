@@ -8,8 +8,9 @@ public static class OperationsJson
 {
     /// <summary>Describes a plan's operations.</summary>
     /// <param name="plan">The plan.</param>
+    /// <param name="level">The level that all servers of the cluster know.</param>
     /// <returns>A JSON object as UTF-8 text.</returns>
-    public static byte[] Describe(Plan plan)
+    public static byte[] Describe(Plan plan, int level = Levels.First)
     {
         using var output = new MemoryStream();
         using (var json = new Utf8JsonWriter(output))
@@ -17,6 +18,11 @@ public static class OperationsJson
             json.WriteStartObject();
             json.WriteString("composition"u8, plan.Name);
             json.WriteNumber("version"u8, plan.Version);
+            if (level >= Levels.NumberedKeys)
+            {
+                json.WriteBoolean("numberedKeys"u8, true);
+            }
+
             json.WriteStartArray("operations"u8);
             foreach (var operation in plan.Operations)
             {

@@ -63,7 +63,7 @@ internal readonly struct CallHeaders
 
     private void CheckTogether(ref HeaderReader reader)
     {
-        if (Session is null != (Sequence == 0))
+        if (Session is null ? Sequence > 0 && IdempotencyKey is null : Sequence == 0)
         {
             var missing = Session is null ? HeaderNames.Session : HeaderNames.Sequence;
             reader.Fail(missing, $"{HeaderNames.Session} and {HeaderNames.Sequence} go together: {missing} is missing.");

@@ -73,7 +73,7 @@ internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions o
             Service = service,
             Arguments = body,
             IdempotencyKey = headers.IdempotencyKey,
-            Session = headers.Session,
+            Session = headers.Session ?? (headers.Sequence > 0 ? InvocationRequest.NumberedKey : null),
             Sequence = headers.Sequence,
             AcknowledgedBelow = headers.AcknowledgedBelow,
             ExpiresAtMs = headers.ExpiresAtMs,

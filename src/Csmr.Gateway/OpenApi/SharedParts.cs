@@ -201,7 +201,7 @@ internal static class SharedParts
             HeaderNames.Session,
             $"The caller's session, 32 hexadecimal digits or a UUID, together with `{HeaderNames.Sequence}`. An alternative to the idempotency key.",
             new OpenApiSchema { Type = JsonSchemaType.String, Pattern = "^([0-9a-fA-F]{32}|[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12})$" }),
-        ["Sequence"] = Header(HeaderNames.Sequence, "The request's number in its session, starting at 1. A repetition has the same number.", Integer(null)),
+        ["Sequence"] = Header(HeaderNames.Sequence, "The request's number in its session or under its idempotency key, starting at 1. A repetition has the same number.", Integer(null)),
         ["AcknowledgedBelow"] = Header(
             HeaderNames.AcknowledgedBelow, "The caller has received the answers to all requests of its session below this number.", Integer(null, "0")),
         ["Explain"] = new OpenApiParameter
@@ -217,7 +217,7 @@ internal static class SharedParts
             Integer(int.MaxValue.ToString(CultureInfo.InvariantCulture), "0")),
         ["WaitWhile"] = Header(
             HeaderNames.WaitWhile,
-            $"Waits for a new answer. The value is the `{HeaderNames.AnswerTag}` of the old answer, or `{AnswerTag.None}` for any answer that means nothing was found: the key does not exist, another caller holds the lock, the queue has no job. The call waits at most for the time in `{HeaderNames.TimeoutMs}`. An operation that changes state must then have no key and no session.",
+            $"Waits for a new answer. The value is the `{HeaderNames.AnswerTag}` of the old answer, or `{AnswerTag.None}` for any answer that means nothing was found: the key does not exist, another caller holds the lock, the queue has no job. The call waits at most for the time in `{HeaderNames.TimeoutMs}`. With a key or session, a repetition gets the lock or job that an earlier try has got.",
             new OpenApiSchema { Type = JsonSchemaType.String, Pattern = $"^({AnswerTag.None}|[0-9a-f]{{32}})$" }),
         ["ExpiresAtMs"] = Header(
             HeaderNames.ExpiresAtMs,

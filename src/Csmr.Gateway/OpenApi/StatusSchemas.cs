@@ -169,6 +169,7 @@ internal static class StatusSchemas
             ("composition", Text("The composition's name.")),
             ("version", Integer("The manifest's version.")),
             ("operations", ListSchema(Reference(document, "Operation"), "The operations, sorted by name.")));
+        schemas["Operations"].Properties!["numberedKeys"] = Truth("True if all gateways take an idempotency key with a sequence number; else missing.");
     }
 
     private static OpenApiSchemaReference Reference(OpenApiDocument document, string name) => new(name, document);

@@ -1,4 +1,3 @@
-using Csmr.Composition.Findings;
 using Csmr.Composition.Plans;
 using Csmr.Gateway.Hosting;
 
@@ -78,23 +77,11 @@ internal sealed partial class ProblemMiddleware(RequestDelegate next, ServedPlan
         {
             _ when path.Contains("//", StringComparison.Ordinal) => new Problem(
                 type, $"The path '{Problem.Shown(path)}' contains two slashes in a row. Remove the slash at the end of the server's address, or add the missing name between them."),
-            ["v1", var operation] => new Problem(
-                ProblemTypes.UnknownOperation, $"The composition has no operation '{Problem.Shown(operation)}'. {Nearest(operation)}"),
-            ["v1", "services", var service, var operation] => new Problem(
-                ProblemTypes.UnknownOperation, $"The composition exposes no service '{Problem.Shown(service)}' with an operation '{Problem.Shown(operation)}'. {Exposed(operation)}"),
+            ["v1", var operation] => new Problem(ProblemTypes.UnknownOperation, UnknownOperations.Explain(served.Plan, null, operation)),
+            ["v1", "services", var service, var operation] => new Problem(ProblemTypes.UnknownOperation, UnknownOperations.Explain(served.Plan, service, operation)),
             _ => new Problem(type, type.Meaning),
         };
     }
-
-    private string Exposed(string operation) =>
-        served.Plan.Operations.FirstOrDefault(offered => offered.RemovedReason is null && offered.Name == operation) is { } found
-            ? $"Service '{found.Service}' has it."
-            : Nearest(operation);
-
-    private string Nearest(string operation) =>
-        Suggestion.Nearest(operation, served.Plan.Operations.Where(static offered => offered.RemovedReason is null).Select(static offered => offered.Name)) is { } name
-            ? $"Did you mean '{name}'?"
-            : "GET /v1/operations lists its operations.";
 
     [LoggerMessage(Level = LogLevel.Error, Message = "{Method} {Path} (request {RequestId}) caused an internal error of the gateway")]
     private static partial void UnhandledException(ILogger logger, Exception exception, string method, string path, string requestId);

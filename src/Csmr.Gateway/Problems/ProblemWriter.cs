@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using Csmr.Client;
 using Csmr.Gateway.Invocations;
 using Csmr.Gateway.Status;
 
@@ -14,9 +15,6 @@ internal static class ProblemWriter
 
     // The gateway's own texts are shorter, but they may contain long names of a caller or a manifest.
     private const int DetailCharsMax = 4000;
-
-    private const string OnlyLastAttempt =
-        "If an earlier attempt with the same key (or sequence) had an unknown outcome, this answer does not settle it: that attempt may have been executed, so do not repeat the call with a new key.";
 
     /// <summary>Answers a request with a problem. The response must not have started.</summary>
     public static async Task WriteAsync(HttpContext context, Problem problem)
@@ -64,7 +62,7 @@ internal static class ProblemWriter
         json.WriteString("title"u8, problem.Type.Title);
         json.WriteNumber("status"u8, problem.Type.Status);
         var detail = problem.Detail.Length <= DetailCharsMax ? problem.Detail : $"{problem.Detail[..DetailCharsMax]}…";
-        json.WriteString("detail"u8, OnlyConcernsLastAttempt(context, problem) ? $"{detail} {OnlyLastAttempt}" : detail);
+        json.WriteString("detail"u8, OnlyConcernsLastAttempt(context, problem) ? $"{detail} {GatewayRemarks.OnlyLastAttempt}" : detail);
         json.WriteString("code"u8, string.IsNullOrEmpty(problem.Code) ? problem.Type.Slug : problem.Code);
         json.WriteString("outcome"u8, GetName(problem.Outcome));
         json.WriteString("requestId"u8, GetId(context, problem));

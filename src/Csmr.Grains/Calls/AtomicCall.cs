@@ -91,6 +91,7 @@ internal sealed class AtomicCall(OperationPlan plan, PlanRun run, CallProgress p
         };
         return _request = new CompositeRequest(call.Destinations, command, identity.Retention, call.HasMovedKeys && identity.IsRepeatable ? [.. new StepKeys(plan, call).Keys] : [])
         {
+            IsBrief = identity.IsBrief,
             Tried = command.AllowsTentative ? isFinal => rate.Note(plan.Name, isFinal) : null,
         };
     }
@@ -109,6 +110,11 @@ internal sealed class AtomicCall(OperationPlan plan, PlanRun run, CallProgress p
         {
             _run.Settle(settled.Step, CompositeLanguage.ToEnd(settled.Result), result.IsKept ? result.Location.Group : null);
             progress.Add(_run.Call.PlanSteps[settled.Step], settled, result);
+            if (result.IsReplayed)
+            {
+                progress.CheckLease(_run.Call.PlanSteps[settled.Step], settled.Result.Outcome, groups.FindTimeMs(result));
+            }
+
             if (progress.IsAwaited && settled.Result.Outcome is not null && CompositeLanguage.PackPreview(new ProgramRun(_run.Call.Program), settled.Step) is { } touched)
             {
                 progress.AddTouched(_run.Call.Destinations[_run.Call.Program.Steps[settled.Step].Group], settled.Slot, touched);

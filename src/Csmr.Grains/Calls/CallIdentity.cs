@@ -10,7 +10,7 @@ namespace Csmr.Grains.Calls;
 /// <summary>Makes the identity of a call from the idempotency key or session that its client gives.</summary>
 internal static class CallIdentity
 {
-    private const int KeyCharsMax = 1024;
+    private const int KeyCharsMax = CallOptions.KeyCharsMax;
     private const int KeptOfSessionMax = 200_000;
 
     /// <summary>Makes the identity of a call from its idempotency key or its session.</summary>
@@ -27,13 +27,24 @@ internal static class CallIdentity
         var retention = request.ExpiresAtMs > 0 ? default : new ResultRetention(options.RetentionMs, Math.Min(options.RetentionMs, options.CallTimeoutMsMax + options.ExpiryMarginMs));
         if (request.IdempotencyKey is { } key)
         {
-            if (request.Session is not null || key.Length is 0 or > KeyCharsMax)
+            if (request.Session is not (null or InvocationRequest.NumberedKey) || key.Length is 0 or > KeyCharsMax)
             {
                 return ("idempotency-key", $"An idempotency key has 1 to {KeyCharsMax} characters and goes without a session.");
             }
 
             identity = new RequestIdentity(ComputeSession(caller, key), 1, 0, request.ExpiresAtMs, retention, IsCallerSession: false, IsRepeatable: true);
-            return null;
+            if (request.Session is not null)
+            {
+                identity = identity with
+                {
+                    Sequence = request.Sequence,
+                    AcknowledgedBelow = request.Sequence,
+                    Retention = retention with { Ms = retention.CrowdedMs },
+                    IsBrief = request.ExpiresAtMs == 0,
+                };
+            }
+
+            return identity.Sequence < 1 ? ("sequence", "A sequence counts from 1.") : null;
         }
 
         if (request.Session is not { } text)

@@ -31,6 +31,9 @@ internal sealed class CallProgress(OperationPlan plan, bool isExplained, Waiting
     /// <summary>Whether every changing step was executed by an earlier call, not by this one.</summary>
     public bool IsReplayed => _updates > 0 && _replays == _updates;
 
+    /// <summary>A step whose kept answer has a lease that has ended; null if there is none.</summary>
+    public StepPlan? EndedLease { get; private set; }
+
     /// <summary>Whether the call waits for a change. Then it notes the state that its steps have touched.</summary>
     public bool IsAwaited => attempt is not null;
 
@@ -55,6 +58,7 @@ internal sealed class CallProgress(OperationPlan plan, bool isExplained, Waiting
         AgeMs = Math.Max(AgeMs, result.AgeMs);
         NoteTime(step.Index, result);
         NoteUpdate(step.Invocation.Operation, result.Outcome, result.IsReplayed);
+        attempt?.IsReplayed |= result.IsReplayed;
         attempt?.Note(step, result);
     }
 
@@ -67,6 +71,19 @@ internal sealed class CallProgress(OperationPlan plan, bool isExplained, Waiting
         _slots[index] = settled.Result.Outcome is null ? 0 : settled.Slot.Number;
         NoteTime(index, result);
         NoteUpdate(plan.Steps[index].Operation, settled.Result.Outcome, result.IsReplayed);
+        attempt?.IsReplayed |= result.IsReplayed;
+    }
+
+    /// <summary>A group has answered a step with its kept answer. A group checks the lease of a single command itself, but not those of steps, or of keys that have left it.</summary>
+    /// <param name="index">The step's position in the plan.</param>
+    /// <param name="outcome">The answer; null if the step was not executed.</param>
+    /// <param name="timeMs">The group's time.</param>
+    public void CheckLease(int index, Outcome? outcome, long timeMs)
+    {
+        if (outcome is { IsDone: true } && AnswerEnd.Find(plan.Steps[index].Operation, outcome) <= timeMs)
+        {
+            EndedLease ??= plan.Steps[index];
+        }
     }
 
     /// <summary>A step of an atomic operation was executed and has touched state.</summary>

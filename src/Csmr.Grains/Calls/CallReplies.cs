@@ -10,16 +10,22 @@ namespace Csmr.Grains.Calls;
 /// <summary>Makes the answers to calls: status, certainty and a sentence that says what to do. Only this type judges results.</summary>
 internal static class CallReplies
 {
+    /// <summary>The code of a repetition whose first answer does not hold any more.</summary>
+    public const string Superseded = "superseded";
+
     private const int RetryAfterOverloadMs = 200;
     private const int RetryAfterUnavailableMs = 1_000;
 
     /// <summary>The composition has no such operation.</summary>
-    public static InvocationReply UnknownOperation(InvocationRequest request) => NotDone(
-        CallStatus.UnknownOperation,
-        "unknown-operation",
-        request.Service is { } service
-            ? $"Service '{service}' offers no operation '{request.Operation}'."
-            : $"The composition has no operation '{request.Operation}'.");
+    public static InvocationReply UnknownOperation(Plan plan, InvocationRequest request) =>
+        NotDone(CallStatus.UnknownOperation, "unknown-operation", UnknownOperations.Explain(plan, request.Service, request.Operation));
+
+    /// <summary>The time of a repeated call that waits was over before the gateway had read the answers of its earlier tries.</summary>
+    public static InvocationReply EarlierTriesUnread() =>
+        NotDone(CallStatus.Unavailable, "unavailable", "The call's time was too short to learn what its earlier tries have got. Repeat it with more time.") with
+        {
+            RetryAfterMs = RetryAfterOverloadMs,
+        };
 
     /// <summary>The state machine of a group has not reached the version that the call needs.</summary>
     public static InvocationReply NotEnabled(string operation, MachineDefinition machine, int since) =>
@@ -73,6 +79,21 @@ internal static class CallReplies
     public static InvocationReply Of(OperationPlan plan, in RequestIdentity identity, PlanRun run, CallProgress progress)
     {
         var outcome = run.Result();
+        if (outcome.IsDone && progress.EndedLease is { } ended)
+        {
+            return new InvocationReply
+            {
+                Status = CallStatus.Expired,
+                Certainty = Certainty.Done,
+                Code = Superseded,
+                Message = $"The request was executed before, with all its steps. The lease that step '{ended.Id}' got has ended since. "
+                    + "To get a new lease, send a new request without the steps that must not be done twice.",
+                RequestId = identity.Text,
+                IsReplayed = true,
+                Steps = progress.Describe(run, rest: "not-reached"),
+            };
+        }
+
         if (outcome.IsDone)
         {
             progress.NoteAnswer(run, outcome);
@@ -193,7 +214,7 @@ internal static class CallReplies
         NotExecutedReason.Superseded => new Verdict(
             CallStatus.Expired,
             Certainty.Unknown,
-            "superseded",
+            Superseded,
             "The request was answered before, and that answer does not hold any more: the session has acknowledged it, its lease is over, or a checkpoint was restored since. "
             + "Look at what is there now; to have it done again, send a new request."),
         NotExecutedReason.Expired => new Verdict(

@@ -31,10 +31,12 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     private readonly WaitingCalls _waiting;
     private readonly LevelCheck _early;
     private readonly OfferedPlan _offered;
-    private readonly Lazy<byte[]> _description;
+    private readonly Plan _plan;
+    private readonly ISiloLevel _level;
     private readonly TransactionCompiler? _transactions;
     private readonly GroupReads _reads;
     private readonly ChangeCalls _changes;
+    private Description? _description;
 
     /// <summary>Makes it.</summary>
     /// <param name="plan">The plan.</param>
@@ -48,7 +50,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         Plan plan, GroupClient groups, KnownLocations locations, IOptions<GatewayOptions> options, TimeProvider clock, ISiloLevel level, ClientWaits? clients = null)
     {
         _operations = plan.Operations.ToFrozenDictionary(static operation => operation.Name, StringComparer.Ordinal);
-        (_groups, _locations) = (groups, locations);
+        (_plan, _groups, _locations, _level) = (plan, groups, locations, level);
         _options = options.Value;
         _early = new LevelCheck(groups, level, clock);
         _waiting = new WaitingCalls(groups, _options, clock, clients);
@@ -56,14 +58,22 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         _transactions = plan.AllowsTransactions ? new TransactionCompiler(plan) : null;
         _reads = new GroupReads(plan);
         _changes = new ChangeCalls(plan, groups, _early, clock);
-        _description = new Lazy<byte[]>(() => OperationsJson.Describe(plan));
     }
 
     /// <inheritdoc cref="WaitingCalls.FindWaiters"/>
     public WaitingClient[] FindWaiters(GroupId group, string key) => _waiting.FindWaiters(group, key);
 
     /// <inheritdoc/>
-    public byte[] Describe() => _offered.Now is var offered && offered.IsWhole ? _description.Value : OperationsJson.Describe(offered.Plan);
+    public byte[] Describe()
+    {
+        var (plan, level) = (_offered.Now.Plan, _level.Current.Level);
+        if (_description is not { } known || !ReferenceEquals(known.Plan, plan) || known.Level != level)
+        {
+            _description = known = new Description(plan, level, OperationsJson.Describe(plan, level));
+        }
+
+        return known.Json;
+    }
 
     /// <inheritdoc/>
     public ValueTask<InvocationReply> InvokeAsync(InvocationRequest request, string? caller = null, CancellationToken cancellationToken = default)
@@ -114,7 +124,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
             || (request.Service is { } service && !string.Equals(service, plan.Service, StringComparison.Ordinal)))
         {
             // Unknown names are not measured: each would be a series of its own.
-            return new(CallReplies.UnknownOperation(request));
+            return new(CallReplies.UnknownOperation(_plan, request));
         }
 
         return CallTrace.IsOn ? TraceAsync(request, caller, plan, attempt, cancellationToken) : CallAsync(request, caller, plan, attempt, cancellationToken);
@@ -126,6 +136,13 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         using var span = CallTrace.StartCall(plan, request.TraceParent);
         var reply = await CallAsync(request, caller, plan, attempt, cancellationToken);
         span?.SetTag("csmr.outcome", reply.Status.ToString()).SetTag("csmr.request_id", reply.RequestId);
+
+        // By OpenTelemetry's conventions, a caller's mistake and a refusal are no errors of a server.
+        if (reply.Status is CallStatus.Overloaded or CallStatus.Unavailable or CallStatus.OutcomeUnknown or CallStatus.Fault)
+        {
+            span?.SetStatus(ActivityStatusCode.Error).SetTag("error.type", reply.Code);
+        }
+
         return reply;
     }
 
@@ -160,9 +177,13 @@ internal sealed class CallRunner : IInvoker, IServiceReader
 
         // Code that may throw comes before the session begins the call. A number that begins and never ends would keep all later answers at the groups.
         var progress = new CallProgress(plan, request.IsExplained, attempt);
-        if (attempt is not null || !identity.IsRepeatable || plan.Access != OperationAccess.Update)
+        if (identity.IsRepeatable && plan.Access == OperationAccess.Update && (attempt is null || !plan.ChangesNothing))
         {
-            // Each try of a call that waits has an id of its own. A read has one too: if a group had to order it, its answer would be kept under the key, and a repetition could get an older answer than other clients have by then.
+            identity = identity with { FirstStep = (attempt?.Number ?? 0) * plan.Steps.Count };
+        }
+        else
+        {
+            // A read has an id of its own: if a group had to order it, its answer would be kept under the key, and a repetition could get an older answer than other clients have by then.
             var sequence = _session.Begin(out var acknowledgedBelow);
             var keptMs = timeoutMs + _options.ExpiryMarginMs;
             var expiresAtMs = plan.Access == OperationAccess.Read ? 0 : request.ExpiresAtMs;
@@ -209,14 +230,8 @@ internal sealed class CallRunner : IInvoker, IServiceReader
             return CallReplies.InvalidArgument("max-age", "max-age", $"'{plan.Name}' changes state. Only operations that read may be answered from an older state: call it without a maximum age.");
         }
 
-        if (attempt is not null && request.AgeMsMax != 0)
-        {
-            return CallReplies.InvalidArgument("wait-while", "wait-while", "A call cannot wait for a change and take an older state: leave out the maximum age, or what it waits for.");
-        }
-
-        return attempt is not null && identity.IsRepeatable && plan.Access == OperationAccess.Update && !plan.ChangesNothing
-            ? CallReplies.InvalidArgument(
-                "wait-while", "wait-while", $"'{plan.Name}' changes state, and while it waits it is made again and again: it goes without an idempotency key or session then.")
+        return attempt is not null && request.AgeMsMax != 0
+            ? CallReplies.InvalidArgument("wait-while", "wait-while", "A call cannot wait for a change and take an older state: leave out the maximum age, or what it waits for.")
             : null;
     }
 
@@ -241,6 +256,11 @@ internal sealed class CallRunner : IInvoker, IServiceReader
                 }
 
                 progress.Add(step, result);
+                if (result.IsKept)
+                {
+                    progress.CheckLease(step.Index, outcome, _groups.FindTimeMs(result));
+                }
+
                 run.Answer(outcome);
             }
 
@@ -267,4 +287,6 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     /// </summary>
     private static bool MustBeOrdered(OperationPlan plan, in StepCall step, in RequestIdentity identity) =>
         step.Invocation.Operation.Access == OperationAccess.Update || (identity.IsRepeatable && plan.Access == OperationAccess.Update);
+
+    private sealed record Description(Plan Plan, int Level, byte[] Json);
 }

@@ -12,6 +12,10 @@ namespace Csmr.Grains.Calls;
 /// Calls that wait for a change: for another answer than the one that the caller names (<see cref="InvocationRequest.WaitWhile"/>). Each try is an ordinary call, so the last answer
 /// promises what every answer does. The replicas say when to try again, sometimes too early. If they do not say it, the call tries again after a pause. Thread-safe.
 /// </summary>
+/// <remarks>
+/// The tries of a write with a key or session are numbered, and the number is a part of each try's identity. Try n + 1 is sent only after try n has changed nothing. So a
+/// repetition, at any gateway, goes through the kept answers of the same tries, and at most one try ever changes something.
+/// </remarks>
 /// <param name="groups">The way to the groups.</param>
 /// <param name="options">The bounds.</param>
 /// <param name="clock">Drives the pauses.</param>
@@ -106,7 +110,7 @@ internal sealed class WaitingCalls(GroupClient groups, GatewayOptions options, T
         source.CancelAfter(timeoutMs - Math.Min(TryMsMin, timeoutMs / 2));
         try
         {
-            return await TryAsync(request, call, since, deadline, source.Token);
+            return await TryAsync(request, call, since, deadline, source.Token, cancellationToken);
         }
         finally
         {
@@ -118,25 +122,38 @@ internal sealed class WaitingCalls(GroupClient groups, GatewayOptions options, T
     }
 
     private async Task<InvocationReply> TryAsync(
-        InvocationRequest request, Func<WaitingTry, ValueTask<InvocationReply>> call, long since, long deadline, CancellationToken over)
+        InvocationRequest request, Func<WaitingTry, ValueTask<InvocationReply>> call, long since, long deadline, CancellationToken over, CancellationToken cancellationToken)
     {
         InvocationReply? unwanted = null;
         Task? notice = null;
         var longestMs = 0L;
-        for (var vain = 0; ;)
+        for (var (vain, number) = (0, 0); ;)
         {
-            var (attempt, begunAt) = (new WaitingTry(deadline), Environment.TickCount64);
+            var (attempt, begunAt) = (new WaitingTry(deadline, number), Environment.TickCount64);
             var reply = await call(attempt);
             longestMs = Math.Max(longestMs, Environment.TickCount64 - begunAt);
             if (!attempt.HasWritten && IsNamed(request.WaitWhile!, reply, attempt))
             {
+                number++;
+                if (attempt.IsReplayed)
+                {
+                    // An earlier request has come at least so far. One of its later tries may have got something, so this answer must not be returned.
+                    unwanted = null;
+                    if (cancellationToken.IsCancellationRequested || Environment.TickCount64 >= deadline)
+                    {
+                        return CallReplies.EarlierTriesUnread();
+                    }
+
+                    continue;
+                }
+
                 unwanted = reply with { IsUnwanted = true };
                 _waiting[over] = (attempt, since);
             }
             else if (unwanted is null || !HasChangedNothing(reply, attempt))
             {
                 // The caller may have said until when the call may be executed.
-                return reply.Status == CallStatus.Expired ? unwanted ?? reply : reply;
+                return reply is { Status: CallStatus.Expired, Code: not CallReplies.Superseded } ? unwanted ?? reply : reply;
             }
 
             // A notice that has not come yet still counts, because it is also about the state that earlier tries touched.

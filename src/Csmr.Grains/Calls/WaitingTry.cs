@@ -12,13 +12,20 @@ internal readonly record struct TouchedState(GroupId Group, long Slot, byte[] In
 
 /// <summary>One try of a call that waits (<see cref="WaitingCalls"/>).</summary>
 /// <param name="deadline">When the call's time is over (<see cref="Environment.TickCount64"/>).</param>
-internal sealed class WaitingTry(long deadline)
+/// <param name="number">How many tries of the call have got the unwanted answer before.</param>
+internal sealed class WaitingTry(long deadline, int number)
 {
     private bool _isAtomic;
     private bool _takes;
 
     /// <summary>When the call's time is over.</summary>
     public long Deadline => deadline;
+
+    /// <summary>How many tries of the call have got the unwanted answer before.</summary>
+    public int Number => number;
+
+    /// <summary>Whether a group has answered with the result of an earlier request with the same identity.</summary>
+    public bool IsReplayed { get; set; }
 
     /// <summary>The state that its steps have touched. An atomic operation of several steps notes only the state that its arguments name.</summary>
     public List<TouchedState> Touched { get; } = [];

@@ -9,6 +9,9 @@ namespace Csmr.Grains.Groups;
 /// <param name="Keys">The keys that were moved, if previous groups may have executed an earlier try; else none.</param>
 internal sealed record CompositeRequest(IReadOnlyList<GroupId> Groups, Command Command, ResultRetention Retention, IReadOnlyCollection<PlannedKey> Keys)
 {
+    /// <inheritdoc cref="RequestIdentity.IsBrief"/>
+    public bool IsBrief { get; init; }
+
     /// <summary>Called when all groups have answered, if they may execute the command tentatively: with whether their tentative answers were final.</summary>
     public Action<bool>? Tried { get; init; }
 }

@@ -74,6 +74,9 @@ internal sealed class GroupClient : IDisposable
     /// <returns>The connection to it; null if the plan has no such group.</returns>
     public GroupConnection? Find(GroupId group) => _groups.GetValueOrDefault(group);
 
+    /// <summary>The time of the group that has given a result, in milliseconds.</summary>
+    public long FindTimeMs(in GroupResult result) => Find(result.Location.Group)?.TimeMs ?? 0;
+
     /// <summary>The packed invocation of a step, as its group takes it.</summary>
     /// <param name="step">The step.</param>
     /// <returns>The bytes.</returns>
@@ -103,7 +106,7 @@ internal sealed class GroupClient : IDisposable
             {
                 var packed = Pack(step);
                 if (isOrdered && step.Location.Epoch > 0 && identity.IsRepeatable
-                    && await Previous.FindResultAsync([FindKey(step)], identity.ToCommand(step.Index, packed), deadline, cancellationToken) is { } earlier)
+                    && await Previous.FindResultAsync([FindKey(step)], identity.ToCommand(step.Index, packed), identity.IsBrief, deadline, cancellationToken) is { } earlier)
                 {
                     return earlier;
                 }
@@ -206,7 +209,7 @@ internal sealed class GroupClient : IDisposable
                 return [.. request.Groups.Select(static group => GroupResult.OfUnknownGroup with { Location = KeyLocation.ForUnmoved(group) })];
             }
 
-            if (await Previous.FindResultAsync(request.Keys, request.Command, deadline, cancellationToken) is { } earlier)
+            if (await Previous.FindResultAsync(request.Keys, request.Command, request.IsBrief, deadline, cancellationToken) is { } earlier)
             {
                 return [.. request.Groups.Select(_ => earlier)];
             }

@@ -13,6 +13,12 @@ namespace Csmr.Grains.Groups;
 internal readonly record struct RequestIdentity(
     SessionId Session, long Sequence, long AcknowledgedBelow, long ExpiresAtMs, ResultRetention Retention, bool IsCallerSession, bool IsRepeatable)
 {
+    /// <summary>Whether the client repeats the call for a minute at most.</summary>
+    public bool IsBrief { get; init; }
+
+    /// <summary>The number in the id of the first step. Each try of a call that waits has its own numbers.</summary>
+    public int FirstStep { get; init; }
+
     /// <summary>The call's id, for people.</summary>
     public string Text => $"{Session}-{Sequence}";
 
@@ -21,5 +27,5 @@ internal readonly record struct RequestIdentity(
     /// <param name="invocation">The packed invocation.</param>
     /// <returns>The command.</returns>
     public Command ToCommand(int step, byte[] invocation) =>
-        new(new RequestId(Session, Sequence, step), ExpiresAtMs, AcknowledgedBelow, IsCallerSession, invocation);
+        new(new RequestId(Session, Sequence, FirstStep + step), ExpiresAtMs, AcknowledgedBelow, IsCallerSession, invocation);
 }

@@ -73,5 +73,5 @@ internal static class AdmissionControl
 
     private static bool IsAlwaysAdmitted(Command command) =>
         command.IsComposite || GatewaySession.IsOne(command.Id.Session)
-        || (command.IsCallerSession && command.Id.Sequence - command.AcknowledgedBelow < UnacknowledgedMax);
+        || ((command.IsCallerSession || command.AcknowledgedBelow > 0) && command.Id.Sequence - command.AcknowledgedBelow < UnacknowledgedMax);
 }

@@ -55,16 +55,8 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     /// <param name="answer">The answer.</param>
     /// <param name="timeMs">The entry time.</param>
     /// <returns>Whether its time is over.</returns>
-    public bool HasEnded(ReadOnlyMemory<byte> packed, Outcome answer, long timeMs)
-    {
-        if (factory.Level < Levels.AnswersEnd || answer.IsNegative || Read(packed, out _) is not { Operation: { HoldsUntil: { } field } operation })
-        {
-            return false;
-        }
-
-        var index = operation.Fields.TakeWhile(other => other.Name != field).Count();
-        return index < answer.Fields.Length && answer.Fields[index] is { Kind: ValueKind.Long } until && until.AsLong() <= timeMs;
-    }
+    public bool HasEnded(ReadOnlyMemory<byte> packed, Outcome answer, long timeMs) =>
+        factory.Level >= Levels.AnswersEnd && !answer.IsNegative && Read(packed, out _) is { } invocation && AnswerEnd.Find(invocation.Operation, answer) <= timeMs;
 
     /// <summary>Executes an invocation.</summary>
     /// <param name="packed">The packed invocation.</param>

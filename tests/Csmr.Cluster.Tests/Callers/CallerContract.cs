@@ -53,8 +53,6 @@ public abstract partial class CallerContract(string own)
 
     private IJobQueue Jobs => Client.Service<IJobQueue>("api");
 
-    protected abstract ICsmrCaller NewSession();
-
     [Fact]
     public async Task Values_AreReadAsTheyWereWritten()
     {
@@ -78,6 +76,9 @@ public abstract partial class CallerContract(string own)
 
         var foreign = await Assert.ThrowsAsync<CsmrInvalidCallException>(() => Client.InvokeAsync("get", new { key = "a" }, new CallOptions { Service = "nosuch" }, Stop));
         Assert.Equal(CallStatus.UnknownOperation, foreign.Status);
+        Assert.EndsWith("Service 'api' has it.", foreign.Message, StringComparison.Ordinal);
+        var misspelt = await Assert.ThrowsAsync<CsmrInvalidCallException>(() => Client.InvokeAsync("enqueu", cancellationToken: Stop));
+        Assert.EndsWith("Did you mean 'enqueue'?", misspelt.Message, StringComparison.Ordinal);
 
         var wrong = await Assert.ThrowsAsync<CsmrInvalidCallException>(() => Client.InvokeAsync("put", new { key = 1, value = 2 }, cancellationToken: Stop));
         Assert.Equal((CallStatus.InvalidArgument, Certainty.NotDone, "key"), (wrong.Status, wrong.Certainty, wrong.Argument));
@@ -89,9 +90,34 @@ public abstract partial class CallerContract(string own)
     }
 
     [Fact]
-    public async Task IdempotencyKey_ExecutesACallOnce()
+    public async Task Repetition_AfterTheEndOfItsLease_IsSuperseded()
     {
-        var once = new CallOptions { IdempotencyKey = $"{own}-\"once\\" };
+        var (single, both) = (new CallOptions { IdempotencyKey = $"{own}-single" }, new CallOptions { IdempotencyKey = $"{own}-both" });
+        await Locks.AcquireAsync($"{own}-e0", "anna", leaseSeconds: 1, single, Stop);
+        await Locks.AcquireAllAsync([$"{own}-e1", $"{own}-e2"], "anna", leaseSeconds: 1, both, Stop);
+        Assert.True((await Locks.AcquireAsync($"{own}-e2", "ben", leaseSeconds: 60, Patient, Stop)).IsHeld);
+
+        var ofSingle = await Assert.ThrowsAsync<CsmrInvalidCallException>(() => Locks.AcquireAsync($"{own}-e0", "anna", leaseSeconds: 1, single, Stop));
+        var ofBoth = await Assert.ThrowsAsync<CsmrInvalidCallException>(() => Locks.AcquireAllAsync([$"{own}-e1", $"{own}-e2"], "anna", leaseSeconds: 1, both, Stop));
+        Assert.Equal(("superseded", "superseded", Certainty.Done), (ofSingle.Code, ofBoth.Code, ofBoth.Certainty));
+    }
+
+    [Fact]
+    public async Task WaitingTake_WithAKey_GetsOneJob()
+    {
+        var (queue, once) = ($"{own}-keyed", Patient with { IdempotencyKey = $"{own}-keyed" });
+        var taking = Jobs.TakeAsync(queue, leaseSeconds: 600, once, Stop);
+        await Jobs.EnqueueAsync(queue, 1, cancellationToken: Stop);
+        await Jobs.EnqueueAsync(queue, 2, cancellationToken: Stop);
+        Assert.Equal((await taking)!.Token, (await Jobs.TakeAsync(queue, leaseSeconds: 600, once, Stop))!.Token);
+    }
+
+    [Theory]
+    [InlineData("\"once\\")]
+    [InlineData("order-ä 21601")]
+    public async Task IdempotencyKey_ExecutesACallOnce(string key)
+    {
+        var once = new CallOptions { IdempotencyKey = $"{own}-{key}" };
         var first = await Client.InvokeAsync("enqueue", new { queue = $"{own}-once", body = 1 }, once, Stop);
         var again = await Client.InvokeAsync("enqueue", new { queue = $"{own}-once", body = 1 }, once, Stop);
         Assert.Equal((false, true, first.ToString()), (first.IsReplayed, again.IsReplayed, again.ToString()));
@@ -191,7 +217,7 @@ public abstract partial class CallerContract(string own)
     [Fact]
     public async Task Session_OwnsItsLocks()
     {
-        var (mine, yours) = (NewSession(), NewSession());
+        var (mine, yours) = (Client.NewSession(), Client.NewSession());
         var grant = await mine.Service<ILockService>("api").AcquireAsync($"{own}-mine", leaseSeconds: 60, cancellationToken: Stop);
         Assert.Equal(grant.Token, (await mine.Service<ILockService>("api").AcquireAsync($"{own}-mine", leaseSeconds: 60, cancellationToken: Stop)).Token);
         Assert.False((await yours.Service<ILockService>("api").AcquireAsync($"{own}-mine", cancellationToken: Stop)).IsHeld);

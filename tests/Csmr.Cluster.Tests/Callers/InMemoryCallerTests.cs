@@ -68,10 +68,8 @@ public sealed class InMemoryCallerTests() : CallerContract("memory")
     {
         var failure = Assert.Throws<InvalidOperationException>(() => InMemoryCluster.FromText(Manifest.Replace("machine: kv", "machine: kvv", StringComparison.Ordinal)));
         Assert.Contains("manifest.yaml:6", failure.Message, StringComparison.Ordinal);
-        Assert.Contains("nosuch.yaml", Assert.Throws<InvalidOperationException>(() => InMemoryCluster.FromManifest("nosuch.yaml")).Message, StringComparison.Ordinal);
+        Assert.Contains(Path.GetFullPath("nosuch.yaml"), Assert.Throws<InvalidOperationException>(() => InMemoryCluster.FromManifest("nosuch.yaml")).Message, StringComparison.Ordinal);
     }
-
-    protected override ICsmrCaller NewSession() => _cluster.NewSession();
 
     private sealed class TurnedClock : TimeProvider
     {

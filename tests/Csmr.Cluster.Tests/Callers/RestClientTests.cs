@@ -19,10 +19,15 @@ public sealed class RestClientTests(ServedCluster shared)
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task AddCsmrRestClient_ReadsTheConfiguration()
+    [Theory]
+    [InlineData(false, "api")]
+    [InlineData(true, "")]
+    public async Task AddCsmrRestClient_ReadsTheConfiguration(bool isList, string service)
     {
-        var settings = new Dictionary<string, string?> { ["Csmr:Address"] = $"{FreeAddress()}, {shared.Address}", ["Csmr:Service"] = "api", ["Csmr:Timeout"] = "00:00:30" };
+        Dictionary<string, string?> settings = isList
+            ? new() { ["Csmr:Address:0"] = FreeAddress(), ["Csmr:Address:1"] = shared.Address.ToString() }
+            : new() { ["Csmr:Address"] = $"{FreeAddress()}, {shared.Address}" };
+        (settings["Csmr:Service"], settings["Csmr:Timeout"]) = (service, "00:00:30");
         var services = new ServiceCollection().AddSingleton<IConfiguration>(new ConfigurationBuilder().AddInMemoryCollection(settings).Build());
         services.AddCsmrRestClient();
         services.AddLogging().AddHealthChecks().AddCsmr();
@@ -50,13 +55,13 @@ public sealed class RestClientTests(ServedCluster shared)
     }
 
     [Fact]
-    public async Task Call_WhoseAnswerIsLost_IsRepeatedOnlyWithAKey()
+    public async Task Call_WhoseConnectionBreaks_IsRepeatedWithItsKey()
     {
         var keys = new List<string?>();
         await using var server = await StandIn.StartAsync(context =>
         {
             keys.Add(context.Request.Headers["Idempotency-Key"]);
-            if (keys.Count != 3)
+            if (keys.Count % 2 == 1)
             {
                 context.Abort();
                 return Task.CompletedTask;
@@ -66,10 +71,31 @@ public sealed class RestClientTests(ServedCluster shared)
         });
         await using var client = server.Connect();
         var store = client.Service<IKeyValueStore>();
-        var failure = await Assert.ThrowsAsync<CsmrOutcomeUnknownException>(() => store.PutAsync("a", 1, cancellationToken: Stop));
-        Assert.Equal(Certainty.Unknown, failure.Certainty);
+        Assert.Equal(7, await store.PutAsync("a", 1, cancellationToken: Stop));
         Assert.Equal(7, await store.PutAsync("a", 1, new CallOptions { IdempotencyKey = "order-7" }, Stop));
-        Assert.Equal([null, "\"order-7\"", "\"order-7\""], keys);
+        Assert.NotNull(keys[0]);
+        Assert.Equal([keys[0], keys[0], "\"order-7\"", "\"order-7\""], keys);
+    }
+
+    [Theory]
+    [InlineData(401, "unauthenticated")]
+    [InlineData(403, "forbidden")]
+    [InlineData(413, "too-large")]
+    public async Task Refusal_OfAProxy_HasTheCodeOfItsStatus(int status, string code)
+    {
+        await using var server = await StandIn.StartAsync(context => Results.StatusCode(status).ExecuteAsync(context));
+        await using var client = server.Connect();
+        Assert.Equal(code, (await Assert.ThrowsAsync<CsmrInvalidCallException>(() => client.InvokeAsync("put", cancellationToken: Stop))).Code);
+    }
+
+    [Fact]
+    public void Timeout_AsABareNumber_IsRefused()
+    {
+        var settings = new Dictionary<string, string?> { ["Csmr:Address"] = "http://a", ["Csmr:Timeout"] = "1" };
+        var services = new ServiceCollection().AddSingleton<IConfiguration>(new ConfigurationBuilder().AddInMemoryCollection(settings).Build());
+        services.AddCsmrRestClient();
+        using var provider = services.BuildServiceProvider();
+        Assert.Contains("Write 00:00:10", Assert.Throws<InvalidOperationException>(provider.GetRequiredService<ICsmrCaller>).Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -90,7 +116,10 @@ public sealed class RestClientTests(ServedCluster shared)
             return context.Response.WriteAsync(body);
         });
         await using var client = server.Connect();
-        var failure = await Assert.ThrowsAnyAsync<CsmrException>(() => client.InvokeAsync("put", cancellationToken: Stop));
+
+        // The pause is longer than the call's time, so the first answer decides.
+        var caller = new RetryingCaller(client.Caller.Transport, TimeSpan.FromSeconds(30), new RetryOptions { TryTimeout = TimeSpan.FromSeconds(30), PauseMin = TimeSpan.FromMinutes(2) }, TimeProvider.System);
+        var failure = await Assert.ThrowsAnyAsync<CsmrException>(() => caller.InvokeAsync("put", null, null, null, Stop));
         Assert.IsType(expected, failure);
         Assert.Contains(message, failure.Message, StringComparison.Ordinal);
         Assert.Equal("Bearer secret", access);

@@ -1,6 +1,7 @@
 using Csmr.Client;
 using Csmr.Client.Rest;
 using Csmr.Cluster.Tests.Gateway;
+using Csmr.Grains.Calls;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Csmr.Cluster.Tests.Callers;
@@ -11,8 +12,6 @@ namespace Csmr.Cluster.Tests.Callers;
 public sealed class OrleansCallerTests(ServedCluster shared) : CallerContract("orleans")
 {
     protected override ICsmrCaller Client => shared.Orleans;
-
-    protected override ICsmrCaller NewSession() => shared.Orleans.NewSession();
 }
 
 /// <summary>The client over REST keeps the contract.</summary>
@@ -21,16 +20,17 @@ public sealed class OrleansCallerTests(ServedCluster shared) : CallerContract("o
 public sealed class RestCallerTests(ServedCluster shared) : CallerContract("rest")
 {
     protected override ICsmrCaller Client => shared.Rest;
-
-    protected override ICsmrCaller NewSession() => shared.Rest.NewSession();
 }
 
 /// <summary>One cluster with a web server, and both clients.</summary>
 [CollectionDefinition(nameof(ServedCluster))]
 public sealed class ServedCluster : ICollectionFixture<ServedCluster>, IAsyncLifetime
 {
-    private SiloCluster _cluster = null!;
     private RestHost _host = null!;
+
+    internal SiloCluster Cluster { get; private set; } = null!;
+
+    internal CallRunner Runner => Cluster.ServicesOf("gateway").GetRequiredService<CallRunner>();
 
     internal CsmrClient Orleans { get; private set; } = null!;
 
@@ -41,9 +41,9 @@ public sealed class ServedCluster : ICollectionFixture<ServedCluster>, IAsyncLif
 
     public async ValueTask InitializeAsync()
     {
-        _cluster = await SiloCluster.StartAsync(SamplePlan.OfText(CallerContract.Manifest));
-        _host = await RestHost.OverAsync(_cluster);
-        Orleans = new CsmrClient(_cluster.ServicesOf("gateway").GetRequiredService<IClusterClient>());
+        Cluster = await SiloCluster.StartAsync(SamplePlan.OfText(CallerContract.Manifest));
+        _host = await RestHost.OverAsync(Cluster);
+        Orleans = new CsmrClient(Cluster.ServicesOf("gateway").GetRequiredService<IClusterClient>());
         Rest = new CsmrRestClient(new CsmrRestClientOptions { Address = Address.ToString() });
     }
 
@@ -52,6 +52,6 @@ public sealed class ServedCluster : ICollectionFixture<ServedCluster>, IAsyncLif
         await Rest.DisposeAsync();
         await Orleans.DisposeAsync();
         await _host.DisposeAsync();
-        await _cluster.DisposeAsync();
+        await Cluster.DisposeAsync();
     }
 }

@@ -270,12 +270,10 @@ public sealed class WaitingCallTests(WaitingCallTests.Shared shared) : IClassFix
         Assert.All(await Task.WhenAll(waiting), static answer => Assert.True(answer is { Status: CallStatus.Done, IsUnwanted: true } or { Status: CallStatus.OutcomeUnknown }, answer.Message));
     }
 
-    [Theory]
-    [InlineData("put", """{"key": "a", "value": 1}""", "key", 0)]
-    [InlineData("get", """{"key": "a"}""", null, 5)]
-    public async Task Wait_ThatCannotBe_IsRefused(string operation, string arguments, string? key, int ageMsMax)
+    [Fact]
+    public async Task Wait_ForAnOlderState_IsRefused()
     {
-        var reply = await shared.Cluster.CallAsync(operation, arguments, key, ageMsMax: ageMsMax, waitWhile: AnswerTag.None);
+        var reply = await shared.Cluster.CallAsync("get", """{"key": "a"}""", ageMsMax: 5, waitWhile: AnswerTag.None);
         Assert.Equal((CallStatus.InvalidArgument, Certainty.NotDone, "wait-while"), (reply.Status, reply.Certainty, reply.Argument));
     }
 

@@ -20,7 +20,7 @@ public sealed class WaitingTryTests
         var definition = ShippedMachines.Catalog.Find(machine)!.Definition.Find(operation)!;
         var invocation = new Invocation(definition, new Value[definition.Parameters.Count]);
         var step = new StepCall(0, null!, KeyLocation.ForUnmoved(new GroupId("g")), invocation);
-        var attempt = new WaitingTry(deadline: 0);
+        var attempt = new WaitingTry(deadline: 0, number: 0);
         attempt.Note(step, new GroupResult(GroupResultKind.Answered) { Slot = new Slot(1), IsOrdered = true });
         Assert.Equal(standsInRow, attempt.StandsInRow);
 

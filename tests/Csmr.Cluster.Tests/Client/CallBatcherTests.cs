@@ -107,7 +107,8 @@ public sealed class CallBatcherTests
 
     private static async Task FailAllAsync(BrokenProxy proxy)
     {
-        await using var client = new CsmrClient(proxy, TimeSpan.FromMinutes(2), TimeProvider.System);
+        // The pause is longer than a call's time, so each call has one attempt.
+        await using var client = new CsmrClient(_ => proxy, TimeSpan.FromMinutes(2), TimeProvider.System, new RetryOptions { TryTimeout = Limit, PauseMin = TimeSpan.FromHours(1) });
         for (var round = 0; proxy.Failed.IsEmpty && round < 1000; round++)
         {
             foreach (var call in Enumerable.Range(0, Calls).Select(_ => client.InvokeAsync("put")).ToArray())

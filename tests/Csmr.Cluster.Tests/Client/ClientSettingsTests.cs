@@ -36,6 +36,7 @@ public sealed class ClientSettingsTests
     [InlineData("Csmr:Gateways:0", "localhost:70000", "Csmr:Gateways:0 is 'localhost:70000'")]
     [InlineData("Csmr:Gateways:0", "::1:30000", "Csmr:Gateways:0 is '::1:30000'")]
     [InlineData("Csmr:Timeout", "10", "Csmr:Timeout is 10.00:00:00")]
+    [InlineData("Csmr:Timeout", "1", "Csmr:Timeout is 1, which means days")]
     [InlineData("Csmr:Timeout", "0", "Csmr:Timeout is 00:00:00")]
     [InlineData("Csmr:CloseTimeout", "-1", "Csmr:CloseTimeout is -1.00:00:00")]
     public void Setting_ThatIsWrong_IsRefusedWithItsPlace(string place, string value, string expected)

@@ -95,14 +95,6 @@ public sealed class ConnectedClientTests(HealthyCluster healthy) : IClassFixture
     }
 
     [Fact]
-    public async Task Update_InASession_CannotWait()
-    {
-        await using var client = await ConnectAsync();
-        var refused = await Assert.ThrowsAsync<CsmrInvalidCallException>(() => client.NewSession().InvokeAsync("append", new { entry = 1 }, new CallOptions { WaitWhile = AnswerTag.None }));
-        Assert.Equal("wait-while", refused.Argument);
-    }
-
-    [Fact]
     public async Task WithinASilo_TheSilosOwnClusterClient_Serves()
     {
         await using var client = new CsmrClient(_cluster.ServicesOf("gateway").GetRequiredService<IClusterClient>());
@@ -146,16 +138,15 @@ public sealed class ConnectedClientTests(HealthyCluster healthy) : IClassFixture
 
         // Without a leader the gateway waits as long as it may.
         await Task.WhenAll(Plans.Nodes[1..].Select(cluster.KillSiloAsync));
-        var patient = new CallOptions { Timeout = TimeSpan.FromMinutes(10) };
-        var sent = client.InvokeAsync("put", new { key = "a", value = 2 }, patient);
-        var read = client.InvokeAsync("get", new { key = "a" }, patient);
+        var sent = client.Caller.Transport.Send(new Call("put", """{"key": "a", "value": 2}"""u8.ToArray(), new CallOptions()), TimeSpan.FromMinutes(1));
+        var read = client.InvokeAsync("get", new { key = "a" }, new CallOptions { Timeout = TimeSpan.FromMinutes(10) });
         await cluster.KillSiloAsync("gateway");
-        var thrown = await Assert.ThrowsAsync<CsmrOutcomeUnknownException>(() => sent);
-        Assert.IsNotType<TimeoutException>(thrown.InnerException);
+        Assert.Equal(Certainty.Unknown, (await sent.Answer.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken)).Failure!.Certainty);
         Assert.Equal(Certainty.NotDone, (await Assert.ThrowsAsync<CsmrUnavailableException>(() => read)).Certainty);
         foreach (var caller in new ICsmrCaller[] { client, client.NewSession() })
         {
-            var notSent = await Assert.ThrowsAsync<CsmrUnavailableException>(() => caller.InvokeAsync("put", new { key = "a", value = 3 }));
+            var brief = new CallOptions { Timeout = TimeSpan.FromSeconds(1) };
+            var notSent = await Assert.ThrowsAsync<CsmrUnavailableException>(() => caller.InvokeAsync("put", new { key = "a", value = 3 }, brief));
             Assert.Equal(Certainty.NotDone, notSent.Certainty);
         }
     }

@@ -58,10 +58,10 @@ public sealed class ConnectionWatchTests : IDisposable
         var line = new Line(_watch, removal.Task);
         var closing = line.DisposeAsync();
         await Until.TrueAsync(() => _watch.HasOnlyEnded, "the end is seen");
-        await using var sender = new CallSender(static () => new FakeProxy(), references: null, _watch, TimeProvider.System);
+        var transport = new OrleansTransport(static _ => new FakeProxy(), references: null, _watch);
 
-        var request = new InvocationRequest { Operation = "put", Arguments = "{}"u8.ToArray() };
-        await Assert.ThrowsAsync<NotSentException>(() => sender.SendAtOnceAsync(request, TimeSpan.FromMinutes(1), null, CancellationToken.None));
+        var attempt = await transport.Send(new Call("put", "{}"u8.ToArray(), new CallOptions()), TimeSpan.FromMinutes(1)).Answer;
+        Assert.Equal((false, Certainty.NotDone), (attempt.IsSent, attempt.Failure!.Certainty));
         removal.SetResult();
         await closing;
         Assert.False(_watch.HasOnlyEnded);

@@ -7,7 +7,7 @@ using Csmr.Server.Hosting;
 
 namespace Csmr.Cluster.Tests.Client;
 
-/// <summary>A client sends a call once and says how it ended.</summary>
+/// <summary>A client sends a call and says how it ended.</summary>
 public sealed class CsmrClientTests : IAsyncDisposable
 {
     private readonly FakeProxy _proxy = new();
@@ -51,7 +51,8 @@ public sealed class CsmrClientTests : IAsyncDisposable
     [Fact]
     public async Task Invoke_Options_ReachTheRequest()
     {
-        await _client.InvokeAsync("get", null, new CallOptions { IdempotencyKey = "k", Service = "api", Timeout = TimeSpan.FromMilliseconds(250) });
+        await using var client = new CsmrClient(_proxy, TimeSpan.FromSeconds(20), new SteppedTime());
+        await client.InvokeAsync("get", null, new CallOptions { IdempotencyKey = "k", Service = "api", Timeout = TimeSpan.FromMilliseconds(250) });
         Assert.True(_proxy.Requests.TryDequeue(out var request));
         Assert.Equal(("get", "api", "k", 250, null), (request.Operation, request.Service, request.IdempotencyKey, request.TimeoutMs, request.Session));
         Assert.Equal("{}", Encoding.UTF8.GetString(request.Arguments));
@@ -110,9 +111,10 @@ public sealed class CsmrClientTests : IAsyncDisposable
     public async Task Invoke_EachStatus_HasItsException(CallStatus status, Certainty certainty, Type type)
     {
         _proxy.Otherwise = _ => Task.FromResult(FakeProxy.Failed(status, certainty, retryAfterMs: 200));
-        var thrown = await Assert.ThrowsAnyAsync<CsmrException>(() => _client.InvokeAsync("put"));
+        var thrown = await Assert.ThrowsAnyAsync<CsmrException>(() => WithOneAttempt().InvokeAsync("put", null, new CallOptions { IdempotencyKey = "k" }));
         Assert.IsType(type, thrown);
-        Assert.Equal((status, certainty, "some.code", "what to do", "r-1"), (thrown.Status, thrown.Certainty, thrown.Code, thrown.Message, thrown.RequestId));
+        Assert.Equal((status, certainty, "some.code", "r-1"), (thrown.Status, thrown.Certainty, thrown.Code, thrown.RequestId));
+        Assert.EndsWith("what to do", thrown.Message, StringComparison.Ordinal);
         Assert.Equal(thrown is CsmrInvalidCallException ? "key" : null, thrown.Argument);
         Assert.Equal(thrown is CsmrUnavailableException ? TimeSpan.FromMilliseconds(200) : null, thrown.RetryAfter);
         Assert.Single(_proxy.Requests);
@@ -132,7 +134,7 @@ public sealed class CsmrClientTests : IAsyncDisposable
     public async Task Invoke_ConnectionBreaks_IsOfUnknownOutcome()
     {
         _proxy.Otherwise = static _ => throw new IOException("gone");
-        var thrown = await Assert.ThrowsAsync<CsmrOutcomeUnknownException>(() => _client.InvokeAsync("put"));
+        var thrown = await Assert.ThrowsAsync<CsmrOutcomeUnknownException>(() => WithOneAttempt().InvokeAsync("put"));
         Assert.IsType<IOException>(thrown.InnerException);
     }
 
@@ -217,4 +219,7 @@ public sealed class CsmrClientTests : IAsyncDisposable
         Assert.Contains($"'csmr' was reached at {nowhere}", thrown.Message, StringComparison.Ordinal);
         Assert.Contains("ConnectionRefused", thrown.Message, StringComparison.Ordinal);
     }
+
+    // The pause is longer than the call's time.
+    private CsmrClient WithOneAttempt() => new(_ => _proxy, TimeSpan.FromSeconds(20), TimeProvider.System, new RetryOptions { PauseMin = TimeSpan.FromMinutes(2) });
 }

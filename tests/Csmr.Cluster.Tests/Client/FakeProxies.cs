@@ -9,7 +9,7 @@ using Csmr.Services;
 namespace Csmr.Cluster.Tests.Client;
 
 /// <summary>
-/// Stands for a cluster that keeps results by session and sequence, and for a way there that loses what a test wants lost.
+/// Stands for a cluster that keeps results by key or session and sequence, and for a way there that loses what a test wants lost.
 /// </summary>
 internal sealed class FakeProxy : IProxyGrain, IInvoker
 {
@@ -59,7 +59,7 @@ internal sealed class FakeProxy : IProxyGrain, IInvoker
     public InvocationReply Execute(InvocationRequest request)
     {
         var isReplayed = true;
-        var number = _kept.GetOrAdd((request.Session ?? Guid.NewGuid().ToString(), request.Sequence), _ =>
+        var number = _kept.GetOrAdd((request.IdempotencyKey ?? request.Session ?? Guid.NewGuid().ToString(), request.Sequence), _ =>
         {
             isReplayed = false;
             return Interlocked.Increment(ref _executions);

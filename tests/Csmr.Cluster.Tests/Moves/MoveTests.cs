@@ -185,6 +185,7 @@ public sealed class MoveTests
                     return asked.SequenceEqual(groups.Previous.Find([new PlannedKey(store, "k")]));
                 },
                 $"asked are {string.Join(' ', asked)}");
+            Assert.Empty(groups.Previous.Find([new PlannedKey(store, "k")], isBrief: true));
             if (asked is [var only] && only == gone)
             {
                 // Whoever cannot be asked is named: not the group that has the key now.

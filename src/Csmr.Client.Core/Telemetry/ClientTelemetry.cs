@@ -56,7 +56,7 @@ internal static class ClientTelemetry
                 OperationCanceledException => "Canceled",
                 _ => nameof(CallStatus.InvalidArgument),
             };
-            span?.SetStatus(ActivityStatusCode.Error, problem.Message);
+            span?.SetStatus(ActivityStatusCode.Error, problem.Message).SetTag("error.type", problem is CsmrException { Code.Length: > 0 } coded ? coded.Code : problem.GetType().FullName);
             throw;
         }
         finally

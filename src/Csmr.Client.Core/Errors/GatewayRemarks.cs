@@ -1,0 +1,9 @@
+namespace Csmr.Client;
+
+/// <summary>Sentences that a gateway adds to its answers, and that a client removes.</summary>
+internal static class GatewayRemarks
+{
+    /// <summary>For callers that repeat calls themselves. A client knows all its attempts, and says so in <see cref="CsmrException.Certainty"/>.</summary>
+    public const string OnlyLastAttempt =
+        "If an earlier attempt with the same key (or sequence) had an unknown outcome, this answer does not settle it: that attempt may have been executed, so do not repeat the call with a new key.";
+}

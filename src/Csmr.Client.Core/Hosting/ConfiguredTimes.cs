@@ -1,0 +1,17 @@
+using Microsoft.Extensions.Configuration;
+
+namespace Csmr.Client.Hosting;
+
+/// <summary>Checks the times in a section of the application's configuration.</summary>
+internal static class ConfiguredTimes
+{
+    private static readonly string[] Names = ["Timeout", "TryTimeout", "CloseTimeout"];
+
+    /// <summary>Finds times that are written as a bare number. The configuration would read <c>1</c> as one day.</summary>
+    /// <returns>A sentence for each one.</returns>
+    public static IEnumerable<string> FindBareNumbers(IConfigurationSection section) =>
+        from name in Names
+        let text = section[name]?.Trim()
+        where long.TryParse(text, out var days) && days != 0
+        select $"{section.Path}:{name} is {text}, which means days (days.hours:minutes:seconds). Write 00:00:10 for ten seconds.";
+}

@@ -1,0 +1,36 @@
+using System.Collections.Concurrent;
+
+namespace Csmr.Client;
+
+/// <summary>
+/// The idempotency keys that a client gives to calls without an identity. One call at a time has a key. The next call uses the key with the next number, so a
+/// group keeps one answer for each key, however many calls there are. Thread-safe.
+/// </summary>
+/// <param name="cluster">Knows whether all gateways take numbered keys. Otherwise each call gets a new key.</param>
+internal sealed class OwnKeys(KnownCluster cluster)
+{
+    private readonly ConcurrentStack<(string Key, long Sequence)> _free = new();
+
+    /// <summary>Gives a call an identity that no other call has.</summary>
+    public Call Name(Call call)
+    {
+        if (!cluster.TakesNumberedKeys)
+        {
+            return call with { Key = NewKey(), Sequence = 0 };
+        }
+
+        var (key, last) = _free.TryPop(out var free) ? free : (NewKey(), 0);
+        return call with { Key = key, Sequence = last + 1 };
+    }
+
+    /// <summary>The outcome of a call is known, so its answer need not be kept.</summary>
+    public void Free(Call call)
+    {
+        if (call is { Key: { } key, Sequence: > 0 })
+        {
+            _free.Push((key, call.Sequence));
+        }
+    }
+
+    private static string NewKey() => Guid.NewGuid().ToString("N");
+}

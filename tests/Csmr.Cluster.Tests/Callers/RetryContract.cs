@@ -1,0 +1,206 @@
+using Csmr.Client;
+using Csmr.Client.Rest;
+using Csmr.Cluster.Tests.Client;
+using Csmr.Cluster.Tests.Gateway;
+
+namespace Csmr.Cluster.Tests.Callers;
+
+/// <summary>How every client retries: the same failures, over each transport. The two gateways stand for one cluster.</summary>
+public abstract class RetryContract
+{
+    private const string Description = """{"numberedKeys":true,"operations":[{"name":"get","access":"read","steps":[{}]}]}""";
+
+    private static readonly CallOptions Waiting = new() { WaitWhile = AnswerTag.None, Timeout = TimeSpan.FromMinutes(1) };
+
+    private protected static TimeSpan TryTimeout { get; } = TimeSpan.FromMilliseconds(100);
+
+    private protected static TimeSpan Timeout { get; } = TimeSpan.FromMinutes(1);
+
+    private protected FakeProxy First { get; } = new() { Description = Description };
+
+    private protected FakeProxy Second { get; } = new() { Description = Description };
+
+    private protected abstract ICsmrCaller Client { get; }
+
+    private protected abstract RetryingCaller Caller { get; }
+
+    private InvocationRequest[] Requests => [.. First.Requests, .. Second.Requests];
+
+    [Theory]
+    [InlineData("get", false)]
+    [InlineData("put", false)]
+    [InlineData("put", true)]
+    public async Task Call_AtAFrozenGateway_GoesToTheNextOne(string operation, bool isSession)
+    {
+        First.Otherwise = static _ => new TaskCompletionSource<InvocationReply>().Task;
+        await (isSession ? Client.NewSession() : Client).InvokeAsync(operation);
+        Assert.Equal(1, Second.Executions);
+    }
+
+    [Theory]
+    [InlineData("get")]
+    [InlineData("put")]
+    public async Task Call_AtAGatewayThatIsCutOff_GoesToTheNextOne(string operation)
+    {
+        First.Otherwise = static _ => Task.FromResult(FakeProxy.Failed(CallStatus.Unavailable, Certainty.NotDone, retryAfterMs: 1000));
+        await Client.InvokeAsync(operation);
+        Assert.Equal(1, Second.Executions);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("order-ä 21601")]
+    public async Task Write_WhoseAnswerIsLost_IsExecutedOnce(string? key)
+    {
+        First.Otherwise = request =>
+        {
+            Second.Execute(request);
+            return Task.FromResult(FakeProxy.Failed(CallStatus.OutcomeUnknown, Certainty.Unknown));
+        };
+        var answer = await Client.InvokeAsync("put", null, new CallOptions { IdempotencyKey = key });
+        Assert.Equal((1, true), (Second.Executions, answer.IsReplayed));
+    }
+
+    /// <summary>Each attempt is answered only after the next one was sent.</summary>
+    [Theory]
+    [InlineData("get")]
+    [InlineData("put")]
+    public async Task Answer_ThatComesAfterItsAttemptsTime_Counts(string operation)
+    {
+        Action? answerEarlier = null;
+        First.Otherwise = Second.Otherwise = request =>
+        {
+            var answer = new TaskCompletionSource<InvocationReply>(TaskCreationOptions.RunContinuationsAsynchronously);
+            Interlocked.Exchange(ref answerEarlier, () => answer.SetResult(Second.Execute(request)))?.Invoke();
+            return answer.Task;
+        };
+        await Client.InvokeAsync(operation);
+        Assert.Equal([100, 200], Requests.Select(static request => request.TimeoutMs).Order().Take(2));
+    }
+
+    [Fact]
+    public async Task Write_ThatIsLostAndThenTurnedAway_IsNeverCalledNotDone()
+    {
+        First.Script.Enqueue(static _ => Task.FromResult(FakeProxy.Failed(CallStatus.OutcomeUnknown, Certainty.Unknown)));
+        First.Otherwise = Second.Otherwise = static _ => Task.FromResult(FakeProxy.Failed(CallStatus.InvalidArgument, Certainty.NotDone));
+        Assert.Equal(Certainty.Unknown, (await Assert.ThrowsAsync<CsmrInvalidCallException>(() => Client.InvokeAsync("put"))).Certainty);
+    }
+
+    [Fact]
+    public async Task PlainWrite_AtAnOverloadedGroup_FailsAtOnce()
+    {
+        First.Otherwise = Second.Otherwise = static _ => Task.FromResult(FakeProxy.Failed(CallStatus.Overloaded, Certainty.NotDone, retryAfterMs: 200));
+        var failure = await Assert.ThrowsAsync<CsmrUnavailableException>(() => Client.InvokeAsync("put"));
+        Assert.Equal((Certainty.NotDone, "what to do", TimeSpan.FromMilliseconds(200)), (failure.Certainty, failure.Message, failure.RetryAfter));
+    }
+
+    [Fact]
+    public async Task Writes_OneAfterTheOther_ShareANumberedKey_AndReadsHaveNone()
+    {
+        await LearnAsync();
+        await Client.InvokeAsync("put");
+        await Client.InvokeAsync("get");
+        await Client.InvokeAsync("put");
+        var puts = Requests.Where(static request => request.Operation == "put").ToArray();
+        Assert.Single(puts.Select(static request => request.IdempotencyKey).Distinct());
+        Assert.Equal([1L, 2L], puts.Select(static request => request.Sequence).Distinct().Order());
+        Assert.All(Requests.Except(puts), static request => Assert.Null(request.IdempotencyKey));
+    }
+
+    [Fact]
+    public async Task Writes_ToAnOlderCluster_HaveKeysOfTheirOwn()
+    {
+        await LearnAsync();
+        First.Description = Second.Description = """{"operations":[]}""";
+        First.Otherwise = Second.Otherwise = request => Task.FromResult(
+            request.Sequence > 0 ? FakeProxy.Failed(CallStatus.InvalidArgument, Certainty.NotDone) with { Argument = "idempotency-key" } : Second.Execute(request));
+        await Client.InvokeAsync("put");
+        await Client.InvokeAsync("put");
+        Assert.Equal(2, Second.Executions);
+    }
+
+    [Fact]
+    public async Task WaitingWrite_AtAnOlderGateway_GoesWithoutAKey()
+    {
+        First.Otherwise = Second.Otherwise = request => Task.FromResult(
+            request.IdempotencyKey is null ? Second.Execute(request) : FakeProxy.Failed(CallStatus.InvalidArgument, Certainty.NotDone) with { Code = "wait-while" });
+        await Client.InvokeAsync("put", null, Waiting);
+        Assert.Equal(1, Second.Executions);
+    }
+
+    /// <summary>Without an expiry, a full group keeps the answer for 90 s only.</summary>
+    [Theory]
+    [InlineData(60, false)]
+    [InlineData(61, true)]
+    public async Task CallWithAKey_ThatMayBeRepeatedForLong_HasAnExpiry(int seconds, bool hasExpiry)
+    {
+        await Client.InvokeAsync("put", null, new CallOptions { IdempotencyKey = "k", Timeout = TimeSpan.FromSeconds(seconds) });
+        Assert.Equal(hasExpiry, Requests[0].ExpiresAtMs > DateTimeOffset.UtcNow.AddMinutes(50).ToUnixTimeMilliseconds());
+    }
+
+    private Task LearnAsync()
+    {
+        Caller.Cluster.Learn();
+        return Until.TrueAsync(() => Caller.Cluster.TakesNumberedKeys, "the client knows the cluster");
+    }
+}
+
+/// <summary>The client over Orleans keeps the contract.</summary>
+public sealed class OrleansRetryTests : RetryContract, IAsyncDisposable
+{
+    private readonly CsmrClient _client;
+
+    public OrleansRetryTests() => _client = new CsmrClient(key => key % 2 == 0 ? First : Second, Timeout, TimeProvider.System, new RetryOptions { TryTimeout = TryTimeout });
+
+    private protected override ICsmrCaller Client => _client;
+
+    private protected override RetryingCaller Caller => _client.Caller;
+
+    public ValueTask DisposeAsync() => _client.DisposeAsync();
+
+    /// <summary>A later repetition could find the first answer gone, and be executed again.</summary>
+    [Fact]
+    public async Task PlainWrite_WithoutAnAnswer_IsRepeatedForAMinuteAtMost()
+    {
+        var time = new SteppedTime();
+        First.Otherwise = request =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(request.TimeoutMs));
+            return Task.FromResult(FakeProxy.Failed(CallStatus.OutcomeUnknown, Certainty.Unknown));
+        };
+        await using var client = new CsmrClient(First, TimeSpan.FromHours(1), time);
+        await Assert.ThrowsAsync<CsmrOutcomeUnknownException>(() => client.InvokeAsync("put"));
+        Assert.Equal([3_000, 6_000, 12_000, 24_000, 15_000], First.Requests.Select(static request => request.TimeoutMs));
+    }
+}
+
+/// <summary>The client over REST keeps the contract.</summary>
+public sealed class RestRetryTests : RetryContract, IAsyncLifetime
+{
+    private RestHost[] _hosts = [];
+    private CsmrRestClient _client = null!;
+
+    private protected override ICsmrCaller Client => _client;
+
+    private protected override RetryingCaller Caller => _client.Caller;
+
+    public async ValueTask InitializeAsync()
+    {
+        _hosts = [new RestHost { OtherInvoker = First }, new RestHost { OtherInvoker = Second }];
+        foreach (var host in _hosts)
+        {
+            await host.InitializeAsync();
+        }
+
+        _client = new CsmrRestClient(new CsmrRestClientOptions { Address = string.Join(',', _hosts.Select(static host => host.Http.BaseAddress)), Timeout = Timeout, TryTimeout = TryTimeout });
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _client.DisposeAsync();
+        foreach (var host in _hosts)
+        {
+            await host.DisposeAsync();
+        }
+    }
+}
