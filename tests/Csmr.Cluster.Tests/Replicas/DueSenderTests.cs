@@ -23,6 +23,6 @@ public sealed class DueSenderTests
             TimeProvider.System);
         sender.Tick();
         await Until.TrueAsync(() => sent.Count >= 2, "the second update is sent");
-        Assert.Equal([1, 2], sent);
+        Assert.Equal(new byte[] { 1, 2 }, sent.ToArray());
     }
 }
