@@ -151,6 +151,31 @@ public sealed class ConnectedClientTests(HealthyCluster healthy) : IClassFixture
         }
     }
 
+    /// <summary>The silo that gets the first call executes it, and never answers. Its connection stays open.</summary>
+    [Fact]
+    public async Task Write_AtAFrozenGateway_IsAnsweredByAnotherOne()
+    {
+        string? frozen = null;
+        await using var cluster = await SiloCluster.StartAsync(Plans.Store(), silo => silo.AddIncomingGrainCallFilter(async context =>
+        {
+            await context.Invoke();
+            var name = context.TargetContext.ActivationServices.GetRequiredService<ILocalSiloDetails>().Name;
+            if (context.Result is InvocationReply && (Interlocked.CompareExchange(ref frozen, name, null) ?? name) == name)
+            {
+                await new TaskCompletionSource().Task.WaitAsync(context.TargetContext.ActivationServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
+            }
+        }));
+        await using var client = await CsmrClient.ConnectAsync(new CsmrClientOptions
+        {
+            ClusterId = cluster.Plan.Name,
+            Gateways = [.. Plans.Nodes[..2].Select(node => new IPEndPoint(IPAddress.Loopback, cluster.NodeOf(node).Settings.GatewayPort))],
+            Timeout = TimeSpan.FromMinutes(1),
+            TryTimeout = TimeSpan.FromMilliseconds(300),
+        });
+        Assert.Equal(1, (await client.InvokeAsync("append", new { entry = 1 })).ResultAs<int>());
+        Assert.Equal(2, (await client.InvokeAsync("append", new { entry = 2 })).ResultAs<int>());
+    }
+
     /// <summary>A container makes its singletons before the application's cluster client is connected.</summary>
     [Fact]
     public async Task Client_OfAClusterClientThatIsNotConnectedYet_CallsWhenItIs()

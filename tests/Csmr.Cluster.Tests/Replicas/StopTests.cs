@@ -59,14 +59,14 @@ public sealed class StopTests(HealthyCluster healthy) : IClassFixture<HealthyClu
             Gateways = [new IPEndPoint(IPAddress.Loopback, cluster.NodeOf("gateway").Settings.GatewayPort)],
         });
         await Task.WhenAll(Plans.Nodes[1..].Select(cluster.KillSiloAsync));
-        var call = client.InvokeAsync("put", new { key = "a", value = 1 }, new CallOptions { Timeout = TimeSpan.FromMinutes(1) });
+        var call = client.Caller.Transport.Send(new Call("put", """{"key": "a", "value": 1}"""u8.ToArray(), new CallOptions()), TimeSpan.FromMinutes(1));
         await arrived.Task.WaitAsync(TimeSpan.FromMinutes(1));
         await (isOrdered ? cluster.StopSiloAsync("gateway") : cluster.KillSiloAsync("gateway"));
         if (isOrdered)
         {
-            var failure = await Assert.ThrowsAnyAsync<CsmrException>(() => call);
+            var failure = (await call.Answer).Failure!;
             Assert.Contains(failure.Status, new[] { CallStatus.Unavailable, CallStatus.OutcomeUnknown });
-            Assert.Null(failure.InnerException); // it is the gateway's answer
+            Assert.Null(failure.Cause); // it is the gateway's answer
         }
     }
 
