@@ -91,6 +91,15 @@ public static class Levels
     /// <summary>All gateways take an idempotency key with a number. No replica answers differently for it.</summary>
     public const int NumberedKeys = 8;
 
+    /// <summary>A schedule stores no time that is not after its last run.</summary>
+    public const int RunsGoForward = 8;
+
+    /// <summary>A schedule keeps its runs if its expression or its zone is sent in another spelling.</summary>
+    public const int SchedulesCompareMeanings = 8;
+
+    /// <summary>With <c>missed: skip</c>, a run that is too late gets no further attempt.</summary>
+    public const int SkipsLateAttempts = 8;
+
     /// <summary>A call that is executed behind a restore, in the same log entry, keeps its answer for repetitions.</summary>
     public const int RestoreSplitsEntry = 8;
 }

@@ -1,5 +1,3 @@
-using Csmr.Services.Leases;
-
 namespace Csmr.Services.Schedules;
 
 /// <summary>The rule for times at which no worker took a run. The numbers are stored.</summary>
@@ -46,9 +44,6 @@ internal sealed record Schedule(string Cron, string Zone, Value Body, MissedRuns
 
     /// <summary>From when a worker can take the run.</summary>
     public long ReadyAtMs => DueMs == 0 ? long.MaxValue : Math.Max(DueMs, UntilMs);
-
-    /// <summary>From when the leader has to compute a time: there is none, or the run is too late.</summary>
-    public long PlanAtMs => DueMs == 0 ? UntilMs : Missed == MissedRuns.Skip && Attempts == 0 ? LeaseTime.After(GraceSeconds, DueMs) : long.MaxValue;
 
     /// <summary>All that the next time depends on. The leader sends it back with the time.</summary>
     public string Basis => $"{AfterMs} {(int)Missed} {GraceSeconds} {Zone.Length} {Zone} {Cron}";

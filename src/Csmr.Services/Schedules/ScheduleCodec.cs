@@ -25,9 +25,10 @@ internal static class ScheduleCodec
 
     /// <summary>Reads a snapshot.</summary>
     /// <exception cref="WireFormatException">The bytes are not a snapshot.</exception>
-    public static ScheduleState Read(ReadOnlyMemory<byte> snapshot)
+    public static ScheduleState Read(ReadOnlyMemory<byte> snapshot, int machineVersion)
     {
         var (reader, state) = (new WireReader(snapshot), new ScheduleState());
+        state.Raise(machineVersion);
         SnapshotFormat.Require(ref reader, Format);
         state.RaiseToken(SnapshotFormat.NotNegative(ref reader));
         for (var left = reader.Count(14); left > 0; left--)

@@ -22,6 +22,7 @@ internal sealed class ScheduleMachine : IDivisibleStateMachine, IUndoableStateMa
     private static readonly string[] MissedNames = ["once", "skip", "all"];
 
     private ScheduleState _state = new();
+    private int _version = MachineDefinition.FirstVersion;
 
     public long DueAtMs => _state.FirstPlanAtMs;
 
@@ -69,7 +70,13 @@ internal sealed class ScheduleMachine : IDivisibleStateMachine, IUndoableStateMa
 
     public IStateView Capture() => new StateView<ScheduleState>(_state.Copy(), ScheduleCodec.Write);
 
-    public void Restore(ReadOnlyMemory<byte> snapshot) => _state = ScheduleCodec.Read(snapshot);
+    public void Restore(ReadOnlyMemory<byte> snapshot) => _state = ScheduleCodec.Read(snapshot, _version);
+
+    public void Raise(int version)
+    {
+        _version = version;
+        _state.Raise(version);
+    }
 
     public IEnumerable<StateItem> CaptureItems() => ScheduleCodec.Items(_state.Copy());
 
@@ -116,7 +123,7 @@ internal sealed class ScheduleMachine : IDivisibleStateMachine, IUndoableStateMa
     private string? FindName(Invocation update, long nowMs) =>
         update.Operation.Name == ScheduleOperations.TakeRun ? _state.FindReady(update[0].AsString(), nowMs) : update[1].AsString();
 
-    private static (Schedule? After, Outcome Outcome) Define(Schedule? before, Invocation invocation, long nowMs)
+    private (Schedule? After, Outcome Outcome) Define(Schedule? before, Invocation invocation, long nowMs)
     {
         var missed = invocation[5].IsNull ? 0 : Array.FindIndex(MissedNames, name => System.Text.Ascii.EqualsIgnoreCase(name, invocation[5].AsString()));
         if (missed < 0)
@@ -128,24 +135,39 @@ internal sealed class ScheduleMachine : IDivisibleStateMachine, IUndoableStateMa
             invocation[2].AsString(), invocation[3].IsNull ? "UTC" : invocation[3].AsString(), invocation[4], (MissedRuns)missed, GetSeconds(invocation[6], ScheduleOperations.GraceSecondsDefault));
 
         // Programs send their schedules at each start. That must not drop a run that is due. A run that has begun is finished in any case.
-        var hasSameTimes = before?.Cron == given.Cron && before.Zone == given.Zone;
+        var hasSameTimes = before is not null && HaveSameTimes(before, given);
         var after = hasSameTimes || before?.Attempts > 0
             ? before! with { Cron = given.Cron, Zone = given.Zone, Body = given.Body, Missed = given.Missed, GraceSeconds = given.GraceSeconds }
             : given;
         return (hasSameTimes ? after : after with { AfterMs = Math.Max(before?.AfterMs ?? 0, nowMs) }, Outcome.Done(Value.Of(true), Value.Of(before is null)));
     }
 
-    // N1: a time that a leader has computed for an earlier state of the schedule is not stored.
-    private static (Schedule? After, Outcome Outcome) Plan(Schedule? before, Invocation invocation, long nowMs) =>
-        before is null || before.PlanAtMs > nowMs || before.Basis != invocation[2].AsString() ? (before, Answer(false))
-        : invocation[4].IsNull ? (before.WithoutRun() with { DueMs = invocation[3].AsLong() }, Answer(true))
-        : (before.WithoutRun() with { Problem = invocation[4].AsString(), UntilMs = LeaseTime.After(PlanAgainSeconds, nowMs) }, Answer(true));
+    private bool HaveSameTimes(Schedule one, Schedule other) => _version >= Levels.SchedulesCompareMeanings
+        ? CronLine.AreSame(one.Cron, other.Cron) && ZoneNames.AreSame(one.Zone, other.Zone)
+        : one.Cron == other.Cron && one.Zone == other.Zone;
+
+    // N1: a time that a leader has computed for an earlier state of the schedule is not stored. Neither is a time that has had its run.
+    private (Schedule? After, Outcome Outcome) Plan(Schedule? before, Invocation invocation, long nowMs)
+    {
+        if (before is null || _state.GetPlanTime(before) > nowMs || before.Basis != invocation[2].AsString())
+        {
+            return (before, Answer(false));
+        }
+
+        var dueMs = invocation[3].AsLong();
+        var problem = !invocation[4].IsNull ? invocation[4].AsString()
+            : _version >= Levels.RunsGoForward && dueMs <= before.AfterMs ? "The leader has computed a time that is not after the last run."
+            : null;
+        var without = before.WithoutRun();
+        return (problem is null ? without with { DueMs = dueMs } : without with { Problem = problem, UntilMs = LeaseTime.After(PlanAgainSeconds, nowMs) }, Answer(true));
+    }
 
     private (Schedule? After, Outcome Outcome) Take(string name, Schedule ready, Value leaseSeconds, long nowMs)
     {
+        var afterMs = ready.Attempts > 0 ? ready.AfterMs : ready.Missed == MissedRuns.All ? ready.DueMs : nowMs;
         var taken = Lease(ready, GetSeconds(leaseSeconds, ScheduleOperations.LeaseSecondsDefault), nowMs) with
         {
-            AfterMs = ready.Attempts > 0 ? ready.AfterMs : ready.Missed == MissedRuns.All ? ready.DueMs : nowMs,
+            AfterMs = _version >= Levels.RunsGoForward ? Math.Max(afterMs, ready.AfterMs) : afterMs,
             Attempts = ready.Attempts + 1,
             Token = _state.NextToken(),
         };

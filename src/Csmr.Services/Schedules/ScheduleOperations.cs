@@ -56,7 +56,7 @@ internal static class ScheduleOperations
             IsOptional = true,
             BytesMin = 1,
             BytesMax = 64,
-            CheckText = CronTimes.CheckZone,
+            CheckText = ServerZones.Check,
             Example = "\"Europe/Berlin\"",
         },
         new ParameterDefinition("body", ValueType.Json, "The content of each run; none by default.") { IsOptional = true, BytesMax = 65_536 },

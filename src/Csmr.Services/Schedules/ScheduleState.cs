@@ -1,3 +1,5 @@
+using Csmr.Services.Leases;
+
 namespace Csmr.Services.Schedules;
 
 /// <summary>The schedules by queue and name, and the last token.</summary>
@@ -6,17 +8,34 @@ internal sealed class ScheduleState
     private OrderedMap<(OrdinalKey Queue, OrdinalKey Name), Schedule> _schedules = new();
     private OrderedMap<(OrdinalKey Queue, long AtMs, OrdinalKey Name), Schedule> _toTake = new();
     private OrderedMap<(long AtMs, OrdinalKey Queue, OrdinalKey Name), Schedule> _toPlan = new();
+    private bool _skipsLateAttempts;
 
     /// <summary>The last assigned token. It never decreases.</summary>
     public long LastToken { get; private set; }
 
     public int Count => _schedules.Count;
 
-    /// <summary>The earliest <see cref="Schedule.PlanAtMs"/>.</summary>
+    /// <summary>The earliest <see cref="GetPlanTime"/>.</summary>
     public long FirstPlanAtMs => _toPlan.TryFirst(out var first, out _) ? first.AtMs : long.MaxValue;
 
     /// <summary>Copies the state in constant time.</summary>
-    public ScheduleState Copy() => new() { LastToken = LastToken, _schedules = _schedules.Copy(), _toTake = _toTake.Copy(), _toPlan = _toPlan.Copy() };
+    public ScheduleState Copy() =>
+        new() { LastToken = LastToken, _schedules = _schedules.Copy(), _toTake = _toTake.Copy(), _toPlan = _toPlan.Copy(), _skipsLateAttempts = _skipsLateAttempts };
+
+    /// <summary>Changes the machine's version.</summary>
+    public void Raise(int version)
+    {
+        (_skipsLateAttempts, _toPlan) = (version >= Levels.SkipsLateAttempts, new());
+        foreach (var (queue, name, schedule) in From(""))
+        {
+            _toPlan.Set((GetPlanTime(schedule), queue, name), schedule);
+        }
+    }
+
+    /// <summary>From when the leader has to compute a time for a schedule: it has none, or its run is too late and no worker has it.</summary>
+    public long GetPlanTime(Schedule schedule) => schedule.DueMs == 0 ? schedule.UntilMs
+        : schedule.Missed != MissedRuns.Skip || (schedule.Attempts > 0 && !_skipsLateAttempts) ? long.MaxValue
+        : Math.Max(LeaseTime.After(schedule.GraceSeconds, schedule.DueMs), _skipsLateAttempts && schedule.Token > 0 ? schedule.UntilMs : 0);
 
     public long NextToken() => ++LastToken;
 
@@ -31,7 +50,7 @@ internal sealed class ScheduleState
     /// <summary>Finds the name of the schedule whose run has been ready longest, and is not too late; null if there is none.</summary>
     public string? FindReady(string queue, long nowMs) => _toTake.From((queue, 0, ""))
         .TakeWhile(pair => pair.Key.Queue.Text == queue && pair.Key.AtMs <= nowMs)
-        .Where(pair => pair.Value.PlanAtMs > nowMs)
+        .Where(pair => GetPlanTime(pair.Value) > nowMs)
         .Select(static pair => pair.Key.Name.Text)
         .FirstOrDefault();
 
@@ -45,14 +64,14 @@ internal sealed class ScheduleState
         if (_schedules.Remove((queue, name), out var former))
         {
             _toTake.Remove((queue, former.ReadyAtMs, name));
-            _toPlan.Remove((former.PlanAtMs, queue, name));
+            _toPlan.Remove((GetPlanTime(former), queue, name));
         }
 
         if (schedule is not null)
         {
             _schedules.Set((queue, name), schedule);
             _toTake.Set((queue, schedule.ReadyAtMs, name), schedule);
-            _toPlan.Set((schedule.PlanAtMs, queue, name), schedule);
+            _toPlan.Set((GetPlanTime(schedule), queue, name), schedule);
         }
     }
 }

@@ -38,6 +38,70 @@ public sealed class ScheduleTests
         Assert.Equal(expected, string.Join(", ", Work()));
     }
 
+    /// <summary>The zone's data call the winter time its daylight time.</summary>
+    [Theory]
+    [InlineData("30 1 27-29 3 *", "2027-03-26 00:00", 96, "03-27 01:30, 03-28 01:00, 03-29 00:30")]
+    [InlineData("0 1 * * *", "2027-03-27 23:30", 2, "03-28 01:00")]
+    [InlineData("0 * * * *", "2027-03-27 23:30", 3, "03-28 00:00, 03-28 01:00, 03-28 02:00")]
+    [InlineData("0 * * * *", "2027-10-30 23:30", 3, "10-31 00:00, 10-31 01:00, 10-31 02:00")]
+    [InlineData("30 1 * * *", "2027-10-30 23:30", 3, "10-31 00:30")]
+    public void Schedule_InDublin_RunsOnceAtEachTime(string cron, string start, int hours, string expected)
+    {
+        _schedules.TimeMs = ToMs(start);
+        Define(cron, ("timeZone", "Europe/Dublin"), ("missed", "all"));
+        _schedules.Pass(TimeSpan.FromHours(hours));
+        Assert.Equal(expected, string.Join(", ", Work()));
+    }
+
+    [Fact]
+    public void Time_ThatIsNotAfterTheLastRun_IsNotStored()
+    {
+        Call("schedule", ("name", "a"), ("cron", "0 * * * *"));
+        Call("plan-run", ("name", "a"), ("basis", Assert.Single(_schedules.FindDue())["basis"]), ("dueAtMs", _schedules.TimeMs));
+        Assert.Empty(Work());
+        _schedules.Pass(TimeSpan.FromHours(1));
+        Assert.Equal(["01-01 01:00"], Work());
+    }
+
+    [Theory]
+    [InlineData("0 * * * *", null, " 0  *\t* * * ", null, true)]
+    [InlineData("0 * * * *", null, "0 * * * *", "utc", true)]
+    [InlineData("0 * * * *", "GMT", "@Hourly", "Etc/UTC", true)]
+    [InlineData("0 * * * mon-fri", "Asia/Tokyo", "00 0 0-23 ? 1-12 MON,2-5", " asia/tokyo", true)]
+    [InlineData("0 */1 * * *", "US/Pacific", "0 * * * *", "America/Los_Angeles", true)]
+    [InlineData("0 * * * *", "Europe/Kiev", "0 * * * *", "Europe/Kyiv", true)]
+    [InlineData("0 * * * *", null, "1 * * * *", null, false)]
+    [InlineData("0 * * * *", null, "0 * * * *", "Asia/Kolkata", false)]
+    public void Schedule_ThatIsSentAgain_KeepsItsRunsIfItMeansTheSame(string cron, string? zone, string again, string? zoneAgain, bool keepsRuns)
+    {
+        Define(cron, ("timeZone", zone), ("missed", "all"));
+        _schedules.Pass(TimeSpan.FromHours(2));
+        Define(again, ("timeZone", zoneAgain), ("missed", "all"));
+        Assert.Equal(keepsRuns ? ["01-01 01:00", "01-01 02:00"] : [], Work());
+    }
+
+    [Theory]
+    [InlineData(Levels.Schedules, true, "01-01 01:00")]
+    [InlineData(Levels.Newest, true, "")]
+    [InlineData(Levels.Newest, false, "")]
+    public void Skip_AfterAFailedAttempt_GivesNoLateRun(int level, bool isAbandoned, string expected)
+    {
+        _schedules = new(new ScheduleMachineType()) { Version = Levels.Schedules, TimeMs = ToMs("2026-01-01 00:10") };
+        Define("0 * * * *", ("missed", "skip"), ("graceSeconds", 2));
+        _schedules.TimeMs = ToMs("2026-01-01 01:00");
+        Call("abandon-run", ("name", "a"), ("token", Call("take-run")["token"]));
+        var second = Call("take-run", ("leaseSeconds", 9));
+        _schedules.Raise(level);
+        _schedules.Pass(TimeSpan.FromSeconds(8));
+        Assert.True(Call(isAbandoned ? "abandon-run" : "extend-run", ("name", "a"), ("token", second["token"]))["ok"].AsBool());
+
+        _schedules.TimeMs += 9_000;
+        Assert.Equal(expected.Length == 0, _schedules.Copy().Call("take-run", ("queue", "q")).Outcome.IsNegative);
+        Assert.Equal(expected, string.Join(", ", Work()));
+        _schedules.TimeMs = ToMs("2026-01-01 02:00");
+        Assert.Equal(["01-01 02:00"], Work());
+    }
+
     [Fact]
     public void Time_ThatAFormerLeaderSendsLate_GetsNoSecondRun()
     {
@@ -52,9 +116,9 @@ public sealed class ScheduleTests
     [Fact]
     public void Run_WhoseWorkerIsTooSlow_GoesToAnotherOne()
     {
-        Define("0 * * * *", ("missed", "skip"));
+        Define("0 * * * *", ("missed", "skip"), ("graceSeconds", 600));
         _schedules.TimeMs = ToMs("2026-01-01 01:00");
-        Define("0 * * * *", ("missed", "skip"), ("body", "7"));
+        Define("0 * * * *", ("missed", "skip"), ("graceSeconds", 600), ("body", "7"));
         var slow = Call("take-run", ("leaseSeconds", 100));
         _schedules.Pass(TimeSpan.FromSeconds(99));
         Assert.Equal(_schedules.TimeMs + 100_000, Call("extend-run", ("name", "a"), ("token", slow["token"]))["expiresAtMs"].AsLong());

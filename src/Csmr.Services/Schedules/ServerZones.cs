@@ -1,0 +1,48 @@
+using System.Text.RegularExpressions;
+
+namespace Csmr.Services.Schedules;
+
+/// <summary>Finds time zones in this server's data. A name gets the same answer whatever the process was asked before.</summary>
+internal static partial class ServerZones
+{
+    private const string FixedOffset = "Etc/GMT";
+
+    /// <summary>Finds a zone by its IANA name, in any letter case; null if there is none.</summary>
+    public static TimeZoneInfo? Find(string name)
+    {
+        name = name.Trim();
+        if (ZoneNames.Find(name) is var (spelling, zone))
+        {
+            // Some systems have the older names in a package of their own.
+            return ZoneNames.AreSame(zone, "UTC") ? TimeZoneInfo.Utc : FindExactly(spelling) ?? FindExactly(zone);
+        }
+
+        return !AreaAndPlace().IsMatch(name) ? null
+            : name.StartsWith(FixedOffset, StringComparison.OrdinalIgnoreCase) ? FindExactly(FixedOffset + name[FixedOffset.Length..])
+            : FindExactly(name) ?? TimeZoneInfo.GetSystemTimeZones(skipSorting: true).FirstOrDefault(known => known.Id.Equals(name, StringComparison.OrdinalIgnoreCase));
+    }
+
+    /// <summary>Finds the zone of a stored schedule. Gateways of release 964f2bb accept the name of any file of the time zone data, and those schedules go on.</summary>
+    public static TimeZoneInfo? FindStored(string name) => Find(name) ?? Find(CopyFolder().Replace(name.Trim(), "")) ?? FindExactly(name.Trim());
+
+    /// <summary>Says what is wrong with a name; null if this server knows it.</summary>
+    public static string? Check(string name) => Find(name) is null ? DescribeUnknown() : null;
+
+    /// <summary>Says why a name is unknown.</summary>
+    public static string DescribeUnknown() => Find("Europe/Berlin") is null
+        ? "is no time zone of this machine, which has no time zone data. Install the package tzdata"
+        : "is no time zone. Use the IANA name, such as Europe/Berlin or UTC. Names of Windows, such as W. Europe Standard Time, are not accepted";
+
+    // The cache of .NET ignores the letter case, but the names of the files do not.
+    private static TimeZoneInfo? FindExactly(string name) => TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) && zone.Id == name ? zone : null;
+
+    // The folder of the data also has files that are no zones, or that differ between machines: localtime, posixrules, Factory, right/.
+    [GeneratedRegex(
+        @"^(Africa|America|Antarctica|Arctic|Asia|Atlantic|Australia|Etc|Europe|Indian|Pacific)(/[a-z0-9_+-]+){1,2}\z",
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase,
+        30_000)]
+    private static partial Regex AreaAndPlace();
+
+    [GeneratedRegex("^(right|posix)/", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 30_000)]
+    private static partial Regex CopyFolder();
+}
