@@ -100,6 +100,12 @@ public static class Levels
     /// <summary>With <c>missed: skip</c>, a run that is too late gets no further attempt.</summary>
     public const int SkipsLateAttempts = 8;
 
+    /// <summary>A key of <c>kv</c> is missing for every operation from its end on, also before the leader has deleted it.</summary>
+    public const int KeysEndOnTime = 8;
+
+    /// <summary>The list of queues counts jobs whose last lease has ended as dead. A result is missing from its end on.</summary>
+    public const int QueuesEndOnTime = 8;
+
     /// <summary>A call that is executed behind a restore, in the same log entry, keeps its answer for repetitions.</summary>
     public const int RestoreSplitsEntry = 8;
 }

@@ -33,6 +33,9 @@ internal sealed class ExecutionQueue(
     private bool _isSending;
     private bool _isStopped;
 
+    /// <summary>Reads the group's time, for reads of what may have ended.</summary>
+    public Func<long> ReadTimeMs { get; init; } = static () => 0;
+
     /// <summary>The last applied slot.</summary>
     public long AppliedUpTo { get; private set; }
 
@@ -143,6 +146,7 @@ internal sealed class ExecutionQueue(
             work.Reads.Add(_reads.Dequeue().Read);
         }
 
+        work.TimeMs = work.Reads.Count > 0 ? ReadTimeMs() : 0;
         work.Awaits.AddRange(_awaits);
         _awaits.Clear();
         work.Watches.AddRange(_watches);

@@ -63,6 +63,10 @@ internal sealed class ExecutionWork
     [field: NonSerialized]
     public List<PendingRead> Reads { get; } = [];
 
+    /// <summary>The group's time, taken after the reads have arrived; 0 if it is unknown.</summary>
+    [field: NonSerialized]
+    public long TimeMs { get; set; }
+
     /// <summary>Questions about requests that wait. They are answered after the entries, when a request has its reply.</summary>
     [field: NonSerialized]
     public List<PendingRead> Awaits { get; } = [];

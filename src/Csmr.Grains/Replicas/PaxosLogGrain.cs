@@ -185,7 +185,7 @@ internal sealed partial class PaxosLogGrain(LocalReplicas local, SiloMap silos, 
             node.Executed(isWitness ? new Slot(long.MaxValue) : Slot.None);
             _executor = isWitness ? null : GrainFactory.GetGrain<IReplicaGrain>(this.GetPrimaryKeyString());
             _outboxes = new OutboxSender(_executor!, groups, batch => _ = ProposeNowAsync(batch), clock);
-            _execution = new ExecutionQueue(_executor!, _pending, OnExecuted, Fail);
+            _execution = new ExecutionQueue(_executor!, _pending, OnExecuted, Fail) { ReadTimeMs = () => node.GetTimeMs(Now()) };
             _due = new DueSender(
                 nowMs => _executor!.PackDueAsync(nowMs),
                 (command, retention, limit) => groups.SendOnceAsync(_group.Id, command, retention, limit),

@@ -74,7 +74,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
 
         foreach (var read in work.Reads)
         {
-            result.Answers.Add((read.Token, _machine.Read(read.Batch)));
+            result.Answers.Add((read.Token, _machine.Read(read.Batch, work.TimeMs)));
         }
 
         foreach (var wait in work.Awaits)

@@ -2,7 +2,7 @@ using Csmr.Replication.Keys;
 
 namespace Csmr.Replication.Machine;
 
-/// <content>The work that becomes due without a call (<see cref="ITimedStateMachine"/>). Asking for it changes no replicated state.</content>
+/// <content>What time changes without a call (<see cref="ITimedStateMachine"/>). Asking for it changes no replicated state.</content>
 internal sealed partial class Executor
 {
     /// <summary>The earliest time at which a machine of this group has work; <see cref="long.MaxValue"/> if none has.</summary>
@@ -16,6 +16,25 @@ internal sealed partial class Executor
     /// <returns>The packed invocations.</returns>
     public byte[][] PackDue(long nowMs, int countMax) => _machine is not ITimedStateMachine ? [] :
         [.. ListTimed().SelectMany(timed => Ask(timed.Machine, machine => machine.FindDue(nowMs).Take(countMax).Select(due => Pack(due, timed.OriginalGroup)).ToArray(), []))];
+
+    /// <summary>Whether a read would get another answer at the present time than at the time of the last entry (E2, <see cref="IAgingStateMachine"/>).</summary>
+    /// <param name="packed">The packed invocation.</param>
+    /// <param name="last">The last entry.</param>
+    /// <param name="nowMs">The group's time.</param>
+    /// <returns>Whether it would.</returns>
+    public bool IsOutdated(ReadOnlyMemory<byte> packed, in ApplyContext last, long nowMs)
+    {
+        if (nowMs <= last.TimeMs || Read(packed, out var originalGroup) is not { Operation.Access: OperationAccess.Read } read || IsGroupOperation(read)
+            || (originalGroup == self ? _machine : Locations.FindReceivedMachine(originalGroup)) is not IAgingStateMachine machine || !machine.MayMeetEnded(read, nowMs))
+        {
+            return false;
+        }
+
+        var (then, later) = (new WireWriter(), new WireWriter());
+        Execute(packed, last, isRead: true).Write(then);
+        Execute(packed, last with { TimeMs = nowMs }, isRead: true).Write(later);
+        return !then.Written.SequenceEqual(later.Written);
+    }
 
     private IEnumerable<(GroupId OriginalGroup, ITimedStateMachine Machine)> ListTimed() =>
         Locations.Received.Prepend((OriginalGroup: self, Machine: _machine)).Select(static held => (held.OriginalGroup, (ITimedStateMachine)held.Machine));

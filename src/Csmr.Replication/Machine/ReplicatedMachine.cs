@@ -157,9 +157,11 @@ public sealed partial class ReplicatedMachine
 
     /// <summary>Answers reads on the present state.</summary>
     /// <param name="batch">A batch of <see cref="CommandBatch.WriteReads"/>.</param>
+    /// <param name="nowMs">The group's time; 0 if it is unknown. A read must be ordered if its answer has changed by then.</param>
     /// <returns>The packed replies, in order; none if the bytes are no such batch.</returns>
-    public byte[] Read(ReadOnlyMemory<byte> batch)
+    public byte[] Read(ReadOnlyMemory<byte> batch, long nowMs = 0)
     {
+        var last = new ApplyContext(AppliedUpTo, TimeMs, SessionId.None);
         _writer.Clear();
         foreach (var packed in UnpackReads(batch))
         {
@@ -181,7 +183,7 @@ public sealed partial class ReplicatedMachine
                 continue;
             }
 
-            if (_multicast.MustBeOrdered(packed))
+            if (_multicast.MustBeOrdered(packed) || _executor.IsOutdated(packed, last, nowMs))
             {
                 CommandBatch.WriteReply(new CommandReply(CommandReplyKind.MustBeOrdered, Slot.None, null), _writer);
                 continue;
@@ -193,7 +195,7 @@ public sealed partial class ReplicatedMachine
                 continue;
             }
 
-            var outcome = _executor.Execute(packed, new ApplyContext(AppliedUpTo, TimeMs, SessionId.None), isRead: true);
+            var outcome = _executor.Execute(packed, last, isRead: true);
             CommandBatch.WriteReply(new CommandReply(CommandReplyKind.Executed, AppliedUpTo, outcome), _writer);
         }
 

@@ -13,4 +13,13 @@ public sealed partial class PaxosNode
         _clock.SetHostTime(now);
         return _acceptor.Freshness.AsOfMs is > 0 and var asOfMs ? _clock.MonotonicMs - asOfMs : null;
     }
+
+    /// <summary>Returns <see cref="TimeMs"/> of this moment, and not of the last tick.</summary>
+    /// <param name="now">The host's clocks.</param>
+    /// <returns>The group's time; 0 if the node does not know it.</returns>
+    public long GetTimeMs(HostTime now)
+    {
+        _clock.SetHostTime(now);
+        return TimeMs;
+    }
 }

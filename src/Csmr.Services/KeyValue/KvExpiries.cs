@@ -1,7 +1,7 @@
 namespace Csmr.Services.KeyValue;
 
 /// <summary>The time to live of a key.</summary>
-/// <param name="AtMs">The time from which the leader deletes the key.</param>
+/// <param name="AtMs">The first millisecond at which the key is missing.</param>
 /// <param name="Seconds">The requested length.</param>
 internal readonly record struct KvExpiry(long AtMs, long Seconds);
 

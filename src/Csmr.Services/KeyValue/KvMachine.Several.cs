@@ -13,13 +13,13 @@ internal sealed partial class KvMachine
     private static Footprint ToFootprint(IEnumerable<string> keys, bool isWrite) =>
         Footprint.Of([.. keys.Distinct(StringComparer.Ordinal).Select(key => new FootprintItem(key, null, isWrite))]);
 
-    private Outcome GetMany(string[] keys)
+    private Outcome GetMany(string[] keys, long nowMs)
     {
         var items = new JsonBuilder().BeginList();
         var count = 0;
         foreach (var key in keys.Distinct(StringComparer.Ordinal))
         {
-            if (!_state.TryGet(key, out var entry))
+            if (!TryGet(key, nowMs, out var entry))
             {
                 continue;
             }
@@ -35,7 +35,7 @@ internal sealed partial class KvMachine
         return Outcome.Done(items.EndList().ToValue());
     }
 
-    private Outcome PutMany((string Key, byte[] Value)[] items, KvExpiry? expiry)
+    private Outcome PutMany((string Key, byte[] Value)[] items, KvExpiry? expiry, long nowMs)
     {
         if (Array.Find(items, item => item.Value.Length > valueBytesMax).Value is { } large)
         {
@@ -45,11 +45,11 @@ internal sealed partial class KvMachine
         var written = new JsonBuilder().BeginList();
         foreach (var (key, value) in items)
         {
-            written.BeginObject().Member("key").Text(key).Member("version").Number(Write(key, value, expiry)).EndObject();
+            written.BeginObject().Member("key").Text(key).Member("version").Number(Write(key, value, expiry, nowMs)).EndObject();
         }
 
         return Outcome.Done(written.EndList().ToValue());
     }
 
-    private Outcome DeleteMany(string[] keys) => Outcome.Done(Value.Of(keys.Count(key => !Delete(key).IsNegative)));
+    private Outcome DeleteMany(string[] keys, long nowMs) => Outcome.Done(Value.Of(keys.Count(key => !Delete(key, nowMs).IsNegative)));
 }

@@ -21,25 +21,7 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
 
     public List<Change>? Changes { get; set; }
 
-    public Outcome Apply(Invocation invocation, in ApplyContext context) => invocation.Operation.Name switch
-    {
-        KvOperations.Put => Put(invocation[0].AsString(), invocation[1].AsJson(), ToExpiry(invocation[2], context.TimeMs)),
-        KvOperations.Get => Get(invocation[0].AsString()),
-        KvOperations.Delete => Delete(invocation[0].AsString()),
-        KvOperations.Cas => Cas(invocation[0].AsString(), invocation[1].AsJson(), invocation[2], invocation[3], invocation[4], context.TimeMs),
-        KvOperations.Add => Add(invocation[0].AsString(), invocation[1].AsLong(), invocation[2], invocation[3], ToExpiry(invocation[4], context.TimeMs)),
-        KvOperations.Range => Range(ReadRange(invocation[0], invocation[1], invocation[3]), invocation[2], withValues: true),
-        KvOperations.Keys => Range(ReadRange(invocation[0], invocation[1], invocation[3]), invocation[2], withValues: false),
-        KvOperations.Count => Count(ReadRange(invocation[0], invocation[1], invocation[2])),
-        KvOperations.DeleteAll => DeleteAll(ReadRange(Value.Null, Value.Null, invocation[0])),
-        KvOperations.GetMany => GetMany(ReadKeys(invocation[0])),
-        KvOperations.PutMany => PutMany(ReadItems(invocation[0]), ToExpiry(invocation[1], context.TimeMs)),
-        KvOperations.DeleteMany => DeleteMany(ReadKeys(invocation[0])),
-        KvOperations.Touch => Touch(invocation[0].AsString(), invocation[1], context.TimeMs),
-        KvOperations.Expiry => GetExpiry(invocation[0].AsString()),
-        KvOperations.Expire => Expire(invocation[0].AsString(), context.TimeMs),
-        var other => throw new ArgumentException($"The store has no operation '{other}'.", nameof(invocation)),
-    };
+    public Outcome Apply(Invocation invocation, in ApplyContext context) => Apply(invocation, context.TimeMs);
 
     public Footprint FootprintOf(Invocation invocation) => invocation.Operation.Name switch
     {
@@ -88,8 +70,34 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
         }
     }
 
-    private long Write(string key, byte[] value, KvExpiry? expiry)
+    private Outcome Apply(Invocation invocation, long nowMs) => invocation.Operation.Name switch
     {
+        KvOperations.Put => Put(invocation[0].AsString(), invocation[1].AsJson(), ToExpiry(invocation[2], nowMs), nowMs),
+        KvOperations.Get => Get(invocation[0].AsString(), nowMs),
+        KvOperations.Delete => Delete(invocation[0].AsString(), nowMs),
+        KvOperations.Cas => Cas(invocation[0].AsString(), invocation[1].AsJson(), invocation[2], invocation[3], invocation[4], nowMs),
+        KvOperations.Add => Add(invocation[0].AsString(), invocation[1].AsLong(), invocation[2], invocation[3], ToExpiry(invocation[4], nowMs), nowMs),
+        KvOperations.Range => Range(ListKeys(ReadRange(invocation[0], invocation[1], invocation[3]), nowMs), invocation[2], withValues: true),
+        KvOperations.Keys => Range(ListKeys(ReadRange(invocation[0], invocation[1], invocation[3]), nowMs), invocation[2], withValues: false),
+        KvOperations.Count => Count(ListKeys(ReadRange(invocation[0], invocation[1], invocation[2]), nowMs)),
+        KvOperations.DeleteAll => DeleteAll(ListKeys(ReadRange(Value.Null, Value.Null, invocation[0]), nowMs)),
+        KvOperations.GetMany => GetMany(ReadKeys(invocation[0]), nowMs),
+        KvOperations.PutMany => PutMany(ReadItems(invocation[0]), ToExpiry(invocation[1], nowMs), nowMs),
+        KvOperations.DeleteMany => DeleteMany(ReadKeys(invocation[0]), nowMs),
+        KvOperations.Touch => Touch(invocation[0].AsString(), invocation[1], nowMs),
+        KvOperations.Expiry => GetExpiry(invocation[0].AsString(), nowMs),
+        KvOperations.Expire => Expire(invocation[0].AsString(), nowMs),
+        var other => throw new ArgumentException($"The store has no operation '{other}'.", nameof(invocation)),
+    };
+
+    private long Write(string key, byte[] value, KvExpiry? expiry, long nowMs)
+    {
+        if (HasEnded(key, nowMs))
+        {
+            // Followers hear of each expiry.
+            Remove(key, ChangeKind.Expire, out _);
+        }
+
         _state.Expiries.Set(key, expiry);
         var version = _state.Put(key, value);
         Changes?.Add(new Change(ChangeKind.Put, key, version, value));
@@ -107,15 +115,15 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
         return isThere;
     }
 
-    private Outcome Put(string key, byte[] value, KvExpiry? expiry) => value.Length > valueBytesMax
+    private Outcome Put(string key, byte[] value, KvExpiry? expiry, long nowMs) => value.Length > valueBytesMax
         ? TooLarge(value)
-        : Outcome.Done(Value.Of(true), Value.Of(Write(key, value, expiry)));
+        : Outcome.Done(Value.Of(true), Value.Of(Write(key, value, expiry, nowMs)));
 
-    private Outcome Get(string key) => _state.TryGet(key, out var entry)
+    private Outcome Get(string key, long nowMs) => TryGet(key, nowMs, out var entry)
         ? Outcome.Done(Value.OfJson(entry.ValueToKeep), Value.Of(entry.Version))
         : Outcome.Done(Value.Null, Value.Null);
 
-    private Outcome Delete(string key) => Remove(key, ChangeKind.Delete, out var version)
+    private Outcome Delete(string key, long nowMs) => !HasEnded(key, nowMs) && Remove(key, ChangeKind.Delete, out var version)
         ? Outcome.Done(Value.Of(true), Value.Of(version))
         : Outcome.Done(Value.Of(false), Value.Null);
 
@@ -133,18 +141,18 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
             return TooLarge(value);
         }
 
-        var exists = _state.TryGet(key, out var entry);
+        var exists = TryGet(key, nowMs, out var entry);
         var current = exists ? entry.Version : 0;
         var holds = expectedValue.IsNull
             ? expectedVersion.AsLong() == current
             : exists && entry.Value.Span.SequenceEqual(expectedValue.AsJson());
-        return Outcome.Done(Value.Of(holds), Value.Of(holds ? Write(key, value, ttlSeconds.IsNull ? _state.Expiries.Find(key) : ToExpiry(ttlSeconds, nowMs)) : current));
+        return Outcome.Done(Value.Of(holds), Value.Of(holds ? Write(key, value, ttlSeconds.IsNull ? FindExpiry(key, nowMs) : ToExpiry(ttlSeconds, nowMs), nowMs) : current));
     }
 
-    private Outcome Add(string key, long amount, Value minimum, Value maximum, KvExpiry? expiry)
+    private Outcome Add(string key, long amount, Value minimum, Value maximum, KvExpiry? expiry, long nowMs)
     {
         var old = 0L;
-        if (_state.TryGet(key, out var entry) && !(Utf8Parser.TryParse(entry.Value.Span, out old, out var read) && read == entry.Value.Length))
+        if (TryGet(key, nowMs, out var entry) && !(Utf8Parser.TryParse(entry.Value.Span, out old, out var read) && read == entry.Value.Length))
         {
             return Outcome.Refused(KvOperations.NotAnInteger, "The value under the key is no integer of 64 bits.");
         }
@@ -158,66 +166,7 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
             return Outcome.Refused(KvOperations.OutOfBounds, $"The sum would be {sum}, which is not from {least} to {most}.");
         }
 
-        return Outcome.Done(Value.Of((long)sum), Value.Of(Write(key, new JsonBuilder(32).Number((long)sum).ToUtf8(), _state.Expiries.Find(key) ?? expiry)));
-    }
-
-    private Outcome Range(KeyRange keys, Value limit, bool withValues)
-    {
-        var itemsMax = limit.IsNull ? KvOperations.LimitDefault : Math.Clamp(limit.AsLong(), 1, KvOperations.LimitMax);
-        var items = new JsonBuilder().BeginList();
-        var next = Value.Null;
-        var count = 0;
-        foreach (var entry in _state.From(keys.First))
-        {
-            var key = entry.Key;
-            if (!keys.Reaches(key))
-            {
-                break;
-            }
-
-            if (count == itemsMax || (count > 0 && items.Length + (withValues ? entry.Value.Length : 0) > KvOperations.AnswerBytesMax))
-            {
-                next = Value.Of(key);
-                break;
-            }
-
-            _ = withValues ? WriteItem(items, key, entry) : items.Text(key);
-            count++;
-        }
-
-        return Outcome.Done(items.EndList().ToValue(), next);
-    }
-
-    private Outcome Count(KeyRange keys)
-    {
-        var count = 0;
-        foreach (var entry in _state.From(keys.First))
-        {
-            if (!keys.Reaches(entry.Key))
-            {
-                break;
-            }
-
-            if (count == KvOperations.CountMax)
-            {
-                return Outcome.Done(Value.Of(count), Value.Of(entry.Key));
-            }
-
-            count++;
-        }
-
-        return Outcome.Done(Value.Of(count), Value.Null);
-    }
-
-    private Outcome DeleteAll(KeyRange keys)
-    {
-        string[] found = [.. _state.From(keys.First).Select(static entry => entry.Key).TakeWhile(keys.Reaches).Take(KvOperations.DeleteMax + 1)];
-        foreach (var key in found.Take(KvOperations.DeleteMax))
-        {
-            Delete(key);
-        }
-
-        return Outcome.Done(Value.Of(Math.Min(found.Length, KvOperations.DeleteMax)), Value.Of(found.Length <= KvOperations.DeleteMax));
+        return Outcome.Done(Value.Of((long)sum), Value.Of(Write(key, new JsonBuilder(32).Number((long)sum).ToUtf8(), FindExpiry(key, nowMs) ?? expiry, nowMs)));
     }
 
     private Outcome TooLarge(byte[] value) => Outcome.Refused(

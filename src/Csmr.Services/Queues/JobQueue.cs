@@ -87,6 +87,16 @@ internal sealed partial class JobQueue(long attemptsMax, long deadMax)
         return _jobs.Count - dying;
     }
 
+    /// <summary>Returns the numbers of jobs that are not dead, and of stored dead jobs, as <see cref="Settle"/> would leave them at a time.</summary>
+    public (int Alive, int Dead) CountAllAt(long nowMs)
+    {
+        var alive = CountAt(nowMs);
+        return (alive, (int)Math.Min(deadMax, _dead.Count + (_jobs.Count - alive)));
+    }
+
+    /// <summary>Whether the queue has no jobs, and only results whose time is over.</summary>
+    public bool IsEmptyAt(long nowMs) => _jobs.Count == 0 && _dead.Count == 0 && !(_resultEnds.TryLast(out var last, out _) && last.UntilMs > nowMs);
+
     /// <summary>Processes the expired leases and delays, the earliest first.</summary>
     /// <param name="nowMs">The time.</param>
     /// <param name="reason">The reason for jobs that die.</param>

@@ -13,7 +13,7 @@ public sealed class QueueMachineType : IStateMachineType
     public IStateMachine Create(MachineSettings settings) => new QueueMachine(settings);
 }
 
-internal sealed partial class QueueMachine(MachineSettings settings) : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine
+internal sealed partial class QueueMachine(MachineSettings settings) : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IAgingStateMachine
 {
     private readonly long _leaseSecondsDefault = settings[QueueOperations.LeaseSecondsDefault].AsLong();
     private readonly long _attemptsMax = settings[QueueOperations.AttemptsMax].AsLong();
@@ -22,17 +22,20 @@ internal sealed partial class QueueMachine(MachineSettings settings) : IDivisibl
     private readonly long _bodyBytesMax = settings[QueueOperations.BodyBytesMax].AsLong();
 
     private QueueState _state = new();
+    private int _version = MachineDefinition.FirstVersion;
 
     public long DueAtMs => _state.FirstResultEndMs;
 
     public IEnumerable<Invocation> FindDue(long nowMs) =>
         _state.FindExpiredResults(nowMs).Select(static name => new Invocation(QueueOperations.Machine.Find(QueueOperations.DropResults)!, [Value.Of(name)]));
 
+    public bool MayMeetEnded(Invocation read, long nowMs) => _version >= Levels.QueuesEndOnTime;
+
     public Outcome Apply(Invocation invocation, in ApplyContext context)
     {
         if (invocation.Operation.Name == QueueOperations.Queues)
         {
-            return List(GetText(invocation[0]), GetText(invocation[1]), invocation[2]);
+            return List(GetText(invocation[0]), GetText(invocation[1]), invocation[2], context.TimeMs);
         }
 
         var name = invocation[0].AsString();
@@ -49,7 +52,11 @@ internal sealed partial class QueueMachine(MachineSettings settings) : IDivisibl
 
     public void Restore(ReadOnlyMemory<byte> snapshot) => _state = QueueCodec.Read(snapshot, NewQueue, _state.KeepsMore);
 
-    public void Raise(int version) => _state.Raise(version);
+    public void Raise(int version)
+    {
+        _version = version;
+        _state.Raise(version);
+    }
 
     public IEnumerable<StateItem> CaptureItems() => QueueCodec.Items(_state.Copy());
 
@@ -114,31 +121,12 @@ internal sealed partial class QueueMachine(MachineSettings settings) : IDivisibl
         QueueOperations.TakeMany => TakeMany(queue, invocation[1].AsLong(), invocation[2], nowMs),
         QueueOperations.CompleteMany => CompleteMany(queue, invocation[1], invocation[2], nowMs),
         QueueOperations.RedriveAll => RedriveAll(queue),
-        QueueOperations.ResultOf => FindResult(queue, invocation[1].AsLong()),
+        QueueOperations.ResultOf => FindResult(queue, invocation[1].AsLong(), nowMs),
         QueueOperations.DropResults => Outcome.Done(Value.Of(queue.DropResults(nowMs))),
         var other => throw new ArgumentException($"The queue has no operation '{other}'.", nameof(invocation)),
     };
 
     private static string GetText(Value value) => value.IsNull ? "" : value.AsString();
-
-    private Outcome List(string prefix, string after, Value limit)
-    {
-        var itemsMax = limit.IsNull ? QueueOperations.QueuesDefault : Math.Clamp(limit.AsLong(), 1, QueueOperations.QueuesMax);
-        var items = new JsonBuilder().BeginList();
-        var (count, next) = (0, (string?)null);
-        foreach (var (name, queue) in _state.QueuesWith(prefix, after))
-        {
-            if (count == itemsMax)
-            {
-                return Outcome.Done(items.EndList().ToValue(), Value.Of(next));
-            }
-
-            items.BeginObject().Member("queue").Text(name.Text).Member("jobs").Number(queue.Count).Member("dead").Number(queue.DeadCount).EndObject();
-            (count, next) = (count + 1, name.Text);
-        }
-
-        return Outcome.Done(items.EndList().ToValue(), Value.Null);
-    }
 
     private Outcome? Refusal(JobQueue queue, int bodyBytes, long nowMs)
     {
@@ -220,8 +208,9 @@ internal sealed partial class QueueMachine(MachineSettings settings) : IDivisibl
         return true;
     }
 
-    private static Outcome FindResult(JobQueue queue, long number) =>
-        queue.FindResult(number) is { } done ? Outcome.Done(Value.OfJson(done.Body), Value.Of(done.State), Value.Null)
+    private Outcome FindResult(JobQueue queue, long number, long nowMs) =>
+        queue.FindResult(number) is { } done && (_version < Levels.QueuesEndOnTime || done.UntilMs > nowMs)
+            ? Outcome.Done(Value.OfJson(done.Body), Value.Of(done.State), Value.Null)
         : queue.FindDead(number) is { } dead ? Outcome.Done(Value.Null, Value.Of("dead"), Value.Of(dead.Reason))
         : Outcome.Done(Value.Null, Value.Of(queue.Find(number)?.State), Value.Null);
 
@@ -257,35 +246,6 @@ internal sealed partial class QueueMachine(MachineSettings settings) : IDivisibl
         }
 
         return Outcome.Done(Value.Of(job is not null));
-    }
-
-    private static Outcome Show(IEnumerable<Job> jobs, Value limit, bool withState)
-    {
-        var most = limit.IsNull ? QueueOperations.AnswerJobsMax : (int)Math.Clamp(limit.AsLong(), 1, QueueOperations.AnswerJobsMax);
-        var (list, reasons) = (new JsonBuilder().BeginList(), new JsonBuilder().BeginList());
-        var bytes = 0;
-        foreach (var job in jobs.Take(most))
-        {
-            bytes += job.Body.Length;
-            if (bytes > QueueOperations.AnswerBytesMax && bytes > job.Body.Length)
-            {
-                break;
-            }
-
-            list.BeginObject().Member("job").Number(job.Number).Member("body").Raw(job.Body);
-            if (withState)
-            {
-                list.Member("state").Text(job.State);
-            }
-            else
-            {
-                reasons.Text(job.Reason ?? "");
-            }
-
-            list.Member("attempts").Number(job.Attempts).EndObject();
-        }
-
-        return withState ? Outcome.Done(list.EndList().ToValue()) : Outcome.Done(list.EndList().ToValue(), reasons.EndList().ToValue());
     }
 
     private static Job? Held(JobQueue queue, Invocation invocation) => queue.Held(invocation[1].AsLong(), invocation[2].AsLong());

@@ -232,7 +232,7 @@ internal static partial class QueueOperations
                 ValueType.ListOf(ValueType.Record(
                     new FieldDefinition("queue", ValueType.String, "The queue's name."),
                     new FieldDefinition("jobs", ValueType.Long, "The number of its jobs, without dead ones."),
-                    new FieldDefinition("dead", ValueType.Long, "The number of its dead jobs. A job whose last lease has ended is counted here from the next call to its queue on."))),
+                    new FieldDefinition("dead", ValueType.Long, "The number of its dead jobs."))),
                 "The queues."),
             new FieldDefinition("next", ValueType.String, "The value of 'after' for the next page; null on the last page.", IsNullable: true),
         ],

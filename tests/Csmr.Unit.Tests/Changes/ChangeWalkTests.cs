@@ -102,6 +102,15 @@ public sealed class ChangeWalkTests
             groups[round % 2].Apply(groups[1 - (round % 2)].Leader.PackOutgoing(groups[round % 2].Id, 0, 1 << 20));
         }
 
+        // Reads miss a key from its end on. Followers hear of it when the leader has removed the key.
+        foreach (var group in groups)
+        {
+            while (group.Leader.PackDue(group.TimeMs, 1) is [var due])
+            {
+                group.Apply(FollowedGroup.Pack(ToCommand(due)));
+            }
+        }
+
         Assert.All(groups, static group => Assert.True(group.HasEqualReplicas));
         Assert.All(clients, client => client.CatchUpAndCompare(groups, random));
     }
