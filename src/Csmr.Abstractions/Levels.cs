@@ -106,6 +106,12 @@ public static class Levels
     /// <summary>The list of queues counts jobs whose last lease has ended as dead. A result is missing from its end on.</summary>
     public const int QueuesEndOnTime = 8;
 
+    /// <summary>A job that is completed with <c>ttlSeconds</c> and without a value is kept as done. With 0 seconds, a result has no end.</summary>
+    public const int JobsEndWithoutValue = 8;
+
+    /// <summary>If the length of a lock's lease is not stored, a renewal without a length keeps its end.</summary>
+    public const int OldLeasesKeepEnd = 8;
+
     /// <summary>A call that is executed behind a restore, in the same log entry, keeps its answer for repetitions.</summary>
     public const int RestoreSplitsEntry = 8;
 }

@@ -23,7 +23,7 @@ public static class NothingFound
         answer.Fields is not [{ Kind: ValueKind.Long or ValueKind.String }, ..]
         && (plan.Return is { Count: > 0 } made
             ? Judge(made[0], plan, run) == Word.Nothing || (made[0] is RecordExpression && HasMissed(plan, run))
-            : IsNothing(plan.Fields, answer));
+            : IsNothing(plan.Steps[0].Operation, answer));
 
     /// <summary>Whether a step wanted to take something that is not there. Some other member of a record may still have a value.</summary>
     private static bool HasMissed(OperationPlan plan, PlanRun run)
@@ -47,14 +47,15 @@ public static class NothingFound
         WhenExpression guarded => guarded.Condition.Holds(run) ? Judge(guarded.Then, plan, run) : Word.Nothing,
         JsonExpression json => Judge(json.Source, plan, run),
         FieldExpression { Type.Name: not ("bool" or "list") } field =>
-            run.GetTrace(field.Step).Outcome is { IsDone: true } outcome && !IsNothing(plan.Steps[field.Step].Operation.Fields, outcome) ? Word.Something : Word.Nothing,
+            run.GetTrace(field.Step).Outcome is { IsDone: true } outcome && !IsNothing(plan.Steps[field.Step].Operation, outcome) ? Word.Something : Word.Nothing,
         _ => IsEmpty(expression.Type, expression.Evaluate(run)) ? Word.Nothing : Word.Something,
     };
 
     private static Word Together(IEnumerable<Word> words) => words.Aggregate(Word.None, static (all, word) => word > all ? word : all);
 
-    /// <summary>Whether the outcome of a machine's operation says so, by its first field.</summary>
-    private static bool IsNothing(IReadOnlyList<FieldDefinition> fields, Outcome outcome) => outcome.Fields is not [var result, ..] || IsEmpty(fields[0].Type, result);
+    /// <summary>Whether the outcome of a machine's operation says so, by its first field. If no result can come, that is something.</summary>
+    private static bool IsNothing(OperationDefinition operation, Outcome outcome) =>
+        outcome.Fields is not [var result, ..] || (IsEmpty(operation.Fields[0].Type, result) && operation.IsFinal?.Invoke(outcome) != true);
 
     private static bool IsEmpty(ValueType type, in Value value) => value.Kind switch
     {

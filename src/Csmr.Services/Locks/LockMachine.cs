@@ -19,6 +19,7 @@ internal sealed class LockMachine(long leaseSecondsDefault) : IDivisibleStateMac
 
     private LeaseCodec<LockContent> _codec = LockContent.FirstCodec;
     private LeaseState<LockContent> _state = new();
+    private bool _keepsOldEnds;
 
     public Outcome Apply(Invocation invocation, in ApplyContext context)
     {
@@ -66,6 +67,7 @@ internal sealed class LockMachine(long leaseSecondsDefault) : IDivisibleStateMac
     public void Raise(int version)
     {
         _state.Raise(version);
+        _keepsOldEnds = version >= Levels.OldLeasesKeepEnd;
         _codec = version >= Levels.LocksHaveClaims ? LockContent.Codec : LockContent.FirstCodec;
     }
 
@@ -186,7 +188,9 @@ internal sealed class LockMachine(long leaseSecondsDefault) : IDivisibleStateMac
 
     private Outcome Hold(string key, LockLine line, int position, Value leaseSeconds)
     {
-        var held = StartLease(key, line, position, leaseSeconds, leaseSecondsDefault);
+        // The first version stored no lengths. A default of 0 would make such a lease endless.
+        var keepsEnd = _keepsOldEnds && leaseSeconds.IsNull && leaseSecondsDefault == 0 && line.Claims[position] is { Seconds: null, ExpiresAtMs: not null };
+        var held = keepsEnd ? line.Claims[position] : StartLease(key, line, position, leaseSeconds, leaseSecondsDefault);
         return Outcome.Done(Value.Of(true), Value.Of(held.Token), OrNull(held.ExpiresAtMs));
     }
 

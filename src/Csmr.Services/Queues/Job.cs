@@ -27,7 +27,7 @@ internal sealed record Job(long Number, byte[] Body, string? Id)
     /// <summary>Why the job is dead; null if it is not, or if an older machine version did not store it.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>Whether the job is completed. Then the body is its result, which is kept until <see cref="UntilMs"/>.</summary>
+    /// <summary>Whether the job is completed. Then the body is its result, which is kept until <see cref="UntilMs"/>; empty if it has none.</summary>
     public bool IsDone { get; init; }
 
     public string State => IsDone ? "done" : Token > 0 ? "taken" : UntilMs > 0 ? "delayed" : "ready";

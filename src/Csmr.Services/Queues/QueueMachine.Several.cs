@@ -25,7 +25,7 @@ internal sealed partial class QueueMachine
         return last is null ? Outcome.Done(Value.Null, Value.Null) : Outcome.Done(list.EndList().ToValue(), Value.Of(last.UntilMs));
     }
 
-    private static Outcome CompleteMany(JobQueue queue, Value jobs, Value resultSeconds, long nowMs)
+    private Outcome CompleteMany(JobQueue queue, Value jobs, Value resultSeconds, long nowMs)
     {
         var done = new JsonBuilder().BeginList();
         foreach (var (number, token, result) in ListArguments.Read(jobs, ReadCompletion))

@@ -191,7 +191,7 @@ internal sealed partial class QueueMachine(MachineSettings settings) : IDivisibl
         return queue.Lease(job, token, LeaseTime.After(seconds, nowMs), _state.KeepsMore ? seconds : 0);
     }
 
-    private static bool Complete(JobQueue queue, Job? job, Value result, Value resultSeconds, long nowMs)
+    private bool Complete(JobQueue queue, Job? job, Value result, Value resultSeconds, long nowMs)
     {
         if (job is null)
         {
@@ -199,10 +199,12 @@ internal sealed partial class QueueMachine(MachineSettings settings) : IDivisibl
         }
 
         queue.Remove(job);
-        if (!result.IsNull)
+        var isNewer = _version >= Levels.JobsEndWithoutValue;
+        if (!result.IsNull || (isNewer && !resultSeconds.IsNull))
         {
-            var seconds = resultSeconds.IsNull ? QueueOperations.ResultSecondsDefault : Math.Clamp(resultSeconds.AsLong(), 1, LeaseTime.SecondsMax);
-            queue.AddResult(new Job(job.Number, result.AsJson(), null) { IsDone = true, UntilMs = LeaseTime.After(seconds, nowMs) });
+            var seconds = resultSeconds.IsNull ? QueueOperations.ResultSecondsDefault : Math.Clamp(resultSeconds.AsLong(), isNewer ? 0 : 1, LeaseTime.SecondsMax);
+            var untilMs = seconds == 0 ? long.MaxValue : LeaseTime.After(seconds, nowMs);
+            queue.AddResult(new Job(job.Number, result.IsNull ? [] : result.AsJson(), null) { IsDone = true, UntilMs = untilMs });
         }
 
         return true;
@@ -210,7 +212,7 @@ internal sealed partial class QueueMachine(MachineSettings settings) : IDivisibl
 
     private Outcome FindResult(JobQueue queue, long number, long nowMs) =>
         queue.FindResult(number) is { } done && (_version < Levels.QueuesEndOnTime || done.UntilMs > nowMs)
-            ? Outcome.Done(Value.OfJson(done.Body), Value.Of(done.State), Value.Null)
+            ? Outcome.Done(done.Body.Length == 0 ? Value.Null : Value.OfJson(done.Body), Value.Of(done.State), Value.Null)
         : queue.FindDead(number) is { } dead ? Outcome.Done(Value.Null, Value.Of("dead"), Value.Of(dead.Reason))
         : Outcome.Done(Value.Null, Value.Of(queue.Find(number)?.State), Value.Null);
 

@@ -21,10 +21,11 @@ internal static partial class QueueOperations
         Access = OperationAccess.Update,
         Since = Levels.QueuesOrderJobs,
         ChangesNothing = true,
+        IsFinal = static answer => !HasState(answer, "ready", "taken", "delayed", "dead"),
         Parameters = [Queue, Job],
         Fields =
         [
-            new FieldDefinition("value", ValueType.Json, "The result; null unless the state is done.", IsNullable: true),
+            new FieldDefinition("value", ValueType.Json, "The result; null if the job is not done, or was completed without a value.", IsNullable: true),
             new FieldDefinition("state", ValueType.String, "ready, taken, delayed, dead or done; null if the queue has neither the job nor its result.", IsNullable: true),
             new FieldDefinition("reason", ValueType.String, "Why the job is dead; null if it is not.", IsNullable: true),
         ],
@@ -47,11 +48,20 @@ internal static partial class QueueOperations
 
     private static ParameterDefinition Result => new("value", ValueType.Json, "The job's result, for result-of; none by default.") { IsOptional = true, Since = Levels.QueuesOrderJobs, BytesMax = 65_536 };
 
-    private static ParameterDefinition ResultSeconds => new("ttlSeconds", ValueType.Long, "The number of seconds for which a result is kept; a day by default.")
+    private static ParameterDefinition ResultSeconds => ResultSecondsFromOne with
+    {
+        Summary = "The number of seconds for which the job is kept as done; 0 for no end. By default, a day if there is a result.",
+        Minimum = 0,
+        Earlier = new EarlierParameter(Levels.JobsEndWithoutValue, ResultSecondsFromOne),
+    };
+
+    private static ParameterDefinition ResultSecondsFromOne => new("ttlSeconds", ValueType.Long, "The number of seconds for which a result is kept; a day by default.")
     {
         IsOptional = true,
         Since = Levels.QueuesOrderJobs,
         Minimum = 1,
         Maximum = LeaseTime.SecondsMax,
     };
+
+    private static bool HasState(Outcome result, params string[] states) => result.Fields is [_, { IsNull: false } state, ..] && states.Contains(state.AsString(), StringComparer.Ordinal);
 }
