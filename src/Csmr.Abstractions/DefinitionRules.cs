@@ -21,7 +21,7 @@ public static class DefinitionRules
 
         foreach (var operation in machine.Operations)
         {
-            problems.AddRange(Check(operation).Concat(CheckLimits(machine, operation)).Select(problem => $"Operation '{machine.Name}.{operation.Name}': {problem}"));
+            problems.AddRange(Check(operation).Concat(CheckReferences(machine, operation)).Select(problem => $"Operation '{machine.Name}.{operation.Name}': {problem}"));
         }
 
         foreach (var setting in machine.Settings)
@@ -119,8 +119,18 @@ public static class DefinitionRules
             .Concat(operation.Refusals.Select(refusal => ($"Refusal '{refusal.Code}' of '{operation.Name}'", refusal.Since)))),
     ];
 
-    private static IEnumerable<string> CheckLimits(MachineDefinition machine, OperationDefinition operation)
+    private static IEnumerable<string> CheckReferences(MachineDefinition machine, OperationDefinition operation)
     {
+        if (operation.Replaces is { } replaced && !(machine.Find(replaced) is { Replaces: null } older && older.Since < operation.Since))
+        {
+            yield return $"it replaces '{replaced}', which is not the name of an older operation.";
+        }
+
+        if (operation is { IsCondition: true, Fields: [var first, ..] } && !ReferenceEquals(first.Type, ValueType.Bool))
+        {
+            yield return "the first field of a condition is a bool.";
+        }
+
         foreach (var refusal in operation.Refusals)
         {
             if (refusal.OnlyAbove is { } limit && (operation.IndexOf(limit.Parameter) < 0

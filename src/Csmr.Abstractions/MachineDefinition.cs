@@ -54,6 +54,12 @@ public sealed class MachineDefinition
     /// <summary>The operations, in the order of the documentation.</summary>
     public IReadOnlyList<OperationDefinition> Operations { get; }
 
+    /// <summary>The operations that manifests and clients can call: of each name the newest one, and no internal ones.</summary>
+    public IEnumerable<OperationDefinition> Offered => Operations
+        .Where(static operation => !operation.IsInternal)
+        .GroupBy(static operation => operation.OfferedName, StringComparer.Ordinal)
+        .Select(static named => named.MaxBy(static operation => operation.Since)!);
+
     /// <summary>The settings that a manifest may give.</summary>
     public IReadOnlyList<SettingDefinition> Settings { get; }
 

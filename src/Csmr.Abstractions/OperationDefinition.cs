@@ -62,8 +62,8 @@ public sealed record ParameterDefinition(string Name, ValueType Type, string Sum
     public IReadOnlyList<ParameterDefinition> Items { get; init; } = [];
 
     /// <summary>
-    /// Checks a client's text at the gateway, and returns what is wrong with it, or null. It may use data that differ between servers. Texts from manifests, transactions and results of
-    /// steps are not checked, so the machine must take any text.
+    /// Checks a client's text at the gateway, and returns what is wrong with it, or null. It may use data that differ between servers. Constants of manifests and transactions are
+    /// checked too. Texts that a manifest's operation computes, and results of steps, are not checked, so the machine must take any text.
     /// </summary>
     public Func<string, string?>? CheckText { get; init; }
 
@@ -97,6 +97,15 @@ public sealed record OperationDefinition
     /// <summary>The name, unique in its machine: lower-case letters, digits and hyphens, a letter first.</summary>
     public required string Name { get; init; }
 
+    /// <summary>
+    /// The name of an older operation whose place this one takes; null for none. Manifests and clients call this operation by that name. The older one stays in the machine, for old logs and
+    /// for manifests of an older version.
+    /// </summary>
+    public string? Replaces { get; init; }
+
+    /// <summary>The name by which manifests and clients call the operation.</summary>
+    public string OfferedName => Replaces ?? Name;
+
     /// <summary>The effect, in one sentence.</summary>
     public required string Summary { get; init; }
 
@@ -123,6 +132,12 @@ public sealed record OperationDefinition
     /// one, because the others would get nothing.
     /// </summary>
     public TakenPart Takes { get; init; }
+
+    /// <summary>
+    /// Whether the first field is a bool that says if the caller's condition holds: the key has the expected version, or the caller has the lock. From <c>csmr/v3</c> on, false refuses a
+    /// transaction that does not look at the field.
+    /// </summary>
+    public bool IsCondition { get; init; }
 
     /// <summary>Whether only the group's leader calls it (<see cref="ITimedStateMachine"/>). Manifests and clients do not see it.</summary>
     public bool IsInternal { get; init; }

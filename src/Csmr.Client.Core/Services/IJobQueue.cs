@@ -118,7 +118,7 @@ public interface IJobQueue
     Task<bool> FailAsync(string queue, TakenJob job, string reason, long? delaySeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Reads the result or the state of a job. To wait for the result, set <see cref="CallOptions.WaitWhile"/> to <see cref="AnswerTag.None"/>.</summary>
+    /// <summary>Reads the result or the state of a job. To wait for the result, set <see cref="CallOptions.WaitWhile"/> to <see cref="AnswerTag.None"/>. The wait also ends if no result can come.</summary>
     /// <param name="queue">The queue's name.</param>
     /// <param name="job">The job's number.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
@@ -128,11 +128,11 @@ public interface IJobQueue
     Task<JobResult?> GetResultAsync(string queue, long job, CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Lists the first 100 dead jobs.</summary>
+    /// <summary>Lists the dead jobs. A service of <c>csmr/v1</c> or <c>csmr/v2</c> shows only the 100 that died first.</summary>
     /// <param name="queue">The queue's name.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>The jobs, in the order in which they died.</returns>
+    /// <returns>The jobs, sorted by number; before <c>csmr/v3</c>, in the order in which they died.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<IReadOnlyList<DeadJob>> ListDeadAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
@@ -197,11 +197,21 @@ public sealed record JobOptions
 /// <param name="Job">The job's number.</param>
 /// <param name="Body">The content of the job as JSON.</param>
 /// <param name="Reason">Why it failed; empty if that was not stored.</param>
-public sealed record DeadJob(long Job, JsonElement Body, string Reason);
+public sealed record DeadJob(long Job, JsonElement Body, string Reason)
+{
+    /// <summary>The caller's id for the job; null if it has none, and before <c>csmr/v3</c>.</summary>
+    public string? Id { get; init; }
+
+    /// <summary>The job's priority; null before <c>csmr/v3</c>.</summary>
+    public long? Priority { get; init; }
+
+    /// <summary>The job's order key; null if it has none, and before <c>csmr/v3</c>.</summary>
+    public string? OrderKey { get; init; }
+}
 
 /// <summary>What has become of a job.</summary>
 /// <param name="State"><c>ready</c>, <c>delayed</c>, <c>taken</c>, <c>dead</c> or <c>done</c>.</param>
-/// <param name="Value">The result; JSON null unless the job is done.</param>
+/// <param name="Value">The result; JSON null if the job is not done, or was completed without a value.</param>
 /// <param name="Reason">Why the job is dead; null if it is not.</param>
 public sealed record JobResult(string State, JsonElement Value, string? Reason)
 {

@@ -87,7 +87,7 @@ public sealed record CronSchedule(string Cron, string TimeZone = "UTC")
     /// <summary>The rule for times at which no worker took a run.</summary>
     public MissedRuns Missed { get; init; }
 
-    /// <summary>With <see cref="MissedRuns.Skip"/>, how late a run can still begin; 60 s if null.</summary>
+    /// <summary>With <see cref="MissedRuns.Skip"/>, how late a run can still begin; 60 s if null. Leave it null with other rules.</summary>
     public long? GraceSeconds { get; init; }
 }
 

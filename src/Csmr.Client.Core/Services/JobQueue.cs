@@ -85,16 +85,44 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
 
     async Task<IReadOnlyList<DeadJob>> IJobQueue.ListDeadAsync(string queue, CallOptions? options, CancellationToken cancellationToken)
     {
-        var answer = await caller.ReadAsync("dead", options, cancellationToken, ("queue", queue)).ConfigureAwait(false);
-        var hasReasons = answer.Json.TryGetProperty("reasons", out var reasons) && reasons.ValueKind == JsonValueKind.Array;
-        return [.. answer.Result.EnumerateArray().Select((job, i) => new DeadJob(job.GetProperty("job").GetInt64(), job.GetProperty("body"), hasReasons ? reasons[i].GetString()! : ""))];
+        var (jobs, after) = (new List<DeadJob>(), default(long?));
+        do
+        {
+            // Only the first page may wait for a change.
+            var given = after is null || options is null ? options : options with { WaitWhile = null, IdempotencyKey = null };
+            var page = await caller.ReadAsync("dead", given, cancellationToken, ("queue", queue), ("after", after)).ConfigureAwait(false);
+            var hasReasons = page.Json.TryGetProperty("reasons", out var reasons) && reasons.ValueKind == JsonValueKind.Array;
+            jobs.AddRange(page.Result.EnumerateArray().Select((job, i) => ParseDead(job, hasReasons ? reasons[i].GetString()! : "")));
+            after = page.Json.TryGetProperty("next", out var next) ? next.AsLong() : null;
+        }
+        while (after is not null);
+
+        return jobs;
     }
 
     async Task<bool> IJobQueue.RedriveAsync(string queue, long job, CallOptions? options, CancellationToken cancellationToken) =>
         (await caller.InvokeAsync("redrive", options, cancellationToken, ("queue", queue), ("job", job)).ConfigureAwait(false)).Result.GetBoolean();
 
-    async Task<long> IJobQueue.RedriveAllAsync(string queue, CallOptions? options, CancellationToken cancellationToken) =>
-        (await caller.InvokeAsync("redrive-all", options, cancellationToken, ("queue", queue)).ConfigureAwait(false)).Result.GetInt64();
+    async Task<long> IJobQueue.RedriveAllAsync(string queue, CallOptions? options, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await caller.InvokeAsync("redrive-all", options, cancellationToken, ("queue", queue)).ConfigureAwait(false)).Result.GetInt64();
+        }
+        catch (CsmrRefusedException refusal) when (refusal.Code == "queue.full")
+        {
+            // Only a service of csmr/v3 refuses a part, and only such a service knows the argument limit.
+            var part = await caller.InvokeAsync("redrive-all", ServiceCaller.ForPart(options, 2), cancellationToken, ("queue", queue), ("limit", int.MaxValue)).ConfigureAwait(false);
+            return part.Result.GetInt64();
+        }
+    }
+
+    private static DeadJob ParseDead(JsonElement job, string reason) => new(job.GetProperty("job").GetInt64(), job.GetProperty("body"), reason)
+    {
+        Id = job.TryGetProperty("id", out var id) ? id.GetString() : null,
+        Priority = job.TryGetProperty("priority", out var priority) ? priority.GetInt64() : null,
+        OrderKey = job.TryGetProperty("orderKey", out var orderKey) ? orderKey.GetString() : null,
+    };
 
     private static TakenJob[] ParseJobs(CallResult answer) => answer.Field("expiresAtMs").AsTime() is not { } end ? [] :
         [.. answer.Result.EnumerateArray().Select(job => new TakenJob(job.GetProperty("job").GetInt64(), job.GetProperty("body"), job.GetProperty("token").GetInt64(), job.GetProperty("attempt").GetInt64(), end))];

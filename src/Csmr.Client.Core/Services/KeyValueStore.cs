@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 
@@ -8,6 +7,11 @@ namespace Csmr.Client;
 internal sealed class KeyValueStore(ServiceCaller caller) : IKeyValueStore
 {
     private const long PageItems = 1000;
+
+    // Only a service of csmr/v3 refuses a large range, and only such a service knows the argument limit.
+    private const string TooManyKeys = "kv.too-many-keys";
+    private const long CountedMax = 100_000;
+    private const long DeletedMax = 10_000;
 
     async Task<long> IKeyValueStore.PutAsync<T>(string key, T value, CallOptions? options, CancellationToken cancellationToken)
     {
@@ -56,19 +60,37 @@ internal sealed class KeyValueStore(ServiceCaller caller) : IKeyValueStore
     IAsyncEnumerable<string> IKeyValueStore.ListKeysAsync(string prefix, CallOptions? options, CancellationToken cancellationToken) =>
         ReadPagesAsync("keys", prefix, PageItems, options, cancellationToken).SelectMany(static page => page.EnumerateArray().Select(static key => key.GetString()!));
 
-    Task<long> IKeyValueStore.CountAsync(string prefix, CallOptions? options, CancellationToken cancellationToken) =>
-        ReadPagesAsync("count", prefix, limit: null, options, cancellationToken).Select(static page => page.GetInt64()).SumAsync(cancellationToken).AsTask();
+    async Task<long> IKeyValueStore.CountAsync(string prefix, CallOptions? options, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await CountAsync(limit: null).ConfigureAwait(false);
+        }
+        catch (CsmrRefusedException refusal) when (refusal.Code == TooManyKeys)
+        {
+            return await CountAsync(CountedMax).ConfigureAwait(false);
+        }
+
+        ValueTask<long> CountAsync(long? limit) => ReadPagesAsync("count", prefix, limit, options, cancellationToken).Select(static page => page.GetInt64()).SumAsync(cancellationToken);
+    }
 
     async Task<long> IKeyValueStore.DeleteAllAsync(string prefix, CallOptions? options, CancellationToken cancellationToken)
     {
+        long? limit = null;
         for (long call = 1, count = 0; ; call++)
         {
-            var given = options?.IdempotencyKey is { } key ? options with { IdempotencyKey = string.Create(CultureInfo.InvariantCulture, $"{key}/{call}") } : options;
-            var answer = await caller.InvokeAsync("delete-all", given, cancellationToken, ("prefix", prefix)).ConfigureAwait(false);
-            count += answer.Result.GetInt64();
-            if (answer.Field("isWhole").GetBoolean())
+            try
             {
-                return count;
+                var answer = await caller.InvokeAsync("delete-all", ServiceCaller.ForPart(options, call), cancellationToken, ("prefix", prefix), ("limit", limit)).ConfigureAwait(false);
+                count += answer.Result.GetInt64();
+                if (answer.Field("isWhole").GetBoolean())
+                {
+                    return count;
+                }
+            }
+            catch (CsmrRefusedException refusal) when (refusal.Code == TooManyKeys && limit is null)
+            {
+                limit = DeletedMax;
             }
         }
     }

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Csmr.Client;
 
 /// <summary>Calls the operations of a service for a typed client.</summary>
@@ -34,6 +36,10 @@ internal sealed class ServiceCaller(ICsmrCaller caller, string? service, IReadOn
     /// <summary>If the caller has given up, a job in a late answer would stay taken until its lease ends. With an idempotency key, the caller can still ask for it.</summary>
     public static CallOptions GiveBackIfLate(CallOptions? options, Func<CallResult, Task> giveBack) =>
         options?.IdempotencyKey is null ? (options ?? new CallOptions()) with { OnLateAnswer = giveBack } : options;
+
+    /// <summary>Returns the options of one of several calls that do a job together. An idempotency key gets the call's number as a suffix.</summary>
+    public static CallOptions? ForPart(CallOptions? options, long number) =>
+        options?.IdempotencyKey is { } key ? options with { IdempotencyKey = string.Create(CultureInfo.InvariantCulture, $"{key}/{number}") } : options;
 
     /// <summary>Returns the arguments that are not null. For the others, the operation's default applies.</summary>
     public static Dictionary<string, object?> WithoutNulls(params ReadOnlySpan<(string Name, object? Value)> arguments)

@@ -39,6 +39,7 @@ public static class ManifestCompiler
         {
             Name = root.Name!.Value,
             Version = root.Version,
+            ApiVersion = version,
             Nodes = nodes,
             Groups = [.. groups.Select(group => group with { Keys = context.GetKeys(group.Id), IsFollowed = followed.Any(store => store.Groups.Contains(group.Id)) })],
             Followed = followed,

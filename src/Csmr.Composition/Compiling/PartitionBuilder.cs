@@ -176,7 +176,7 @@ internal sealed class PartitionBuilder(CompilationContext context)
                 _findings.Add(
                     FindingCodes.Affinity,
                     keyName.Position,
-                    $"operation '{step.Operation.Name}' uses the state of {touched}, but is partitioned by '{keyName.Value}'",
+                    $"operation '{step.Operation.OfferedName}' uses the state of {touched}, but is partitioned by '{keyName.Value}'",
                     isPlain ? $"partition it by {touched}" : $"call it with '$in.{keyName.Value}' as {touched}, or remove its service from the partitions");
                 return false;
             }

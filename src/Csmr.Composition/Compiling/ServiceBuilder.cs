@@ -95,9 +95,9 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
 
         if (draft.Node.Partitions is null)
         {
-            foreach (var operation in draft.Definition!.Operations.Where(static operation => !operation.IsInternal))
+            foreach (var operation in Part(draft, draft.Groups[0]).Operations)
             {
-                offered.Set(SingleStepPlans.Of(name, operation, draft.Settings!, new SingleRouter(draft.Groups[0]), HasKeys(draft.Definition)));
+                offered.Set(operation);
             }
 
             return offered;
@@ -111,7 +111,7 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
     private static CompiledService Part(ServiceDraft draft, GroupId group)
     {
         var part = new CompiledService(draft.Node.Name.Value) { Title = $"machine '{draft.Definition!.Name}'" };
-        foreach (var operation in draft.Definition.Operations.Where(static operation => !operation.IsInternal))
+        foreach (var operation in draft.Definition.Offered)
         {
             part.Set(SingleStepPlans.Of(part.Name, operation, draft.Settings!, new SingleRouter(group), HasKeys(draft.Definition)));
         }

@@ -14,7 +14,7 @@ public static class SingleStepPlans
     /// <returns>The plan.</returns>
     public static OperationPlan Of(string service, OperationDefinition operation, MachineSettings settings, Router router, bool hasKeys) => new()
     {
-        Name = operation.Name,
+        Name = operation.OfferedName,
         Service = service,
         Summary = operation.Summary,
         Access = operation.Access,
@@ -27,7 +27,7 @@ public static class SingleStepPlans
         [
             new StepPlan
             {
-                Id = operation.Name,
+                Id = operation.OfferedName,
                 Service = service,
                 Operation = operation,
                 Arguments = [.. operation.Parameters.Select(static (parameter, index) => new ArgumentExpression(index, parameter.Type))],

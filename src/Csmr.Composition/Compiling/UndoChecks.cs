@@ -10,6 +10,8 @@ namespace Csmr.Composition.Compiling;
 /// <param name="findings">Takes what is wrong.</param>
 internal sealed class UndoChecks(ApiVersion version, FindingList findings)
 {
+    private static ApiVersion FirstWithUndo => ApiVersion.All.First(static later => later.OnRefusal == UndoRule.Undo);
+
     /// <summary>Checks an operation. Warns if a refusal would leave a step done.</summary>
     /// <param name="plan">The operation.</param>
     /// <param name="nodes">For each step the one of the manifest that it was made for.</param>
@@ -61,7 +63,7 @@ internal sealed class UndoChecks(ApiVersion version, FindingList findings)
                         FindingCodes.StaysDone,
                         nodes[done].Operation.Position,
                         $"step '{plan.Steps[done].Id}' stays done if step '{plan.Steps[refused].Id}' is refused",
-                        version.OnRefusal == UndoRule.Undo ? "write 'onRefusal: undo' at the operation" : $"'onRefusal: undo' takes it back: {ApiVersion.Newest.Advice}");
+                        version.OnRefusal == UndoRule.Undo ? "write 'onRefusal: undo' at the operation" : $"'onRefusal: undo' takes it back: {FirstWithUndo.Advice}");
                     return;
                 }
             }

@@ -117,7 +117,7 @@ public sealed class PlanText(Plan plan)
         Line(
             text,
             1,
-            string.Create(CultureInfo.InvariantCulture, $"{index + 1}. {step.Id}: {step.Service}.{step.Operation.Name}({string.Join(", ", arguments)}) of {machine}"));
+            string.Create(CultureInfo.InvariantCulture, $"{index + 1}. {step.Id}: {step.Service}.{step.Operation.OfferedName}({string.Join(", ", arguments)}) of {machine}"));
         if (step.Item == 1 && group is null)
         {
             Line(text, 2, "and the same for each further item of the client's list");

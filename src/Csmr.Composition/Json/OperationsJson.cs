@@ -98,7 +98,7 @@ public static class OperationsJson
         json.WriteStartObject();
         json.WriteString("step"u8, step.Id);
         json.WriteString("service"u8, step.Service);
-        json.WriteString("operation"u8, step.Operation.Name);
+        json.WriteString("operation"u8, step.Operation.OfferedName);
         json.WriteBoolean("conditional"u8, step.When is not null);
         json.WriteStartArray("groups"u8);
         foreach (var group in step.Router.Groups)

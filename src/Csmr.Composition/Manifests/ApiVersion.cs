@@ -9,7 +9,12 @@ namespace Csmr.Composition.Manifests;
 public sealed record ApiVersion(string Name, int Level)
 {
     /// <summary>All versions, the oldest first. Only this list maps versions to levels.</summary>
-    public static IReadOnlyList<ApiVersion> All { get; } = [new(ManifestKeys.ApiVersion, Levels.First), new("csmr/v2", Levels.SecondManifestVersion) { OnRefusal = UndoRule.Undo }];
+    public static IReadOnlyList<ApiVersion> All { get; } =
+    [
+        new(ManifestKeys.ApiVersion, Levels.First),
+        new("csmr/v2", Levels.SecondManifestVersion) { OnRefusal = UndoRule.Undo },
+        new("csmr/v3", Levels.ThirdManifestVersion) { OnRefusal = UndoRule.Undo, IsStrict = true },
+    ];
 
     /// <summary>The oldest version.</summary>
     public static ApiVersion First => All[0];
@@ -19,6 +24,11 @@ public sealed record ApiVersion(string Name, int Level)
 
     /// <summary>The default effect of a refusal on the other steps of an atomic operation.</summary>
     public UndoRule OnRefusal { get; init; }
+
+    /// <summary>
+    /// Whether likely mistakes are refused: a constant text that its operation cannot read, a transaction with an unused value, and a transaction that does not look at a condition that is false.
+    /// </summary>
+    public bool IsStrict { get; init; }
 
     /// <summary>Finds a version by its name. Letter case and surrounding blanks are ignored.</summary>
     /// <param name="text">The name.</param>

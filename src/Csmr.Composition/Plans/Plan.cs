@@ -1,3 +1,5 @@
+using Csmr.Composition.Manifests;
+
 namespace Csmr.Composition.Plans;
 
 /// <summary>The durability of acknowledged writes.</summary>
@@ -31,6 +33,9 @@ public sealed record Plan
 
     /// <summary>The manifest's version number, which its author chooses.</summary>
     public required long Version { get; init; }
+
+    /// <summary>The version of the manifest's format.</summary>
+    public ApiVersion ApiVersion { get; init; } = ApiVersion.First;
 
     /// <summary>The nodes (names of silos) with replicas.</summary>
     public required IReadOnlyList<string> Nodes { get; init; }

@@ -177,7 +177,7 @@ internal static class ConsoleJson
     /// step's name, as a put with an audit entry has.
     /// </summary>
     private static bool IsDirect(OperationPlan operation) =>
-        operation.Steps is [{ When: null } step, ..] && (operation.Steps.Count == 1 || operation.Name == step.Operation.Name)
+        operation.Steps is [{ When: null } step, ..] && (operation.Steps.Count == 1 || operation.Name == step.Operation.OfferedName)
         && operation.Parameters.Select(static parameter => parameter.Name).SequenceEqual(step.Operation.Parameters.Select(static parameter => parameter.Name), StringComparer.Ordinal)
         && step.Arguments.Index().All(static argument => argument.Item is ArgumentExpression given && given.Index == argument.Index);
 

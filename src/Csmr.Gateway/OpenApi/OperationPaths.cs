@@ -126,7 +126,7 @@ internal static class OperationPaths
             text.Append("\n\nSteps:\n");
             foreach (var step in operation.Steps.Where(static step => step.Item <= 1))
             {
-                text.Append(CultureInfo.InvariantCulture, $"\n1. `{step.Id}`: `{step.Service}.{step.Operation.Name}`");
+                text.Append(CultureInfo.InvariantCulture, $"\n1. `{step.Id}`: `{step.Service}.{step.Operation.OfferedName}`");
                 text.Append(step.Item == 1 ? ", and the same for each further item" : step.When is null ? "" : ", on a condition");
                 text.Append(CultureInfo.InvariantCulture, $", in {DescribeGroups(step)}");
             }

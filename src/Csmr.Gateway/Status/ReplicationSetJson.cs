@@ -27,7 +27,7 @@ internal static class ReplicationSetJson
             json.WriteStartObject();
             json.WriteString("step"u8, step.Id);
             json.WriteString("service"u8, step.Service);
-            json.WriteString("operation"u8, step.Operation.Name);
+            json.WriteString("operation"u8, step.Operation.OfferedName);
             WriteNames(json, "groups"u8, groups.Select(static group => group.Name));
             json.WriteEndObject();
         }

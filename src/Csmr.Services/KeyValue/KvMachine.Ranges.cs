@@ -27,14 +27,16 @@ internal sealed partial class KvMachine
         return Outcome.Done(items.EndList().ToValue(), next);
     }
 
-    private static Outcome Count(IEnumerable<KvEntry> entries)
+    private static Outcome Count(IEnumerable<KvEntry> entries, int? limit)
     {
         var count = 0;
         foreach (var entry in entries)
         {
-            if (count == KvOperations.CountMax)
+            if (count == (limit ?? KvOperations.CountMax))
             {
-                return Outcome.Done(Value.Of(count), Value.Of(entry.Key));
+                return limit is null
+                    ? Outcome.Refused(KvOperations.TooManyKeys, $"The range has more than {count} keys. Give limit to count a part, and go on with from set to next.")
+                    : Outcome.Done(Value.Of(count), Value.Of(entry.Key));
             }
 
             count++;
@@ -43,14 +45,25 @@ internal sealed partial class KvMachine
         return Outcome.Done(Value.Of(count), Value.Null);
     }
 
-    private Outcome DeleteAll(IEnumerable<KvEntry> entries)
+    private Outcome DeleteAll(IEnumerable<KvEntry> entries, int? limit)
     {
-        string[] found = [.. entries.Select(static entry => entry.Key).Take(KvOperations.DeleteMax + 1)];
-        foreach (var key in found.Take(KvOperations.DeleteMax))
+        var most = limit ?? KvOperations.DeleteMax;
+        string[] found = [.. entries.Select(static entry => entry.Key).Take(most + 1)];
+        if (limit is null && found.Length > most)
+        {
+            return Outcome.Refused(
+                KvOperations.TooManyKeys, $"More than {most} keys have the prefix, so nothing was deleted. Give limit to delete a part, and send new calls until isWhole is true.");
+        }
+
+        foreach (var key in found.Take(most))
         {
             Remove(key, ChangeKind.Delete, out _);
         }
 
-        return Outcome.Done(Value.Of(Math.Min(found.Length, KvOperations.DeleteMax)), Value.Of(found.Length <= KvOperations.DeleteMax));
+        return Outcome.Done(Value.Of(Math.Min(found.Length, most)), Value.Of(found.Length <= most));
     }
+
+    /// <summary>Returns the most keys of a part; null if the caller wants all or none.</summary>
+    private static int? ReadLimit(Invocation invocation, int maximum) =>
+        !ThirdVersion.Is(invocation) ? maximum : invocation["limit"] is { IsNull: false } limit ? (int)Math.Clamp(limit.AsLong(), 1, maximum) : null;
 }

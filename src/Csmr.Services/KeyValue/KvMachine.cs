@@ -23,7 +23,7 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
 
     public Outcome Apply(Invocation invocation, in ApplyContext context) => Apply(invocation, context.TimeMs);
 
-    public Footprint FootprintOf(Invocation invocation) => invocation.Operation.Name switch
+    public Footprint FootprintOf(Invocation invocation) => invocation.Operation.OfferedName switch
     {
         KvOperations.Get or KvOperations.Expiry => Footprint.Read(invocation[0].AsString()),
         KvOperations.Range or KvOperations.Keys => ReadRange(invocation[0], invocation[1], invocation[3]).ToFootprint(isWrite: false),
@@ -70,7 +70,7 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
         }
     }
 
-    private Outcome Apply(Invocation invocation, long nowMs) => invocation.Operation.Name switch
+    private Outcome Apply(Invocation invocation, long nowMs) => invocation.Operation.OfferedName switch
     {
         KvOperations.Put => Put(invocation[0].AsString(), invocation[1].AsJson(), ToExpiry(invocation[2], nowMs), nowMs),
         KvOperations.Get => Get(invocation[0].AsString(), nowMs),
@@ -79,8 +79,8 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
         KvOperations.Add => Add(invocation[0].AsString(), invocation[1].AsLong(), invocation[2], invocation[3], ToExpiry(invocation[4], nowMs), nowMs),
         KvOperations.Range => Range(ListKeys(ReadRange(invocation[0], invocation[1], invocation[3]), nowMs), invocation[2], withValues: true),
         KvOperations.Keys => Range(ListKeys(ReadRange(invocation[0], invocation[1], invocation[3]), nowMs), invocation[2], withValues: false),
-        KvOperations.Count => Count(ListKeys(ReadRange(invocation[0], invocation[1], invocation[2]), nowMs)),
-        KvOperations.DeleteAll => DeleteAll(ListKeys(ReadRange(Value.Null, Value.Null, invocation[0]), nowMs)),
+        KvOperations.Count => Count(ListKeys(ReadRange(invocation[0], invocation[1], invocation[2]), nowMs), ReadLimit(invocation, KvOperations.CountMax)),
+        KvOperations.DeleteAll => DeleteAll(ListKeys(ReadRange(Value.Null, Value.Null, invocation[0]), nowMs), ReadLimit(invocation, KvOperations.DeleteMax)),
         KvOperations.GetMany => GetMany(ReadKeys(invocation[0]), nowMs),
         KvOperations.PutMany => PutMany(ReadItems(invocation[0]), ToExpiry(invocation[1], nowMs), nowMs),
         KvOperations.DeleteMany => DeleteMany(ReadKeys(invocation[0]), nowMs),

@@ -42,7 +42,7 @@ internal static partial class KvOperations
         "A key-value store, sorted by key, with versions and conditional writes.",
         [
             PutDefinition, GetDefinition, DeleteDefinition, CasDefinition, AddDefinition, RangeDefinition, KeysDefinition, CountDefinition, DeleteAllDefinition,
-            GetManyDefinition, PutManyDefinition, DeleteManyDefinition, TouchDefinition, ExpiryDefinition, ExpireDefinition,
+            GetManyDefinition, PutManyDefinition, DeleteManyDefinition, TouchDefinition, ExpiryDefinition, ExpireDefinition, WholeCountDefinition, WholeDeleteDefinition,
         ],
         [
             new SettingDefinition(ValueBytesMax, ValueType.Long, Value.Of(1 << 20), "The maximum size of a value's JSON text in bytes.")
@@ -105,6 +105,7 @@ internal static partial class KvOperations
     private static OperationDefinition CasDefinition => new()
     {
         Name = Cas,
+        IsCondition = true,
         Summary = "Sets the value of a key if the key has the expected version or the expected value. Give one of the two.",
         Access = OperationAccess.Update,
         Parameters =

@@ -52,6 +52,7 @@ internal static class LockOperations
     private static OperationDefinition AcquireDefinition => new()
     {
         Name = Acquire,
+        IsCondition = true,
         Summary = "Acquires a lock if it is free. If the owner already holds it, the token stays the same and a new lease starts.",
         Access = OperationAccess.Update,
         Takes = TakenPart.All,
@@ -85,6 +86,7 @@ internal static class LockOperations
     private static OperationDefinition RenewDefinition => new()
     {
         Name = Renew,
+        IsCondition = true,
         Summary = "Starts a new lease of a lock that the caller holds.",
         Access = OperationAccess.Update,
         Takes = TakenPart.All,
@@ -103,6 +105,7 @@ internal static class LockOperations
     private static OperationDefinition CheckDefinition => new()
     {
         Name = Check,
+        IsCondition = true,
         Summary = "Checks whether a lock is held with a token. Use it as the condition of a fenced write. The call is ordered like an update, because leases expire by the log's time.",
         Access = OperationAccess.Update,
         ChangesNothing = true,

@@ -67,6 +67,12 @@ internal sealed partial class JobQueue(long attemptsMax, long deadMax)
         NotedEndMs = NotedEndMs,
     };
 
+    /// <summary>Returns the jobs after a number that are not dead, sorted by number.</summary>
+    public IEnumerable<Job> JobsAfter(long number) => _jobs.From(number).Select(static pair => pair.Value).SkipWhile(job => job.Number == number);
+
+    /// <summary>Returns the dead jobs after a number, sorted by number. Unlike the order of deaths, this order still has a job's place after the job was discarded.</summary>
+    public IEnumerable<Job> DeadAfter(long number) => _deaths.From(number).SkipWhile(pair => pair.Key == number).Select(pair => FindDead(pair.Key)!);
+
     /// <summary>Finds a job by its number, dead or not.</summary>
     public Job? Find(long number) => _jobs.TryGet(number, out var job) ? job : FindDead(number);
 

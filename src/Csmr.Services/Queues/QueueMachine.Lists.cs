@@ -23,32 +23,45 @@ internal sealed partial class QueueMachine
         return Outcome.Done(items.EndList().ToValue(), Value.Null);
     }
 
-    private static Outcome Show(IEnumerable<Job> jobs, Value limit, bool withState)
+    private static Outcome Show(IEnumerable<Job> jobs, Invocation invocation, bool withState)
     {
-        var most = limit.IsNull ? QueueOperations.AnswerJobsMax : (int)Math.Clamp(limit.AsLong(), 1, QueueOperations.AnswerJobsMax);
-        var (list, reasons) = (new JsonBuilder().BeginList(), new JsonBuilder().BeginList());
-        var bytes = 0;
-        foreach (var job in jobs.Take(most))
+        var most = invocation[1].IsNull ? QueueOperations.AnswerJobsMax : Math.Clamp(invocation[1].AsLong(), 1, QueueOperations.AnswerJobsMax);
+        var (list, reasons, isPaged) = (new JsonBuilder().BeginList(), new JsonBuilder().BeginList(), ThirdVersion.Is(invocation));
+        var (bytes, count, last, next) = (0, 0, 0L, Value.Null);
+        foreach (var job in jobs)
         {
             bytes += job.Body.Length;
-            if (bytes > QueueOperations.AnswerBytesMax && bytes > job.Body.Length)
+            if (count++ == most || (bytes > QueueOperations.AnswerBytesMax && bytes > job.Body.Length))
             {
+                next = Value.Of(last);
                 break;
             }
 
-            list.BeginObject().Member("job").Number(job.Number).Member("body").Raw(job.Body);
-            if (withState)
-            {
-                list.Member("state").Text(job.State);
-            }
-            else
-            {
-                reasons.Text(job.Reason ?? "");
-            }
-
-            list.Member("attempts").Number(job.Attempts).EndObject();
+            Write(list, job, withState, isPaged);
+            reasons.Text(job.Reason ?? "");
+            last = job.Number;
         }
 
-        return withState ? Outcome.Done(list.EndList().ToValue()) : Outcome.Done(list.EndList().ToValue(), reasons.EndList().ToValue());
+        Value[] fields = withState ? [list.EndList().ToValue()] : [list.EndList().ToValue(), reasons.EndList().ToValue()];
+        return Outcome.Done(isPaged ? [.. fields, next] : fields);
     }
+
+    private static void Write(JsonBuilder list, Job job, bool withState, bool withDetails)
+    {
+        list.BeginObject().Member("job").Number(job.Number).Member("body").Raw(job.Body);
+        if (withState)
+        {
+            list.Member("state").Text(job.State);
+        }
+
+        list.Member("attempts").Number(job.Attempts);
+        if (withDetails)
+        {
+            list.Member("id").Value(Value.Of(job.Id)).Member("priority").Number(job.Priority).Member("orderKey").Value(Value.Of(job.OrderKey));
+        }
+
+        list.EndObject();
+    }
+
+    private static long ReadAfter(Invocation invocation) => invocation[2].IsNull ? 0 : invocation[2].AsLong();
 }

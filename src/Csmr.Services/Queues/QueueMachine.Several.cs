@@ -41,10 +41,14 @@ internal sealed partial class QueueMachine
         item.GetProperty("token").GetInt64(),
         item.TryGetProperty("value", out var result) && result.ValueKind != JsonValueKind.Null ? Value.OfJson(JsonMarshal.GetRawUtf8Value(result).ToArray()) : Value.Null);
 
-    private Outcome RedriveAll(JobQueue queue)
+    private Outcome? RefuseRedrive(JobQueue queue, long nowMs) => queue.CountAllAt(nowMs) is (var alive, > 0 and var dead) && alive + dead > _jobsMax
+        ? Outcome.Refused(QueueOperations.Full, $"The queue has room for {Math.Max(_jobsMax - alive, 0)} of its {dead} dead jobs. Give limit to make a part of them ready.")
+        : null;
+
+    private Outcome RedriveAll(JobQueue queue, long limit)
     {
         var count = 0;
-        while (Redrive(queue, queue.Dead.FirstOrDefault()))
+        while (count < limit && Redrive(queue, queue.Dead.FirstOrDefault()))
         {
             count++;
         }

@@ -94,7 +94,7 @@ internal sealed partial class QueueMachine(MachineSettings settings) : IDivisibl
 
     private Outcome Apply(Invocation invocation, string name, JobQueue queue, in ApplyContext context)
     {
-        if (invocation.Operation.Name == QueueOperations.Enqueue && Refusal(queue, invocation[1].AsJson().Length, context.TimeMs) is { } refusal)
+        if (FindRefusal(invocation, queue, context.TimeMs) is { } refusal)
         {
             return refusal; // Before anything else, since a refusal changes nothing.
         }
@@ -105,7 +105,7 @@ internal sealed partial class QueueMachine(MachineSettings settings) : IDivisibl
         return outcome;
     }
 
-    private Outcome Execute(Invocation invocation, string name, JobQueue queue, long nowMs) => invocation.Operation.Name switch
+    private Outcome Execute(Invocation invocation, string name, JobQueue queue, long nowMs) => invocation.Operation.OfferedName switch
     {
         QueueOperations.Enqueue => Enqueue(name, queue, invocation, nowMs),
         QueueOperations.Take => Take(queue, invocation[1], nowMs),
@@ -116,11 +116,11 @@ internal sealed partial class QueueMachine(MachineSettings settings) : IDivisibl
         QueueOperations.Discard => Discard(queue, queue.FindDead(invocation[1].AsLong())),
         QueueOperations.Stats => Outcome.Done(
             Value.Of(queue.ReadyCount), Value.Of(queue.TakenCount), Value.Of(queue.DelayedCount), Value.Of(queue.DeadCount), Value.Of(queue.Dropped)),
-        QueueOperations.Peek => Show(queue.Jobs, invocation[1], withState: true),
-        QueueOperations.Dead => Show(queue.Dead, invocation[1], withState: false),
+        QueueOperations.Peek => Show(ThirdVersion.Is(invocation) ? queue.JobsAfter(ReadAfter(invocation)) : queue.Jobs, invocation, withState: true),
+        QueueOperations.Dead => Show(ThirdVersion.Is(invocation) ? queue.DeadAfter(ReadAfter(invocation)) : queue.Dead, invocation, withState: false),
         QueueOperations.TakeMany => TakeMany(queue, invocation[1].AsLong(), invocation[2], nowMs),
         QueueOperations.CompleteMany => CompleteMany(queue, invocation[1], invocation[2], nowMs),
-        QueueOperations.RedriveAll => RedriveAll(queue),
+        QueueOperations.RedriveAll => RedriveAll(queue, ThirdVersion.Is(invocation) && !invocation[1].IsNull ? invocation[1].AsLong() : long.MaxValue),
         QueueOperations.ResultOf => FindResult(queue, invocation[1].AsLong(), nowMs),
         QueueOperations.DropResults => Outcome.Done(Value.Of(queue.DropResults(nowMs))),
         var other => throw new ArgumentException($"The queue has no operation '{other}'.", nameof(invocation)),
@@ -128,7 +128,14 @@ internal sealed partial class QueueMachine(MachineSettings settings) : IDivisibl
 
     private static string GetText(Value value) => value.IsNull ? "" : value.AsString();
 
-    private Outcome? Refusal(JobQueue queue, int bodyBytes, long nowMs)
+    private Outcome? FindRefusal(Invocation invocation, JobQueue queue, long nowMs) => invocation.Operation.OfferedName switch
+    {
+        QueueOperations.Enqueue => RefuseJob(queue, invocation[1].AsJson().Length, nowMs),
+        QueueOperations.RedriveAll when ThirdVersion.Is(invocation) && invocation[1].IsNull => RefuseRedrive(queue, nowMs),
+        _ => null,
+    };
+
+    private Outcome? RefuseJob(JobQueue queue, int bodyBytes, long nowMs)
     {
         if (bodyBytes > _bodyBytesMax)
         {

@@ -44,6 +44,7 @@ internal static partial class QueueOperations
         [
             EnqueueDefinition, TakeDefinition, ExtendDefinition, CompleteDefinition, AbandonDefinition, StatsDefinition, PeekDefinition, DeadDefinition, QueuesDefinition, RedriveDefinition, DiscardDefinition,
             TakeManyDefinition, CompleteManyDefinition, RedriveAllDefinition, ResultOfDefinition, DropResultsDefinition,
+            PagedPeekDefinition, PagedDeadDefinition, WholeRedriveDefinition, FinalResultDefinition,
         ],
         [
             Setting(LeaseSecondsDefault, 30, LeaseTime.SecondsMax, "The default length of a lease in seconds."),
@@ -121,6 +122,7 @@ internal static partial class QueueOperations
     private static OperationDefinition ExtendDefinition => new()
     {
         Name = Extend,
+        IsCondition = true,
         Summary = "Starts a new lease of a job that the caller has taken.",
         Access = OperationAccess.Update,
         HoldsUntil = "expiresAtMs",
@@ -133,6 +135,7 @@ internal static partial class QueueOperations
     private static OperationDefinition CompleteDefinition => new()
     {
         Name = Complete,
+        IsCondition = true,
         Summary = "Removes a finished job from the queue.",
         Access = OperationAccess.Update,
         Parameters = [Queue, Job, Token, Result, ResultSeconds],

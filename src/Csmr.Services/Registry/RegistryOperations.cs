@@ -64,6 +64,7 @@ internal static class RegistryOperations
     private static OperationDefinition RefreshDefinition => new()
     {
         Name = Refresh,
+        IsCondition = true,
         Summary = "Starts a new lease of a registration. Its value stays the same.",
         Access = OperationAccess.Update,
         ChangesNothing = true, // The lease is not visible in find and list.

@@ -40,9 +40,9 @@ internal sealed class ScheduleMachine : IDivisibleStateMachine, IUndoableStateMa
     public Outcome Apply(Invocation invocation, in ApplyContext context)
     {
         var (queue, nowMs) = (invocation[0].AsString(), context.TimeMs);
-        if (invocation.Operation.Name == ScheduleOperations.Schedules)
+        if (invocation.Operation.OfferedName == ScheduleOperations.Schedules)
         {
-            return List(queue, invocation[1], invocation[2]);
+            return List(queue, invocation[1], invocation[2], withGrace: ThirdVersion.Is(invocation));
         }
 
         if (FindName(invocation, nowMs) is not { } name)
@@ -51,7 +51,7 @@ internal sealed class ScheduleMachine : IDivisibleStateMachine, IUndoableStateMa
         }
 
         var before = _state.Find(queue, name);
-        var (after, outcome) = invocation.Operation.Name switch
+        var (after, outcome) = invocation.Operation.OfferedName switch
         {
             ScheduleOperations.Schedule => Define(before, invocation, nowMs),
             ScheduleOperations.Unschedule => (null, Answer(before is not null)),
@@ -131,6 +131,11 @@ internal sealed class ScheduleMachine : IDivisibleStateMachine, IUndoableStateMa
             return (before, Outcome.Refused(ScheduleOperations.BadMissed, "Give skip, once or all for missed."));
         }
 
+        if (ThirdVersion.Is(invocation) && !invocation[6].IsNull && (MissedRuns)missed != MissedRuns.Skip)
+        {
+            return (before, Outcome.Refused(ScheduleOperations.GraceWithoutSkip, "graceSeconds has an effect only if missed is skip. Give skip for missed, or leave graceSeconds out."));
+        }
+
         var given = new Schedule(
             invocation[2].AsString(), invocation[3].IsNull ? "UTC" : invocation[3].AsString(), invocation[4], (MissedRuns)missed, GetSeconds(invocation[6], ScheduleOperations.GraceSecondsDefault));
 
@@ -139,7 +144,9 @@ internal sealed class ScheduleMachine : IDivisibleStateMachine, IUndoableStateMa
         var after = hasSameTimes || before?.Attempts > 0
             ? before! with { Cron = given.Cron, Zone = given.Zone, Body = given.Body, Missed = given.Missed, GraceSeconds = given.GraceSeconds }
             : given;
-        return (hasSameTimes ? after : after with { AfterMs = Math.Max(before?.AfterMs ?? 0, nowMs) }, Outcome.Done(Value.Of(true), Value.Of(before is null)));
+        Value[] fields = [Value.Of(true), Value.Of(before is null)];
+        var answer = Outcome.Done(ThirdVersion.Is(invocation) ? [.. fields, Value.Of(before is not null && !hasSameTimes)] : fields);
+        return (hasSameTimes ? after : after with { AfterMs = Math.Max(before?.AfterMs ?? 0, nowMs) }, answer);
     }
 
     private bool HaveSameTimes(Schedule one, Schedule other) => _version >= Levels.SchedulesCompareMeanings
@@ -196,7 +203,7 @@ internal sealed class ScheduleMachine : IDivisibleStateMachine, IUndoableStateMa
         }
     }
 
-    private Outcome List(string queue, Value after, Value limit)
+    private Outcome List(string queue, Value after, Value limit, bool withGrace)
     {
         var itemsMax = limit.IsNull ? ScheduleOperations.LimitDefault : Math.Clamp(limit.AsLong(), 1, ScheduleOperations.LimitMax);
         var items = new JsonBuilder().BeginList();
@@ -210,7 +217,13 @@ internal sealed class ScheduleMachine : IDivisibleStateMachine, IUndoableStateMa
 
             items.BeginObject().Member("name").Text(name).Member("cron").Text(schedule.Cron).Member("timeZone").Text(schedule.Zone).Member("body").Value(schedule.Body)
                 .Member("missed").Text(MissedNames[(int)schedule.Missed]).Member("dueAtMs").Value(schedule.DueMs == 0 ? Value.Null : Value.Of(schedule.DueMs))
-                .Member("attempts").Number(schedule.Attempts).Member("problem").Value(Value.Of(schedule.Problem)).EndObject();
+                .Member("attempts").Number(schedule.Attempts).Member("problem").Value(Value.Of(schedule.Problem));
+            if (withGrace)
+            {
+                items.Member("graceSeconds").Value(schedule.Missed == MissedRuns.Skip ? Value.Of(schedule.GraceSeconds) : Value.Null);
+            }
+
+            items.EndObject();
             (count, next) = (count + 1, name);
         }
 

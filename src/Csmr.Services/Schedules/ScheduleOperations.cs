@@ -3,7 +3,7 @@ using Csmr.Services.Leases;
 namespace Csmr.Services.Schedules;
 
 /// <summary>The definition of the <c>schedule</c> machine.</summary>
-internal static class ScheduleOperations
+internal static partial class ScheduleOperations
 {
     public const string Schedule = "schedule";
     public const string Unschedule = "unschedule";
@@ -31,9 +31,11 @@ internal static class ScheduleOperations
             SchedulesDefinition,
             TakeRunDefinition,
             ExtendRunDefinition,
-            Update(CompleteRun, "Ends a run. The schedule then gets its next one.", HasRun, Token),
+            Update(CompleteRun, "Ends a run. The schedule then gets its next one.", HasRun, Token) with { IsCondition = true },
             Update(AbandonRun, "Gives a run back. A worker can take it again.", HasRun, Token, Seconds("delaySeconds", "The number of seconds until the run is ready; none by default.") with { Minimum = 0 }),
             PlanRunDefinition,
+            StrictScheduleDefinition,
+            WholeSchedulesDefinition,
         ])
     {
         Version = Levels.Newest,
@@ -42,7 +44,7 @@ internal static class ScheduleOperations
 
     private static OperationDefinition ScheduleDefinition => Update(
         Schedule,
-        "Adds or changes a schedule. If cron and timeZone stay the same, its next run stays too.",
+        "Adds or changes a schedule. If cron and timeZone mean the same as before, its next run stays too.",
         "Always true.",
         new ParameterDefinition("cron", ValueType.String, "The times: minute, hour, day, month and weekday. A sixth field in front gives the second.")
         {
@@ -125,6 +127,7 @@ internal static class ScheduleOperations
     private static OperationDefinition ExtendRunDefinition =>
         Update(ExtendRun, "Starts a new lease of a run.", HasRun, Token, Seconds("leaseSeconds", "The length of the lease in seconds; by default, as long as before.")) with
         {
+            IsCondition = true,
             HoldsUntil = "expiresAtMs",
             Fields = [Ok(HasRun), Time("expiresAtMs", "The end of the lease", "ok is false")],
             Example = """{"ok":true,"expiresAtMs":1767234630000}""",

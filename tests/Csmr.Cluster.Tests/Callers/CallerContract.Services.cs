@@ -79,6 +79,19 @@ public abstract partial class CallerContract
     }
 
     [Fact]
+    public async Task Wait_ForAJobThatEndsWithoutAValue_Ends()
+    {
+        var queue = $"{own}-silent";
+        var job = (await Jobs.EnqueueAsync(queue, "letter", cancellationToken: Stop)).Job;
+        var result = Client.InvokeAsync("result-of", new { queue, job }, Patient with { Timeout = TimeSpan.FromMinutes(5) }, Stop);
+        var taken = await Jobs.TakeAsync(queue, cancellationToken: Stop);
+        await Client.InvokeAsync("complete", new { queue, job, token = taken!.Token, ttlSeconds = 600 }, cancellationToken: Stop);
+
+        Assert.Equal("done", (await result.WaitAsync(TimeSpan.FromSeconds(30), Stop)).Field("state").GetString());
+        Assert.Null(await Jobs.GetResultAsync(queue, job + 1_000_000, Patient, Stop).WaitAsync(TimeSpan.FromSeconds(30), Stop));
+    }
+
+    [Fact]
     public async Task Job_DiesWithAReason_AndHasAResultAfterItIsPutBack()
     {
         var queue = $"{own}-results";

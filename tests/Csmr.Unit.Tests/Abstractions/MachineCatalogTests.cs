@@ -86,6 +86,17 @@ public sealed class MachineCatalogTests
         Assert.Contains("has no operation", DefinitionRules.Check(new MachineDefinition("a", "", []))[0], StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Check_ReplacementOfNoOlderOperation_AndConditionWithoutBool_AreProblems()
+    {
+        var old = new OperationDefinition { Name = "get", Summary = "", Access = OperationAccess.Read, Fields = [new FieldDefinition("value", ValueType.Long, "")] };
+        OperationDefinition[] operations = [old, old with { Name = "good", Replaces = "get", Since = 2 }, old with { Name = "bad", Replaces = "get", IsCondition = true }];
+
+        Assert.Equal(
+            ["Operation 'a.bad': it replaces 'get', which is not the name of an older operation.", "Operation 'a.bad': the first field of a condition is a bool."],
+            DefinitionRules.Check(new MachineDefinition("a", "", operations) { Version = 2 }));
+    }
+
     private static string Message(Func<object> make) => Assert.Throws<MachineCatalogException>(make).Message;
 
     // An assembly whose only public class derives from the given one, with a constructor like its own.

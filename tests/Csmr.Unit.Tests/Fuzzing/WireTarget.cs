@@ -177,7 +177,11 @@ internal static class WireTarget
         var whole = Written(invocation.Write);
         var again = new WireReader(whole);
         Assert.Equal(whole, Written(Invocation.Read(ref again, machine)!.Write));
-        return whole.Length > bytes.Length - 1 ? [] : [bytes.Span[0], .. whole];
+
+        // The input may leave out optional arguments at its end, or have newer ones that are null and need not be written.
+        var head = new WireReader(bytes[1..]);
+        var (name, count) = (head.String(), head.Count(1));
+        return [bytes.Span[0], .. Written(writer => Invocation.Pack(writer, name, invocation.Arguments[..count]))];
     }
 
     private static byte[] Outcomes(ReadOnlyMemory<byte> bytes)

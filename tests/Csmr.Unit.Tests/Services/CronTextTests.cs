@@ -35,7 +35,14 @@ public sealed class CronTextTests
     [InlineData("0 9 ? * 1-5")]
     [InlineData("0 9 */2 * MON")]
     [InlineData("0 0 9 13 * FRI")]
-    public void Line_WithOneMeaning_IsAccepted(string cron) => Assert.Null(Check("schedule", cron));
+    public void Line_WithOneMeaning_IsAccepted(string cron) => Assert.Equal((null, null), (Check("schedule", cron), Check("schedule-v3", cron)));
+
+    [Fact]
+    public void Line_OfUnixWithADayAndAWeekday_IsRefusedFromTheThirdVersionOn()
+    {
+        Assert.Null(Check("schedule", "30 4 1,15 * 5"));
+        Assert.Contains("make two schedules", Check("schedule-v3", "30 4 1,15 * 5"), StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData("localtime")]

@@ -23,8 +23,8 @@ public sealed class DocumentationTests
         foreach (var machine in ShippedMachines.All.Select(static machine => machine.Definition))
         {
             var section = Section(machine.Name);
-            var written = WithRows(section, "| operation | answer | kind | |", [.. Offered(machine).Select(operation =>
-                $"{Row(operation)} {FindText(section, $"| `{operation.Name}(") ?? operation.Summary} |")]);
+            var written = WithRows(section, "| operation | answer | kind | |", [.. machine.Offered.Select(operation =>
+                $"{Row(operation)} {FindText(section, $"| `{operation.OfferedName}(") ?? operation.Summary} |")]);
             written = WithRows(written, "| setting | type | default | meaning |", [.. machine.Settings.Select(setting =>
                 $"| `{setting.Name}` | {setting.Type} | {setting.Default} | {FindText(section, $"| `{setting.Name}` | {setting.Type} |") ?? setting.Summary} |")]);
             page = page.Replace(section, written, StringComparison.Ordinal);
@@ -38,21 +38,23 @@ public sealed class DocumentationTests
     public void Texts_OfOperations_NameTheirRefusalsAndNewParts(string machine)
     {
         var definition = ShippedMachines.Catalog.Find(machine)!.Definition;
-        foreach (var operation in Offered(definition))
+        foreach (var operation in definition.Offered)
         {
-            var text = FindText(Section(machine), $"| `{operation.Name}(") ?? "";
+            var (text, first) = (FindText(Section(machine), $"| `{operation.OfferedName}(") ?? "", definition.Find(operation.OfferedName)!);
             Assert.All(operation.Refusals, refusal => Assert.Contains($"`{refusal.Code}`", text, StringComparison.Ordinal));
-            Assert.Equal(operation.Since > MachineDefinition.FirstVersion, text.StartsWith("(*v2*) ", StringComparison.Ordinal));
-            var younger = operation.Parameters.Where(parameter => parameter.Since > operation.Since).Select(static parameter => parameter.Name)
-                .Concat(operation.Fields.Where(field => field.Since > operation.Since).Select(static field => field.Name));
-            Assert.All(younger, name => Assert.Contains($"`{name}` (*v2*)", text, StringComparison.Ordinal));
+            Assert.Equal(first.Since > MachineDefinition.FirstVersion, text.StartsWith("(*v2*) ", StringComparison.Ordinal));
+            Assert.All(ListParts(first).Where(part => part.Since > first.Since), part => Assert.Contains($"`{part.Name}` (*v2*)", text, StringComparison.Ordinal));
+            Assert.All(ListParts(operation).Except(ListParts(first)), part => Assert.Contains($"`{part.Name}` (*v3*)", text, StringComparison.Ordinal));
         }
     }
 
-    /// <summary>The tables of operations name arguments without their types: one name has one type everywhere.</summary>
+    private static IEnumerable<(string Name, int Since)> ListParts(OperationDefinition operation) => operation.Parameters.Select(static parameter => (parameter.Name, parameter.Since))
+        .Concat(operation.Fields.SelectMany(static field => (field.Type.Element?.Fields ?? []).Prepend(field)).Select(static field => (field.Name, field.Since)));
+
+    /// <summary>The tables of operations name arguments without their types. If an argument has another type than its name usually has, its row says so.</summary>
     private static string[] ListArguments()
     {
-        var types = ShippedMachines.All.SelectMany(static machine => Offered(machine.Definition)).SelectMany(static operation => operation.Parameters)
+        var types = ShippedMachines.All.SelectMany(static machine => machine.Definition.Offered).SelectMany(static operation => operation.Parameters)
             .Where(static parameter => parameter.Type != ValueType.Long)
             .GroupBy(static parameter => parameter.Type.Name, static parameter => $"`{parameter.Name}`", StringComparer.Ordinal);
         return
@@ -81,13 +83,11 @@ public sealed class DocumentationTests
     private static string? FindText(string section, string beginning) =>
         section.Split('\n').FirstOrDefault(line => line.StartsWith(beginning, StringComparison.Ordinal))?.Split('|', 5)[4][1..^2];
 
-    private static IEnumerable<OperationDefinition> Offered(MachineDefinition machine) => machine.Operations.Where(static operation => !operation.IsInternal);
-
     private static string Row(OperationDefinition operation)
     {
         var arguments = operation.Parameters.Select(static parameter => parameter.IsOptional ? $"{parameter.Name}?" : parameter.Name);
         var answer = operation.Fields.Select(static field => $"{field.Name}: {TypeOf(field.Type)}{(field.IsNullable ? "?" : "")}");
-        return $"| `{operation.Name}({string.Join(", ", arguments)})` | `{string.Join(", ", answer)}` | {(operation.Access == OperationAccess.Read ? "read" : "update")} |";
+        return $"| `{operation.OfferedName}({string.Join(", ", arguments)})` | `{string.Join(", ", answer)}` | {(operation.Access == OperationAccess.Read ? "read" : "update")} |";
     }
 
     private static string TypeOf(ValueType type) => type.Element is { Fields.Count: > 0 } record ? $"list of {{{string.Join(", ", record.Fields.Select(static field => field.Name))}}}" : $"{type}";

@@ -1,6 +1,6 @@
 # CSMR0104 at 3:13
 # CSMR0104 at 4:7
-apiVersion: csmr/v3
+apiVersion: csmr/v9
 kind: Deployment
 metadata: {name: bad}
 services: {store: {machine: kv}}

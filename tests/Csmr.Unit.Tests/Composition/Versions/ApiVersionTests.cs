@@ -75,6 +75,18 @@ public sealed class ApiVersionTests
         Assert.NotNull(Compile("csmr/v2", text).Plan);
     }
 
+    [Theory]
+    [InlineData("csmr/v2", "delete-all", "prefix", Levels.SecondManifestVersion)]
+    [InlineData("csmr/v3", "delete-all-v3", "prefix, limit", Levels.ThirdManifestVersion)]
+    public void Compile_ReplacedOperation_IsOfferedUnderItsOldName(string apiVersion, string executed, string parameters, int level)
+    {
+        var plan = ShippedCompiler.CompileText(Head(apiVersion) + "services: {store: {machine: kv}}\nexpose: [store]").Plan!;
+        var operation = Assert.Single(plan.Operations, static operation => operation.Name.StartsWith("delete-all", StringComparison.Ordinal));
+
+        Assert.Equal(("delete-all", executed, level), (operation.Name, operation.Steps[0].Operation.Name, operation.Versions[0].Version));
+        Assert.Equal(parameters, string.Join(", ", operation.Parameters.Select(static parameter => parameter.Name)));
+    }
+
     [Fact]
     public void Compile_UnknownPartInTheFirstVersion_IsUnknown()
     {
@@ -105,8 +117,8 @@ public sealed class ApiVersionTests
         Assert.Equal(3, Plan(apiVersion, "services: {store: {machine: shelf}}\nexpose: [store]").Operations.Count);
 
     [Theory]
-    [InlineData("csmr/v3", "write 'apiVersion: csmr/v2', the newest version that this program knows, or use a newer program")]
-    [InlineData("csmr/v99999999999999999999", "write 'apiVersion: csmr/v2', the newest version that this program knows, or use a newer program")]
+    [InlineData("csmr/v4", "write 'apiVersion: csmr/v3', the newest version that this program knows, or use a newer program")]
+    [InlineData("csmr/v99999999999999999999", "write 'apiVersion: csmr/v3', the newest version that this program knows, or use a newer program")]
     [InlineData("v2", "write 'apiVersion: csmr/v2'")]
     [InlineData("2", "write 'apiVersion: csmr/v2'")]
     [InlineData("csmr-v2", "write 'apiVersion: csmr/v2'")]
