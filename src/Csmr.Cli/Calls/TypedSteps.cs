@@ -77,9 +77,10 @@ internal sealed class TypedSteps(OperationCatalog catalog, TypedValues values, b
         }
 
         var call = new Dictionary<string, object>(StringComparer.Ordinal) { ["id"] = id, ["call"] = operation.Name, ["with"] = with };
-        if (!allowsNo && operation.ResultType == "bool")
+        if (operation.ResultType == "bool")
         {
-            call["require"] = $"${id}.result";
+            // Without any condition, csmr/v3 refuses a cas or an acquire that answers false.
+            call["require"] = allowsNo ? true : $"${id}.result";
         }
 
         _steps.Add(call);

@@ -50,7 +50,7 @@ internal static partial class ConstantChecks
                     FindingCodes.LooksLikeReference,
                     scalar.Position,
                     $"'{Suggestion.Shown(match.Value.Trim())}' looks like a reference, but has not its syntax",
-                    $"to get the value, write '{(match.Length == scalar.Text.Length && match.Value == path ? $"${path}" : $"{{${path}}}")}'");
+                    OperatorAdvice.Find(scalar.Text) ?? $"to get the value, write '{(match.Length == scalar.Text.Length && match.Value == path ? $"${path}" : $"{{${path}}}")}'");
                 return;
             }
         }

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Csmr.Composition.Findings;
+using Csmr.Composition.Json;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Yaml;
@@ -186,7 +187,9 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
         var isOne = ReferenceEquals(operand.Type, ValueType.Long) || (ReferenceEquals(operand.Type, ValueType.Json) && operand is not ConstantExpression);
         if (!isOne)
         {
-            findings.Add(FindingCodes.WrongType, position, $"an operator on integers takes a long, but this is {(IsNull(operand) ? "null" : $"a {operand.Type}")}");
+            var isNumber = operand is ConstantExpression { Constant: { Kind: ValueKind.Json } constant } && JsonShape.IsNumber(constant.AsJson());
+            var found = IsNull(operand) ? "null" : isNumber ? "a number with a fraction, an exponent or more than 64 bits" : $"a {operand.Type}";
+            findings.Add(FindingCodes.WrongType, position, $"an operator on integers takes a long, but this is {found}");
         }
 
         return isOne;

@@ -13,6 +13,7 @@ internal sealed class GivenValues
     private const int MembersMax = 64;
 
     private readonly ConstantExpression[] _values;
+    private readonly HashSet<int> _taken = [];
     private long _bytes;
 
     /// <summary>Reads the values.</summary>
@@ -29,11 +30,15 @@ internal sealed class GivenValues
     /// <summary>Whether the references to the values need more bytes together than a call can have.</summary>
     public bool AreTooLarge => _bytes > BytesMax;
 
+    /// <summary>The names of the values that nothing has referred to.</summary>
+    public IEnumerable<string> Unused => Parameters.Where((_, index) => !_taken.Contains(index)).Select(static parameter => parameter.Name);
+
     /// <summary>Returns a value for one reference to it.</summary>
     /// <param name="index">Its position in <see cref="Parameters"/>.</param>
     /// <returns>The value; null if all references together are too large.</returns>
     public ConstantExpression Take(int index)
     {
+        _taken.Add(index);
         _bytes += ArgumentBounds.GetSize(_values[index].Constant);
         return AreTooLarge ? ConstantExpression.Null : _values[index];
     }

@@ -45,7 +45,7 @@ internal sealed class ReferenceCompiler(StepScope scope, FindingList findings)
                 FindingCodes.UnknownReference,
                 position,
                 $"there is no argument '{Suggestion.Shown(path[1])}'",
-                Suggestion.Among(path[1], "the operation has", scope.Parameters.Select(static parameter => parameter.Name)));
+                AdviseOperator(path) ?? Suggestion.Among(path[1], "the operation has", scope.Parameters.Select(static parameter => parameter.Name)));
             return null;
         }
 
@@ -72,7 +72,13 @@ internal sealed class ReferenceCompiler(StepScope scope, FindingList findings)
             return null;
         }
 
-        return answer is null ? null : Field(answer, path, position);
+        if (answer is null || Field(answer, path, position) is not { } field)
+        {
+            return null;
+        }
+
+        scope.Referred.Add(field);
+        return field;
     }
 
     /// <summary>Compiles a field. The first field can also be written as <c>result</c> or without a name, and its members without the field.</summary>
@@ -104,7 +110,7 @@ internal sealed class ReferenceCompiler(StepScope scope, FindingList findings)
             FindingCodes.UnknownReference,
             position,
             $"step '{path[0]}' has no field '{Suggestion.Shown(path[1])}'",
-            Suggestion.Among(path[1], "it has", names.Concat(answer.Fields[0].Type.Fields.Select(static member => member.Name))));
+            AdviseOperator(path) ?? Suggestion.Among(path[1], "it has", names.Concat(answer.Fields[0].Type.Fields.Select(static member => member.Name))));
         return null;
     }
 
@@ -146,6 +152,8 @@ internal sealed class ReferenceCompiler(StepScope scope, FindingList findings)
 
         return expression;
     }
+
+    private static string? AdviseOperator(string[] path) => OperatorAdvice.Find($"${string.Join('.', path)}");
 
     private static bool TryMember(Expression source, string name, [NotNullWhen(true)] out Expression? member)
     {

@@ -1,6 +1,7 @@
 using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
+using Csmr.Composition.Yaml;
 
 namespace Csmr.Composition.Compiling;
 
@@ -86,7 +87,7 @@ internal sealed class RequirementCompiler(StepScope scope, OperationPromise prom
             return false;
         }
 
-        if (callee.Steps[^1].When is not null)
+        if (callee.Steps[^1].When is not null && step.Require is not YamlScalar { Bool: true })
         {
             findings.Add(
                 FindingCodes.BadRequire,

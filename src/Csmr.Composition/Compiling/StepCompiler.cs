@@ -261,7 +261,7 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
         var isNull = expression is ConstantExpression { Constant.IsNull: true };
         if (!isNull && !parameter.Type.Accepts(expression.Type))
         {
-            _findings.Add(FindingCodes.WrongType, position, $"argument '{parameter.Name}' must be a {parameter.Type}, but this is a {expression.Type}");
+            _findings.Add(FindingCodes.WrongType, position, ArgumentChecks.DescribeWrongType(parameter, expression));
             return false;
         }
 
@@ -302,7 +302,15 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
             return false;
         }
 
-        return true;
+        if (ArgumentChecks.FindBadText(parameter, expression) is not { } flaw)
+        {
+            return true;
+        }
+
+        // A manifest of a released version that was good stays good.
+        var isError = scope.Given is not null || context.Version.IsStrict;
+        _findings.Add(isError ? FindingCodes.BadText : FindingCodes.DoubtfulText, position, flaw);
+        return !isError;
     }
 
     /// <summary>

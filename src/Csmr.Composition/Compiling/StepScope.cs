@@ -23,6 +23,9 @@ internal sealed class StepScope(IReadOnlyList<ParameterDefinition> parameters, I
     /// <summary>The values that the steps so far pass to their operations.</summary>
     public IReadOnlyList<PassedValue> Passed => _passed;
 
+    /// <summary>The parts of answers that the text has referred to so far.</summary>
+    public List<Expression> Referred { get; } = [];
+
     /// <summary>The meaning of <c>$item</c> in the current step; null if there is no item.</summary>
     public Expression? Item { get; set; }
 

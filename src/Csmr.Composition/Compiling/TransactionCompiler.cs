@@ -151,16 +151,17 @@ public sealed class TransactionCompiler
             return null;
         }
 
-        var context = new CompilationContext(findings) { Version = ApiVersion.Newest };
+        var context = new CompilationContext(findings) { Version = _plan.ApiVersion };
         Array.ForEach(_services, context.Add);
         var scope = new StepScope(values.Parameters, [.. nodes.Select(static node => node.Id.Value)]) { Given = values };
-        if (!CompileSteps(nodes, context, scope, findings))
+        if (CompileSteps(nodes, context, scope, findings) is not { } sources)
         {
             return null;
         }
 
         var result = returned is null ? AnswerOfSteps(nodes, scope) : new ExpressionCompiler(scope, findings).Value(returned);
-        if (result is null || findings.HasError)
+        var isStrict = _plan.ApiVersion.IsStrict;
+        if (result is null || findings.HasError || !UnusedValues.Check(values, nodes.Select(node => (node, _operations[node.Operation.Value])), isStrict, findings))
         {
             return null;
         }
@@ -171,7 +172,7 @@ public sealed class TransactionCompiler
             Parameters = [],
             Fields = [scope.CreateField(OutcomeJson.ResultName, result)],
             Refusals = [.. scope.Steps.Where(static step => step.OnRefusal == RefusalRule.Stop).SelectMany(static step => step.Operation.Refusals).DistinctBy(static refusal => refusal.Code)],
-            Steps = scope.Steps,
+            Steps = isStrict ? UnseenConditions.Require(scope, sources) : scope.Steps,
             Return = [result],
         };
         return new TransactionChecks(_plan, findings).Check(operation)
@@ -179,27 +180,31 @@ public sealed class TransactionCompiler
             : null;
     }
 
-    private bool CompileSteps(IReadOnlyList<StepNode> nodes, CompilationContext context, StepScope scope, FindingList findings)
+    /// <summary>Compiles the steps into the scope.</summary>
+    /// <returns>For each compiled step, the node that it was made for; null if there is an error.</returns>
+    private List<StepNode>? CompileSteps(IReadOnlyList<StepNode> nodes, CompilationContext context, StepScope scope, FindingList findings)
     {
         var compiler = new StepCompiler(context, scope, new OperationPromise(Consistency.Atomic, UndoRule.Undo));
+        var sources = new List<StepNode>();
         foreach (var node in nodes)
         {
             if (scope.TryFind(node.Id.Value, out _))
             {
                 findings.Add(FindingCodes.DefinedTwice, node.Id.Position, $"two steps have the id '{node.Id.Value}'", "give one of them another 'id'");
-                return false;
+                return null;
             }
 
             var before = scope.Steps.Count;
             if (!compiler.Compile(node) || !CheckKeys(node, _operations[node.Operation.Value], scope.Steps.Skip(before), findings))
             {
-                return false;
+                return null;
             }
 
+            sources.AddRange(Enumerable.Repeat(node, scope.Steps.Count - before));
             if (scope.Steps.Count > InlinedStepsMax)
             {
                 findings.Add(FindingCodes.TooComplex, node.Operation.Position, $"the called operations have more than {InlinedStepsMax} steps", "call fewer operations");
-                return false;
+                return null;
             }
         }
 
@@ -207,10 +212,10 @@ public sealed class TransactionCompiler
         if (expressions.SelectMany(ExpressionExtensions.All).Take(ExpressionsMax + 1).Count() > ExpressionsMax || expressions.Any(static expression => expression.IsDeeperThan(DepthMax)))
         {
             findings.Add(FindingCodes.TooComplex, nodes[0].Operation.Position, $"the steps have more than {ExpressionsMax} expressions, or nest them deeper than {DepthMax}", "give data under 'in'");
-            return false;
+            return null;
         }
 
-        return true;
+        return sources;
     }
 
     /// <summary>Refuses keys that come from results. Until a result is known, the call would have to hold all keys of its group.</summary>

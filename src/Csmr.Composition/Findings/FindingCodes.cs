@@ -53,6 +53,8 @@ public static class FindingCodes
     public static readonly FindingCode BadRequire = Error("CSMR1017", "require is not possible here");
     public static readonly FindingCode UndoBroken = Error("CSMR1018", "An operation that keeps its steps calls one that takes them back");
     public static readonly FindingCode CannotBeTakenBack = Error("CSMR1019", "A step that cannot be taken back runs too early");
+    public static readonly FindingCode UnusedValue = Error("CSMR1020", "No step uses a value of a transaction");
+    public static readonly FindingCode BadText = Error("CSMR1021", "An operation cannot read a constant text");
 
     // ---- Compositions ----
     public static readonly FindingCode CompositionCycle = Error("CSMR1101", "Compositions contain each other");
@@ -99,6 +101,7 @@ public static class FindingCodes
     public static readonly FindingCode MissingFiles = Warning("CSMR2012", "An assembly refers to files that are missing");
     public static readonly FindingCode StaysDone = Warning("CSMR2013", "A refusal would leave a step done");
     public static readonly FindingCode SavesWholeState = Warning("CSMR2014", "A machine saves its whole state so that a step can be taken back");
+    public static readonly FindingCode DoubtfulText = Warning("CSMR2015", "An operation cannot read a constant text, or may read it with another meaning");
 
     /// <summary>All types, in order.</summary>
     public static IReadOnlyList<FindingCode> All => Codes;

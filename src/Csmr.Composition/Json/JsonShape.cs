@@ -17,10 +17,15 @@ internal static class JsonShape
             return null;
         }
 
-        var reader = new Utf8JsonReader(canonical, new JsonReaderOptions { MaxDepth = JsonCanonicaliser.DepthMax });
+        var reader = new Utf8JsonReader(canonical, new JsonReaderOptions { MaxDepth = int.MaxValue });
         reader.Read();
         return Find(type, ref reader);
     }
+
+    /// <summary>Whether a value is a number.</summary>
+    /// <param name="canonical">The value: canonical JSON text.</param>
+    /// <returns>Whether it is.</returns>
+    public static bool IsNumber(ReadOnlySpan<byte> canonical) => canonical is [(byte)'-' or (>= (byte)'0' and <= (byte)'9'), ..];
 
     private static string? Find(ValueType type, ref Utf8JsonReader reader)
     {
@@ -41,8 +46,9 @@ internal static class JsonShape
             ValueKind.Bool => reader.TokenType is JsonTokenType.True or JsonTokenType.False,
             _ => true,
         };
+        var isOtherNumber = type.Carrier == ValueKind.Long && reader.TokenType == JsonTokenType.Number;
         reader.Skip();
-        return fits ? null : $"must be a {type}";
+        return fits ? null : isOtherNumber ? "must be an integer of 64 bits, without fraction or exponent" : $"must be a {type}";
     }
 
     private static string? FindInList(ValueType element, ref Utf8JsonReader reader)
@@ -67,7 +73,7 @@ internal static class JsonShape
             var field = type.Fields.FirstOrDefault(field => field.Name == name);
             if (field is null)
             {
-                return $"has no member '{Suggestion.Shown(name!)}'; its members are {string.Join(", ", type.Fields.Select(static field => field.Name))}";
+                return $"cannot have the member '{Suggestion.Shown(name!)}'; {Suggestion.Among(name!, "its members are", type.Fields.Select(static field => field.Name))}";
             }
 
             missing.Remove(field.Name);

@@ -267,7 +267,7 @@ public sealed class LanguageTests
     [InlineData("""{"entries":[{"key":"","value":1}]}""", "item 0 of 'entries'")]
     [InlineData("""{"entries":[{"key":"a","value":1},{"key":"b","value":null}]}""", "item 1 of 'entries'")]
     [InlineData("""{"entries":[{"key":"a"}]}""", "lacks the member 'value'")]
-    [InlineData("""{"entries":[{"key":"a","value":1,"more":1}]}""", "no member 'more'")]
+    [InlineData("""{"entries":[{"key":"a","value":1,"more":1}]}""", "cannot have the member 'more'")]
     [InlineData("""{"entries":[null]}""", "must be an object")]
     [InlineData("""{"entries":{}}""", "must be a list")]
     [InlineData("""{"entries":[{"key":"a","value":1},{"key":"b","value":1},{"key":"c","value":1},{"key":"d","value":1}]}""", "at most 3")]

@@ -1,0 +1,29 @@
+using Csmr.Composition.Findings;
+using Csmr.Composition.Json;
+using Csmr.Composition.Plans;
+using Csmr.Composition.Programs;
+
+namespace Csmr.Composition.Compiling;
+
+/// <summary>Judges the known parts of a step's argument as the gateway judges the argument of a single call.</summary>
+internal static class ArgumentChecks
+{
+    /// <summary>Says why an expression does not have the type of its parameter.</summary>
+    public static string DescribeWrongType(ParameterDefinition parameter, Expression expression) =>
+        expression is ConstantExpression { Constant: { Kind: ValueKind.Json } constant } && (parameter.Type.Carrier == ValueKind.Json || JsonShape.IsNumber(constant.AsJson()))
+        && JsonShape.Find(parameter.Type, constant.AsJson()) is { } mismatch
+            ? $"argument '{parameter.Name}' {mismatch}"
+            : $"argument '{parameter.Name}' must be a {parameter.Type}, but this is a {expression.Type}";
+
+    /// <summary>Checks the texts that are known before any call (<see cref="ParameterDefinition.CheckText"/>).</summary>
+    /// <returns>What is wrong with the first such text; null if all are good.</returns>
+    public static string? FindBadText(ParameterDefinition parameter, Expression expression) => parameter.CheckText is not { } check ? null
+        : ListKnown(expression).Where(static value => value.Kind == ValueKind.String)
+            .Select(text => check(text.AsString()) is { } flaw ? $"argument '{parameter.Name}' is '{Suggestion.Shown(text.AsString())}', which {flaw}" : null)
+            .FirstOrDefault(static flaw => flaw is not null);
+
+    private static IEnumerable<Value> ListKnown(Expression expression) =>
+        !expression.All().Any(static part => part is ArgumentExpression or FieldExpression or RefusalExpression)
+            ? new PartialEvaluation([], []).Reduce(expression) is ConstantExpression known ? [known.Constant] : []
+            : expression is FirstExpression first ? first.Choices.SelectMany(ListKnown) : [];
+}
