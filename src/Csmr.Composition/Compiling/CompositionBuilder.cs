@@ -150,7 +150,8 @@ internal sealed class CompositionBuilder
             if (names?.Contains(operation.Name) ?? !(added.Except ?? []).Any(name => name.Value == operation.Name))
             {
                 var name = renames.GetValueOrDefault(operation.Name);
-                Offer(offered, operation with { Name = name?.Value ?? operation.Name }, from.Name, name?.Position ?? added.From.Position);
+                var named = operation with { Name = name?.Value ?? operation.Name, NameSince = name is null && names is null ? operation.NameSince : 0 };
+                Offer(offered, named, from.Name, name?.Position ?? added.From.Position);
             }
         }
 
@@ -159,12 +160,11 @@ internal sealed class CompositionBuilder
 
     private void Offer(CompiledService offered, OperationPlan operation, string from, Position position)
     {
-        var present = offered.Find(operation.Name);
-        if (present is null || (present.RemovedReason is not null && operation.RemovedReason is null))
+        if (SharedNames.Choose(offered.Find(operation.Name), operation, position, _findings) is { } chosen)
         {
-            offered.Set(operation);
+            offered.Set(chosen);
         }
-        else if (present.RemovedReason is null && operation.RemovedReason is null)
+        else
         {
             _findings.Add(
                 FindingCodes.NameClash,

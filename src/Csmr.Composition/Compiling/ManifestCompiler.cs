@@ -144,16 +144,16 @@ public static class ManifestCompiler
             foreach (var operation in service?.Operations ?? [])
             {
                 var present = visible.GetValueOrDefault(operation.Name);
-                if (present is null || (present.RemovedReason is not null && operation.RemovedReason is null))
+                if (SharedNames.Choose(present, operation, name.Position, findings) is { } chosen)
                 {
-                    visible[operation.Name] = operation;
+                    visible[operation.Name] = chosen;
                 }
-                else if (present.RemovedReason is null && operation.RemovedReason is null)
+                else
                 {
                     findings.Add(
                         FindingCodes.NameClash,
                         name.Position,
-                        $"operation '{operation.Name}' of '{name.Value}' has the same name as one of '{present.Service}'",
+                        $"operation '{operation.Name}' of '{name.Value}' has the same name as one of '{present!.Service}'",
                         "expose one composition that adds both and renames one of the operations");
                 }
             }

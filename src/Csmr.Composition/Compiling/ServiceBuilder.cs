@@ -113,7 +113,10 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
         var part = new CompiledService(draft.Node.Name.Value) { Title = $"machine '{draft.Definition!.Name}'" };
         foreach (var operation in draft.Definition.Offered)
         {
-            part.Set(SingleStepPlans.Of(part.Name, operation, draft.Settings!, new SingleRouter(group), HasKeys(draft.Definition)));
+            var since = draft.Definition.Find(operation.OfferedName)!.Since;
+            var isGained = draft.Definition.IsPartOfPlatform && draft.Definition.Operations.Any(other => other.Since < since);
+            var plan = SingleStepPlans.Of(part.Name, operation, draft.Settings!, new SingleRouter(group), HasKeys(draft.Definition));
+            part.Set(plan with { NameSince = isGained ? since : 0 });
         }
 
         return part;

@@ -151,6 +151,9 @@ public sealed record OperationPlan
     /// <summary>The name, unique in the plan.</summary>
     public required string Name { get; init; }
 
+    /// <summary>The level at which a built-in machine gained this name, if the manifest has not asked for the operation; otherwise 0. Of two operations with one name, the older one keeps it.</summary>
+    public int NameSince { get; init; }
+
     /// <summary>The exposed service that offers it.</summary>
     public required string Service { get; init; }
 

@@ -44,12 +44,24 @@ public sealed class ApiVersionTests
     }
 
     /// <summary>What was good stays good: the machine's own new operation would have the name of another one.</summary>
-    [Fact]
-    public void Compile_YoungerOperationOfAnothersName_ClashesInTheLaterVersionOnly()
+    [Theory]
+    [InlineData("compose: {lists: {add: [{from: other, only: [list]}]}}\nexpose: [store, lists]")]
+    [InlineData("compose: {lists: {add: [{from: other, only: [list]}]}}\nexpose: [lists, store]")]
+    [InlineData("compose: {api: {add: [{from: store}, {from: other, only: [list]}]}}\nexpose: [api]")]
+    public void Compile_YoungerOperationOfAnothersName_LeavesItTheName(string composed)
     {
-        const string Text = "services: {store: {machine: shelf}, other: {machine: own}}\ncompose: {lists: {add: [{from: other, only: [list]}]}}\nexpose: [store, lists]";
+        var text = $"services: {{store: {{machine: shelf}}, other: {{machine: own}}}}\n{composed}";
 
-        Assert.Equal("get(key): value; list(): keys; put(key, value): version", Describe(Plan("csmr/v1", Text)));
+        Assert.Equal("get(key): value; list(): keys; put(key, value): version", Describe(Plan("csmr/v1", text)));
+        Assert.Equal("other", Plan("csmr/v2", text).Operations.Single(static operation => operation.Name == "list").Steps[0].Service);
+        Assert.Equal("CSMR2016", Assert.Single(Compile("csmr/v2", text).Findings).Code.Id);
+    }
+
+    [Fact]
+    public void Compile_YoungerOperationThatTheManifestAsksFor_Clashes()
+    {
+        const string Text = "services: {store: {machine: shelf}, other: {machine: own}}\ncompose: {api: {add: [{from: store, only: [list]}, {from: other}]}}\nexpose: [api]";
+
         Assert.Equal("CSMR1102", Assert.Single(Compile("csmr/v2", Text).Findings).Code.Id);
     }
 
