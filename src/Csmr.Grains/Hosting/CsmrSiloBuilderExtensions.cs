@@ -46,6 +46,7 @@ public static class CsmrSiloBuilderExtensions
         silo.Services.AddSingleton<AgreedLevels>();
         silo.Services.AddSingleton<UpgradeCountdown>();
         silo.Services.AddHostedService<UpgradeWatch>();
+        silo.Services.AddHostedService<EarlyManifestWatch>();
         silo.Services.AddSingleton<LocalReplicas>();
         silo.Services.AddSingleton<FormationMonitor>();
         silo.Services.AddSingleton<ICompositeLanguage, CompositeLanguage>();

@@ -5,6 +5,7 @@ using Csmr.Cluster.Tests.Gateway;
 using Csmr.Grains.Hosting;
 using Csmr.Replication.Ports;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace Csmr.Cluster.Tests.Upgrades;
 
@@ -52,7 +53,9 @@ public sealed class UpgradeTests
     [Fact]
     public async Task OperationThatTakesBackSteps_IsNotEnabledBeforeTheClusterIsRaised()
     {
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(UndoneCallTests.Manifest), HaveOldData);
+        using var log = new LogLines();
+        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(UndoneCallTests.Manifest), silo => HaveOldData(silo.ConfigureLogging(logging => logging.AddProvider(log))));
+        await Until.TrueAsync(() => log.Messages.Any(static message => message.GetValueOrDefault("ApiVersion") is "csmr/v2"), "a warning of the early manifest");
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put", """{"key": "anna", "value": 1000}""")).Status);
 
         var early = await TransferAsync();
