@@ -114,6 +114,17 @@ public sealed class ScheduleTests
     }
 
     [Fact]
+    public void Time_OfAnEarlierExpression_IsNotStored()
+    {
+        Call("schedule", ("name", "a"), ("cron", "0 * * * *"));
+        var late = Assert.Single(_schedules.FindDue());
+        Call("schedule", ("name", "a"), ("cron", "30 1 * * *"));
+        _schedules.Apply(late);
+        _schedules.Pass(TimeSpan.FromHours(2));
+        Assert.Equal(["01-01 01:30"], Work());
+    }
+
+    [Fact]
     public void Run_WhoseWorkerIsTooSlow_GoesToAnotherOne()
     {
         Define("0 * * * *", ("missed", "skip"), ("graceSeconds", 600));
