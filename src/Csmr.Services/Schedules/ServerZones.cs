@@ -1,11 +1,11 @@
-using System.Text.RegularExpressions;
-
 namespace Csmr.Services.Schedules;
 
 /// <summary>Finds time zones in this server's data. A name gets the same answer whatever the process was asked before.</summary>
-internal static partial class ServerZones
+internal static class ServerZones
 {
     private const string FixedOffset = "Etc/GMT";
+
+    private static readonly string[] Areas = ["Africa", "America", "Antarctica", "Arctic", "Asia", "Atlantic", "Australia", "Etc", "Europe", "Indian", "Pacific"];
 
     /// <summary>Finds a zone by its IANA name, in any letter case; null if there is none.</summary>
     public static TimeZoneInfo? Find(string name)
@@ -17,13 +17,14 @@ internal static partial class ServerZones
             return ZoneNames.AreSame(zone, "UTC") ? TimeZoneInfo.Utc : FindExactly(spelling) ?? FindExactly(zone);
         }
 
-        return !AreaAndPlace().IsMatch(name) ? null
+        return !IsAreaAndPlace(name) ? null
             : name.StartsWith(FixedOffset, StringComparison.OrdinalIgnoreCase) ? FindExactly(FixedOffset + name[FixedOffset.Length..])
             : FindExactly(name) ?? TimeZoneInfo.GetSystemTimeZones(skipSorting: true).FirstOrDefault(known => known.Id.Equals(name, StringComparison.OrdinalIgnoreCase));
     }
 
     /// <summary>Finds the zone of a stored schedule. Gateways of release 964f2bb accept the name of any file of the time zone data, and those schedules go on.</summary>
-    public static TimeZoneInfo? FindStored(string name) => Find(name) ?? Find(CopyFolder().Replace(name.Trim(), "")) ?? FindExactly(name.Trim());
+    public static TimeZoneInfo? FindStored(string name) =>
+        Find(name) ?? (name.Trim().Split('/', 2) is ["right" or "posix", var copied] ? Find(copied) : null) ?? FindExactly(name.Trim());
 
     /// <summary>Says what is wrong with a name; null if this server knows it.</summary>
     public static string? Check(string name) => Find(name) is null ? DescribeUnknown() : null;
@@ -37,12 +38,6 @@ internal static partial class ServerZones
     private static TimeZoneInfo? FindExactly(string name) => TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) && zone.Id == name ? zone : null;
 
     // The folder of the data also has files that are no zones, or that differ between machines: localtime, posixrules, Factory, right/.
-    [GeneratedRegex(
-        @"^(Africa|America|Antarctica|Arctic|Asia|Atlantic|Australia|Etc|Europe|Indian|Pacific)(/[a-z0-9_+-]+){1,2}\z",
-        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase,
-        30_000)]
-    private static partial Regex AreaAndPlace();
-
-    [GeneratedRegex("^(right|posix)/", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 30_000)]
-    private static partial Regex CopyFolder();
+    private static bool IsAreaAndPlace(string name) => name.Split('/') is [var area, .. { Length: 1 or 2 } places] && Areas.Contains(area, StringComparer.OrdinalIgnoreCase)
+        && Array.TrueForAll(places, static place => place.Length > 0 && place.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '+' or '-'));
 }
