@@ -57,18 +57,17 @@ internal static class CheckpointJson
             json.WriteString("checkpoint"u8, job.Checkpoint);
         }
 
+        if (job.SavedAs is not null)
+        {
+            json.WriteString("savedAs"u8, job.SavedAs);
+        }
+
         if (job.Keys is not null)
         {
             json.WriteString("keys"u8, job.Keys);
         }
 
-        json.WriteString("state"u8, job.State switch
-        {
-            JobState.Running => "running",
-            JobState.Done => "done",
-            JobState.Failed => "failed",
-            _ => "unknown",
-        });
+        json.WriteString("state"u8, Text(job.State));
         json.WriteString("phase"u8, job.Phase);
         json.WriteNumber("bytesDone"u8, job.BytesDone);
         if (job.BytesTotal is { } total)
@@ -93,6 +92,14 @@ internal static class CheckpointJson
 
         json.WriteEndObject();
     }
+
+    public static string Text(JobState state) => state switch
+    {
+        JobState.Running => "running",
+        JobState.Done => "done",
+        JobState.Failed => "failed",
+        _ => "unknown",
+    };
 
     private static void Write(Utf8JsonWriter json, CheckpointGroup group, CheckpointTotal total)
     {

@@ -65,8 +65,9 @@ internal static class CheckpointRoutes
 
     private static async Task RestoreAsync(HttpContext context, IClusterCheckpoints checkpoints)
     {
-        var body = await JsonBody.ReadAsync(context, [("services", JsonValueKind.Object)], static json => new
+        var body = await JsonBody.ReadAsync(context, [("services", JsonValueKind.Object), ("saveFirst", JsonValueKind.True)], static json => new
         {
+            SavesFirst = json.Member("saveFirst")?.GetBoolean() ?? false,
             Services = json.Member("services")?.EnumerateObject().ToDictionary(static pair => pair.Name, static pair => RequestedNames.Of(pair.Value.GetString() ?? ""), StringComparer.Ordinal),
         });
         if (body is not null)
@@ -74,7 +75,9 @@ internal static class CheckpointRoutes
             var (key, problem) = ReadKey(context);
             await (problem is { } wrong
                 ? ProblemWriter.WriteAsync(context, wrong)
-                : JobResponse.StartAsync(context, () => checkpoints.RestoreAsync(GetId(context), body.Services, key)));
+                : JobResponse.StartAsync(context, () => body.SavesFirst
+                    ? checkpoints.SaveAndRestoreAsync(GetId(context), body.Services, key)
+                    : checkpoints.RestoreAsync(GetId(context), body.Services, key)));
         }
     }
 

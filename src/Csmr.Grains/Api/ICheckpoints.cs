@@ -98,6 +98,9 @@ public sealed record JobStatus
     /// <summary>The checkpoint that it makes, reads or restores; null for none.</summary>
     public string? Checkpoint { get; init; }
 
+    /// <summary>The checkpoint in which a restore saves the present state first; null for none.</summary>
+    public string? SavedAs { get; init; }
+
     /// <summary>The keys that it moves, and their new group; null for none.</summary>
     public string? Keys { get; init; }
 

@@ -61,6 +61,17 @@ public interface IClusterCheckpoints
     /// <returns>The job.</returns>
     /// <exception cref="JobRefusedException">There is no such checkpoint, it does not fit the services, or a silo that may have it does not answer.</exception>
     Task<JobStatus> RestoreAsync(string id, IReadOnlyDictionary<string, string>? services, string? key);
+
+    /// <summary>
+    /// Begins a restore that first saves the present state of its services in a new checkpoint (<see cref="JobStatus.SavedAs"/>). It deletes no old checkpoint.
+    /// </summary>
+    /// <param name="id">The checkpoint.</param>
+    /// <param name="services">See <see cref="RestoreAsync"/>.</param>
+    /// <param name="key">An idempotency key; null for none.</param>
+    /// <returns>The job.</returns>
+    /// <exception cref="JobRefusedException">The restore cannot begin.</exception>
+    Task<JobStatus> SaveAndRestoreAsync(string id, IReadOnlyDictionary<string, string>? services, string? key) =>
+        throw new JobRefusedException(JobRefusal.NotHere, "this host cannot save the present state before a restore");
 }
 
 /// <summary>A checkpoint and the silo that keeps it.</summary>

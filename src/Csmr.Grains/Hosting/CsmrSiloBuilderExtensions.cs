@@ -87,7 +87,8 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton<IServiceReader>(static provider => provider.GetRequiredService<CallRunner>());
         services.TryAddSingleton<IClusterAdmin, ClusterAdmin>();
         services.TryAddSingleton<JobList>();
-        services.TryAddSingleton<ICheckpoints, CheckpointService>();
+        services.TryAddSingleton<CheckpointService>();
+        services.TryAddSingleton<ICheckpoints>(static provider => provider.GetRequiredService<CheckpointService>());
         services.TryAddSingleton<CheckpointKeeper>();
         services.TryAddSingleton<IClusterCheckpoints, ClusterCheckpoints>();
         services.TryAddSingleton<IKeyMoves, KeyMover>();

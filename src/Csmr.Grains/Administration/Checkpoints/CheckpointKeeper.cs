@@ -40,6 +40,9 @@ internal enum KeeperSubject
 
     /// <summary>The calls that wait at the silo to take a key. The question's id is the group.</summary>
     Waiters = 8,
+
+    /// <summary>A restore that saves the present state first. It has its own subject, so that a silo of an older release refuses it.</summary>
+    SaveAndRestore = 9,
 }
 
 /// <summary>A silo's answer.</summary>
@@ -75,7 +78,7 @@ internal sealed record KeeperAnswer(
 /// <summary>Answers for this silo: to its own gateway directly, and to other gateways through <see cref="KeeperGrain"/>.</summary>
 /// <param name="own">The checkpoints and jobs of this silo.</param>
 /// <param name="calls">Its calls.</param>
-internal sealed class CheckpointKeeper(ICheckpoints own, CallRunner calls)
+internal sealed class CheckpointKeeper(CheckpointService own, CallRunner calls)
 {
     private const int PieceBytes = 1 << 20;
 
@@ -107,7 +110,8 @@ internal sealed class CheckpointKeeper(ICheckpoints own, CallRunner calls)
         KeeperSubject.Create => KeeperAnswer.Pack([own.Create(question.Id, question.Services)]),
         KeeperSubject.Verify => KeeperAnswer.Pack([own.Verify(question.Id!)]),
         KeeperSubject.Restore => KeeperAnswer.Pack([own.Restore(question.Id!, question.Into, question.Key)]),
-        KeeperSubject.Delete => own.Store?.Delete(question.Id!) == true ? [] : throw NotThere(question.Id!),
+        KeeperSubject.SaveAndRestore => KeeperAnswer.Pack([own.Restore(question.Id!, question.Into, question.Key, savesFirst: true)]),
+        KeeperSubject.Delete => own.Delete(question.Id!) ? [] : throw NotThere(question.Id!),
         KeeperSubject.Calls => CallHistory.OfProcess.Pack(),
         KeeperSubject.Waiters => KeeperAnswer.Pack(calls.FindWaiters(new GroupId(question.Id!), question.Key!)),
         KeeperSubject.Read => Read(question.Id!, question.Sha256, question.Offset),

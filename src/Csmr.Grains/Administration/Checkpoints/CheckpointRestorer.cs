@@ -15,7 +15,7 @@ internal sealed class CheckpointRestorer(TransferClient calls, ICheckpointStore 
     private const int RaiseTries = 20;
     private static readonly TimeSpan RaisePause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Restores a checkpoint.</summary>
+    /// <summary>Restores a checkpoint that was verified.</summary>
     /// <param name="job">Is told about the progress.</param>
     /// <param name="checkpoint">The checkpoint.</param>
     /// <param name="plan">Says to which groups the states go.</param>
@@ -23,7 +23,6 @@ internal sealed class CheckpointRestorer(TransferClient calls, ICheckpointStore 
     /// <returns>Completes when it is done.</returns>
     public async Task RestoreAsync(Job job, StoredCheckpoint checkpoint, RestorePlan plan, string? key)
     {
-        Verify(job, checkpoint);
         var restore = MakeSession(key, checkpoint);
         var targets = plan.Targets.ToDictionary(static group => group.Id, group => new Target(calls, group, restore.ToString(), VersionFor(group, checkpoint.Head!, plan)));
         try

@@ -21,6 +21,9 @@ internal sealed class CheckpointService : ICheckpoints
     private readonly TransferClient _calls;
     private readonly CutReader _cuts;
 
+    // A job begins either before a deletion, which then leaves its checkpoint alone, or after it.
+    private readonly Lock _deleting = new();
+
     /// <summary>Makes it.</summary>
     /// <param name="plan">The plan.</param>
     /// <param name="groups">The way to the groups.</param>
@@ -66,32 +69,89 @@ internal sealed class CheckpointService : ICheckpoints
         return _jobs.Start(new JobStatus { Kind = "create", Checkpoint = name }, async job =>
         {
             await maker.MakeAsync(job, name, groups);
-            _options.Retain(store, _clock.GetUtcNow());
+            foreach (var outdated in _options.ListOutdated(store, _clock.GetUtcNow()))
+            {
+                lock (_deleting)
+                {
+                    if (FindUser(outdated) is null)
+                    {
+                        store.Delete(outdated);
+                    }
+                }
+            }
         });
     }
 
     /// <inheritdoc/>
     public JobStatus Verify(string id)
     {
-        var (store, checkpoint) = Require(id);
-        return _jobs.Start(new JobStatus { Kind = "verify", Checkpoint = id }, job =>
+        lock (_deleting)
         {
-            new CheckpointRestorer(_calls, store).Verify(job, checkpoint);
-            return Task.CompletedTask;
-        });
+            var (store, checkpoint) = Require(id);
+            return _jobs.Start(new JobStatus { Kind = "verify", Checkpoint = id }, job =>
+            {
+                new CheckpointRestorer(_calls, store).Verify(job, checkpoint);
+                return Task.CompletedTask;
+            });
+        }
     }
 
     /// <inheritdoc/>
-    public JobStatus Restore(string id, IReadOnlyDictionary<string, string>? services, string? key)
+    public JobStatus Restore(string id, IReadOnlyDictionary<string, string>? services, string? key) => Restore(id, services, key, savesFirst: false);
+
+    /// <summary>Begins a restore; see <see cref="ICheckpoints.Restore"/> and <see cref="IClusterCheckpoints.SaveAndRestoreAsync"/>.</summary>
+    public JobStatus Restore(string id, IReadOnlyDictionary<string, string>? services, string? key, bool savesFirst)
     {
-        var (store, checkpoint) = Require(id);
-        var head = checkpoint.Head ?? throw new JobRefusedException(JobRefusal.Conflict, checkpoint.Damage ?? "the checkpoint cannot be read");
-        var plan = RestorePlan.Make(_plan, head, services);
-        return _jobs.Start(
-            new JobStatus { Kind = "restore", Checkpoint = id },
-            job => new CheckpointRestorer(_calls, store).RestoreAsync(job, checkpoint, plan, key),
-            key,
-            string.Join(';', plan.BySource.Select(static targets => string.Join(',', targets.Select(static group => group.Id.Name)))));
+        lock (_deleting)
+        {
+            var (store, checkpoint) = Require(id);
+            var head = checkpoint.Head ?? throw new JobRefusedException(JobRefusal.Conflict, checkpoint.Damage ?? "the checkpoint cannot be read");
+            var plan = RestorePlan.Make(_plan, head, services);
+            var savedAs = savesFirst ? $"before-restore-{_jobs.NewId()}" : null;
+            return _jobs.Start(
+                new JobStatus { Kind = "restore", Checkpoint = id, SavedAs = savedAs },
+                async job =>
+                {
+                    var restorer = new CheckpointRestorer(_calls, store);
+                    restorer.Verify(job, checkpoint);
+                    await (savedAs is null ? Task.CompletedTask : SaveAsync(job, store, savedAs, plan));
+                    await restorer.RestoreAsync(job, checkpoint, plan, key);
+                },
+                key,
+                string.Join(';', plan.BySource.Select(static targets => string.Join(',', targets.Select(static group => group.Id.Name)))));
+        }
+    }
+
+    /// <summary>Deletes a checkpoint.</summary>
+    /// <param name="id">The checkpoint.</param>
+    /// <returns>Whether it was there.</returns>
+    /// <exception cref="JobRefusedException">A restore uses it.</exception>
+    public bool Delete(string id)
+    {
+        lock (_deleting)
+        {
+            return FindUser(id) is { } job && job.Kind == "restore"
+                ? throw new JobRefusedException(JobRefusal.Conflict, $"the restore {job.Id} uses checkpoint '{id}': delete it when this job has ended")
+                : Store?.Delete(id) == true;
+        }
+    }
+
+    /// <summary>Finds a running job that makes or reads a checkpoint. Restores come first.</summary>
+    private JobStatus? FindUser(string id) => _jobs.All
+        .Where(job => job.State == JobState.Running && (job.Checkpoint == id || job.SavedAs == id))
+        .OrderByDescending(static job => job.Kind == "restore")
+        .FirstOrDefault();
+
+    private async Task SaveAsync(Job job, ICheckpointStore store, string name, RestorePlan plan)
+    {
+        try
+        {
+            await new CheckpointMaker(_plan, _calls, _cuts, store, _clock).MakeAsync(job, name, FindGroups([.. plan.Targets.Select(static group => group.Service)]));
+        }
+        catch (Exception cause) when (cause is NotDoneException or OutcomeUnknownException or CheckpointException)
+        {
+            throw new NotDoneException($"nothing was restored, because the present state could not be saved: {cause.Message}");
+        }
     }
 
     private ICheckpointStore RequireStore() => Store

@@ -71,8 +71,12 @@ internal sealed class ClusterCheckpoints(CheckpointKeeper own, ILocalSiloDetails
     public async Task<JobStatus> VerifyAsync(string id) => await BeginAsync((await FindAsync(id)).Silo, new KeeperQuestion(KeeperSubject.Verify, id));
 
     /// <inheritdoc/>
-    public async Task<JobStatus> RestoreAsync(string id, IReadOnlyDictionary<string, string>? services, string? key) => await BeginAsync(
-        (await FindAsync(id)).Silo, new KeeperQuestion(KeeperSubject.Restore, id, Into: services?.ToDictionary(StringComparer.Ordinal), Key: key));
+    public Task<JobStatus> RestoreAsync(string id, IReadOnlyDictionary<string, string>? services, string? key) =>
+        BeginRestoreAsync(KeeperSubject.Restore, id, services, key);
+
+    /// <inheritdoc/>
+    public Task<JobStatus> SaveAndRestoreAsync(string id, IReadOnlyDictionary<string, string>? services, string? key) =>
+        BeginRestoreAsync(KeeperSubject.SaveAndRestore, id, services, key);
 
     private static IEnumerable<KeptCheckpoint> ReadCheckpoints((string Silo, KeeperAnswer Answer) answer) =>
         answer.Answer.Read<StoredCheckpoint>().Select(checkpoint => new KeptCheckpoint(answer.Silo, checkpoint));
@@ -114,6 +118,9 @@ internal sealed class ClusterCheckpoints(CheckpointKeeper own, ILocalSiloDetails
 
         return (null, keepsAny, silent);
     }
+
+    private async Task<JobStatus> BeginRestoreAsync(KeeperSubject about, string id, IReadOnlyDictionary<string, string>? services, string? key) =>
+        await BeginAsync((await FindAsync(id)).Silo, new KeeperQuestion(about, id, Into: services?.ToDictionary(StringComparer.Ordinal), Key: key));
 
     private async Task<JobStatus> BeginAsync(string silo, KeeperQuestion question)
     {

@@ -75,11 +75,14 @@ internal sealed class TransferClient(GroupClient groups)
         }
 
         var steps = results.SelectMany(static result => MulticastCall.ReadResults(result.Outcome!)).ToDictionary(static settled => settled.Step);
-        foreach (var (_, result, _) in steps.Values.OrderBy(static settled => settled.Step))
+        foreach (var (step, result, _) in steps.Values.OrderBy(static settled => settled.Step))
         {
             if (result.Outcome is { IsDone: false } outcome)
             {
-                throw new NotDoneException(outcome.Message);
+                var group = destinations[program.Steps[step].Group];
+                throw new NotDoneException(program.Steps[step].Operation == TransferOperations.Ready && outcome.Code == TransferOperations.KeysMoved
+                    ? $"keys of group {group} were moved to another group. Move them back first: csmr move-keys {group} --into {group}"
+                    : $"group {group}: {outcome.Message}");
             }
         }
 
