@@ -27,10 +27,10 @@ internal static class MemberRoutes
         }));
         group.MapDelete("/replicas/{replica}", context => ServeAsync(context, plan, async id =>
         {
-            var text = RequestedNames.FromPath(context, "replica").TrimStart('r');
-            await (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var replica)
+            var name = RequestedNames.FromPath(context, "replica");
+            await (int.TryParse(name.TrimStart('r'), NumberStyles.None, CultureInfo.InvariantCulture, out var replica)
                 ? AnswerAsync(context, await admin.ChangeAsync(id, new MemberChange(Node: null, IsWitness: false, replica), context.RequestAborted))
-                : JsonBody.WriteInvalidAsync(context, "a replica has a name such as r0 or r1; GET /v1/groups/{group} lists them"));
+                : JsonBody.WriteInvalidAsync(context, await ExplainNameAsync(context, plan, id, name)));
         }));
         group.MapPost("/leader", context => ServeAsync(context, plan, async id =>
         {
@@ -50,6 +50,17 @@ internal static class MemberRoutes
             : serve(id);
     }
 
+    /// <summary>Explains a name that is no replica's. Often it is that of the replica's node.</summary>
+    private static async Task<string> ExplainNameAsync(HttpContext context, Plan plan, GroupId group, string name)
+    {
+        var cluster = await context.RequestServices.GetRequiredService<IClusterView>().GetStatusAsync(context.RequestAborted);
+        var replicas = cluster.Groups.First(status => status.Id == group).Replicas;
+        var all = string.Join(", ", replicas.Select(static replica => $"{replica.Id} on {replica.Node}"));
+        return replicas.FirstOrDefault(replica => replica.Node == name) is { } there ? $"{name} is a node; its replica is {there.Id}"
+            : plan.Nodes.Contains(name) ? $"{name} is a node without a replica of {group}; the group has {all}"
+            : $"a replica has a name such as r0 or r1; the group has {all}";
+    }
+
     private static Task<MemberBody?> ReadAsync(HttpContext context, params (string Name, JsonValueKind Kind)[] members) => JsonBody.ReadAsync(context, members, static json => new MemberBody(
         json.Member("node")?.GetString() is { } node ? RequestedNames.Of(node) : null,
         json.Member("witness")?.GetBoolean() ?? false));
@@ -59,8 +70,11 @@ internal static class MemberRoutes
         ChangeOutcome.Done => JsonAnswer.WriteAsync(context, json => Write(json, reply)),
         ChangeOutcome.Refused => ProblemWriter.WriteAsync(context, new Problem(ProblemTypes.Refused, reply.Reason ?? "")),
         ChangeOutcome.NotLeader => ProblemWriter.WriteAsync(context, new Problem(ProblemTypes.Unavailable, $"No leader of the group could be reached. Nothing was changed. {reply.Reason}".TrimEnd()) { RetryAfterMs = 1000 }),
-        _ => ProblemWriter.WriteAsync(context, new Problem(ProblemTypes.OutcomeUnknown, reply.Reason ?? "The leader was replaced during the change. GET /v1/groups/{group} shows whether it was done.")),
+        _ => ProblemWriter.WriteAsync(context, new Problem(ProblemTypes.OutcomeUnknown, reply.Reason ?? ExplainUnknown(RequestedNames.FromPath(context, "group")))),
     };
+
+    private static string ExplainUnknown(string group) =>
+        $"The leader was replaced during the change. 'csmr groups {group}' or GET /v1/groups/{group} shows whether it was done.";
 
     private static void Write(Utf8JsonWriter json, ChangeReply reply)
     {

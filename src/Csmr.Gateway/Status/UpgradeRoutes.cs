@@ -29,6 +29,7 @@ internal static class UpgradeRoutes
         json.WriteNumber("level"u8, status.Level);
         json.WriteNumber("newest"u8, status.Newest);
         json.WriteBoolean("isFinished"u8, status.IsFinished);
+        json.WriteBoolean("isKnown"u8, status.IsKnown);
         if (status.FinishesInSeconds is { } seconds)
         {
             json.WriteNumber("finishesInSeconds"u8, seconds);

@@ -1,3 +1,4 @@
+using Csmr.Composition.Findings;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas;
@@ -9,8 +10,9 @@ namespace Csmr.Grains.Administration;
 /// <summary>Asks the leaders; see <see cref="IClusterAdmin"/>.</summary>
 /// <param name="plan">The plan.</param>
 /// <param name="groups">The way to the groups.</param>
+/// <param name="local">The replicas of this silo, if it has some.</param>
 /// <param name="clock">The time.</param>
-internal sealed class ClusterAdmin(Plan plan, GroupClient groups, TimeProvider clock) : IClusterAdmin
+internal sealed class ClusterAdmin(Plan plan, GroupClient groups, IEnumerable<LocalReplicas> local, TimeProvider clock) : IClusterAdmin
 {
     /// <summary>How long to look for a leader.</summary>
     internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
@@ -28,8 +30,22 @@ internal sealed class ClusterAdmin(Plan plan, GroupClient groups, TimeProvider c
     }
 
     /// <inheritdoc/>
+    public void AnnounceStop(bool isLeaving)
+    {
+        foreach (var replicas in local)
+        {
+            replicas.IsLeaving = isLeaving;
+        }
+    }
+
+    /// <inheritdoc/>
     public async Task<ChangeReply> HandOverAsync(GroupId group, string? node, CancellationToken cancellationToken = default)
     {
+        if (node is not null && !plan.Nodes.Contains(node))
+        {
+            return new ChangeReply(ChangeOutcome.Refused, $"There is no node {Suggestion.Shown(node)}. The composition has {string.Join(", ", plan.Nodes)}.");
+        }
+
         var leaders = groups[group].Leaders;
         if (await FindAsync(leaders, clock.GetTimestamp(), cancellationToken) is not { } leader)
         {
@@ -59,7 +75,7 @@ internal sealed class ClusterAdmin(Plan plan, GroupClient groups, TimeProvider c
         var next = await FindAsync(leaders, clock.GetTimestamp(), cancellationToken);
         return next is not null && (node is null ? !string.Equals(next.Node, leader.Node, StringComparison.Ordinal) : string.Equals(next.Node, node, StringComparison.Ordinal))
             ? await PinAsync(next)
-            : mayHaveGone ? new ChangeReply(ChangeOutcome.Unknown, $"{next?.Node ?? "Nobody"} leads now. A replica was asked to take over and may do so yet: GET /v1/groups/{group} tells who leads.")
+            : mayHaveGone ? new ChangeReply(ChangeOutcome.Unknown, $"{next?.Node ?? "Nobody"} leads now. A replica was asked to take over and may do so yet: 'csmr groups {group}' or GET /v1/groups/{group} tells who leads.")
             : new ChangeReply(ChangeOutcome.Refused, $"{next?.Node ?? "nobody"} leads: {node ?? "no other node"} has no replica that votes, executes, answers and has everything");
     }
 

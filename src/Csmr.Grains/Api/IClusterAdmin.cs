@@ -18,4 +18,10 @@ public interface IClusterAdmin
     /// <param name="cancellationToken">Ends the waiting, not the change.</param>
     /// <returns>The result.</returns>
     Task<ChangeReply> HandOverAsync(GroupId group, string? node, CancellationToken cancellationToken = default);
+
+    /// <summary>Tells other silos whether this one stops in a moment. They read it in <see cref="ReplicaStatus.IsLeaving"/>.</summary>
+    /// <param name="isLeaving">Whether it stops; false takes the announcement back.</param>
+    void AnnounceStop(bool isLeaving)
+    {
+    }
 }

@@ -20,7 +20,7 @@ public interface IClusterUpgrade
 }
 
 /// <summary>The state of an upgrade.</summary>
-/// <param name="Level">The level that all silos and groups have reached.</param>
+/// <param name="Level">The level that all silos and groups have reached, of those that answer.</param>
 /// <param name="Newest">The newest level that any of its silos knows.</param>
 /// <param name="Obstacles">The obstacles, each with what to do; none if the upgrade can be finished, or is.</param>
 /// <param name="Silos">The silos.</param>
@@ -29,6 +29,9 @@ public sealed record UpgradeStatus(int Level, int Newest, IReadOnlyList<string> 
 {
     /// <summary>Whether all silos and groups work at the newest level, with the newest versions of the state machines.</summary>
     public bool IsFinished => Level >= Newest && Groups.All(static group => group.Level >= group.NewestLevel && group.MachineVersion >= group.NewestMachineVersion);
+
+    /// <summary>Whether every group has told its level. If not, an upgrade that does not look finished may be finished, or may never have begun.</summary>
+    public bool IsKnown { get; init; } = true;
 
     /// <summary>In how many seconds it finishes by itself; null if it does not, or an obstacle is there.</summary>
     public long? FinishesInSeconds

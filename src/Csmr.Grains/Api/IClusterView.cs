@@ -93,6 +93,10 @@ public sealed record ReplicaStatus
     [Id(2)]
     public bool IsServing { get; init; }
 
+    /// <summary>Whether its silo stops in a moment. A silo that wants to stop too must not count on it.</summary>
+    [Id(25)]
+    public bool IsLeaving { get; init; }
+
     /// <summary>The ballot that it has promised: round and leader.</summary>
     [Id(3)]
     public string Promised { get; init; } = "";

@@ -1,4 +1,5 @@
 using Csmr.Grains.Checkpoints;
+using Csmr.Grains.Routing;
 
 namespace Csmr.Grains.Moves;
 
@@ -13,4 +14,16 @@ public interface IKeyMoves
     /// <returns>The job.</returns>
     /// <exception cref="JobRefusedException">The keys cannot be moved there. Nothing is changed.</exception>
     JobStatus Move(GroupId home, string? from, string? to, GroupId into);
+
+    /// <summary>The sets of groups that can hold each other's keys. Each has at least two groups.</summary>
+    IReadOnlyList<MoveSet> Sets => [];
+
+    /// <summary>Asks the leaders which of their keys are in other groups.</summary>
+    /// <returns>The ranges. Those of a group are missing if its leader does not answer.</returns>
+    Task<IReadOnlyList<MovedEntry>> ListMovedAsync() => Task.FromResult<IReadOnlyList<MovedEntry>>([]);
 }
+
+/// <summary>Groups that can hold each other's keys.</summary>
+/// <param name="Groups">The groups.</param>
+/// <param name="Homes">Those of them whose keys may leave.</param>
+public sealed record MoveSet(IReadOnlyList<GroupId> Groups, IReadOnlyList<GroupId> Homes);

@@ -68,6 +68,11 @@ internal interface IPaxosLogGrain : IGrainWithStringKey
     [Alias("Status"), ResponseTimeout("00:00:10")]
     Task<ReplicaStatus> StatusAsync(bool withDigest);
 
+    /// <summary>Lists the keys that were moved from or to the group. It computes no digest.</summary>
+    /// <returns>The ranges, as far as the replica knows them.</returns>
+    [Alias("ListMoved"), ResponseTimeout("00:00:03")]
+    Task<MovedEntry[]> ListMovedAsync() => Task.FromResult<MovedEntry[]>([]);
+
     /// <summary>Gives the leadership to another replica, if this one leads.</summary>
     /// <param name="to">The node whose replica is to lead; null for any.</param>
     /// <returns>Completes when it does not lead any more, or after a short while: false if it certainly goes on leading, because no replica was asked to take over.</returns>

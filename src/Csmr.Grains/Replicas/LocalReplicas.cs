@@ -73,6 +73,9 @@ internal sealed partial class LocalReplicas
     /// <summary>Whether a replica of this silo has belonged to a formed group since the start.</summary>
     public bool HasJoinedGroup { get; private set; }
 
+    /// <summary>Whether the silo has announced that it stops in a moment (<see cref="Routing.ReplicaStatus.IsLeaving"/>).</summary>
+    public bool IsLeaving { get; set; }
+
     /// <summary>Lets the replicas start, because the other silos have accepted this one.</summary>
     public void Admit() => _admitted.TrySetResult();
 

@@ -38,6 +38,7 @@ internal sealed partial class PaxosLogGrain
             TimeMs = _node?.TimeMs ?? 0,
             Leader = _runner?.FindLeaderNode(),
             IsServing = status.IsServing,
+            IsLeaving = local.IsLeaving || local.IsStopping,
             Promised = status.Promised.ToString(),
             LastSlot = status.Last.Number,
             ChosenUpTo = status.ChosenUpTo.Number,
@@ -49,6 +50,9 @@ internal sealed partial class PaxosLogGrain
             JournalBytes = local.GetJournal(_group).HeldBytes(_group.Id),
         };
     }
+
+    /// <inheritdoc/>
+    public async Task<MovedEntry[]> ListMovedAsync() => _executor is null ? [] : [.. (await _executor.PendingAsync(0)).Moved];
 
     /// <inheritdoc/>
     public Task<GroupReply> AwaitAsync(byte[] ids) => AskExecutorAsync((execution, token) => execution.AddAwait(new PendingRead(token, ids)), out _);

@@ -13,6 +13,8 @@ public sealed class MemberRouteTests(RestHost host) : IClassFixture<RestHost>
     [InlineData("POST", "/v1/groups/early/leader", null, HttpStatusCode.OK, "\"leader\":\"n2\"")]
     [InlineData("DELETE", "/v1/groups/early/replicas/r9", null, HttpStatusCode.Conflict, "has no replica r9")]
     [InlineData("DELETE", "/v1/groups/early/replicas/one", null, HttpStatusCode.BadRequest, "a replica has a name such as r0")]
+    [InlineData("DELETE", "/v1/groups/early/replicas/n2", null, HttpStatusCode.BadRequest, "n2 is a node; its replica is r")]
+    [InlineData("POST", "/v1/groups/early/replicas", """{"node": "n8"}""", HttpStatusCode.GatewayTimeout, "'csmr groups early' or GET /v1/groups/early shows")]
     [InlineData("POST", "/v1/groups/early/replicas", """{"node": "n8"}""", HttpStatusCode.GatewayTimeout, "shows whether it was done")]
     [InlineData("POST", "/v1/groups/early/replicas", """{"node": "n8"}""", HttpStatusCode.GatewayTimeout, "\"outcome\":\"unknown\"")]
     [InlineData("POST", "/v1/groups/early/replicas", """{"node": "n9"}""", HttpStatusCode.ServiceUnavailable, "Nothing was changed")]

@@ -95,10 +95,65 @@ public sealed class DrainTests
     [InlineData("leader - - follower follower", "n4", false)]
     [InlineData("leader - follower follower follower", "n4", true)]
     [InlineData("leader", "n1", true)]
+    [InlineData("leader leaving follower", "n3", false)]
+    [InlineData("leader leaving leaving", "n2", false)]
+    [InlineData("leader leaving follower", "n2", true)]
+    [InlineData("leader leaving follower follower follower", "n4", true)]
+    [InlineData("leader leaving leaving follower follower", "n4", false)]
     public void Group_WithoutTheVotersOfANode_HasAMajorityOrNot(string roles, string node, bool can)
     {
         var replicas = roles.Split(' ').Select(static (role, index) => new ReplicaEntry(
-            new ReplicaId(index), $"n{index + 1}", IsWitness: false, IsReachable: role != "-", role == "-" ? null : new ReplicaStatus { Role = role }));
+            new ReplicaId(index), $"n{index + 1}", IsWitness: false, IsReachable: role != "-", role switch
+            {
+                "-" => null,
+                "leaving" => new ReplicaStatus { Role = "follower", IsLeaving = true },
+                _ => new ReplicaStatus { Role = role },
+            }));
         Assert.Equal(can, Drain.HasMajorityWithout(new GroupStatus(new GroupId("g"), "n1", [.. replicas]), node));
+    }
+
+    [Fact]
+    public async Task Nodes_ThatGetTheirSignalsAtOnce_StopOneAfterAnother()
+    {
+        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        var views = Plans.Nodes.ToDictionary(static node => node, node => new CountedView(cluster.ServicesOf(node).GetRequiredService<IClusterView>()));
+        var waiting = Plans.Nodes.ToDictionary(node => Drain.WaitForMajorityAsync(views[node], AdminOf(node), node, TimeSpan.FromMinutes(2), TextWriter.Null));
+        while (waiting.Count > 0)
+        {
+            var ended = await Task.WhenAny(waiting.Keys);
+            await ended;
+            waiting.Remove(ended, out var node);
+            var looks = waiting.Values.ToDictionary(static other => other, other => views[other].Looks);
+            await Until.TrueAsync(
+                () => waiting.Keys.Any(static other => other.IsCompleted) || looks.All(before => views[before.Key].Looks >= before.Value + 3),
+                "the others look again");
+            Assert.DoesNotContain(waiting.Keys, static other => other.IsCompleted);
+
+            // The node is back.
+            AdminOf(node!).AnnounceStop(isLeaving: false);
+        }
+
+        IClusterAdmin AdminOf(string node) => cluster.ServicesOf(node).GetRequiredService<IClusterAdmin>();
+    }
+
+    private sealed class CountedView(IClusterView view) : IClusterView
+    {
+        private int _looks;
+
+        public int Looks => Volatile.Read(ref _looks);
+
+        public bool IsReady => view.IsReady;
+
+        public bool TakesCalls => view.TakesCalls;
+
+        public LocalReplicaStatus? LocalReplicas => view.LocalReplicas;
+
+        public Task<ClusterStatus> GetStatusAsync(CancellationToken cancellationToken = default)
+        {
+            Interlocked.Increment(ref _looks);
+            return view.GetStatusAsync(cancellationToken);
+        }
+
+        public Task<GroupStatus?> GetGroupAsync(GroupId group, CancellationToken cancellationToken = default) => view.GetGroupAsync(group, cancellationToken);
     }
 }

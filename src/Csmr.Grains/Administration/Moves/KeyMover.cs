@@ -4,6 +4,7 @@ using Csmr.Grains.Administration.Checkpoints;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Moves;
+using Csmr.Grains.Routing;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 
@@ -25,6 +26,13 @@ internal sealed class KeyMover(Plan plan, GroupClient groups, JobList jobs, Time
     private readonly TransferClient _calls = new(groups);
 
     /// <inheritdoc/>
+    public IReadOnlyList<MoveSet> Sets => field ??= MoveRules.FindSets(plan);
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<MovedEntry>> ListMovedAsync() =>
+        [.. (await Task.WhenAll(Sets.SelectMany(static set => set.Groups).Select(ListMovedAsync))).SelectMany(static moved => moved)];
+
+    /// <inheritdoc/>
     public JobStatus Move(GroupId home, string? from, string? to, GroupId into)
     {
         MoveRules.Require(plan, Find(home), Find(into));
@@ -38,6 +46,21 @@ internal sealed class KeyMover(Plan plan, GroupClient groups, JobList jobs, Time
             new JobStatus { Kind = "move", Keys = $"{home} [{from}, {to}) into {into}" },
             job => MoveAsync(job, home, from ?? "", to, into),
             key: $"{home} {into} {from?.Length} {from} {to}");
+    }
+
+    private async Task<IEnumerable<MovedEntry>> ListMovedAsync(GroupId home)
+    {
+        try
+        {
+            return groups[home].Leaders.Known is { } leader
+                ? (await leader.Grain.ListMovedAsync()).Where(keys => keys.Home == home.Name && keys.Group != home.Name)
+                : [];
+        }
+        catch (Exception)
+        {
+            // The leader is not reached, or its release does not know the request.
+            return [];
+        }
     }
 
     private GroupPlan Find(GroupId group) => plan.Group(group) ?? throw new JobRefusedException(

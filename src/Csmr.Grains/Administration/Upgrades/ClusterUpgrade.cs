@@ -132,6 +132,12 @@ internal sealed class ClusterUpgrade(
         }
     }
 
+    /// <summary>The status that tells a group's level: the leader's, or else that of the member that knows most of the log; null if no member answers.</summary>
+    private static ReplicaStatus? FindBestInformed(GroupStatus group) => group.Replicas
+        .Select(static replica => replica.Status)
+        .Where(static status => status is { IsServing: true } or { Members.Count: > 0 })
+        .MaxBy(static status => (status!.IsServing, status.ChosenUpTo));
+
     private UpgradeStatus MakeStatus(AskedSilo[] silos, ClusterStatus cluster)
     {
         var newest = Newest(silos);
@@ -139,7 +145,7 @@ internal sealed class ClusterUpgrade(
         var missing = cluster.Groups.SelectMany(static group => group.Replicas.Select(static replica => replica.Node)).Distinct(StringComparer.Ordinal).Where(node => !running.Contains(node)).Order(StringComparer.Ordinal);
         UpgradedGroup[] groups =
         [
-            .. cluster.Groups.Select(group => (group.Id, Status: group.Replicas.FirstOrDefault(static replica => replica.Status is { IsServing: true })?.Status, plan.Group(group.Id)!.Machine.Definition))
+            .. cluster.Groups.Select(group => (group.Id, Status: FindBestInformed(group), plan.Group(group.Id)!.Machine.Definition))
                 .Select(group => new UpgradedGroup(
                     group.Id,
                     Math.Max(group.Status?.Level ?? 0, Levels.First),
@@ -154,10 +160,14 @@ internal sealed class ClusterUpgrade(
             .. missing.Select(static node => $"{node} does not run and has replicas: start it, or remove its replicas (csmr remove-replica)"),
             .. cluster.Groups.Where(static group => group.Leader is null).Select(static group => $"group '{group.Id}' has no leader: {group.Trouble?.TrimEnd('.') ?? "try again"}"),
         ];
-        var level = silos.Select(static silo => silo.Hello?.Agreed?.Level ?? Levels.First).Concat(groups.Select(static group => group.Level)).Min();
+        var silent = cluster.Groups.Where(static group => FindBestInformed(group) is null).Select(static group => group.Id).ToHashSet();
+        var level = silos.Where(static silo => silo.Hello is not null).Select(static silo => silo.Hello!.Agreed?.Level ?? Levels.First)
+            .Concat(groups.Where(group => !silent.Contains(group.Group)).Select(static group => group.Level))
+            .DefaultIfEmpty(Levels.First).Min();
         return new UpgradeStatus(
             level, newest.Level, obstacles, [.. silos.Select(static silo => new UpgradedSilo(silo.Name, silo.Hello is { } hello ? ShortName(hello.Program) : null, silo.Hello?.Agreed?.Level ?? Levels.First, silo.Hello?.Protocol ?? Levels.First))], groups)
         {
+            IsKnown = silent.Count == 0,
             FinishesInSeconds = obstacles.Length > 0 ? null : silos.Max(static silo => silo.Hello?.FinishesInSeconds),
         };
     }

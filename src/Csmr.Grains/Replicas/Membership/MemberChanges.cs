@@ -46,7 +46,10 @@ internal sealed class MemberChanges(
         if (change.Removed is { } removed)
         {
             var id = new ReplicaId(removed);
-            return current.Find(id) is null ? Refused($"the group has no replica {id}") : await ProposeAsync(current.Without(id), removed);
+            var members = string.Join(", ", current.Members.Select(static member => $"{member.Id} on {member.Node}"));
+            return current.Find(id) is null ? Refused($"the group has no replica {id}; it has {members}")
+                : current.Members.All(member => member.Id == id) ? Refused($"{id} is the last replica of the group, and has its only data: add another one first")
+                : await ProposeAsync(current.Without(id), removed);
         }
 
         if (current.Members.FirstOrDefault(member => string.Equals(member.Node, change.Node, StringComparison.Ordinal)) is { } known)
