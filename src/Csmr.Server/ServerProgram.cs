@@ -67,7 +67,7 @@ internal static class ServerProgram
             .ToDictionary(static variable => (string)variable.Key, static variable => (string?)variable.Value ?? "", StringComparer.Ordinal);
         if (CommandLine.CheckVariables(arguments, variables) is { Count: > 0 } unknown)
         {
-            log.Warnings.WriteLine($"These environment variables are no settings and have no effect: {string.Join(", ", unknown)}. See --help");
+            log.Warnings.WriteLine($"These environment variables are no settings and have no effect on the server: {string.Join(", ", unknown)}. See --help");
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Csmr.Composition.Findings;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
@@ -17,7 +18,9 @@ internal sealed class ConsoleLine() : ConsoleFormatter(FormatterName)
         var level = logEntry.LogLevel is LogLevel.Information ? "" : $"{logEntry.LogLevel.ToString().ToLowerInvariant()}: ";
         var origin = logEntry.Category.StartsWith("Csmr.", StringComparison.Ordinal) ? "" : $"{logEntry.Category}: ";
         var cause = logEntry.Exception is { } exception && origin.Length > 0 ? $" ({exception.GetType().Name}: {exception.Message})" : "";
-        var text = $"{level}{origin}{logEntry.Formatter(logEntry.State, logEntry.Exception)}{cause}".ReplaceLineEndings(" ");
+
+        // Messages contain paths and names of callers, which must not control a terminal.
+        var text = VisibleText.Escape($"{level}{origin}{logEntry.Formatter(logEntry.State, logEntry.Exception)}{cause}".ReplaceLineEndings(" "));
         textWriter.WriteLine($"{DateTime.UtcNow.ToString("HH:mm:ss", CultureInfo.InvariantCulture)} {text}");
     }
 }

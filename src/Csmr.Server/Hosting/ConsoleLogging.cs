@@ -15,10 +15,17 @@ internal static class ConsoleLogging
     /// <param name="logging">The builder.</param>
     /// <param name="level">The lowest level for all messages; null for warnings and the server's own life-cycle messages.</param>
     /// <param name="isJson">Whether each line is a JSON object, with group, silo and trace as members.</param>
-    public static void Configure(ILoggingBuilder logging, LogLevel? level, bool isJson = false)
+    /// <param name="hasAllNodes">Whether this process starts all nodes itself.</param>
+    public static void Configure(ILoggingBuilder logging, LogLevel? level, bool isJson = false, bool hasAllNodes = false)
     {
         logging.ClearProviders();
         logging.SetMinimumLevel(level ?? LogLevel.Warning);
+        if (hasAllNodes)
+        {
+            // Its only message asks the operator to start the other nodes.
+            logging.AddFilter("Csmr.Grains.Replicas.FormationMonitor", LogLevel.None);
+        }
+
         if (level is null)
         {
             logging.AddFilter("Csmr", LogLevel.Information);

@@ -43,7 +43,7 @@ internal static class SiloPlanner
             Cluster = cluster,
             Plan = plan,
             Clustering = clustering,
-            Logging = logging => ConsoleLogging.Configure(logging, options.LogLevel, options.LogFormat == LogFormat.Json),
+            Logging = logging => ConsoleLogging.Configure(logging, options.LogLevel, options.LogFormat == LogFormat.Json, options.Role == ServerRole.All),
             Advertised = options.Advertised,
             SiloPort = options.SiloPort,
             GatewayPort = options.Role == ServerRole.All && plan.Nodes.Contains(name) ? 0 : options.GatewayPort ?? 0,
@@ -54,6 +54,9 @@ internal static class SiloPlanner
             SnapshotJournalBytes = (long)options.SnapshotJournalMib << 20,
             Rest = options.Rest,
             Traces = options.Otlp is { } collector && index == siloNames.Length - 1 ? services => Telemetry.AddTraces(services, collector, options.TracePercent) : null,
+            Further = options.DeadAfterSeconds is { } seconds
+                ? silo => silo.ConfigureCsmrMembership(tuning => tuning.MissedProbesMax = Math.Max(1, seconds * 1000 / tuning.ProbeTimeoutMs))
+                : null,
             AcceptsOlderData = options.AcceptOlderData == Toggle.On,
             FinishUpgradeAfter = options.FinishUpgradeHours is { } hours ? TimeSpan.FromHours(hours) : null,
             HasOrleansDashboard = options.OrleansDashboard == Toggle.On,

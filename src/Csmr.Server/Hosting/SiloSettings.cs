@@ -83,6 +83,6 @@ internal sealed record SiloSettings
     /// <summary>The size of the journal's files. Tests use smaller ones, because they start many silos.</summary>
     public int SegmentBytes { get; init; } = JournalOptions.SegmentBytesUsual;
 
-    /// <summary>Further configuration, for tests.</summary>
+    /// <summary>Further configuration of Orleans.</summary>
     public Action<ISiloBuilder>? Further { get; init; }
 }

@@ -26,14 +26,7 @@ internal static class StartupMessage
     /// <returns>Completes when the lines are printed.</returns>
     public static async Task WriteAsync(ServerOptions options, Plan plan, SiloSet silos, TextWriter output, CancellationToken stop)
     {
-        foreach (var silo in silos.Settings)
-        {
-            var taken = silo.UsualGatewayPort > 0 && silo.GatewayPort != silo.UsualGatewayPort ? $" ({silo.UsualGatewayPort} is taken)" : "";
-            var data = silo.Directory is { } directory ? $", data in {directory}" : "";
-            await output.WriteLineAsync(string.Create(
-                CultureInfo.InvariantCulture, $"silo {silo.Name}: {silo.Advertised}:{silo.SiloPort}, clients at {silo.GatewayPort}{taken}{data}"));
-        }
-
+        await WriteSilosAsync(options, silos, output);
         if (options.Role != ServerRole.All && IPAddress.IsLoopback(options.Advertised) && options.AdvertisedName is null)
         {
             await output.WriteLineAsync("Only processes on this machine can reach this address. For a cluster of several machines, set --advertise.");
@@ -46,8 +39,17 @@ internal static class StartupMessage
             await Task.Delay(Pause, CancellationToken.None);
         }
 
-        var state = options.Role == ServerRole.Replica ? "is running" : view.IsReady ? "is ready" : "is waiting for a quorum of replicas";
+        var state = options.Role == ServerRole.Replica ? "is running"
+            : view.IsReady ? "is ready"
+            : options.Role == ServerRole.All ? "is still starting"
+            : "is waiting for a quorum of replicas";
         await output.WriteLineAsync($"Composition {plan.Name}, version {plan.Version}, {state}.");
+        if (options.LogFormat == LogFormat.Line && silos.Settings.FirstOrDefault(static silo => silo.Directory is null) is { } gateway)
+        {
+            var client = $$"""{ "ClusterId": "{{gateway.Cluster}}", "Gateways": ["{{new IPEndPoint(gateway.Advertised, gateway.GatewayPort)}}"] }""";
+            await output.WriteLineAsync($$"""For the .NET client, in appsettings.json: { "Csmr": {{client}} }""");
+        }
+
         if (silos.Settings.FirstOrDefault(static silo => silo.Urls is not null)?.Urls is { } urls)
         {
             urls = GetServedUrls(urls, silos.Services);
@@ -67,6 +69,27 @@ internal static class StartupMessage
         }
 
         await output.FlushAsync(CancellationToken.None);
+    }
+
+    private static async Task WriteSilosAsync(ServerOptions options, SiloSet silos, TextWriter output)
+    {
+        foreach (var silo in silos.Settings)
+        {
+            var taken = silo.UsualGatewayPort > 0 && silo.GatewayPort != silo.UsualGatewayPort ? $" ({silo.UsualGatewayPort} is taken)" : "";
+            var data = silo.Directory is { } directory ? $", data in {directory}" : "";
+
+            // If one process has all silos, clients need only its gateway.
+            var clients = options.Role == ServerRole.All && silo.Directory is not null
+                ? ""
+                : string.Create(CultureInfo.InvariantCulture, $", clients at {silo.GatewayPort}{taken}");
+            await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"silo {silo.Name}: {silo.Advertised}:{silo.SiloPort}{clients}{data}"));
+        }
+
+        if (silos.Settings.Where(static silo => silo.Directory is not null).Sum(static silo => (long)silo.SegmentBytes) is > 0 and var reserved)
+        {
+            await output.WriteLineAsync(string.Create(
+                CultureInfo.InvariantCulture, $"The data take at least {reserved >> 20} MiB of the disk, because each node reserves room for its log in advance."));
+        }
     }
 
     /// <summary>Returns the addresses of REST. A port 0 is replaced with the port that the system has chosen.</summary>

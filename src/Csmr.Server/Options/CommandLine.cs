@@ -29,6 +29,7 @@ internal static class CommandLine
           --snapshot-journal-mib N     the smallest journal of a replica that causes a snapshot; default: 64
           --drain-seconds N            after a signal to stop, continue to serve calls for at most N seconds: a gateway for the whole time, a
                                        replica until its groups have a majority without it; default: 0
+          --dead-after-seconds N       vote that another server is dead if it has not answered for N seconds; default: 8, and 50 with --role all
           --finish-upgrade-hours N|never   finish an upgrade N hours after the last process of the old version has stopped; afterwards the old
                                        version cannot start again; default: 24
           --checkpoints DIR            the directory for a gateway's checkpoints, not shared with other processes; default: 'checkpoints' below
@@ -67,7 +68,8 @@ internal static class CommandLine
 
     private static readonly string[] Flags =
         ["role", "manifest", "data", "urls", "default-urls", "name", "cluster", "clustering", "postgres", "postgres-file", "silo-port", "gateway-port", "advertise", "startup-seconds", "snapshot-journal-mib", "drain-seconds", "finish-upgrade-hours", "checkpoints", "checkpoints-kept", "checkpoint-days", "log",
-         "access", "hosts", "audit", "requests-per-second", "requests-at-once", "connections", "idle-seconds", "body-kib", "tls", "silo-tls", "otlp", "trace-percent", "log-format", "orleans-dashboard", "console", "tuning", "accept-older-data"];
+         "access", "hosts", "audit", "requests-per-second", "requests-at-once", "connections", "idle-seconds", "body-kib", "tls", "silo-tls", "otlp", "trace-percent", "log-format", "orleans-dashboard", "console", "tuning", "accept-older-data",
+         "dead-after-seconds"];
 
     /// <summary>Reads flags.</summary>
     /// <param name="arguments">The command line.</param>
@@ -104,6 +106,7 @@ internal static class CommandLine
             StartupSeconds = given.Number("startup-seconds", 1, 86_400, 60),
             SnapshotJournalMib = given.Number("snapshot-journal-mib", 1, 1 << 20, ServerOptions.DefaultSnapshotJournalMib),
             DrainSeconds = given.Number("drain-seconds", 0, 3600, 0),
+            DeadAfterSeconds = given.Get("dead-after-seconds") is null ? null : given.Number("dead-after-seconds", 5, 3600, 0),
             FinishUpgradeHours = string.Equals(given.Get("finish-upgrade-hours")?.Trim(), "never", StringComparison.OrdinalIgnoreCase) ? null : given.Number("finish-upgrade-hours", 0, 8760, 24),
             Checkpoints = given.Path("checkpoints"),
             CheckpointsKept = given.Number("checkpoints-kept", 0, 1_000_000, 0),

@@ -10,9 +10,9 @@ internal static partial class EnvironmentVariables
     public const string Prefix = "CSMR_";
 
     // Variables of the command csmr and of scripts, which may run beside the server.
-    private static readonly string[] Others = ["CSMR_TOKEN", "CSMR_CA_FILE", "CSMR_POSTGRES_BIN"];
+    private static readonly string[] Others = ["CSMR_TOKEN", "CSMR_TOKEN_FILE", "CSMR_CA_FILE", "CSMR_SERVER_NAME", "CSMR_POSTGRES_BIN"];
 
-    // Applications that call the server often use these names for its address. The server only warns about them.
+    // The command csmr and other callers use these names for the address of the server. The server only warns about them, because CSMR_URLS may be meant.
     private static readonly string[] OfCallers = ["CSMR_URL", "CSMR_HOST"];
 
     // Misspelt forms of the prefix, with two letters exchanged.

@@ -104,6 +104,9 @@ internal sealed record ServerOptions
     /// <summary>The longest time in seconds for which a silo serves calls after a signal to stop.</summary>
     public int DrainSeconds { get; init; }
 
+    /// <summary>The seconds without an answer after which this server votes that another one is dead; null for the default.</summary>
+    public int? DeadAfterSeconds { get; init; }
+
     /// <summary>The hours after which an upgrade is finished automatically; null for never.</summary>
     public int? FinishUpgradeHours { get; init; } = 24;
 

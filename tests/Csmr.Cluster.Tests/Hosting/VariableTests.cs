@@ -67,6 +67,13 @@ public sealed class VariableTests
             ["CSMR_URL"] = "http://csmr:8080", ["CSMR_COLOUR"] = "red", ["CSMR_TOKEN"] = "t", ["CSMR_SILO_PORT"] = "1", ["PATH"] = "/bin", ["ACCESS"] = "all", ["CRMS_DATA"] = "d",
         }));
 
+    [Theory]
+    [InlineData("CSMR_URL")]
+    [InlineData("CSMR_SERVER_NAME")]
+    [InlineData("CSMR_TOKEN_FILE")]
+    public void Variables_OfTheCommand_AreNoMisspeltSettings(string name) =>
+        Assert.All(EnvironmentVariables.Unknown(new Dictionary<string, string> { [name] = "x" }, ["urls", "name"]), static variable => Assert.Null(variable.Meant));
+
     /// <summary>Kubernetes makes these for the services <c>csmr</c> and <c>csmr-gateway</c> of a namespace.</summary>
     [Fact]
     public void ServiceLinks_AreNoSettings()
