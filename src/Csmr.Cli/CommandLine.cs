@@ -14,37 +14,25 @@ public static class CommandLine
     /// <param name="arguments">The arguments of the process.</param>
     /// <param name="output">The standard output.</param>
     /// <param name="error">The standard error output.</param>
-    /// <param name="isTerminal">Whether the output is a terminal. If it is, findings are drawn as tables.</param>
+    /// <param name="isTerminal">Whether the output is a terminal. If it is, findings are drawn as tables, and commands ask before they destroy.</param>
     /// <param name="openInput">Opens the standard input; null for that of the process.</param>
     /// <returns>The exit code, one of <see cref="ExitCode"/>.</returns>
     public static int Run(string[] arguments, TextWriter output, TextWriter error, bool isTerminal = false, Func<Stream>? openInput = null)
     {
-        var screen = new Screen(output, error, isTerminal) { OpenInput = openInput ?? Console.OpenStandardInput };
-        var completions = new OperationCompletions();
-        var root = new RootCommand("Calls and administers a running cluster of composed replicated services, and checks its manifest.")
+        var screen = new Screen(output, error, isTerminal)
         {
-            KeyCommands.Get(screen),
-            KeyCommands.Put(screen),
-            KeyCommands.Delete(screen),
-            WatchCommand.Create(screen),
-            CallCommand.Create(screen, completions),
-            TransactionCommand.Create(screen, completions),
-            OperationsCommand.Create(screen, completions),
-            CheckCommand.Create(screen),
-            ExplainCommand.Create(screen),
-            GroupCommands.Show(screen),
-            GroupCommands.Add(screen),
-            GroupCommands.Remove(screen),
-            GroupCommands.Move(screen),
-            GroupCommands.MoveKeys(screen),
-            UpgradeCommands.Create(screen),
-            ReadyCommand.Create(screen),
-            NewKeyCommand.Create(screen),
-            CheckpointCommands.Create(screen),
-            CompletionCommand.Create(screen),
+            OpenInput = openInput ?? Console.OpenStandardInput,
+            CanAsk = isTerminal && (openInput is not null || !(Console.IsInputRedirected || Console.IsErrorRedirected)),
         };
-        root.Add(CompletionCommand.Answer(screen, completions, line => root.Parse(line, Parsing)));
-        var typed = TypedArguments.RemoveLineEnds(arguments);
+        var root = CreateCommands(screen);
+        var (leading, rest) = GatewayAddress.TakeLeading(arguments, root);
+        if (leading is not null && GatewayAddress.FindProblem(leading) is { } problem)
+        {
+            return screen.Refuse($"{GatewayAddress.OptionName} {problem}");
+        }
+
+        GatewayAddress.SetDefault(root, leading ?? Environment.GetEnvironmentVariable(GatewayAddress.Variable));
+        var typed = TypedArguments.RemoveLineEnds(rest);
         var result = root.Parse(typed, Parsing);
         if (TypedArguments.FindMissingValue(typed, result.CommandResult.Command) is { } missing)
         {
@@ -67,6 +55,37 @@ public static class CommandLine
             screen.Tell($"csmr: the output cannot be written. The command may have been executed. {(cause.InnerException ?? cause).Message}");
             return ExitCode.Unknown;
         }
+    }
+
+    private static RootCommand CreateCommands(Screen screen)
+    {
+        var completions = new OperationCompletions();
+        var root = new RootCommand("Calls and administers a running cluster of composed replicated services, and checks its manifest.")
+        {
+            KeyCommands.Get(screen),
+            KeyCommands.Put(screen),
+            KeyCommands.Delete(screen),
+            WatchCommand.Create(screen),
+            CallCommand.Create(screen, completions),
+            TransactionCommand.Create(screen, completions),
+            OperationsCommand.Create(screen, completions),
+            CheckCommand.Create(screen),
+            ExplainCommand.Create(screen),
+            GroupCommands.Show(screen),
+            GroupCommands.Add(screen),
+            GroupCommands.Remove(screen),
+            VerifyEmptyCommand.Create(screen),
+            GroupCommands.Move(screen),
+            GroupCommands.MoveKeys(screen),
+            UpgradeCommands.Create(screen),
+            ReadyCommand.Create(screen),
+            NewKeyCommand.Create(screen),
+            CheckpointCommands.Create(screen),
+            CompletionCommand.Create(screen),
+            GatewayAddress.LeadingOption(),
+        };
+        root.Add(CompletionCommand.Answer(screen, completions, line => root.Parse(line, Parsing)));
+        return root;
     }
 }
 

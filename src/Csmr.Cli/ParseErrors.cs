@@ -10,6 +10,19 @@ internal static class ParseErrors
 {
     private const string Options = "--";
 
+    // Commands of similar programs, with the command that does the same here.
+    private static readonly Dictionary<string, string> Equivalents = new (string Command, string[] Words)[]
+    {
+        ("groups", ["status", "cluster", "info", "member", "members", "nodes", "replicas"]),
+        ("ready", ["health", "ping"]),
+        ("checkpoint", ["backup", "snapshot"]),
+        ("checkpoint restore", ["restore"]),
+        ("put", ["set"]),
+        ("delete", ["del", "rm"]),
+        ("--help", ["help"]),
+        ("--version", ["version"]),
+    }.SelectMany(static known => known.Words.Select(word => (word, known.Command))).ToDictionary(StringComparer.OrdinalIgnoreCase);
+
     /// <summary>Explains the errors of a command line.</summary>
     /// <param name="screen">Receives the messages.</param>
     /// <param name="result">The parsed command line.</param>
@@ -61,6 +74,11 @@ internal static class ParseErrors
     private static string DescribeOption(Command command, string typed)
     {
         var name = typed.Split('=')[0];
+        if (command.Options.Any(option => option.Name == name || option.Aliases.Contains(name)))
+        {
+            return $"Write the option '{name}' after '{command.Name}'.";
+        }
+
         var nearest = Suggestion.Nearest(name, command.Options.Where(static option => !option.Hidden).Select(static option => option.Name));
         return $"Unrecognized option '{Suggestion.Shown(name)}'.{(nearest is null ? "" : $" Did you mean '{nearest}'?")} If it is a value, write '--' before it.";
     }
@@ -69,6 +87,9 @@ internal static class ParseErrors
     {
         var nearest = Suggestion.Nearest(typed, command.Subcommands.Where(static known => !known.Hidden).Select(static known => known.Name));
         var call = command is RootCommand ? $" To call an operation of the cluster: csmr call {Suggestion.Shown(typed)}" : "";
-        return $"Unrecognized command '{path} {Suggestion.Shown(typed)}'.{(nearest is null ? call : $" Did you mean '{nearest}'?")}";
+        var hint = command is RootCommand && Equivalents.TryGetValue(typed, out var equivalent) ? $" Did you mean 'csmr {equivalent}'?"
+            : nearest is null ? call
+            : $" Did you mean '{nearest}'?";
+        return $"Unrecognized command '{path} {Suggestion.Shown(typed)}'.{hint}";
     }
 }

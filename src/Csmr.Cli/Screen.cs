@@ -11,6 +11,9 @@ internal sealed record Screen(TextWriter Output, TextWriter Error, bool IsTermin
     /// <summary>Opens the standard input.</summary>
     public required Func<Stream> OpenInput { get; init; }
 
+    /// <summary>Whether a person reads the output and types the input.</summary>
+    public bool CanAsk { get; init; }
+
     /// <summary>Writes a line of the result.</summary>
     /// <param name="line">The line.</param>
     public void Print(string line) => Output.Write($"{VisibleText.Escape(line)}\n");

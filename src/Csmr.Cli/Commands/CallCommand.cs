@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Completions;
 using Csmr.Cli.Calls;
 
 namespace Csmr.Cli.Commands;
@@ -15,8 +16,8 @@ internal static class CallCommand
             Description = "The arguments. A value is a text, a number or JSON, as the operation declares it. NAME=@FILE takes the value from a file, and NAME=@- from the standard input.",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        operation.CompletionSources.Add(context => context.ParseResult.GetValue(operation) is { } typed && typed != context.WordToComplete ? [] : completions.Names);
-        arguments.CompletionSources.Add(context => completions.Arguments(context.ParseResult.GetValue(operation)));
+        operation.CompletionSources.Add(context => FindTyped(context) is { } typed && typed != context.WordToComplete ? [] : completions.Names);
+        arguments.CompletionSources.Add(context => completions.Arguments(FindTyped(context)));
         var command = new Command("call", "Calls an operation of a running cluster. The exit code is 1 if the answer is no: nothing was found or taken.")
         {
             operation, arguments, options.Service, options.Key, options.Wait, options.Timeout, options.Text, options.Json, options.Url,
@@ -29,6 +30,9 @@ internal static class CallCommand
             result.GetValue(options.Json),
             cancellation));
         return command;
+
+        // The argument has no value while it is missing or invalid.
+        string? FindTyped(CompletionContext context) => context.ParseResult.GetResult(operation)?.Tokens is [var first, ..] ? first.Value : null;
     }
 
     private static async Task<int> RunAsync(

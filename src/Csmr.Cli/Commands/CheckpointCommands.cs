@@ -10,18 +10,19 @@ internal static class CheckpointCommands
     private const string Path = "/v1/checkpoints";
     private const int GatewaysAsked = 8;
 
+    // The first bytes of each checkpoint's file.
+    private static ReadOnlySpan<byte> Signature => "CSMRCKPT"u8;
+
     /// <summary><c>csmr checkpoint …</c>.</summary>
     public static Command Create(Screen screen) => new("checkpoint", "Creates, copies and restores checkpoints (backups) of services.")
     {
         Make(screen),
         List(screen),
-        Of(screen, "verify", "Reads a checkpoint completely and checks it for damage.", static (screen, url, id, cancellation) =>
-            JobFollower.FollowAsync(screen, url, $"{BuildPath(id)}/verify", body: null, key: null, cancellation)),
-        Of(screen, "delete", "Deletes a checkpoint.", static (screen, url, id, cancellation) =>
-            Gateway.SendAsync(screen, url, HttpMethod.Delete, BuildPath(id), body: null, member: null, _ => screen.Print($"{id} is deleted"), cancellation)),
+        Verify(screen),
+        Delete(screen),
         Restore(screen),
-        Copy(screen, "download", "Copies a checkpoint from the gateway into a file.", "The file to write.", Gateway.DownloadAsync),
-        Copy(screen, "upload", "Copies a checkpoint from a file to the gateway, which verifies it.", "The file to read.", Gateway.UploadAsync),
+        Download(screen),
+        Upload(screen),
     };
 
     private static Command Make(Screen screen)
@@ -65,7 +66,12 @@ internal static class CheckpointCommands
         var (id, url) = (Id(), GatewayAddress.Option());
         var services = Services("A service to restore, or FROM=TO to restore it into another service. Repeat the option for several services. By default, all are restored.");
         var key = RequestKey.Option("An idempotency key. If you repeat the command with the same key, it returns the first result and restores nothing.");
-        var command = new Command("restore", "Replaces the states of services with those of a checkpoint: all in one atomic step, or none.") { id, services, key, url };
+        var saveFirst = new Option<bool>("--save-first") { Description = "Save the present state of the services in a new checkpoint first. It deletes no old one." };
+        var confirmation = new Confirmation(screen);
+        var command = new Command("restore", "Replaces the states of services with those of a checkpoint: all in one atomic step, or none.")
+        {
+            id, services, saveFirst, key, confirmation.Yes, url,
+        };
         command.SetAction((result, cancellation) =>
         {
             var named = (result.GetValue(services) ?? []).Select(static service => service.Split('=', 2, StringSplitOptions.TrimEntries)).ToArray();
@@ -74,29 +80,105 @@ internal static class CheckpointCommands
                 return Task.FromResult(screen.Refuse($"--service names '{twice.Key}' twice. A service can be restored into one service only."));
             }
 
-            return JobFollower.FollowAsync(
-                screen,
-                result.GetRequiredValue(url),
-                $"{BuildPath(result.GetRequiredValue(id))}/restore",
-                named.Length == 0 ? null : new { services = named.ToDictionary(static pair => pair[0], static pair => pair[^1], StringComparer.Ordinal) },
-                result.GetValue(key),
+            var (gateway, name, body) = (result.GetRequiredValue(url), result.GetRequiredValue(id), new Dictionary<string, object>(StringComparer.Ordinal));
+            if (named.Length > 0)
+            {
+                body["services"] = named.ToDictionary(static pair => pair[0], static pair => pair[^1], StringComparer.Ordinal);
+            }
+
+            if (result.GetValue(saveFirst))
+            {
+                body["saveFirst"] = true;
+            }
+
+            var targets = named.Length == 0 ? "all its services" : string.Join(", ", named.Select(static pair => pair[^1]));
+            return confirmation.RunAsync(
+                result,
+                $"Checkpoint {name} replaces the data of {targets} at {gateway}. All later changes there are lost.",
+                () => JobFollower.FollowAsync(screen, gateway, $"{BuildPath(name)}/restore", body.Count == 0 ? null : body, result.GetValue(key), cancellation),
                 cancellation);
         });
         return command;
     }
 
-    private static Command Of(Screen screen, string name, string description, Func<Screen, string, string, CancellationToken, Task<int>> run)
+    private static Command Verify(Screen screen)
     {
         var (id, url) = (Id(), GatewayAddress.Option());
-        var command = new Command(name, description) { id, url };
-        command.SetAction((result, cancellation) => run(screen, result.GetRequiredValue(url), result.GetRequiredValue(id), cancellation));
+        var command = new Command("verify", "Reads a checkpoint completely and checks it for damage.") { id, url };
+        command.SetAction((result, cancellation) => JobFollower.FollowAsync(
+            screen, result.GetRequiredValue(url), $"{BuildPath(result.GetRequiredValue(id))}/verify", body: null, key: null, cancellation));
         return command;
     }
 
-    private static Command Copy(Screen screen, string name, string description, string fileDescription, Func<Screen, string, string, FileInfo, CancellationToken, Task<int>> copy)
+    private static Command Delete(Screen screen)
     {
-        var (id, url) = (Id(), GatewayAddress.Option());
-        var file = new Argument<FileInfo>("FILE") { Description = fileDescription };
+        var (id, url, confirmation) = (Id(), GatewayAddress.Option(), new Confirmation(screen));
+        var command = new Command("delete", "Deletes a checkpoint.") { id, confirmation.Yes, url };
+        command.SetAction((result, cancellation) =>
+        {
+            var (gateway, name) = (result.GetRequiredValue(url), result.GetRequiredValue(id));
+            return confirmation.RunAsync(
+                result,
+                $"This deletes checkpoint {name} at {gateway}. Only a downloaded copy can bring it back.",
+                () => Gateway.SendAsync(screen, gateway, HttpMethod.Delete, BuildPath(name), body: null, member: null, _ => screen.Print($"{name} is deleted"), cancellation),
+                cancellation);
+        });
+        return command;
+    }
+
+    private static Command Download(Screen screen)
+    {
+        var (id, file, url, confirmation) = (Id(), FileName("The file to write."), GatewayAddress.Option(), new Confirmation(screen));
+        var command = new Command("download", "Copies a checkpoint from the gateway into a file.") { id, file, confirmation.Yes, url };
+        command.SetAction(async (result, cancellation) =>
+        {
+            var target = result.GetRequiredValue(file);
+            var isTaken = target is { Exists: true, Length: > 0 };
+            var isForeign = isTaken && !IsCheckpoint(target);
+            if (isForeign && confirmation.IsNeeded(result))
+            {
+                return screen.Refuse($"'{target}' exists and is no checkpoint. Give another name, or add {confirmation.Yes.Name} to replace the file.");
+            }
+
+            var exitCode = await (isTaken ? confirmation.RunAsync(result, $"This replaces the checkpoint in {target.FullName}.", CopyAsync, cancellation) : CopyAsync());
+            if (isForeign && exitCode == ExitCode.Good)
+            {
+                screen.Tell($"csmr: '{target}' was no checkpoint, and is replaced");
+            }
+
+            return exitCode;
+
+            Task<int> CopyAsync() => Gateway.DownloadAsync(screen, result.GetRequiredValue(url), $"{BuildPath(result.GetRequiredValue(id))}/content", target, cancellation);
+        });
+        return command;
+    }
+
+    private static Command Upload(Screen screen)
+    {
+        var (id, file, url) = (Id(), FileName("The file to read."), GatewayAddress.Option());
+        var command = new Command("upload", "Copies a checkpoint from a file to the gateway, which verifies it.") { id, file, url };
+        command.SetAction((result, cancellation) => Gateway.UploadAsync(
+            screen, result.GetRequiredValue(url), $"{BuildPath(result.GetRequiredValue(id))}/content", result.GetRequiredValue(file), cancellation));
+        return command;
+    }
+
+    private static bool IsCheckpoint(FileInfo file)
+    {
+        try
+        {
+            using var content = file.OpenRead();
+            Span<byte> start = stackalloc byte[Signature.Length];
+            return start[..content.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)].SequenceEqual(Signature);
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
+    private static Argument<FileInfo> FileName(string description)
+    {
+        var file = new Argument<FileInfo>("FILE") { Description = description };
         file.Validators.Add(static result =>
         {
             // Other programs use '-' for their standard input or output.
@@ -105,9 +187,7 @@ internal static class CheckpointCommands
                 result.AddError("'-' is not supported here. Give the name of a file.");
             }
         });
-        var command = new Command(name, description) { id, file, url };
-        command.SetAction((result, cancellation) => copy(screen, result.GetRequiredValue(url), $"{BuildPath(result.GetRequiredValue(id))}/content", result.GetRequiredValue(file), cancellation));
-        return command;
+        return file;
     }
 
     private static Option<string[]> Services(string description) => new("--service")

@@ -94,9 +94,13 @@ internal static class CompletionCommand
             typed = end < 0 ? "" : typed[(end + 1)..];
             var word = typed[(typed.LastIndexOf(' ') + 1)..];
             var parsed = parse(typed);
-            if (parsed.CommandResult.Command is { Name: "call" or "transaction" or "operations" } calling
-                && calling.Options.OfType<Option<string>>().Single(static option => option.Name == GatewayAddress.OptionName) is var url
-                && parsed.GetValue(url) is { } address)
+            if (typed[..^word.Length].TrimEnd().Split(' ')[^1] == GatewayAddress.OptionName)
+            {
+                // The next word is an address.
+                return ExitCode.Good;
+            }
+
+            if (parsed.CommandResult.Command.Name is "call" or "transaction" or "operations" && GatewayAddress.FindTyped(parsed) is { } address)
             {
                 await completions.LoadAsync(address, cancellation);
             }

@@ -15,6 +15,9 @@ internal static class Gateway
     /// <summary>The variable with the file of the authority that signed the gateway's certificate.</summary>
     public const string AuthorityVariable = "CSMR_CA_FILE";
 
+    /// <summary>The variable with the name in the gateway's certificate, if the address has another one, as that of a forwarded port has.</summary>
+    public const string NameVariable = "CSMR_SERVER_NAME";
+
     /// <summary>Creates an HTTP client for a gateway. Environment variables can set the caller's key and the trusted authority.</summary>
     /// <param name="screen">Receives the error message.</param>
     /// <param name="url">The gateway's address.</param>
@@ -23,7 +26,13 @@ internal static class Gateway
     /// <returns>The client; null if a variable is invalid. The error is printed.</returns>
     public static HttpClient? Connect(Screen screen, string url, TimeSpan limit, Func<string, string?> environment)
     {
-        var key = GatewayKey.Read(environment(GatewayKey.Variable), out var problem);
+        var key = GatewayKey.Find(environment, out var problem);
+        var name = GatewayKey.RemoveQuotes(environment(NameVariable) ?? "");
+        if (name.Length > 0 && Uri.CheckHostName(name) is not (UriHostNameType.Dns or UriHostNameType.IPv4))
+        {
+            problem = $"{NameVariable} is '{name}', but must be a host name alone, such as csmr-gateway";
+        }
+
         if (problem is not null)
         {
             screen.Refuse(problem);
@@ -52,6 +61,9 @@ internal static class Gateway
 
         var http = new HttpClient(handler) { BaseAddress = GatewayAddress.Of(url), Timeout = limit };
         http.DefaultRequestHeaders.Authorization = key;
+
+        // TLS takes the server's name from this header.
+        http.DefaultRequestHeaders.Host = name.Length > 0 ? name : null;
         return http;
     }
 
@@ -66,9 +78,17 @@ internal static class Gateway
     /// <param name="cancellation">Cancels the wait.</param>
     /// <returns>The exit code.</returns>
     public static async Task<int> SendAsync(
-        Screen screen, string url, HttpMethod method, string path, object? body, string? member, Action<JsonElement> print, CancellationToken cancellation)
+        Screen screen, string url, HttpMethod method, string path, object? body, string? member, Action<JsonElement> print, CancellationToken cancellation) =>
+        Print(screen, url, await AskAsync(screen, url, method, path, body, key: null, member, cancellation), print);
+
+    /// <summary>Prints an answer, or its failure.</summary>
+    /// <param name="screen">Receives the output.</param>
+    /// <param name="url">The gateway.</param>
+    /// <param name="answer">The answer.</param>
+    /// <param name="print">Prints a successful answer.</param>
+    /// <returns>The exit code.</returns>
+    public static int Print(Screen screen, string url, GatewayAnswer answer, Action<JsonElement> print)
     {
-        var answer = await AskAsync(screen, url, method, path, body, key: null, member, cancellation);
         if (answer.ExitCode != ExitCode.Good)
         {
             return answer.Tell(screen);
@@ -239,6 +259,13 @@ internal static class Gateway
         }
         : "";
 
+    /// <summary>A server with TLS ends a connection without TLS, and gives no answer.</summary>
+    /// <returns>A sentence that begins with a space; empty if the failure is of another kind.</returns>
+    public static string SuggestTls(HttpClient http, Exception cause) =>
+        cause is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded or HttpRequestError.InvalidResponse } && http.BaseAddress?.Scheme == Uri.UriSchemeHttp
+            ? " If the gateway uses TLS, its address begins with https://."
+            : "";
+
     /// <summary>Reads an answer. An answer without the expected member comes from another server, such as a proxy.</summary>
     private static async Task<JsonElement> ReadAsync(HttpContent content, string? member, CancellationToken cancellation)
     {
@@ -253,7 +280,7 @@ internal static class Gateway
     }
 
     private static string DescribeErrors(X509Chain? chain, SslPolicyErrors errors) => errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
-        ? "it is for another host name"
+        ? $"it is for another host name. Set the variable {NameVariable} to a name in the certificate"
         : string.Join(", ", (chain?.ChainStatus ?? []).Select(static status => status.StatusInformation.Trim().TrimEnd('.')).Distinct(StringComparer.Ordinal));
 
     private static string NoGateway(string url) => $"the server at {GatewayAddress.Format(url)} is no gateway of a cluster";
@@ -297,7 +324,8 @@ internal static class Gateway
         {
             return new GatewayAnswer(isRead ? ExitCode.Usage : ExitCode.Unknown)
             {
-                Problem = $"no answer from {GatewayAddress.Format(url)}.{(isRead ? "" : " The request may have been executed: check the current state before you repeat it.")} {(cause.InnerException ?? cause).Message}",
+                Problem = $"no answer from {GatewayAddress.Format(url)}.{(isRead ? "" : " The request may have been executed: check the current state before you repeat it.")} {(cause.InnerException ?? cause).Message}"
+                    + SuggestTls(http, cause),
             };
         }
     }

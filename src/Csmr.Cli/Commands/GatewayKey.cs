@@ -9,7 +9,35 @@ internal static class GatewayKey
     /// <summary>The variable with the API key or token.</summary>
     public const string Variable = "CSMR_TOKEN";
 
+    /// <summary>The variable with the name of a file that has the key, such as a mounted secret.</summary>
+    public const string FileVariable = "CSMR_TOKEN_FILE";
+
     private const string Scheme = "Bearer";
+
+    /// <summary>Creates the header from the variables. A key in <see cref="Variable"/> comes first.</summary>
+    /// <param name="environment">Reads an environment variable.</param>
+    /// <param name="problem">The error message; null if the variables are valid.</param>
+    /// <returns>The header; null if there is no key.</returns>
+    public static AuthenticationHeaderValue? Find(Func<string, string?> environment, out string? problem)
+    {
+        var key = Read(environment(Variable), out problem);
+        if (key is not null || problem is not null || RemoveQuotes(environment(FileVariable) ?? "") is not { Length: > 0 } file)
+        {
+            return key;
+        }
+
+        try
+        {
+            key = Read(File.ReadAllText(file), out problem);
+            problem = problem?.Replace(Variable, $"the file in {FileVariable}", StringComparison.Ordinal);
+            return key;
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            problem = $"{FileVariable} cannot be used: {cause.Message}";
+            return null;
+        }
+    }
 
     /// <summary>Creates the header that identifies the caller.</summary>
     /// <param name="value">The variable's value: the key alone, or copied from a header or a file, with quotes and line ends.</param>
@@ -39,7 +67,10 @@ internal static class GatewayKey
         return null;
     }
 
-    private static string RemoveQuotes(string text)
+    /// <summary>Removes the quotes and white space around the value of a variable.</summary>
+    /// <param name="text">The value.</param>
+    /// <returns>The value alone.</returns>
+    public static string RemoveQuotes(string text)
     {
         var key = text.Trim().Trim('\ufeff', '\u200b').Trim();
         return key is ['"', .., '"'] or ['\'', .., '\''] ? key[1..^1].Trim() : key;

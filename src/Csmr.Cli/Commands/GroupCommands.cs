@@ -43,25 +43,24 @@ internal static class GroupCommands
     {
         var (group, url) = (Group(), GatewayAddress.Option());
         var replica = TypedArguments.RequireName(new Argument<string>("REPLICA") { Description = "The replica's name, such as r2." });
-        var command = new Command("remove-replica", "Removes a replica from a group.") { group, replica, url };
+        var confirmation = new Confirmation(screen);
+        var command = new Command("remove-replica", "Removes a replica from a group.") { group, replica, confirmation.Yes, url };
         command.SetAction(async (result, cancellation) =>
         {
             var (gateway, path) = (result.GetRequiredValue(url), BuildPath(result.GetRequiredValue(group)));
-            var exitCode = await Gateway.SendAsync(
-                screen,
-                gateway,
-                HttpMethod.Delete,
-                $"{path}/replicas/{Uri.EscapeDataString(TypedArguments.NormaliseName(result.GetRequiredValue(replica)))}",
-                body: null,
-                "outcome",
-                json => screen.Print($"{Gateway.Text(json, "replica")} is removed"),
-                cancellation);
-            if (exitCode == ExitCode.Good && await Gateway.AskAsync(screen, gateway, HttpMethod.Get, path, body: null, key: null, "replicas", cancellation) is { ExitCode: ExitCode.Good } left)
+            var name = TypedArguments.NormaliseName(result.GetRequiredValue(replica));
+            if (!confirmation.IsNeeded(result))
             {
-                screen.Tell(DescribeTolerance(left.Json));
+                return await RemoveAsync(screen, gateway, path, name, cancellation);
             }
 
-            return exitCode;
+            var before = await Gateway.AskAsync(screen, gateway, HttpMethod.Get, path, body: null, key: null, "replicas", cancellation);
+            var loss = $"This removes replica {name} of {result.GetRequiredValue(group)} at {gateway}.";
+            return await confirmation.RunAsync(
+                result,
+                before.ExitCode == ExitCode.Good ? $"{loss}{DescribeRemoval(before.Json, name)}" : loss,
+                () => RemoveAsync(screen, gateway, path, name, cancellation),
+                cancellation);
         });
         return command;
     }
@@ -91,35 +90,72 @@ internal static class GroupCommands
         var into = TypedArguments.RequireName(new Option<string>("--into") { Description = "The group that receives the keys.", Required = true });
         var from = TypedArguments.RequireNoLineEnd(new Option<string?>("--from") { Description = "The first key. By default, the range has no start." });
         var to = TypedArguments.RequireNoLineEnd(new Option<string?>("--to") { Description = "The end of the range (exclusive). By default, the range has no end." });
-        var command = new Command("move-keys", "Moves a range of keys to another group while both groups serve calls (docs/operate/moves.md).") { group, into, from, to, url };
-        command.SetAction((result, cancellation) => JobFollower.FollowAsync(
-            screen,
-            result.GetRequiredValue(url),
-            $"{BuildPath(result.GetRequiredValue(group))}/moves",
-            new Dictionary<string, string?>(StringComparer.Ordinal) { ["into"] = TypedArguments.NormaliseName(result.GetRequiredValue(into)), ["from"] = result.GetValue(from), ["to"] = result.GetValue(to) }
-                .Where(static member => member.Value is not null).ToDictionary(StringComparer.Ordinal),
-            key: null,
-            cancellation));
+        var confirmation = new Confirmation(screen);
+        var command = new Command("move-keys", "Moves a range of keys to another group while both groups serve calls (docs/operate/moves.md).")
+        {
+            group, into, from, to, confirmation.Yes, url,
+        };
+        command.SetAction((result, cancellation) =>
+        {
+            var (gateway, home) = (result.GetRequiredValue(url), TypedArguments.NormaliseName(result.GetRequiredValue(group)));
+            var target = TypedArguments.NormaliseName(result.GetRequiredValue(into));
+            var body = new Dictionary<string, string?>(StringComparer.Ordinal) { ["into"] = target, ["from"] = result.GetValue(from), ["to"] = result.GetValue(to) }
+                .Where(static member => member.Value is not null).ToDictionary(StringComparer.Ordinal);
+            var loss = $"This moves all keys of {home} into {target} at {gateway}. No checkpoint of {home} can be restored until they are back.";
+            return result.GetValue(from) is null or "" && result.GetValue(to) is null && target != home
+                ? confirmation.RunAsync(result, loss, MoveAsync, cancellation)
+                : MoveAsync();
+
+            Task<int> MoveAsync() => JobFollower.FollowAsync(screen, gateway, $"{BuildPath(home)}/moves", body, key: null, cancellation);
+        });
         return command;
+    }
+
+    private static async Task<int> RemoveAsync(Screen screen, string url, string path, string replica, CancellationToken cancellation)
+    {
+        var exitCode = await Gateway.SendAsync(
+            screen,
+            url,
+            HttpMethod.Delete,
+            $"{path}/replicas/{Uri.EscapeDataString(replica)}",
+            body: null,
+            "outcome",
+            json => screen.Print($"{Gateway.Text(json, "replica")} is removed"),
+            cancellation);
+        if (exitCode == ExitCode.Good
+            && await Gateway.AskAsync(screen, url, HttpMethod.Get, path, body: null, key: null, "replicas", cancellation) is { ExitCode: ExitCode.Good } left)
+        {
+            var group = Gateway.Text(left.Json, "group");
+            var voters = CallableOperation.Members(left.Json, "replicas").Count(IsVoter);
+            screen.Tell($"{group} has {DescribeTolerance(voters)}{(voters < 3 ? $" To add a replica: csmr add-replica {group} --node NODE" : "")}");
+        }
+
+        return exitCode;
     }
 
     private static Argument<string> Group() => TypedArguments.RequireName(new Argument<string>("GROUP") { Description = "The group." });
 
     private static string BuildPath(string group) => $"/v1/groups/{Uri.EscapeDataString(TypedArguments.NormaliseName(group))}";
 
-    /// <summary>Tells how many replicas of a group may fail. A majority of the voting replicas must run.</summary>
-    private static string DescribeTolerance(JsonElement group)
+    private static bool IsVoter(JsonElement replica) => Gateway.Text(replica, "role") != "learner";
+
+    /// <summary>Tells what is left of a group without a replica; empty if the gateway will refuse the removal.</summary>
+    private static string DescribeRemoval(JsonElement group, string replica)
     {
-        var name = Gateway.Text(group, "group");
-        var voters = group.GetProperty("replicas").EnumerateArray().Count(static replica => Gateway.Text(replica, "role") != "learner");
-        var remedy = $"To add a replica: csmr add-replica {name} --node NODE";
-        return voters switch
-        {
-            1 => $"{name} has 1 voting replica left. While it is down, calls fail. If its disk is lost, the data are lost. {remedy}",
-            2 => $"{name} has 2 voting replicas left. While one of them is down, calls fail. {remedy}",
-            _ => $"{name} has {voters} voting replicas left. Calls go on while {(voters - 1) / 2} of them {(voters < 5 ? "is" : "are")} down.",
-        };
+        var replicas = CallableOperation.Members(group, "replicas").ToLookup(one => Gateway.Text(one, "replica").TrimStart('r') == replica.TrimStart('r'));
+        var voters = replicas[false].Count(IsVoter);
+        var absent = replicas[false].Where(IsVoter).Count(static one => Gateway.Text(one, "role") is "" or "outcast" or "stopped");
+        return !replicas[true].Any() || voters == 0 ? ""
+            : $" It is on {Gateway.Text(replicas[true].First(), "node")}. The group then has {DescribeTolerance(voters)}{(absent > 0 ? $" Down already: {absent}." : "")}";
     }
+
+    /// <summary>Tells how many replicas of a group may fail. A majority of the voting replicas must run.</summary>
+    private static string DescribeTolerance(int voters) => voters switch
+    {
+        1 => "1 voting replica left. While it is down, calls fail. If its disk is lost, the data are lost.",
+        2 => "2 voting replicas left. While one of them is down, calls fail.",
+        _ => $"{voters} voting replicas left. Calls go on while {(voters - 1) / 2} of them {(voters < 5 ? "is" : "are")} down.",
+    };
 
     private static void PrintGroups(Screen screen, JsonElement json)
     {

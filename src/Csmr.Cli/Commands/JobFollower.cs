@@ -81,6 +81,11 @@ internal static class JobFollower
         {
             case "done":
                 screen.Print(text);
+                if (Gateway.Text(job, "savedAs") is { Length: > 0 } saved)
+                {
+                    screen.Print($"the state before it is in checkpoint {saved}");
+                }
+
                 if (Gateway.Text(job, "note") is { Length: > 0 } note)
                 {
                     screen.Tell(note);

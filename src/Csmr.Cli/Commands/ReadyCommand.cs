@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using System.Security.Authentication;
 using System.Text.Json;
 
 namespace Csmr.Cli.Commands;
@@ -61,7 +62,7 @@ internal static class ReadyCommand
         }
         catch (Exception cause) when (cause is HttpRequestException or TaskCanceledException)
         {
-            return cause.Message;
+            return (cause.InnerException is AuthenticationException refused ? refused.Message : cause.Message) + Gateway.SuggestTls(http, cause);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Net;
 using System.Text.Json;
 using Csmr.Cli.Calls;
 
@@ -15,26 +16,36 @@ internal static class UpgradeCommands
     {
         var (url, isJson) = (GatewayAddress.Option(), CallOptions.JsonOption());
         var command = new Command("status", "Shows the cluster's level, and the reasons why it cannot rise. The exit code is 0 if the upgrade is finished, and 1 if it is not.") { isJson, url };
-        command.SetAction(async (result, cancellation) =>
-        {
-            var isFinished = false;
-            var code = await Gateway.SendAsync(screen, result.GetRequiredValue(url), HttpMethod.Get, "/v1/upgrade", body: null, "level", json =>
-            {
-                isFinished = json.GetProperty("isFinished").GetBoolean();
-                AnswerText.Print(screen, json, result.GetValue(isJson), Print);
-            }, cancellation);
-            return code == ExitCode.Good && !isFinished ? ExitCode.Bad : code;
-        });
+        command.SetAction((result, cancellation) => SendAsync(
+            screen, result.GetRequiredValue(url), HttpMethod.Get, "/v1/upgrade", result.GetValue(isJson), cancellation));
         return command;
     }
 
     private static Command Finish(Screen screen)
     {
-        var url = GatewayAddress.Option();
-        var command = new Command("finish", "Enables the new version's features. All servers must run the new version. Afterwards, an older version cannot start with these data.") { url };
-        command.SetAction((result, cancellation) => Gateway.SendAsync(
-            screen, result.GetRequiredValue(url), HttpMethod.Post, "/v1/upgrade/finish", body: null, "level", json => Print(screen, json), cancellation));
+        var (url, confirmation) = (GatewayAddress.Option(), new Confirmation(screen));
+        var command = new Command("finish", "Enables the new version's features. All servers must run the new version. Afterwards, an older version cannot start with these data.")
+        {
+            confirmation.Yes, url,
+        };
+        command.SetAction((result, cancellation) => confirmation.RunAsync(
+            result,
+            $"This finishes the upgrade at {result.GetRequiredValue(url)}. Afterwards the servers cannot run the older version any more.",
+            () => SendAsync(screen, result.GetRequiredValue(url), HttpMethod.Post, "/v1/upgrade/finish", isJson: false, cancellation),
+            cancellation));
         return command;
+    }
+
+    private static async Task<int> SendAsync(Screen screen, string url, HttpMethod method, string path, bool isJson, CancellationToken cancellation)
+    {
+        var answer = await Gateway.AskAsync(screen, url, new GatewayRequest(method, path) { Member = "level" }, cancellation);
+        if (answer is { Status: HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed, Code.Length: > 0 })
+        {
+            answer = answer with { Problem = $"the gateway at {url} runs the first release, which cannot show or finish an upgrade. Ask a server of the new version." };
+        }
+
+        var exitCode = Gateway.Print(screen, url, answer, json => AnswerText.Print(screen, json, isJson, Print));
+        return exitCode == ExitCode.Good && Gateway.Text(answer.Json, "isFinished") != "true" ? ExitCode.Bad : exitCode;
     }
 
     private static void Print(Screen screen, JsonElement status)
@@ -47,7 +58,9 @@ internal static class UpgradeCommands
         }
 
         var obstacles = status.GetProperty("obstacles").EnumerateArray().Select(static obstacle => obstacle.GetString()).ToArray();
-        screen.Print(obstacles.Length > 0 || level == newest ? $"level {level}" : $"level {level}, {newest} is possible");
+        screen.Print(Gateway.Text(status, "isKnown") == "false" ? "the level is not known, because some groups do not answer"
+            : obstacles.Length > 0 || level == newest ? $"level {level}"
+            : $"level {level}, {newest} is possible");
         foreach (var machine in status.GetProperty("groups").EnumerateArray()
             .Select(static group => (Name: Gateway.Text(group, "machine"), Version: group.GetProperty("machineVersion").GetInt32(), Newest: group.GetProperty("newestMachineVersion").GetInt32()))
             .Where(static machine => machine.Newest > machine.Version).Distinct())

@@ -48,14 +48,25 @@ public sealed class AuthorityFileTests : IDisposable
         Assert.False(await IsServedAsync("other.example", showsChain: true));
     }
 
-    private async Task<bool> IsServedAsync(string name, bool showsChain)
+    /// <summary>A forwarded port has the address of this machine, and the certificate has the name of the service.</summary>
+    [Theory]
+    [InlineData("csmr-gateway", true)]
+    [InlineData("other", false)]
+    public async Task Gateway_IsTrusted_ByTheNameInTheVariable(string serverName, bool isGood)
+    {
+        await File.WriteAllTextAsync(_file, _intermediate.Certificate.ExportCertificatePem(), TestContext.Current.CancellationToken);
+        Assert.Equal(isGood, await IsServedAsync("csmr-gateway", showsChain: true, serverName));
+    }
+
+    private async Task<bool> IsServedAsync(string name, bool showsChain, string? serverName = null)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var served = ServeAsync(listener, name, showsChain);
         var screen = new Screen(TextWriter.Null, TextWriter.Null, IsTerminal: false) { OpenInput = static () => Stream.Null };
         using var http = Gateway.Connect(
-            screen, $"https://localhost:{((IPEndPoint)listener.LocalEndpoint).Port}", TimeSpan.FromMinutes(1), variable => variable == Gateway.AuthorityVariable ? _file : null);
+            screen, $"https://localhost:{((IPEndPoint)listener.LocalEndpoint).Port}", TimeSpan.FromMinutes(1),
+            variable => variable == Gateway.AuthorityVariable ? _file : variable == Gateway.NameVariable ? serverName : null);
         try
         {
             return await http!.GetStringAsync(new Uri("v1/groups", UriKind.Relative), TestContext.Current.CancellationToken) == "{}";

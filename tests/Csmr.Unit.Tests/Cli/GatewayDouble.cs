@@ -32,14 +32,22 @@ internal sealed partial class GatewayDouble : IDisposable
     /// <param name="input">The standard input.</param>
     /// <param name="command">The command, without <c>--url</c>.</param>
     /// <returns>What came of it, and the requests.</returns>
-    public static async Task<(int Code, string Output, string Error, IReadOnlyList<string> Requests)> RunAsync(
-        string path, (string Status, string Body)[] answers, bool isTerminal, byte[]? input, string[] command)
+    public static Task<(int Code, string Output, string Error, IReadOnlyList<string> Requests)> RunAsync(
+        string path, (string Status, string Body)[] answers, bool isTerminal, byte[]? input, string[] command) => ServeAsync(
+            answers, (url, output, error) => Task.Run(() => CommandLine.Run([.. command, "--url", $"{url}{path}"], output, error, isTerminal, () => new MemoryStream(input ?? []))));
+
+    /// <summary>Answers the requests of a command that gets the address in its own way.</summary>
+    /// <param name="answers">Status and body of each answer.</param>
+    /// <param name="run">Runs the command, with the address and the two outputs.</param>
+    /// <returns>What came of it, and the requests.</returns>
+    public static async Task<(int Code, string Output, string Error, IReadOnlyList<string> Requests)> ServeAsync(
+        (string Status, string Body)[] answers, Func<string, TextWriter, TextWriter, Task<int>> run)
     {
         using var gateway = new GatewayDouble();
         var served = gateway.ServeAsync(answers);
         using var output = new StringWriter();
         using var error = new StringWriter();
-        var code = await Task.Run(() => CommandLine.Run([.. command, "--url", $"{gateway.Url}{path}"], output, error, isTerminal, () => new MemoryStream(input ?? [])));
+        var code = await run(gateway.Url, output, error);
         await served;
         return (code, output.ToString(), error.ToString(), gateway._requests);
     }
