@@ -34,6 +34,15 @@ spec:
               app.kubernetes.io/component: gateway
       ports:
         - {protocol: TCP, port: silo}
+    # The pod of 'helm test' asks each replica pod whether it is ready.
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: test
+      ports:
+        - {protocol: TCP, port: probes}
   egress:
     - to:
         - podSelector:
@@ -384,7 +393,6 @@ spec:
           image: "csmr-orleans:1.1.0"
           imagePullPolicy: IfNotPresent
           command: [/app/csmr]
-          args: [check, /etc/csmr/manifest.yaml, --nodes, "csmr-replica-0,csmr-replica-1,csmr-replica-2"]
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -392,6 +400,7 @@ spec:
           resources:
             requests: {cpu: 50m, memory: 64Mi}
             limits: {memory: 256Mi}
+          args: [check, /etc/csmr/manifest.yaml, --nodes, "csmr-replica-0,csmr-replica-1,csmr-replica-2"]
           volumeMounts:
             - {name: manifest, mountPath: /etc/csmr, readOnly: true}
             - {name: tmp, mountPath: /tmp}
@@ -586,6 +595,9 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: csmr-1.1.0
     app.kubernetes.io/component: replica
+  annotations:
+    # Tells the next upgrade whether it replaces the pods.
+    checksum/pod: "b27bf55f4d7ded37222ac0d02d00e613b1a21d1a4d8f754440d60e969c198664"
 spec:
   serviceName: csmr-replica
   replicas: 3
@@ -649,7 +661,6 @@ spec:
           image: "csmr-orleans:1.1.0"
           imagePullPolicy: IfNotPresent
           command: [/app/csmr]
-          args: [check, /etc/csmr/manifest.yaml, --nodes, "csmr-replica-0,csmr-replica-1,csmr-replica-2"]
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -657,6 +668,7 @@ spec:
           resources:
             requests: {cpu: 50m, memory: 64Mi}
             limits: {memory: 256Mi}
+          args: [check, /etc/csmr/manifest.yaml, --nodes, "csmr-replica-0,csmr-replica-1,csmr-replica-2"]
           volumeMounts:
             - {name: manifest, mountPath: /etc/csmr, readOnly: true}
             - {name: tmp, mountPath: /tmp}

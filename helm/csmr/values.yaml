@@ -76,7 +76,7 @@ replica:
   drainSeconds: 60
   # -- `required`: each replica pod needs a host of its own. `preferred`: pods share a host if there are too few. Use `required` if you have enough hosts.
   spreadOverHosts: preferred
-  # -- `required`, `preferred` or `off`: replica pods are spread evenly over zones.
+  # -- `required`, `preferred` or `off`: replica pods are spread evenly over zones. Groups know no zones: `docs/operate/kubernetes.md`, *Zones*.
   spreadOverZones: preferred
   # -- The requests and limits of each pod. Set no limit for cpu: a limited replica loses elections and flushes late.
   resources:
@@ -229,6 +229,20 @@ networkPolicy:
 upgrade:
   # -- The hours after which an upgrade is finished without a command, counted from the stop of the last old pod: a number, or `never`. Default: 24.
   finishHours: ""
+
+checks:
+  # -- Annotations of the pods that check an upgrade, and of the pod of `helm test`. These pods get the tolerations of replicas and gateways, and the gateways' node selector, or else the replicas'.
+  podAnnotations: {}
+  # -- A secret with an API key for the check before scaling down, if there is an access file. Its principal needs `administer: [status]`.
+  keySecret: ""
+  # -- The key in that secret.
+  keyName: key
+  # -- Takes replica pods away although they may have replicas: the number of the revision in which to do so, or `always`.
+  skipScaleDown: ""
+  # -- Replaces replica pods although another one is not ready: the number of the revision in which to do so, or `always`.
+  skipMissingPods: ""
+  # -- Upgrades although kubectl has changed a count or an image, for Helm 4 with `--force-conflicts`: the number of the revision in which to do so, or `always`.
+  skipConflicts: ""
 
 # -- The log level: `quiet` (warnings, and events such as a new leader), `warning`, `information` or `debug`.
 log: quiet

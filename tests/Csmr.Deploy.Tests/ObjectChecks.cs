@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using Csmr.Composition.Plans;
 using Csmr.Deploy.Tests.Helm;
 using Csmr.Harness;
@@ -224,7 +226,13 @@ internal static class ObjectChecks
             // It is understood, but neither the file nor the server is here: another exit code would be 2 with a complaint about the usage.
             using var output = new StringWriter();
             using var errors = new StringWriter();
-            Csmr.Cli.CommandLine.Run([.. container.Args.Select(static argument => argument == "120" ? "0" : argument)], output, errors);
+            using var closed = new Socket(SocketType.Stream, ProtocolType.Tcp);
+            closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+            var here = $"http://127.0.0.1:{((IPEndPoint)closed.LocalEndPoint!).Port}";
+            Csmr.Cli.CommandLine.Run(
+                [.. container.Args.Select(argument => argument == "120" ? "0" : Uri.TryCreate(argument, UriKind.Absolute, out var url) && !url.IsFile ? here : argument)],
+                output,
+                errors);
             Assert.Matches("cannot be read|is not ready", errors.ToString());
         }
     }

@@ -141,6 +141,53 @@ imagePullSecrets:
 {{- end }}
 {{- end -}}
 
+{{/* The taints that replicas or gateways tolerate. The other pods of the release must find a host too. */}}
+{{- define "csmr.anyTolerations" -}}
+{{- with concat (.Values.replica.tolerations | default list) (.Values.gateway.tolerations | default list) | uniq -}}
+tolerations:
+  {{- toYaml . | nindent 2 }}
+{{- end -}}
+{{- end -}}
+
+{{/* The pods of hooks and of the test run once, beside the gateways. */}}
+{{- define "csmr.checkPod" -}}
+restartPolicy: Never
+automountServiceAccountToken: false
+enableServiceLinks: false
+{{- include "csmr.pullSecrets" . }}
+{{- with .Values.gateway.nodeSelector | default .Values.replica.nodeSelector }}
+nodeSelector:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with include "csmr.anyTolerations" . }}
+{{ . }}
+{{- end }}
+securityContext:
+  {{- include "csmr.podSecurity" . | nindent 2 }}
+{{- end -}}
+
+{{/* What the containers with the command csmr have in common. */}}
+{{- define "csmr.checkContainer" -}}
+image: {{ include "csmr.image" . | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+command: [/app/csmr]
+securityContext:
+  {{- include "csmr.containerSecurity" . | nindent 2 }}
+resources:
+  requests: {cpu: 50m, memory: 64Mi}
+  limits: {memory: 256Mi}
+{{- end -}}
+
+{{/* The volume with the authority of the REST certificate. It gets the secret's name. */}}
+{{- define "csmr.authorityVolume" -}}
+- name: tls
+  secret:
+    secretName: {{ . | quote }}
+    defaultMode: 0440
+    items:
+      - {key: ca.crt, path: ca.crt}
+{{- end -}}
+
 {{- define "csmr.podSecurity" -}}
 runAsNonRoot: true
 runAsUser: 1654
@@ -159,15 +206,8 @@ capabilities: {drop: [ALL]}
 {{/* The init step: what the server would not run with never gets as far as the server. */}}
 {{- define "csmr.manifestCheck" -}}
 - name: check-manifest
-  image: {{ include "csmr.image" . | quote }}
-  imagePullPolicy: {{ .Values.image.pullPolicy }}
-  command: [/app/csmr]
+  {{- include "csmr.checkContainer" . | nindent 2 }}
   args: [check, /etc/csmr/{{ .Values.manifest.key }}, --nodes, {{ include "csmr.replicaNames" . | quote }}]
-  securityContext:
-    {{- include "csmr.containerSecurity" . | nindent 4 }}
-  resources:
-    requests: {cpu: 50m, memory: 64Mi}
-    limits: {memory: 256Mi}
   volumeMounts:
     - {name: manifest, mountPath: /etc/csmr, readOnly: true}
     - {name: tmp, mountPath: /tmp}
@@ -268,36 +308,6 @@ capabilities: {drop: [ALL]}
 {{- $units := dict "" 1 "k" 1000 "M" 1000000 "G" 1000000000 "T" 1000000000000 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "P" 1000000000000000 "Pi" 1125899906842624 -}}
 {{- $unit := trimPrefix $number . -}}
 {{- if and $number (hasKey $units $unit) }}{{ printf "%.0f" (mulf (float64 $number) (get $units $unit)) }}{{ else }}{{ . }}{{ end -}}
-{{- end -}}
-
-{{/* Kubernetes lets nobody change the claims of a StatefulSet. Helm would find out in the middle of an upgrade, when the gateways have the new version: so nothing is begun. */}}
-{{- define "csmr.claimsStay" -}}
-{{- with lookup "apps/v1" "StatefulSet" .root.Release.Namespace .name -}}
-{{- $spec := (index .spec.volumeClaimTemplates 0).spec -}}
-{{- $is := dict "storageSize" (toString $spec.resources.requests.storage) "storageClass" ($spec.storageClassName | default "") "accessMode" (index $spec.accessModes 0) -}}
-{{- range $key, $wanted := $.wanted -}}
-{{- $known := get $is $key -}}
-{{- if ne (include "csmr.bytes" $known) (include "csmr.bytes" $wanted) -}}
-{{- fail (printf "%s.%s is '%s', and the volumes of this release were made with '%s'. Kubernetes lets no upgrade change the claims of a StatefulSet, so nothing was changed. Give '%s' again; or run 'kubectl --namespace %s delete statefulset %s --cascade=orphan', which leaves the pods and their volumes alone, and then upgrade (docs/operate/kubernetes.md, Repair)" $.path $key $wanted $known $known $.root.Release.Namespace $.name) -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-
-{{/* Pods of one cluster that differ in these never find together: an upgrade would stop at its first replica, with one of them gone. */}}
-{{- define "csmr.clusterStays" -}}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-replica" (include "csmr.fullname" .)) -}}
-{{- $args := (index .spec.template.spec.containers 0).args -}}
-{{- $cluster := printf "--cluster=%s" (include "csmr.clusterName" $) -}}
-{{- if not (has $cluster $args) -}}
-{{- range $args }}{{ if hasPrefix "--cluster=" . -}}
-{{- fail (printf "the cluster is called '%s', and its volumes belong to it: set clusterName to that again. Nothing was changed" (trimPrefix "--cluster=" .)) -}}
-{{- end }}{{ end -}}
-{{- end -}}
-{{- if and (gt (int .spec.replicas) 0) (ne (has "--silo-tls=/etc/csmr-silo-tls" $args) (ne $.Values.tls.siloSecret "")) -}}
-{{- fail (printf "tls.siloSecret can only be given or left out while the cluster stands still: silos with TLS and silos without it do not find together. Nothing was changed. Run 'kubectl --namespace %s scale statefulset/%s-replica deployment/%s-gateway --replicas=0' and then upgrade" $.Release.Namespace (include "csmr.fullname" $) (include "csmr.fullname" $)) -}}
-{{- end -}}
-{{- end -}}
 {{- end -}}
 
 {{- define "csmr.scheme" -}}

@@ -1,4 +1,5 @@
 {{- $name := printf "%s-gateway" (include "csmr.fullname" .) -}}
+{{- include "csmr.noConflict" (dict "root" . "kind" "Deployment" "name" $name "path" "gateway.count" "count" (include "csmr.gatewayCount" .)) -}}
 apiVersion: v1
 kind: Service
 metadata:

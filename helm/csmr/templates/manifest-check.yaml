@@ -21,13 +21,12 @@ spec:
       labels:
         {{- include "csmr.selector" . | nindent 8 }}
         app.kubernetes.io/component: manifest-check
+      {{- with (.Values.checks).podAnnotations }}
+      annotations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
-      restartPolicy: Never
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      {{- include "csmr.pullSecrets" . | trim | nindent 6 }}
-      securityContext:
-        {{- include "csmr.podSecurity" . | nindent 8 }}
+      {{- include "csmr.checkPod" . | nindent 6 }}
       containers:
         {{- include "csmr.manifestCheck" . | nindent 8 }}
       volumes:

@@ -31,7 +31,7 @@ spec:
     - from:
         {{- with $.Values.networkPolicy.callers }}
         {{- toYaml . | nindent 8 }}
-        # The pod of 'helm test'.
+        # The pods of 'helm test' and of the check before scaling down.
         - podSelector:
             matchLabels:
               {{- include "csmr.selector" $ | nindent 14 }}
@@ -41,6 +41,15 @@ spec:
         {{- end }}
       ports:
         - {protocol: TCP, port: http}
+    {{- else }}
+    # The pod of 'helm test' asks each replica pod whether it is ready.
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- include "csmr.selector" $ | nindent 14 }}
+              app.kubernetes.io/component: test
+      ports:
+        - {protocol: TCP, port: probes}
     {{- end }}
     {{- with $.Values.metrics.scrapers }}
     - from:

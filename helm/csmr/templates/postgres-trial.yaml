@@ -65,6 +65,9 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- include "csmr.pullSecrets" . | trim | nindent 6 }}
+      {{- with include "csmr.anyTolerations" . }}
+      {{- . | nindent 6 }}
+      {{- end }}
       # The user of the image.
       securityContext:
         runAsNonRoot: true

@@ -3,6 +3,9 @@
 {{- $wanted := dict "storageSize" (include "csmr.amount" .Values.replica.storageSize) "storageClass" .Values.replica.storageClass "accessMode" $accessMode -}}
 {{- include "csmr.clusterStays" . -}}
 {{- include "csmr.claimsStay" (dict "root" . "name" $name "path" "replica" "wanted" $wanted) -}}
+{{- $pod := include "csmr.replicaPod" . -}}
+{{- include "csmr.noConflict" (dict "root" . "kind" "StatefulSet" "name" $name "path" "replica.count" "count" (toString (int64 .Values.replica.count))) -}}
+{{- include "csmr.noPodIsMissing" (dict "root" . "name" $name "checksum" (sha256sum $pod)) -}}
 apiVersion: v1
 kind: Service
 metadata:
@@ -48,6 +51,9 @@ metadata:
   labels:
     {{- include "csmr.labels" . | nindent 4 }}
     app.kubernetes.io/component: replica
+  annotations:
+    # Tells the next upgrade whether it replaces the pods.
+    checksum/pod: {{ sha256sum $pod | quote }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ int64 .Values.replica.count }}
@@ -66,92 +72,7 @@ spec:
       {{- include "csmr.selector" . | nindent 6 }}
       app.kubernetes.io/component: replica
   template:
-    metadata:
-      labels:
-        {{- include "csmr.selector" . | nindent 8 }}
-        app.kubernetes.io/component: replica
-      {{- with .Values.replica.podAnnotations }}
-      annotations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-    spec:
-      serviceAccountName: {{ include "csmr.fullname" . | quote }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      {{- include "csmr.pullSecrets" . | trim | nindent 6 }}
-      # The drain, and what the stop itself is allowed.
-      terminationGracePeriodSeconds: {{ add .Values.replica.drainSeconds 75 }}
-      {{- with .Values.replica.priorityClassName }}
-      priorityClassName: {{ . | quote }}
-      {{- end }}
-      {{- with .Values.replica.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.replica.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      affinity:
-        podAntiAffinity:
-          {{- if eq .Values.replica.spreadOverHosts "required" }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels:
-                  {{- include "csmr.selector" . | nindent 18 }}
-                  app.kubernetes.io/component: replica
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    {{- include "csmr.selector" . | nindent 20 }}
-                    app.kubernetes.io/component: replica
-          {{- end }}
-      {{- if ne .Values.replica.spreadOverZones "off" }}
-      topologySpreadConstraints:
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: {{ ternary "DoNotSchedule" "ScheduleAnyway" (eq .Values.replica.spreadOverZones "required") }}
-          labelSelector:
-            matchLabels:
-              {{- include "csmr.selector" . | nindent 14 }}
-              app.kubernetes.io/component: replica
-      {{- end }}
-      securityContext:
-        {{- include "csmr.podSecurity" . | nindent 8 }}
-      initContainers:
-        {{- include "csmr.manifestCheck" . | nindent 8 }}
-      containers:
-        - name: replica
-          image: {{ include "csmr.image" . | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
-          command: [/app/Csmr.Server]
-          args:
-            {{- include "csmr.allArgs" (dict "args" (include "csmr.replicaArgs" .) "pod" .Values.replica "name" "replica") | nindent 12 }}
-          env:
-            {{- include "csmr.podEnvironment" .Values.replica | nindent 12 }}
-          ports:
-            {{- include "csmr.ports" . | nindent 12 }}
-          {{- include "csmr.probes" (dict "root" . "pod" .Values.replica) | nindent 10 }}
-          resources:
-            {{- include "csmr.resources" .Values.replica.resources | trim | nindent 12 }}
-          securityContext:
-            {{- include "csmr.containerSecurity" . | nindent 12 }}
-          volumeMounts:
-            {{- include "csmr.volumeMounts" . | nindent 12 }}
-            {{- with .Values.replica.extraVolumeMounts }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
-            - {name: data, mountPath: /var/lib/csmr}
-      volumes:
-        {{- include "csmr.volumes" . | nindent 8 }}
-        {{- with .Values.replica.extraVolumes }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+    {{- $pod | nindent 4 }}
   # Must stay as it is in the life of a release, but for what Kubernetes allows to change: so no labels with versions.
   volumeClaimTemplates:
     - apiVersion: v1
@@ -169,6 +90,94 @@ spec:
         resources:
           requests:
             storage: {{ $wanted.storageSize | quote }}
+{{- define "csmr.replicaPod" -}}
+metadata:
+  labels:
+    {{- include "csmr.selector" . | nindent 4 }}
+    app.kubernetes.io/component: replica
+  {{- with .Values.replica.podAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  serviceAccountName: {{ include "csmr.fullname" . | quote }}
+  automountServiceAccountToken: false
+  enableServiceLinks: false
+  {{- include "csmr.pullSecrets" . | trim | nindent 2 }}
+  # The drain, and what the stop itself is allowed.
+  terminationGracePeriodSeconds: {{ add .Values.replica.drainSeconds 75 }}
+  {{- with .Values.replica.priorityClassName }}
+  priorityClassName: {{ . | quote }}
+  {{- end }}
+  {{- with .Values.replica.nodeSelector }}
+  nodeSelector:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- with .Values.replica.tolerations }}
+  tolerations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  affinity:
+    podAntiAffinity:
+      {{- if eq .Values.replica.spreadOverHosts "required" }}
+      requiredDuringSchedulingIgnoredDuringExecution:
+        - topologyKey: kubernetes.io/hostname
+          labelSelector:
+            matchLabels:
+              {{- include "csmr.selector" . | nindent 14 }}
+              app.kubernetes.io/component: replica
+      {{- else }}
+      preferredDuringSchedulingIgnoredDuringExecution:
+        - weight: 100
+          podAffinityTerm:
+            topologyKey: kubernetes.io/hostname
+            labelSelector:
+              matchLabels:
+                {{- include "csmr.selector" . | nindent 16 }}
+                app.kubernetes.io/component: replica
+      {{- end }}
+  {{- if ne .Values.replica.spreadOverZones "off" }}
+  topologySpreadConstraints:
+    - topologyKey: topology.kubernetes.io/zone
+      maxSkew: 1
+      whenUnsatisfiable: {{ ternary "DoNotSchedule" "ScheduleAnyway" (eq .Values.replica.spreadOverZones "required") }}
+      labelSelector:
+        matchLabels:
+          {{- include "csmr.selector" . | nindent 10 }}
+          app.kubernetes.io/component: replica
+  {{- end }}
+  securityContext:
+    {{- include "csmr.podSecurity" . | nindent 4 }}
+  initContainers:
+    {{- include "csmr.manifestCheck" . | nindent 4 }}
+  containers:
+    - name: replica
+      image: {{ include "csmr.image" . | quote }}
+      imagePullPolicy: {{ .Values.image.pullPolicy }}
+      command: [/app/Csmr.Server]
+      args:
+        {{- include "csmr.allArgs" (dict "args" (include "csmr.replicaArgs" .) "pod" .Values.replica "name" "replica") | nindent 8 }}
+      env:
+        {{- include "csmr.podEnvironment" .Values.replica | nindent 8 }}
+      ports:
+        {{- include "csmr.ports" . | nindent 8 }}
+      {{- include "csmr.probes" (dict "root" . "pod" .Values.replica) | nindent 6 }}
+      resources:
+        {{- include "csmr.resources" .Values.replica.resources | trim | nindent 8 }}
+      securityContext:
+        {{- include "csmr.containerSecurity" . | nindent 8 }}
+      volumeMounts:
+        {{- include "csmr.volumeMounts" . | nindent 8 }}
+        {{- with .Values.replica.extraVolumeMounts }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        - {name: data, mountPath: /var/lib/csmr}
+  volumes:
+    {{- include "csmr.volumes" . | nindent 4 }}
+    {{- with .Values.replica.extraVolumes }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+{{- end -}}
 {{- define "csmr.replicaArgs" -}}
 - --role=replica
 {{- include "csmr.sharedArgs" . | nindent 0 }}

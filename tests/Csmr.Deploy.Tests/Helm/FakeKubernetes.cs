@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json.Nodes;
 using Csmr.Harness;
@@ -60,12 +61,25 @@ internal sealed class FakeKubernetes : IAsyncDisposable
         }
     }
 
-    /// <summary>Changes the number of a Deployment's pods, as an autoscaler does.</summary>
-    public void Scale(string name, int count)
+    /// <summary>The jobs that Helm has made, also those that it has deleted again.</summary>
+    public ConcurrentQueue<JsonObject> Jobs { get; } = new();
+
+    /// <summary>Changes an object, or makes it.</summary>
+    public void Change(string plural, string name, Action<JsonObject> change)
     {
         lock (_gate)
         {
-            var scaled = _objects[$"deployments/{name}"];
+            _objects.TryAdd($"{plural}/{name}", new JsonObject { ["metadata"] = new JsonObject { ["name"] = name } });
+            change(_objects[$"{plural}/{name}"]);
+        }
+    }
+
+    /// <summary>Changes the number of pods, as an autoscaler or kubectl does.</summary>
+    public void Scale(string name, int count, string plural = "deployments")
+    {
+        lock (_gate)
+        {
+            var scaled = _objects[$"{plural}/{name}"];
             scaled["spec"]!["replicas"] = count;
             scaled["metadata"]!["managedFields"]!.AsArray().Add(new JsonObject { ["operation"] = "Update", ["subresource"] = "scale" });
         }
@@ -194,9 +208,14 @@ internal sealed class FakeKubernetes : IAsyncDisposable
             default:
                 var isApplied = request.Method == "PATCH";
                 body["metadata"]!["managedFields"] = new JsonArray(new JsonObject { ["operation"] = isApplied ? "Apply" : "Update" });
-                if (isApplied && known is not null)
+                if (isApplied && known is not null && request.Query["force"] != "true")
                 {
                     LeaveToScaler(known, body);
+                }
+
+                if (target[0] == "jobs")
+                {
+                    Jobs.Enqueue(body.DeepClone().AsObject());
                 }
 
                 Complete(target[0], body);

@@ -1,7 +1,10 @@
+{{- /* The gateways serve, and each replica pod takes part in all its groups. The checks run one after another. */ -}}
+{{- $name := include "csmr.fullname" . -}}
+{{- $scheme := include "csmr.scheme" . -}}
 apiVersion: v1
 kind: Pod
 metadata:
-  name: {{ include "csmr.fullname" . }}-test
+  name: {{ $name }}-test
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "csmr.selector" . | nindent 4 }}
@@ -9,41 +12,37 @@ metadata:
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- with (.Values.checks).podAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
 spec:
-  restartPolicy: Never
-  automountServiceAccountToken: false
-  enableServiceLinks: false
-  {{- include "csmr.pullSecrets" . | trim | nindent 2 }}
-  securityContext:
-    {{- include "csmr.podSecurity" . | nindent 4 }}
+  {{- include "csmr.checkPod" . | nindent 2 }}
+  initContainers:
+    {{- range splitList "," (include "csmr.replicaNames" .) }}
+    - name: {{ . | quote }}
+      {{- include "csmr.readyCheck" (dict "root" $ "url" (printf "%s://%s.%s-replica:8081" $scheme . $name)) | nindent 6 }}
+    {{- end }}
   containers:
     - name: test
-      image: {{ include "csmr.image" . | quote }}
-      imagePullPolicy: {{ .Values.image.pullPolicy }}
-      command: [/app/csmr]
-      args: [ready, --url, "{{ include "csmr.scheme" . }}://{{ include "csmr.fullname" . }}-gateway:{{ int64 .Values.gateway.service.port }}", --seconds, "120"]
-      {{- if .Values.tls.secret }}
-      env:
-        - {name: CSMR_CA_FILE, value: /etc/csmr-tls/ca.crt}
-      {{- end }}
-      resources:
-        requests: {cpu: 50m, memory: 64Mi}
-        limits: {memory: 256Mi}
-      securityContext:
-        {{- include "csmr.containerSecurity" . | nindent 8 }}
-      volumeMounts:
-        {{- if .Values.tls.secret }}
-        - {name: tls, mountPath: /etc/csmr-tls, readOnly: true}
-        {{- end }}
-        - {name: tmp, mountPath: /tmp}
+      {{- include "csmr.readyCheck" (dict "root" . "url" (printf "%s://%s-gateway:%d" $scheme $name (int64 .Values.gateway.service.port))) | nindent 6 }}
   volumes:
     {{- with .Values.tls.secret }}
-    - name: tls
-      secret:
-        secretName: {{ . | quote }}
-        defaultMode: 0440
-        items:
-          - {key: ca.crt, path: ca.crt}
+    {{- include "csmr.authorityVolume" . | nindent 4 }}
     {{- end }}
     - name: tmp
       emptyDir: {sizeLimit: 64Mi}
+{{- define "csmr.readyCheck" -}}
+{{ include "csmr.checkContainer" .root }}
+args: [ready, --url, {{ .url | quote }}, --seconds, "120"]
+env:
+  # All pods have the certificate and the host names of the gateways.
+  - {name: CSMR_SERVER_NAME, value: {{ include "csmr.fullname" .root }}-gateway}
+  {{- if .root.Values.tls.secret }}
+  - {name: CSMR_CA_FILE, value: /etc/csmr-tls/ca.crt}
+  {{- end }}
+volumeMounts:
+  {{- if .root.Values.tls.secret }}
+  - {name: tls, mountPath: /etc/csmr-tls, readOnly: true}
+  {{- end }}
+  - {name: tmp, mountPath: /tmp}
+{{- end -}}
