@@ -29,7 +29,12 @@ public sealed class ConsoleOperateTests
         await page.SelectOptionAsync("select[name=of]", "early");
         await page.SelectOptionAsync("select[name=into]", "late");
         await page.FillAsync("input[name=to]", "g");
-        await page.ClickAsync("button:text-is('Move')");
+        await Assertions.Expect(page.Locator("select[name=of] option")).ToHaveTextAsync(["early", "late"]);
+        await Assertions.Expect(page.Locator("select[name=into] option")).ToHaveTextAsync(["late"]);
+        await page.ClickAsync("button:text-is('Move …')");
+        await Assertions.Expect(page.Locator("dialog h2")).ToHaveTextAsync("Move the keys of early before “g” into late?");
+        await page.ClickAsync("dialog >> text=Move keys");
+        await Assertions.Expect(page.Locator(".moved span")).ToHaveTextAsync("late has the keys of early before “g”");
         Assert.True(await Wait.UntilAsync(TimeSpan.FromMinutes(1), async () => (await server.Http.GetStringAsync("/v1/jobs", Stop)).Contains("\"done\"", StringComparison.Ordinal), Stop));
 
         await page.ClickAsync("nav >> text=Data");
@@ -39,10 +44,18 @@ public sealed class ConsoleOperateTests
         await Assertions.Expect(page.Locator("tbody th")).ToHaveTextAsync(["apple"]);
         await PressAsync(page, "Tab", "Tab", "Tab", "Enter");
         await Assertions.Expect(page.Locator("textarea")).ToHaveValueAsync("0.10000000000000000001");
+        await Assertions.Expect(page.Locator(".answer")).ToContainTextAsync("in late");
         await PressAsync(page, "Tab", "End", "7", "Tab", "Enter");
         await Assertions.Expect(page.Locator(".notice")).ToHaveTextAsync("apple is saved");
         using var answer = await server.Http.PostAsJsonAsync("/v1/get", new { key = "apple" }, Stop);
         Assert.Equal("0.100000000000000000017", (await answer.Content.ReadFromJsonAsync<JsonElement>(Stop)).GetProperty("result").GetRawText());
+
+        await page.ClickAsync("nav >> text=Operate");
+        await page.ClickAsync("text=Make a checkpoint");
+        await page.ClickAsync("text=Restore …");
+        await Assertions.Expect(page.Locator(".notice")).ToHaveTextAsync("Move the keys back before a restore: keys of early are in late.");
+        await page.ClickAsync("text=Move back");
+        await Assertions.Expect(page.Locator(".moved")).ToHaveCountAsync(0);
     }
 
     [Fact]

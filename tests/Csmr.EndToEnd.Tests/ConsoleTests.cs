@@ -190,7 +190,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
         await page.FillAsync("dialog input", "webshop");
         await Assertions.Expect(restore).ToBeEnabledAsync();
         await page.Keyboard.PressAsync("Enter");
-        await Assertions.Expect(page.Locator(".notice")).ToContainTextAsync("is being restored");
+        await Assertions.Expect(page.Locator(".notice")).ToContainTextAsync("is restored");
 
         // The state of before is kept in a checkpoint of its own.
         await Assertions.Expect(page.Locator("tbody >> text=Download")).ToHaveCountAsync(2);
@@ -247,15 +247,18 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
         await page.ClickAsync("text=Show 100 more");
         await Assertions.Expect(page.Locator("tbody tr")).ToHaveCountAsync(130);
 
-        await page.RouteAsync("**/delete", static async route =>
+        var lost = 0;
+        await page.RouteAsync("**/transactions", async route =>
         {
             await route.FetchAsync();
+            lost++;
             await route.AbortAsync();
         }, new PageRouteOptions { Times = 1 });
         await page.ClickAsync("tbody button >> text=page/229");
         await page.ClickAsync("text=Delete …");
         await page.ClickAsync("dialog >> text=Delete key");
         await Assertions.Expect(page.Locator(".notice")).ToHaveTextAsync("page/229 is deleted");
+        Assert.Equal(1, lost);
         await page.Context.CloseAsync();
     }
 

@@ -46,7 +46,12 @@ internal enum GroupProblem
 /// <param name="Entry">The replica.</param>
 /// <param name="State">Its state.</param>
 /// <param name="Lag">The entries that it lacks.</param>
-internal readonly record struct DiagnosedReplica(ReplicaEntry Entry, ReplicaState State, long Lag);
+/// <param name="Votes">Whether it counts for the majority. A learner does not.</param>
+internal readonly record struct DiagnosedReplica(ReplicaEntry Entry, ReplicaState State, long Lag, bool Votes)
+{
+    /// <summary>Whether it gives its vote now.</summary>
+    public bool IsVoting => Votes && (State is ReplicaState.Well or ReplicaState.Behind);
+}
 
 /// <summary>A group with its problem.</summary>
 /// <param name="Status">The group.</param>
@@ -57,27 +62,35 @@ internal sealed record DiagnosedGroup(GroupStatus Status, GroupProblem Problem, 
     // A follower of a busy group is always some entries behind.
     private const long LagMin = 1_000;
 
+    /// <summary>Whether the failure of one more node can stop it. This also holds for a whole group of one or two replicas.</summary>
+    public bool IsFragile => Problem != GroupProblem.NoLeader && HasNoSpare(Replicas);
+
     /// <summary>Examines a group.</summary>
     /// <param name="status">Its status.</param>
     /// <returns>The diagnosis.</returns>
     public static DiagnosedGroup Of(GroupStatus status)
     {
         var chosen = status.Replicas.Max(static replica => replica.Status?.ChosenUpTo ?? 0);
-        DiagnosedReplica[] replicas = [.. status.Replicas.Select(replica => Examine(replica, chosen))];
-        var voters = replicas.Where(static replica => replica.Entry.Status?.Role != "learner").ToArray();
-        var working = voters.Count(static replica => replica.State is ReplicaState.Well or ReplicaState.Behind);
+        var members = status.Replicas.FirstOrDefault(static replica => replica.Status is { IsServing: true })?.Status!.Members ?? [];
+        DiagnosedReplica[] replicas = [.. status.Replicas.Select(replica => Examine(replica, chosen, members))];
         var problem = !status.IsServed() ? GroupProblem.NoLeader
-            : working == voters.Length ? (Array.Exists(replicas, static replica => replica.State == ReplicaState.Behind) ? GroupProblem.Behind : GroupProblem.None)
-            : working <= (voters.Length / 2) + 1 ? GroupProblem.AtRisk
+            : Array.TrueForAll(replicas, static replica => replica.IsVoting || !replica.Votes)
+                ? (Array.Exists(replicas, static replica => replica.State == ReplicaState.Behind) ? GroupProblem.Behind : GroupProblem.None)
+            : HasNoSpare(replicas) ? GroupProblem.AtRisk
             : GroupProblem.Reduced;
         return new DiagnosedGroup(status, problem, replicas);
     }
 
-    private static DiagnosedReplica Examine(ReplicaEntry replica, long chosen)
+    private static bool HasNoSpare(IReadOnlyList<DiagnosedReplica> replicas) =>
+        replicas.Count(static replica => replica.IsVoting) <= (replicas.Count(static replica => replica.Votes) / 2) + 1;
+
+    private static DiagnosedReplica Examine(ReplicaEntry replica, long chosen, IReadOnlyList<MemberEntry> members)
     {
+        // The leader also knows the learners that do not answer.
+        var votes = replica.Status?.Role != "learner" && !members.Any(member => member.IsLearner && member.Id == replica.Id.Ordinal);
         if (!replica.IsReachable || replica.Status is not { } status)
         {
-            return new DiagnosedReplica(replica, ReplicaState.Down, 0);
+            return new DiagnosedReplica(replica, ReplicaState.Down, 0, votes);
         }
 
         // A witness executes nothing.
@@ -88,7 +101,8 @@ internal sealed record DiagnosedGroup(GroupStatus Status, GroupProblem Problem, 
                 : status.Role is "starting" or "forming" or "learner" ? ReplicaState.Starting
                 : lag > LagMin ? ReplicaState.Behind
                 : ReplicaState.Well,
-            Math.Max(0, lag));
+            Math.Max(0, lag),
+            votes);
     }
 }
 
@@ -114,7 +128,10 @@ internal sealed record ClusterDiagnosis(string Code)
     /// <summary>The number of groups with the same problem.</summary>
     public int Count { get; init; }
 
-    /// <summary>The groups that stop if one more replica fails.</summary>
+    /// <summary>The groups that the failure of one more node can stop.</summary>
+    public IEnumerable<string> Fragile => Groups.Where(static group => group.IsFragile).Select(static group => group.Status.Id.Name);
+
+    /// <summary>The groups that miss a replica, and stop if one more fails.</summary>
     public int AtRisk => Groups.Count(static group => group.Problem == GroupProblem.AtRisk);
 
     /// <summary>Examines a cluster.</summary>

@@ -1,7 +1,11 @@
 using System.Text.Json;
 using Csmr.Composition.Plans;
 using Csmr.Gateway.Access;
+using Csmr.Gateway.Checkpoints;
+using Csmr.Grains.Checkpoints;
+using Csmr.Grains.Moves;
 using Csmr.Grains.Routing;
+using Csmr.Replication.Multicast;
 
 namespace Csmr.Gateway.Console;
 
@@ -9,13 +13,15 @@ namespace Csmr.Gateway.Console;
 internal static class ConsoleJson
 {
     private const int WaitersMax = 100;
+    private const int FragileNamedMax = 4;
 
-    public static void WriteOverview(Utf8JsonWriter json, Plan plan, ClusterDiagnosis now, string silo, int skip, int limit)
+    public static void WriteOverview(Utf8JsonWriter json, Plan plan, ClusterDiagnosis now, string silo, TimeSpan age, int skip, int limit)
     {
         json.WriteStartObject();
         json.WriteString("composition"u8, plan.Name);
         json.WriteNumber("version"u8, plan.Version);
         json.WriteString("gateway"u8, silo);
+        json.WriteNumber("ageMs"u8, (long)age.TotalMilliseconds);
         json.WriteStartObject("state"u8);
         json.WriteString("code"u8, now.Code);
         json.WriteString("group"u8, now.Group);
@@ -24,6 +30,8 @@ internal static class ConsoleJson
         json.WriteNumber("lag"u8, now.Lag);
         json.WriteNumber("count"u8, now.Count);
         json.WriteNumber("atRisk"u8, now.AtRisk);
+        json.WriteNumber("fragileCount"u8, now.Fragile.Count());
+        WriteNames(json, "fragile", now.Fragile.Take(FragileNamedMax));
         json.WriteEndObject();
         json.WriteStartArray("nodes"u8);
         foreach (var (node, leads, replicas) in CountByNode(now).OrderBy(static node => node.Node, StringComparer.Ordinal))
@@ -53,6 +61,7 @@ internal static class ConsoleJson
         json.WriteStartObject();
         json.WriteString("composition"u8, plan.Name);
         WriteNames(json, "exposed", plan.Exposed);
+        json.WriteNumber("checkpointGroupsMax"u8, MulticastCall.DestinationsMax);
         json.WriteStartArray("compositions"u8);
         foreach (var (name, kind, parts) in plan.Compositions)
         {
@@ -79,6 +88,7 @@ internal static class ConsoleJson
             json.WriteStartObject();
             json.WriteString("name"u8, service.Key);
             json.WriteString("machine"u8, service.First().Machine.Definition.Name);
+            json.WriteBoolean("isInMemory"u8, service.First().Durability == Durability.Memory);
             WriteNames(json, "groups", service.Select(static group => group.Id.Name));
             json.WriteEndObject();
         }
@@ -118,7 +128,7 @@ internal static class ConsoleJson
         }
     }
 
-    public static void WriteEvents(Utf8JsonWriter json, IReadOnlyList<ClusterEvent> events)
+    public static void WriteEvents(Utf8JsonWriter json, IReadOnlyList<ClusterEvent> events, IEnumerable<JobStatus> jobs, bool showsNames)
     {
         json.WriteStartObject();
         json.WriteStartArray("events"u8);
@@ -135,6 +145,47 @@ internal static class ConsoleJson
             });
             json.WriteString("node"u8, happened.Node);
             json.WriteString("group"u8, happened.Group);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+        json.WriteStartArray("jobs"u8);
+        foreach (var job in jobs)
+        {
+            json.WriteStartObject();
+            json.WriteNumber("atMs"u8, job.EndedAtMs ?? 0);
+            json.WriteString("kind"u8, job.Kind);
+            json.WriteString("state"u8, CheckpointJson.Text(job.State));
+            json.WriteString("checkpoint"u8, showsNames ? job.Checkpoint : null);
+            json.WriteString("keys"u8, showsNames ? job.Keys : null);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+        json.WriteEndObject();
+    }
+
+    public static void WriteMoves(Utf8JsonWriter json, IReadOnlyList<MoveSet> sets, IReadOnlyList<MovedEntry> moved)
+    {
+        json.WriteStartObject();
+        json.WriteStartArray("sets"u8);
+        foreach (var set in sets)
+        {
+            json.WriteStartObject();
+            WriteNames(json, "groups", set.Groups.Select(static group => group.Name));
+            WriteNames(json, "homes", set.Homes.Select(static group => group.Name));
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+        json.WriteStartArray("moved"u8);
+        foreach (var keys in moved)
+        {
+            json.WriteStartObject();
+            json.WriteString("home"u8, keys.Home);
+            json.WriteString("from"u8, keys.From);
+            json.WriteString("to"u8, keys.To);
+            json.WriteString("group"u8, keys.Group);
             json.WriteEndObject();
         }
 
@@ -198,7 +249,7 @@ internal static class ConsoleJson
         });
         json.WriteNumber("lastSlot"u8, group.Replicas.Max(static replica => replica.Entry.Status?.ChosenUpTo ?? 0));
         json.WriteStartArray("replicas"u8);
-        foreach (var (entry, state, lag) in group.Replicas)
+        foreach (var (entry, state, lag, votes) in group.Replicas)
         {
             json.WriteStartObject();
             json.WriteString("replica"u8, entry.Id.ToString());
@@ -212,6 +263,7 @@ internal static class ConsoleJson
                 _ => "down",
             });
             json.WriteNumber("lag"u8, lag);
+            json.WriteBoolean("votes"u8, votes);
             json.WriteEndObject();
         }
 

@@ -4,6 +4,8 @@ using Csmr.Gateway.Access;
 using Csmr.Gateway.Hosting;
 using Csmr.Gateway.Problems;
 using Csmr.Gateway.Status;
+using Csmr.Grains.Checkpoints;
+using Csmr.Grains.Moves;
 using Csmr.Grains.Routing;
 using Microsoft.Net.Http.Headers;
 
@@ -41,7 +43,8 @@ internal static class ConsoleRoutes
         status.MapRead("/overview", async context =>
         {
             var (now, silo) = await shared.GetAsync();
-            await JsonAnswer.WriteAsync(context, json => ConsoleJson.WriteOverview(json, plan, now, silo, ReadNumber(context, "skip", 0, int.MaxValue), ReadNumber(context, "limit", 50, GroupsMax)));
+            var (skip, limit) = (ReadNumber(context, "skip", 0, int.MaxValue), ReadNumber(context, "limit", 50, GroupsMax));
+            await JsonAnswer.WriteAsync(context, json => ConsoleJson.WriteOverview(json, plan, now, silo, shared.Age, skip, limit));
         });
         status.MapRead("/composition", context => JsonAnswer.WriteAsync(context, json => ConsoleJson.WriteComposition(json, plan)));
         status.MapRead("/history", async context =>
@@ -49,15 +52,30 @@ internal static class ConsoleRoutes
             var calls = await history.GetCallsAsync();
             await JsonAnswer.WriteAsync(context, json => ConsoleJson.WriteCalls(json, calls));
         });
-        status.MapRead("/events", context => JsonAnswer.WriteAsync(context, json => ConsoleJson.WriteEvents(json, history.GetEvents(ReadNumber(context, "limit", 50, EventsMax)))));
+        var ended = new EndedJobs(routes.ServiceProvider.GetRequiredService<IClusterCheckpoints>(), clock);
+        status.MapRead("/events", async context =>
+        {
+            var limit = ReadNumber(context, "limit", 50, EventsMax);
+            var jobs = (await ended.GetAsync()).OrderByDescending(static job => job.EndedAtMs).Take(limit);
+            var showsNames = context.Features.Get<CallerIdentity>()?.Principal?.MayAdminister(AdministrationArea.Checkpoints) != false;
+            await JsonAnswer.WriteAsync(context, json => ConsoleJson.WriteEvents(json, history.GetEvents(limit), jobs, showsNames));
+        });
+        var moves = routes.ServiceProvider.GetRequiredService<IKeyMoves>();
+        status.MapRead("/moves", async context =>
+        {
+            var moved = await moves.ListMovedAsync();
+            await JsonAnswer.WriteAsync(context, json => ConsoleJson.WriteMoves(json, moves.Sets, moved));
+        });
     }
 
     private static int ReadNumber(HttpContext context, string name, int usual, int max) =>
         int.TryParse(context.Request.Query[name], NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? Math.Min(number, max) : usual;
 
+    // The address is relative, because a proxy may serve the gateway below a path of its own.
     private static Task RedirectAsync(HttpContext context)
     {
-        context.Response.Redirect(context.Request.PathBase + Path);
+        var (root, path) = (context.Request.PathBase.ToUriComponent(), context.Request.Path);
+        context.Response.Redirect(path.HasValue ? Path[1..] : $"./{root[(root.LastIndexOf('/') + 1)..]}{Path}");
         return Task.CompletedTask;
     }
 

@@ -17,7 +17,7 @@ internal static class DataRoutes
     public static void Map(IEndpointRouteBuilder routes, Plan plan, IServiceReader reader, IClusterHistory history, RestOptions options)
     {
         var data = routes.MapGroup("/v1/groups/{group}").RequireAdministration(AdministrationArea.Everything);
-        data.MapPost("/data/{operation}", context => MemberRoutes.ServeAsync(context, plan, group => AnswerAsync(context, group, reader, options)));
+        data.MapPost("/data/{operation}", context => MemberRoutes.ServeAsync(context, plan, group => AnswerAsync(context, plan, group, reader, options)));
         data.MapRead("/waiters", context => MemberRoutes.ServeAsync(context, plan, async group =>
         {
             var waiters = await history.GetWaitersAsync(group, context.Request.Query["key"].ToString());
@@ -25,7 +25,7 @@ internal static class DataRoutes
         }));
     }
 
-    private static async Task AnswerAsync(HttpContext context, GroupId group, IServiceReader reader, RestOptions options)
+    private static async Task AnswerAsync(HttpContext context, Plan plan, GroupId group, IServiceReader reader, RestOptions options)
     {
         if (JsonContent.FindFault(context.Request) is { } fault)
         {
@@ -40,12 +40,28 @@ internal static class DataRoutes
         }
 
         var operation = RequestedNames.FromPath(context, "operation");
-        GroupId? at = context.Request.Query["at"] is [{ Length: > 0 } holder] ? new GroupId(holder) : null;
+        GroupId? at = context.Request.Query["at"].ToString() is { Length: > 0 } holder ? new GroupId(RequestedNames.Of(holder)) : null;
+        if (at is { } other && FindFault(plan, plan.Group(group)!, other) is { } wrong)
+        {
+            await ProblemWriter.WriteAsync(context, new Problem(ProblemTypes.InvalidArgument, wrong));
+            return;
+        }
+
         var reply = await reader.ReadAsync(group, operation, arguments, at, context.RequestAborted);
         await (reply.Status == CallStatus.Done
             ? JsonAnswer.WriteAsync(context, reply.Body)
             : ProblemWriter.WriteAsync(context, reply.Code == "unknown-operation"
                 ? new Problem(ProblemTypes.UnknownOperation, $"The state machine of group '{group}' has no operation '{Problem.Shown(operation)}' that only reads.")
                 : Problem.Of(new InvocationRequest { Operation = operation, Arguments = arguments }, reply)));
+    }
+
+    /// <summary>Tells why a group cannot have keys of another one; null if it can.</summary>
+    private static string? FindFault(Plan plan, GroupPlan home, GroupId at)
+    {
+        var machine = home.Machine.Definition.Name;
+        return plan.Group(at)?.Machine.Definition.Name is not { } other ? $"'at' is '{Problem.Shown(at.Name)}', but the composition has no such group."
+            : other != machine ? $"'at' names a group that has keys of '{home.Id}' after a move. '{home.Id}' is a {machine}, but '{at}' is a {other}."
+            : home.Machine.Create(home.Settings) is not IDivisibleStateMachine ? $"The keys of a {machine} cannot be moved. Leave out 'at'."
+            : null;
     }
 }

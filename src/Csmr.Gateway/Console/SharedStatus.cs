@@ -16,17 +16,22 @@ internal sealed class SharedStatus(IClusterView view, TimeProvider clock)
     private readonly Lock _lock = new();
     private Task<(ClusterDiagnosis Diagnosis, string Silo)>? _last;
     private long _askedAt;
+    private bool _wasReady;
     private TimeSpan _validFor = AgeMin;
 
-    /// <summary>Gets the newest status.</summary>
+    /// <summary>The time since the replicas were asked.</summary>
+    public TimeSpan Age => clock.GetElapsedTime(_askedAt);
+
+    /// <summary>Gets the newest status. If a group has lost or found its leader, the replicas are asked again after a second.</summary>
     /// <returns>The diagnosis, and the silo that made it.</returns>
     public Task<(ClusterDiagnosis Diagnosis, string Silo)> GetAsync()
     {
         lock (_lock)
         {
-            if (_last is null || (_last.IsCompleted && clock.GetElapsedTime(_askedAt) > _validFor))
+            if (_last is null || (_last.IsCompleted && Age > (view.IsReady == _wasReady ? _validFor : AgeMin)))
             {
-                (_last, _askedAt) = (AskAsync(), clock.GetTimestamp());
+                (_wasReady, _askedAt) = (view.IsReady, clock.GetTimestamp());
+                _last = AskAsync();
             }
 
             return _last;
@@ -40,7 +45,8 @@ internal sealed class SharedStatus(IClusterView view, TimeProvider clock)
         var diagnosis = ClusterDiagnosis.Of(status);
 
         // If a node is down, most of the time is spent on waiting for it.
-        var cost = diagnosis.Code is "no-leader" or "node-down" or "replica-down" ? TimeSpan.Zero : clock.GetElapsedTime(begun) * RestFactor;
+        var isWaiting = diagnosis.Code == "no-leader" || diagnosis.Groups.Any(static group => group.Replicas.Any(static replica => replica.State == ReplicaState.Down));
+        var cost = isWaiting ? TimeSpan.Zero : clock.GetElapsedTime(begun) * RestFactor;
         _validFor = cost > AgeMin ? cost : AgeMin;
         return (diagnosis, status.Silo);
     }

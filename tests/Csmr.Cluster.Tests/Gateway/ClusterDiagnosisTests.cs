@@ -28,6 +28,21 @@ public sealed class ClusterDiagnosisTests
         Assert.Equal("g0", found.Groups[0].Status.Id.Name);
     }
 
+    /// <summary>The console says that any one node can fail only if there is no such group.</summary>
+    [Theory]
+    [InlineData("L F F / F L F", "")]
+    [InlineData("L / F L F", "g0")]
+    [InlineData("L F F / L F", "g1")]
+    [InlineData("L F J / F L F J", "g0")]
+    [InlineData("L F W / L F F F", "")]
+    [InlineData("L F F - / L F F F -", "g0")]
+    [InlineData("L / L F -", "g1 g0")]
+    public void Groups_ThatOneFailureCanStop_AreNamed(string replicas, string fragile)
+    {
+        GroupStatus[] groups = [.. replicas.Split(" / ").Select(static (group, i) => Group($"g{i}", group.Split(' ')))];
+        Assert.Equal(fragile, string.Join(' ', ClusterDiagnosis.Of(new ClusterStatus("gateway", IsReady: true, [], groups)).Fragile));
+    }
+
     private static GroupStatus Group(string name, string[] replicas)
     {
         ReplicaEntry[] entries = [.. replicas.Select(static (replica, i) => new ReplicaEntry(new ReplicaId(i), $"n{i + 1}", replica == "W", replica != "-", Status(replica)))];

@@ -2,6 +2,14 @@
 
 const keyName = 'csmr-key';
 
+// After these times the figures on a page count as old, a read is given up, and a change is given up.
+const [lateMs, readLimitMs, changeLimitMs] = [6_000, 15_000, 60_000];
+
+let clockOffsetMs = 0;
+
+/** The time at the gateway, to about a second. The clock of this computer may be wrong. */
+export const gatewayTime = () => Date.now() + clockOffsetMs;
+
 /** The gateway's answer to a request that it did not serve (RFC 9457). */
 export class Problem extends Error {
   /** @param {number} status @param {any} body */
@@ -30,7 +38,7 @@ export const hasKey = () => sessionStorage.getItem(keyName) !== null;
 /**
  * Sends a request.
  * @param {string} path below the server's address, for example `/v1/overview`
- * @param {RequestInit} [options]
+ * @param {RequestInit} [options] without a signal, the request ends after a minute
  * @returns {Promise<Response>} an answer with a status below 400
  * @throws {Problem | NoAnswer}
  */
@@ -44,18 +52,20 @@ export async function send(path, options = {}) {
   let answer;
   try {
     // The console is at /console/, also behind a proxy that adds a prefix.
-    answer = await fetch(new URL(`..${path}`, document.baseURI), { ...options, headers, cache: 'no-store' });
+    answer = await fetch(new URL(`..${path}`, document.baseURI), { signal: AbortSignal.timeout(changeLimitMs), ...options, headers, cache: 'no-store' });
   } catch {
     throw new NoAnswer('The gateway does not answer.');
   }
 
+  const offsetMs = Date.parse(answer.headers.get('Date') ?? '') + 500 - Date.now();
+  clockOffsetMs = Math.abs(offsetMs) > 1500 ? offsetMs : 0;
   if (answer.ok) {
     return answer;
   }
 
   let body = {};
   try {
-    body = await answer.json();
+    body = await answer.json() ?? {};
   } catch {
     // A proxy may answer with something else.
   }
@@ -67,8 +77,20 @@ export async function send(path, options = {}) {
   throw new Problem(answer.status, body);
 }
 
-/** Reads a JSON document. @param {string} path */
-export const read = async path => (await send(path)).json();
+/** Reads the JSON of an answer. It may break off, or be the page of a proxy. @param {Response} answer @param {(text: string) => any} parse */
+async function receive(answer, parse) {
+  try {
+    return parse(await answer.text());
+  } catch {
+    throw new NoAnswer('The answer is incomplete, or does not come from a gateway.');
+  }
+}
+
+/** Reads a JSON document. @param {string} path @param {RequestInit} [options] @param {(text: string) => any} [parse] */
+export const read = async (path, options = {}, parse = JSON.parse) => receive(await send(path, { signal: AbortSignal.timeout(readLimitMs), ...options }), parse);
+
+/** Whether a failure says that the gateway was not reached. A proxy answers for it without the members of a problem. @param {any} cause */
+export const isGone = cause => cause instanceof NoAnswer || (cause.status >= 500 && !cause.body.outcome);
 
 /** Reads the overview with all groups. The gateway sends them in pages. */
 export async function readAllGroups() {
@@ -94,8 +116,8 @@ export async function call(path, body, goesOn) {
       return await send(path, { method: 'POST', headers, body });
     } catch (cause) {
       // If a repetition is not served, the first try may still have been executed. A proxy's error says nothing about the outcome.
-      const isUnknown = cause instanceof NoAnswer || (cause.body?.outcome === 'unknown' && cause.body.type !== 'urn:csmr:problem:expired')
-        || (cause.status >= 500 && !cause.body.outcome) || (tries > 1 && [429, 503].includes(cause.status));
+      const isUnknown = isGone(cause) || (cause.body?.outcome === 'unknown' && cause.body.type !== 'urn:csmr:problem:expired')
+        || (tries > 1 && [429, 503].includes(cause.status));
       if (!isUnknown || !goesOn()) {
         throw cause;
       }
@@ -105,10 +127,15 @@ export async function call(path, body, goesOn) {
   }
 }
 
-/** Reads documents again and again while the tab is visible. A failure makes the next tries rarer: after 1, 2, 4, then every 8 seconds. */
+/**
+ * Reads documents again and again while the tab is visible. A failure makes the next tries rarer: after 1, 2, 4, then every 8 seconds.
+ * A read that is late is told as a failure at once, and may still succeed.
+ */
 export class Poll {
   #timer = 0;
   #failures = 0;
+  #runs = 0;
+  #told = 0;
   #isOn = false;
   #look = () => {
     if (!document.hidden) {
@@ -140,6 +167,8 @@ export class Poll {
 
   async #run() {
     clearTimeout(this.#timer);
+    const run = ++this.#runs;
+    const late = setTimeout(() => this.#isOn && run > this.#told && this.tell(new NoAnswer('The gateway does not answer in time.'), 0), lateMs);
     let cause = null;
     try {
       await this.load();
@@ -148,7 +177,9 @@ export class Poll {
       [cause, this.#failures] = [error, this.#failures + 1];
     }
 
-    if (this.#isOn) {
+    clearTimeout(late);
+    if (this.#isOn && run > this.#told) {
+      this.#told = run;
       const next = cause ? 1000 * 2 ** Math.min(3, this.#failures - 1) : this.everyMs;
       this.tell(cause, next);
       clearTimeout(this.#timer);

@@ -38,19 +38,23 @@ export class Chart extends Part {
   render() {
     const values = this.series.flatMap(one => one.values).filter(value => value !== null);
     const most = Math.max(1, ...values);
-    const max = this.isLog ? 10 ** Math.ceil(Math.log10(most)) : roundUp(most);
+
+    // A logarithmic axis goes over at least one power of ten, and begins between 0.01 and 1.
+    const low = Math.floor(Math.log10(Math.max(0.01, Math.min(1, ...values))));
+    const high = Math.max(low + 1, Math.ceil(Math.log10(most)));
+    const max = roundUp(most);
     const last = (this.series[0]?.values.length ?? 1) - 1;
     const at = this.at ?? last;
     const x = i => left + i * (this.width - left - 2) / Math.max(1, last);
-    const share = value => this.isLog ? Math.log10(Math.max(1, value)) / Math.log10(max) : value / max;
+    const share = value => this.isLog ? Math.max(0, Math.log10(value) - low) / (high - low) : value / max;
     const y = value => top + (1 - share(value)) * (height - bottom - top);
-    const ticks = this.isLog ? Array.from({ length: Math.round(Math.log10(max)) + 1 }, (_, i) => 10 ** i) : [0, max / 2, max];
+    const ticks = this.isLog ? Array.from({ length: high - low + 1 }, (_, i) => Number(`1e${low + i}`)) : [0, max / 2, max];
     const time = i => clock((this.endsAt ?? 0) - (last - i) * (this.stepMs ?? 0)).slice(0, 5);
     return html`<figure class="panel chart">
       <h2>${this.heading}</h2>
       <div class="now">${this.#numbers(at, last, time)}</div>
       <svg tabindex="0" role="img" aria-label="${this.heading}, the last hour: ${this.#summary()}" height=${height} @pointermove=${this.#point} @pointerleave=${() => { this.at = null; }} @keydown=${this.#press}>
-        ${ticks.map(tick => svg`<line class="grid" x1=${left} x2=${this.width} y1=${y(tick)} y2=${y(tick)}></line><text x=${left - 8} y=${y(tick) + 4} text-anchor="end">${tick >= 1 || tick === 0 ? count(tick) : tick}</text>`)}
+        ${ticks.map(tick => svg`<line class="grid" x1=${left} x2=${this.width} y1=${y(tick)} y2=${y(tick)}></line><text x=${left - 8} y=${y(tick) + 4} text-anchor="end">${Number.isInteger(tick) ? count(tick) : tick}</text>`)}
         ${[[0, 'start'], [Math.round(last / 2), 'middle'], [last, 'end']].map(([i, anchor]) => svg`<text x=${x(i)} y=${height - 2} text-anchor=${anchor}>${time(i)}</text>`)}
         ${this.isBars ? this.#bars(x, y) : this.series.toReversed().map((one, i) => this.#line(one.values, this.series.length - 1 - i, x, y))}
         ${this.at === null ? nothing : svg`<line class="cursor" x1=${x(at)} x2=${x(at)} y1=${top} y2=${height - bottom}></line>`}

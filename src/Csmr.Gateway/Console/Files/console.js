@@ -34,6 +34,15 @@ function keptTheme() {
   }
 }
 
+/** A part of the address. A typed one may have a percent sign that begins no code. @param {string} part */
+function decode(part) {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
+}
+
 class Frame extends Part {
   static properties = { me: { state: true }, cluster: { state: true }, fault: { state: true }, asks: { state: true }, theme: { state: true }, page: { state: true } };
 
@@ -76,7 +85,8 @@ class Frame extends Part {
   }
 
   render() {
-    const [, page = 'overview', name = ''] = this.page.split('/');
+    const [, given = '', name = ''] = this.page.split('/');
+    const page = given || 'overview';
     return html`
       <a class="skip" href="#main" @click=${event => { event.preventDefault(); this.querySelector('main').focus(); }}>Skip to the content</a>
       <header class="side">
@@ -88,7 +98,7 @@ class Frame extends Part {
           ${this.me?.name ? html`<div class="who">${this.me.name}<button class="plain" @click=${() => { setKey(''); location.reload(); }}>Sign out</button></div>` : nothing}
         </div>
       </header>
-      <main id="main" tabindex="-1">${this.#content(page, decodeURIComponent(name))}</main>
+      <main id="main" tabindex="-1">${this.#content(page, decode(name))}</main>
       ${this.asks === undefined ? nothing : this.#signIn()}`;
   }
 
@@ -109,8 +119,13 @@ class Frame extends Part {
       return html`<csmr-operations .me=${this.me} .name=${name}></csmr-operations>`;
     }
 
-    if (page === 'data' && this.me.areas.includes('*')) {
-      return html`<csmr-data .me=${this.me} .path=${name}></csmr-data>`;
+    if (page === 'data') {
+      return this.me.areas.includes('*') ? html`<csmr-data .me=${this.me} .path=${name}></csmr-data>`
+        : head('Data', `${this.me.name} may not browse the data. A role with the area * allows it.`);
+    }
+
+    if (page !== 'overview' && page !== 'operate') {
+      return head('There is no such page', 'Choose one in the menu.');
     }
 
     const isOperate = page === 'operate';

@@ -1,10 +1,23 @@
-// JSON as people read it: numbers keep all their digits, and no character is invisible or turns the text around.
+// JSON as people read it: numbers keep all their digits, members keep their order, and no character is invisible or turns the text around.
 
-const textMax = 64 * 1024;
+const [textMax, briefMax] = [64 * 1024, 300];
 const hidden = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u00ad\u061c\u180e\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb]/g;
+const token = /\s*(?:([[\]{},:])|("|true|false|null)|([-+.\deE]+))/y;
+
+// An object of JavaScript puts members with numbers as names first. So the members are also kept as a list.
+const members = Symbol('members');
+
+const code = text => text.split('').map(unit => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`).join('');
 
 /** Makes characters visible that could hide or reorder text. @param {string} text */
-export const visible = text => text.replace(hidden, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
+export const visible = text => text.replace(hidden, code);
+
+/** Shows a key or another name so that it looks like no other one: also its line breaks, unusual spaces, and spaces at its ends. @param {string} text */
+export function showName(text) {
+  const shown = text.replace(/[\\\n\t]/g, character => JSON.stringify(character).slice(1, -1))
+    .replace(/^ +| +$| {2,}|[^\S ]|[\p{Cc}\p{Cf}\p{Cs}]|(?<!\p{Emoji})\p{Default_Ignorable_Code_Point}/gu, code);
+  return text === text.normalize() ? shown : shown.replace(/\p{M}/gu, code);
+}
 
 /** A number with the digits that were stored. A double would change them, and an edited value would lose them. */
 class Digits {
@@ -17,25 +30,84 @@ class Digits {
   }
 }
 
-/** Reads JSON. Numbers keep their digits, if the browser tells their text. @param {string} text */
-export const parse = text => JSON.parse(text, (_, value, context) =>
-  typeof value === 'number' && context?.source && context.source !== String(value) ? new Digits(context.source) : value);
-
-/** Writes a value over several lines where it is long. @param {unknown} value @param {string} [indent] @returns {string} */
-function write(value, indent = '') {
-  if (typeof value === 'string') {
-    return visible(JSON.stringify(value));
+/** Finds the end of a string in valid JSON. A regular expression would fail for very long ones. @param {string} text @param {number} start behind its first quote */
+function findEnd(text, start) {
+  let at = start;
+  while (text[at] !== '"') {
+    at += text[at] === '\\' ? 2 : 1;
   }
 
-  if (value === null || typeof value !== 'object' || value instanceof Digits) {
-    return String(value);
+  return at + 1;
+}
+
+/** Reads JSON. @param {string} text @throws {SyntaxError} */
+export function parse(text) {
+  JSON.parse(text);
+  token.lastIndex = 0;
+  const readValue = ([, sign, literal, number]) => {
+    if (literal === '"') {
+      const start = token.lastIndex;
+      token.lastIndex = findEnd(text, start);
+      return JSON.parse(text.slice(start - 1, token.lastIndex));
+    }
+
+    if (!sign) {
+      return literal ? JSON.parse(literal) : String(Number(number)) === number ? Number(number) : new Digits(number);
+    }
+
+    const values = [];
+    for (let next = token.exec(text); next[1] !== ']' && next[1] !== '}'; next = token.exec(text)) {
+      if (next[1] !== ',' && next[1] !== ':') {
+        values.push(readValue(next));
+      }
+    }
+
+    if (sign === '[') {
+      return values;
+    }
+
+    const pairs = Array.from({ length: values.length / 2 }, (_, i) => [values[2 * i], values[2 * i + 1]]);
+    return Object.defineProperty(Object.fromEntries(pairs), members, { value: pairs });
+  };
+  return readValue(token.exec(text));
+}
+
+const isSimple = value => value === null || typeof value !== 'object' || value instanceof Digits;
+const writeSimple = value => typeof value === 'string' ? visible(JSON.stringify(value)) : String(value);
+const listMembers = value => value[members] ?? Object.entries(value).filter(([, item]) => item !== undefined);
+
+/** Writes a value as JSON, over several lines where it is long. @param {unknown} value @param {string} [indent] @returns {string} */
+export function write(value, indent = '') {
+  if (isSimple(value)) {
+    return writeSimple(value);
   }
 
   const isList = Array.isArray(value);
-  const parts = isList ? value.map(item => write(item, `${indent}  `)) : Object.entries(value).map(([name, item]) => `${visible(JSON.stringify(name))}: ${write(item, `${indent}  `)}`);
+  const parts = isList ? value.map(item => write(item, `${indent}  `)) : listMembers(value).map(([name, item]) => `${writeSimple(name)}: ${write(item, `${indent}  `)}`);
   const [open, close] = isList ? '[]' : '{}';
   const line = `${open}${parts.join(', ')}${close}`;
   return line.length + indent.length <= 72 && !line.includes('\n') ? line : `${open}\n${parts.map(part => `${indent}  ${part}`).join(',\n')}\n${indent}${close}`;
+}
+
+/** The beginning of a value, on one line. It does not look at the rest. @param {unknown} value @param {number} [room] @returns {string} */
+export function brief(value, room = briefMax) {
+  if (isSimple(value)) {
+    return writeSimple(typeof value === 'string' && value.length > room ? `${value.slice(0, Math.max(0, room))}…` : value);
+  }
+
+  const isList = Array.isArray(value);
+  let text = '';
+  for (const item of isList ? value : listMembers(value)) {
+    text += text && ', ';
+    if (text.length > room) {
+      text += '…';
+      break;
+    }
+
+    text += isList ? brief(item, room - text.length) : `${brief(item[0], room)}: ${brief(item[1], room - text.length)}`;
+  }
+
+  return isList ? `[${text}]` : `{${text}}`;
 }
 
 /** Whether a value is shown in full. @param {unknown} value */

@@ -1,13 +1,14 @@
 // Reads the data of a service from its groups, a page at a time.
-import { send } from './api.js';
+import { read } from './api.js';
 import { parse } from './json.js';
 
 export const pageOf = 100;
 
 /** Reads from one group. @param {string} group @param {string} operation @param {object} [values] @param {string} [at] the group that has a part of the keys after a move */
-export const look = async (group, operation, values = {}, at = '') => parse(await (await send(`/v1/groups/${encodeURIComponent(group)}/data/${operation}${at && `?at=${encodeURIComponent(at)}`}`, {
-  method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(values),
-})).text());
+export const look = (group, operation, values = {}, at = '') => read(
+  `/v1/groups/${encodeURIComponent(group)}/data/${operation}${at && `?at=${encodeURIComponent(at)}`}`,
+  { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(values) },
+  parse);
 
 const isMoved = cause => cause.body?.code === 'keys-moved';
 
@@ -37,7 +38,7 @@ async function readPart(machine, group, prefix, last, at) {
   // A range without 'prefix' also works before an upgrade is finished.
   const [operation, values] = machine === 'kv' ? ['range', { from: last ?? prefix, limit: pageOf + 1 }] : [machine === 'queue' ? 'queues' : 'list', { prefix, after: last, limit: pageOf }];
   const { result, next } = await look(group, operation, values, at);
-  const items = result.map(item => ({ key: item.queue, ...item, group })).filter(item => item.key.startsWith(prefix) && item.key !== last);
+  const items = result.map(item => ({ key: item.queue, ...item, group, at })).filter(item => item.key.startsWith(prefix) && item.key !== last);
   const isMore = next !== null && next.startsWith(prefix);
 
   // A long value fills an answer alone.
@@ -46,7 +47,7 @@ async function readPart(machine, group, prefix, last, at) {
 
 async function readFrom(group, prefix, from, at) {
   const { result, next } = await look(group, 'range', { from, limit: 1 }, at);
-  return { items: result.filter(item => item.key.startsWith(prefix)).map(item => ({ ...item, group })), isMore: next?.startsWith(prefix) ?? false };
+  return { items: result.filter(item => item.key.startsWith(prefix)).map(item => ({ ...item, group, at })), isMore: next?.startsWith(prefix) ?? false };
 }
 
 /** If keys of the group were moved, each group with the same machine may have some. */
@@ -70,10 +71,6 @@ async function readParts(machine, group, prefix, last, alike) {
 export async function readPage({ machine, groups }, services, prefix, last) {
   if (machine === 'log') {
     return { items: (await Promise.all(groups.map(readTail))).flat(), isMore: false };
-  }
-
-  if (!['kv', 'lock', 'registry', 'queue'].includes(machine)) {
-    return { items: [], isMore: false };
   }
 
   const alike = services.filter(other => other.machine === machine).flatMap(other => other.groups);

@@ -1,11 +1,12 @@
 // The operations: each with a form for its arguments. A call shows what each of its steps did, and where.
 import { html, live, nothing } from './lit.js';
 import { call, read } from './api.js';
-import { parse, show, visible } from './json.js';
+import { parse, show, showName, visible } from './json.js';
 import { Part, count, head } from './parts.js';
 import './picture.js';
 
 const states = { done: 'done', skipped: 'skipped', 'not-reached': 'not reached', refused: 'refused', faulted: 'failed', undone: 'taken back' };
+const outcomes = { done: 'A part was done', 'not-done': 'Not done', unknown: 'It is not known whether it was done' };
 
 /** The text of a JSON value for an argument. @param {any} argument @param {string} text */
 function toJson(argument, text) {
@@ -62,12 +63,17 @@ class Operations extends Part {
       return head('Operations', `${this.me.name ?? 'This key'} may call no operation. A role in the access file allows it.`);
     }
 
-    const chosen = allowed.find(operation => operation.name === this.name) ?? allowed[0];
+    const chosen = this.name ? allowed.find(operation => operation.name === this.name) : allowed[0];
+    if (!chosen) {
+      document.title = 'Operations';
+      return head('Operations', html`There is no operation “${showName(this.name)}” that you may call. <a href="#/operations">Show all operations</a>`);
+    }
+
     document.title = `${chosen.name} · operations`;
     return html`${head('Operations', 'Calls here are real calls. They change data like those of any other client.')}
       <csmr-picture .composition=${this.composition} .operation=${chosen} .reached=${this.call?.operation === chosen ? this.call.steps?.map(step => step.group) : undefined}></csmr-picture>
       <div class="panel split">
-        <nav class="choices" aria-label="Operations">
+        <nav class="choices" aria-label="Operations" data-rows>
           <input type="search" placeholder="Find" aria-label="Find an operation" .value=${this.filter} @input=${event => { this.filter = event.target.value; }}>
           ${this.#list(allowed, chosen)}
         </nav>
@@ -160,7 +166,7 @@ class Operations extends Part {
 
     const { cause } = call;
     return html`
-      ${cause ? html`<h2 class="bad">${cause.body?.outcome === 'done' ? 'A part was done' : 'Not done'}</h2><p>${visible(cause.message)}</p>${cause.body?.code ? html`<p class="quiet code">${cause.body.code}</p>` : nothing}`
+      ${cause ? html`<h2 class="bad">${outcomes[cause.body?.outcome] ?? (cause.status < 500 ? 'Not done' : outcomes.unknown)}</h2><p>${visible(cause.message)}</p>${cause.body?.code ? html`<p class="quiet code">${cause.body.code}</p>` : nothing}`
         : html`<h2>Answer</h2><pre>${show(call.result)}</pre>`}
       ${call.steps?.length ? html`<h2>Steps</h2><ol class="steps">${call.steps.map((step, i) => html`<li>
         <b class="number">${i + 1}</b><span><span class="code">${step.step}</span> ${step.call ?? ''}</span><span class=${['refused', 'faulted'].includes(step.state) ? 'bad' : 'quiet'}>${states[step.state] ?? step.state}</span>

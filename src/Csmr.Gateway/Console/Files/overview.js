@@ -1,24 +1,30 @@
 // The overview: one sentence about the cluster, the calls of the last hour, the groups and their replicas, and what has happened.
 import { html, nothing } from './lit.js';
-import { NoAnswer, Poll, read } from './api.js';
-import { Part, clock, count, head, list, mark, measure, some } from './parts.js';
+import { Poll, isGone, read } from './api.js';
+import { describeJob } from './jobs.js';
+import { Part, count, head, list, listSome, mark, measure, moment, some } from './parts.js';
 import './chart.js';
 
 const groupsOfPage = 50;
 const nodesInTable = 8;
 
+// With very many groups, the gateway asks the replicas rarely.
+const oldMs = 10_000;
+
 /** The state of the cluster in a sentence, and what follows from it. @param {any} now the document of /v1/overview */
 function diagnose({ state, nodes, groupCount }) {
   const [node] = state.nodes;
-  const risk = state.atRisk ? ` If one more node fails, ${some(state.atRisk, 'group')} ${state.atRisk === 1 ? 'stops' : 'stop'}.` : '';
+  const fragile = listSome(state.fragile, state.fragileCount);
+  const risk = state.fragileCount ? ` If one more node fails, ${fragile} can stop.` : '';
+  const them = state.count === 1 ? 'it' : 'them';
   switch (state.code) {
     case 'no-leader':
       return [state.count === 1 ? `${state.group} has no leader` : `${count(state.count)} of ${some(groupCount, 'group')} have no leader`,
-        `Writes to ${state.count === 1 ? 'it' : 'them'} fail, all other calls work. ${state.detail ? `${state.group}: ${state.detail}` : ''}`, 'bad'];
+        `Reads and writes that need ${them} fail.${state.count < groupCount ? ' The other groups serve.' : ''} ${state.detail ? `${state.group}: ${state.detail}` : ''}`, 'bad'];
     case 'stopped':
       return [`The replica of ${state.group} on ${node} has stopped`, `${state.detail ?? 'Its log says why.'} Restart the server on ${node}.${risk}`, 'warn'];
     case 'node-down':
-      return [`${list(state.nodes)} ${state.nodes.length === 1 ? 'does' : 'do'} not answer`, `All groups still serve. Start ${state.nodes.length === 1 ? 'it' : 'them'} again.${risk}`, 'warn'];
+      return [`${list(state.nodes)} ${state.nodes.length === 1 ? 'does' : 'do'} not answer`, `All groups still serve. Start ${them} again.${risk}`, 'warn'];
     case 'replica-down':
       return [`The replica of ${state.group} on ${node} does not answer`, `All groups still serve.${risk}`, 'warn'];
     case 'behind':
@@ -26,12 +32,13 @@ function diagnose({ state, nodes, groupCount }) {
     case 'starting':
       return [`The replica of ${state.group} on ${node} is starting`, `All groups serve.${risk}`, 'warn'];
     default:
-      return ['Everything works', `All ${some(groupCount, 'group')} serve on ${some(nodes.length, 'node')}.${nodes.length > 2 ? ' Any one node can fail, and every group still serves.' : ''}`, ''];
+      return ['Everything works', `${groupCount === 1 ? 'The group serves' : `All ${some(groupCount, 'group')} serve`} on ${some(nodes.length, 'node')}. ${state.fragileCount
+        ? `If one node fails, ${fragile} can stop: a group needs three replicas to go on without one.` : 'Any one node can fail, and every group still serves.'}`, ''];
   }
 }
 
-/** Events that belong together, in one line: "n1 leads orders and stock". @param {any[]} events the newest first */
-function tell(events) {
+/** The lines of the events and of the ended jobs, the newest first. Events that belong together are one line: "n1 leads orders and stock". */
+function tell({ events, jobs = [] }) {
   const lines = [];
   for (const { atMs, kind, node, group } of events) {
     const before = lines.at(-1);
@@ -50,17 +57,17 @@ function tell(events) {
       'silo-up': `${node} has joined`,
       'silo-down': `${node} has left, or does not answer`,
     }[kind]];
-  });
+  }).concat(jobs.map(job => [job.atMs, describeJob(job)])).sort(([one], [other]) => other - one);
 }
 
 class Overview extends Part {
-  static properties = { now: { state: true }, calls: { state: true }, events: { state: true }, skip: { state: true }, trouble: { state: true } };
+  static properties = { now: { state: true }, calls: { state: true }, events: { state: true }, skip: { state: true }, trouble: { state: true }, areCallsOld: { state: true } };
 
   constructor() {
     super();
     [this.skip, this.events, this.rates] = [0, [], new Map()];
     this.state = new Poll(() => this.#load(), 2000, (cause, next) => { this.trouble = cause && { cause, next }; });
-    this.history = new Poll(async () => { this.calls = await read('/v1/history'); }, 5000, () => {});
+    this.history = new Poll(async () => { this.calls = await read('/v1/history'); }, 5000, cause => { this.areCallsOld = cause !== null; });
   }
 
   connectedCallback() {
@@ -76,7 +83,7 @@ class Overview extends Part {
   }
 
   async #load() {
-    const [now, { events }] = await Promise.all([read(`/v1/overview?skip=${this.skip}&limit=${groupsOfPage}`), read('/v1/events?limit=30')]);
+    const [now, events] = await Promise.all([read(`/v1/overview?skip=${this.skip}&limit=${groupsOfPage}`), read('/v1/events?limit=30')]);
     const at = performance.now();
     for (const { group, lastSlot } of now.groups) {
       const before = this.rates.get(group);
@@ -85,7 +92,7 @@ class Overview extends Part {
       }
     }
 
-    [this.now, this.events, this.readAt] = [now, events, Date.now()];
+    [this.now, this.events, this.readAt] = [now, tell(events).slice(0, 10), Date.now() - now.ageMs];
   }
 
   render() {
@@ -93,15 +100,14 @@ class Overview extends Part {
       return this.trouble ? head('The console cannot read the cluster', this.trouble.cause.message, 'bad') : head('Reading the cluster …', '');
     }
 
-    const isGone = this.trouble?.cause instanceof NoAnswer;
-    const [title, text, kind] = isGone
-      ? ['The gateway does not answer', `You see the figures of ${clock(this.readAt)}. Other gateways may still answer. Next try in ${Math.round(this.trouble.next / 1000)} s.`, 'warn']
-      : diagnose(this.now);
+    const [title, text, kind] = this.trouble ? this.#explain(this.trouble) : diagnose(this.now);
+    const age = !this.trouble && this.now.ageMs > oldMs ? ` This is the state of ${moment(this.readAt)}.` : '';
     document.title = `${kind === 'bad' ? '● ' : ''}${title} · ${this.now.composition}`;
     return html`
-      <div role="status">${head(title, text, kind, isGone ? html`<button @click=${() => this.state.now()}>Try now</button>` : nothing)}</div>
-      <div class=${isGone ? 'stale' : ''}>
-        ${this.calls ? this.#charts() : nothing}
+      <div role="status">${head(title, text + age, kind, this.trouble ? html`<button @click=${() => this.state.now()}>Try now</button>` : nothing)}</div>
+      <div class=${this.trouble ? 'stale' : ''}>
+        ${this.calls ? html`<div class=${this.areCallsOld && !this.trouble ? 'stale' : ''}>${this.#charts()}</div>` : nothing}
+        ${this.calls && this.areCallsOld && !this.trouble ? html`<p class="warn">The charts end at ${moment(this.calls.endsAtMs)}, because newer figures cannot be read.</p>` : nothing}
         <section class="part two">
           <div>
             <header><h2>Groups and nodes</h2><div class="legend">${['leader', 'follower', 'behind', 'down'].map(state => mark({ state }, true))}</div></header>
@@ -110,11 +116,18 @@ class Overview extends Part {
           </div>
           <div>
             <header><h2>Latest events</h2></header>
-            ${this.events.length ? html`<ul class="events">${tell(this.events).slice(0, 10).map(([at, what]) => html`<li><time>${clock(at)}</time><span>${what}</span></li>`)}</ul>`
-              : html`<p class="quiet">Nothing has happened since this gateway started. New leaders, and servers that join or leave, appear here.</p>`}
+            ${this.events.length ? html`<ul class="events">${this.events.map(([at, what]) => html`<li><time>${moment(at)}</time><span>${what}</span></li>`)}</ul>`
+              : html`<p class="quiet">Nothing has happened since this gateway started. New leaders, servers that join or leave, checkpoints, restores and moves appear here.</p>`}
           </div>
         </section>
       </div>`;
+  }
+
+  #explain({ cause, next }) {
+    const old = `You see the figures of ${moment(this.readAt)}.`;
+    const retry = next ? ` Next try in ${Math.round(next / 1000)} s.` : '';
+    return isGone(cause) ? ['The gateway does not answer', `${old} Other gateways may still answer.${retry}`, 'warn']
+      : ['The console cannot read the cluster', `${cause.message} ${old}${retry}`, 'warn'];
   }
 
   #charts() {

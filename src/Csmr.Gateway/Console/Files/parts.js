@@ -1,10 +1,15 @@
 // Small parts that several pages use.
 import { LitElement, html, nothing } from './lit.js';
+import { keepOneStop } from './rows.js';
 
 /** A part of the page. It has no styles of its own: console.css has all. */
 export class Part extends LitElement {
   createRenderRoot() {
     return this;
+  }
+
+  updated() {
+    this.querySelectorAll('[data-rows]').forEach(keepOneStop);
   }
 }
 
@@ -19,8 +24,17 @@ export const measure = number => number >= 10 ? whole.format(number) : Number(nu
 /** The time of day. @param {number} ms */
 export const clock = ms => new Date(ms).toLocaleTimeString('en-GB');
 
+/** The time of day, with the date if it is not today. @param {number} ms */
+export function moment(ms) {
+  const date = new Date(ms);
+  return date.toDateString() === new Date().toDateString() ? clock(ms) : `${date.toLocaleDateString('en-GB', { dateStyle: 'medium' })}, ${clock(ms)}`;
+}
+
 /** "a", "a and b", "a, b and c". @param {string[]} names */
 export const list = names => names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
+
+/** "a and b", or "a, b, c, d and 7 more". @param {string[]} names @param {number} [number] of all, if only some are given */
+export const listSome = (names, number = names.length) => list(number > 4 ? [...names.slice(0, 4), `${count(number - 4)} more`] : names);
 
 /** "1 group", "2 groups". @param {number} number @param {string} thing */
 export const some = (number, thing) => `${count(number)} ${thing}${number === 1 ? '' : 's'}`;

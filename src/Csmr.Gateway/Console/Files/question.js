@@ -4,36 +4,49 @@ import { visible } from './json.js';
 import { Part } from './parts.js';
 
 class Question extends Part {
-  static properties = { question: { attribute: false }, typed: { state: true } };
+  static properties = { question: { attribute: false }, typed: { state: true }, picked: { state: true } };
+
+  willUpdate() {
+    this.picked ??= this.question.choice?.picked ?? [];
+  }
 
   firstUpdated() {
     this.querySelector('dialog').showModal();
   }
 
   render() {
-    const { title, text, losses = [], word, verb } = this.question;
+    const { title, text, losses = [], word, verb, choice } = this.question;
+    const fault = choice?.findFault(this.picked);
     return html`<dialog class="question" aria-labelledby="question" @close=${event => this.#end(event.target.returnValue === 'yes')}>
       <form method="dialog">
         <h2 id="question">${visible(title)}</h2>
         <p class="quiet">${visible(text)}</p>
         ${losses.length ? html`<ul class="losses">${losses.map(loss => html`<li>${loss}</li>`)}</ul>` : nothing}
+        ${choice ? html`<div class="picks">${choice.options.map(option => this.#option(option))}</div><p class="warn" role="status">${fault}</p>` : nothing}
         ${word ? html`<label class="field"><span>To go on, type <b>${word}</b></span><input autocomplete="off" spellcheck="false" autofocus @input=${event => { this.typed = event.target.value; }}></label>` : nothing}
-        <div class="actions end"><button type="button" ?autofocus=${!word} @click=${() => this.querySelector('dialog').close()}>Cancel</button><button class="first danger" value="yes" ?disabled=${word && this.typed !== word}>${verb}</button></div>
+        <div class="actions end"><button type="button" ?autofocus=${!word} @click=${() => this.querySelector('dialog').close()}>Cancel</button><button class="first ${choice ? '' : 'danger'}" value="yes" ?disabled=${fault || (word && this.typed !== word)}>${verb}</button></div>
       </form></dialog>`;
+  }
+
+  #option({ name, note }) {
+    const pick = event => { this.picked = event.target.checked ? [...this.picked, name] : this.picked.filter(other => other !== name); };
+    return html`<label class="tick"><input type="checkbox" .checked=${this.picked.includes(name)} @change=${pick}> ${name} <small class="quiet">${note}</small></label>`;
   }
 
   #end(isYes) {
     this.remove();
-    this.question.answer(isYes);
+    this.question.answer(isYes && (this.question.choice ? this.picked : true));
   }
 }
 
 customElements.define('csmr-question', Question);
 
+/** @typedef {{ options: { name: string, note: string }[], picked: string[], findFault: (picked: string[]) => string | undefined }} Choice */
+
 /**
  * Asks before something is lost. Escape and "Cancel" mean no.
- * @param {{ title: string, text: string, losses?: string[], word?: string, verb: string }} question with a word, the caller has to type it
- * @returns {Promise<boolean>}
+ * @param {{ title: string, text: string, losses?: string[], word?: string, choice?: Choice, verb: string }} question with a word, the caller has to type it
+ * @returns {Promise<boolean | string[]>} with a choice, the picked names in place of true
  */
 export const ask = question => new Promise(answer => {
   const element = document.createElement('csmr-question');

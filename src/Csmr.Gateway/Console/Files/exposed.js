@@ -1,0 +1,59 @@
+// Changes the data of one service by the operations that the composition exposes, with the caller's own rights.
+import { call } from './api.js';
+import { parse, write } from './json.js';
+import { tell } from './question.js';
+
+export class Exposed {
+  /** @param {any} me the document of /v1/me @param {any[]} operations @param {{ groups: string[] }} service */
+  constructor(me, operations, service) {
+    Object.assign(this, { me, operations, service });
+  }
+
+  /** The exposed operation that passes its arguments on to one of the service's own, if the caller may call it. @param {string} own */
+  find(own) {
+    return this.operations.find(({ name, steps: [first] }) =>
+      this.me.direct.includes(name) && first.operation === own && first.groups.some(group => this.service.groups.includes(group)));
+  }
+
+  /** Whether a transaction can check the version of a key before this operation. @param {string} own */
+  canGuard(own) {
+    return Boolean(this.me.transactions && this.find('get') && this.find(own));
+  }
+
+  /** Calls an operation once at most, and returns its answer. @param {string} own @param {object} values */
+  call(own, values) {
+    const { service, name } = this.find(own);
+    return this.#send(`/v1/services/${service}/${name}`, values);
+  }
+
+  /**
+   * Calls an operation in a transaction, if its key still has a version.
+   * @param {string} own @param {{ key: string }} values @param {unknown} version undefined if the key must not exist
+   * @returns {Promise<{ version: unknown } | undefined>} the key afterwards; undefined if it had another version
+   */
+  async callAt(own, values, version) {
+    const get = { call: this.find('get').name, with: { key: '$in.key' } };
+    const given = Object.keys(values).filter(name => values[name] !== undefined);
+    const steps = [
+      { id: 'seen', ...get, require: { equals: ['$seen.version', version === undefined ? null : '$in.seenVersion'] } },
+      { id: 'change', call: this.find(own).name, with: Object.fromEntries(given.map(name => [name, `$in.${name}`])) },
+      { id: 'now', ...get },
+    ];
+    try {
+      return (await this.#send('/v1/transactions', { in: { ...values, seenVersion: version }, steps })).result.now;
+    } catch (cause) {
+      if (cause.body?.code !== 'step.not-met') {
+        throw cause;
+      }
+    }
+  }
+
+  async #send(path, body) {
+    const page = location.hash;
+    const answer = await call(path, write(body).replace(/\n */g, ''), () => {
+      tell('The gateway has not said whether it was done. The console asks again.', true);
+      return location.hash === page;
+    });
+    return parse(await answer.text());
+  }
+}

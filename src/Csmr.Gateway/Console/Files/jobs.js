@@ -1,0 +1,61 @@
+// Jobs: checkpoints, restores and moves of keys. They go on at the servers, so the console tells when they end.
+import { html, nothing } from './lit.js';
+import { read } from './api.js';
+import { visible } from './json.js';
+import { count, moment } from './parts.js';
+import { tell } from './question.js';
+
+const [shownMs, shownMax, followEveryMs, missesMax] = [3_600_000, 5, 2000, 15];
+const units = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
+
+let newest;
+
+/** A size for people. @param {number} bytes */
+export function size(bytes) {
+  const unit = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return `${count(bytes / 2 ** (10 * unit))} ${units[unit]}`;
+}
+
+/** What a job is about, and what it does with it. A caller without the area checkpoints gets no names. */
+const describe = ({ kind, checkpoint, keys }) => kind === 'move' ? [keys ? `The range ${visible(keys)}` : 'A range of keys', 'moved']
+  : [checkpoint ? `Checkpoint ${checkpoint}` : 'A checkpoint', { create: 'made', verify: 'checked', restore: 'restored' }[kind] ?? kind];
+
+/** The state of a job in a sentence. @param {{ kind: string, state: string, checkpoint?: string, keys?: string }} job */
+export function describeJob(job) {
+  const [what, done] = describe(job);
+  return `${what} ${{ running: 'is being', done: 'is', failed: 'could not be' }[job.state] ?? 'may or may not be'} ${done}`;
+}
+
+/** Tells that a job has begun, and later how it ended, on whichever page is open then. @returns {Promise<void>} completes at its end */
+export async function follow(begun) {
+  let [job, misses] = [begun, 0];
+  newest = job.job;
+  tell(describeJob({ ...job, state: 'running' }));
+  do {
+    await new Promise(resolve => setTimeout(resolve, followEveryMs));
+    try {
+      [job, misses] = [await read(`/v1/jobs/${job.job}`), 0];
+    } catch (cause) {
+      job = ++misses < missesMax ? job : { ...job, state: 'unknown', error: cause.message };
+    }
+  } while (job.state === 'running');
+
+  if (job.state !== 'done') {
+    tell(`${describeJob(job)}: ${job.error}`, true);
+  } else if (newest === job.job) {
+    tell(describeJob(job));
+  }
+}
+
+/** The jobs that run, those of the last hour that went wrong, and the last ones that are done. @param {any[]} jobs the newest first @param {number} nowMs */
+export function listJobs(jobs, nowMs) {
+  const recent = jobs.filter(job => job.state === 'running' || nowMs - Date.parse(job.endedAt) < shownMs);
+  const hidden = recent.filter(job => job.state === 'done').slice(shownMax);
+  const row = job => job.state === 'running'
+    ? html`<span class="quiet">${size(job.bytesDone)}${job.bytesTotal ? ` of ${size(job.bytesTotal)}` : ''}</span>
+      <progress aria-label=${describeJob(job)} max=${job.bytesTotal || nothing} value=${job.bytesTotal ? job.bytesDone : nothing}></progress>`
+    : html`<span class=${job.state === 'done' ? 'quiet' : 'bad'}>${job.state} at ${moment(Date.parse(job.endedAt))}</span>
+      ${job.error ? html`<p class="quiet">${visible(job.error)}</p>` : job.savedAs ? html`<p class="quiet">The state before it is in ${job.savedAs}.</p>` : nothing}`;
+  return recent.length ? html`<section class="part"><header><h2>Jobs</h2></header><div class="panel">
+    ${recent.filter(job => !hidden.includes(job)).map(job => html`<div class="job"><b>${describeJob(job)}</b>${row(job)}</div>`)}</div></section>` : nothing;
+}
