@@ -72,7 +72,7 @@ public sealed class ConsoleStatusTests(ConsoleServer server)
     public async Task Groups_WithOneReplica_AreNamed_AndTheirReplicaIsNotOfferedForRemoval()
     {
         var page = await server.OpenAsync("#/overview");
-        await Expect(page.Locator(".top p")).ToContainTextAsync("If one node fails, single0, single1, single2, single3 and 6 more can stop");
+        await Expect(page.Locator(".top p")).ToContainTextAsync("If a node fails, the groups single0, single1, single2, single3 and 6 more can stop");
         await page.ClickAsync("nav >> text=Operate");
         await page.SelectOptionAsync("select[aria-label=Group]", "single4");
         await page.ClickAsync("text=Remove …");

@@ -16,14 +16,12 @@ export function size(bytes) {
   return `${count(bytes / 2 ** (10 * unit))} ${units[unit]}`;
 }
 
-/** What a job is about, and what it does with it. A caller without the area checkpoints gets no names. */
-const describe = ({ kind, checkpoint, keys }) => kind === 'move' ? [keys ? `The range ${visible(keys)}` : 'A range of keys', 'moved']
-  : [checkpoint ? `Checkpoint ${checkpoint}` : 'A checkpoint', { create: 'made', verify: 'checked', restore: 'restored' }[kind] ?? kind];
-
-/** The state of a job in a sentence. @param {{ kind: string, state: string, checkpoint?: string, keys?: string }} job */
-export function describeJob(job) {
-  const [what, done] = describe(job);
-  return `${what} ${{ running: 'is being', done: 'is', failed: 'could not be' }[job.state] ?? 'may or may not be'} ${done}`;
+/** The state of a job in a sentence. A caller without the area checkpoints gets no names. @param {{ kind: string, state: string, checkpoint?: string, keys?: string }} job */
+export function describeJob({ kind, state, checkpoint, keys }) {
+  const is = kind === 'move' ? 'are' : 'is';
+  const verb = { running: `${is} being`, done: is, failed: kind === 'move' ? 'could not all be' : 'could not be' }[state] ?? 'may or may not be';
+  return kind === 'move' ? `Keys ${verb} moved${keys ? `: ${visible(keys)}` : ''}`
+    : `${checkpoint ? `Checkpoint ${checkpoint}` : 'A checkpoint'} ${verb} ${{ create: 'made', verify: 'checked', restore: 'restored' }[kind] ?? kind}`;
 }
 
 /** Tells that a job has begun, and later how it ended, on whichever page is open then. @returns {Promise<void>} completes at its end */

@@ -18,7 +18,7 @@ function describeSpare(voters) {
 }
 
 async function remove(page, group, replica) {
-  const voters = group.replicas.filter(other => other !== replica && other.votes);
+  const voters = group.replicas.filter(other => other !== replica && other.votes !== false);
   if (!voters.length) {
     tell(`${replica.replica} on ${replica.node} is the last replica of ${group.group} that votes. Add another one first.`, true);
   } else if (await ask({

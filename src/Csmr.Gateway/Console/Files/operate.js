@@ -43,7 +43,9 @@ class Operate extends Part {
       readAllGroups(),
       this.composition ?? read('/v1/composition'),
       read('/v1/upgrade'),
-      read('/v1/moves'),
+
+      // During an upgrade, a gateway of an older release may answer. It does not have this route.
+      read('/v1/moves').catch(cause => [404, 405].includes(cause.status) ? this.moves ?? { sets: [], moved: [] } : Promise.reject(cause)),
       this.mayKeep ? read('/v1/jobs') : { jobs: [] },
       this.mayKeep ? read('/v1/checkpoints').catch(cause => ({ checkpoints: cause.message })) : {},
     ]);

@@ -14,8 +14,10 @@ const oldMs = 10_000;
 /** The state of the cluster in a sentence, and what follows from it. @param {any} now the document of /v1/overview */
 function diagnose({ state, nodes, groupCount }) {
   const [node] = state.nodes;
-  const fragile = listSome(state.fragile, state.fragileCount);
-  const risk = state.fragileCount ? ` If one more node fails, ${fragile} can stop.` : '';
+  const fragile = state.fragileCount ? `the ${state.fragileCount === 1 ? 'group' : 'groups'} ${listSome(state.fragile, state.fragileCount)}` : '';
+  const risk = fragile && ` If one more node fails, ${fragile} can stop.`;
+  const safety = fragile ? `If a node fails, ${fragile} can stop. A group needs three replicas to survive a failure.`
+    : state.fragileCount === 0 ? 'Any one node can fail, and every group still serves.' : '';
   const them = state.count === 1 ? 'it' : 'them';
   switch (state.code) {
     case 'no-leader':
@@ -32,8 +34,7 @@ function diagnose({ state, nodes, groupCount }) {
     case 'starting':
       return [`The replica of ${state.group} on ${node} is starting`, `All groups serve.${risk}`, 'warn'];
     default:
-      return ['Everything works', `${groupCount === 1 ? 'The group serves' : `All ${some(groupCount, 'group')} serve`} on ${some(nodes.length, 'node')}. ${state.fragileCount
-        ? `If one node fails, ${fragile} can stop: a group needs three replicas to go on without one.` : 'Any one node can fail, and every group still serves.'}`, ''];
+      return ['Everything works', `${groupCount === 1 ? 'The group serves' : `All ${some(groupCount, 'group')} serve`} on ${some(nodes.length, 'node')}. ${safety}`, ''];
   }
 }
 
@@ -92,7 +93,7 @@ class Overview extends Part {
       }
     }
 
-    [this.now, this.events, this.readAt] = [now, tell(events).slice(0, 10), Date.now() - now.ageMs];
+    [this.now, this.events, this.readAt] = [now, tell(events).slice(0, 10), Date.now() - (now.ageMs ?? 0)];
   }
 
   render() {

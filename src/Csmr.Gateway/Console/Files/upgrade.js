@@ -25,7 +25,7 @@ function describeVersions(silos) {
 
 function describeState({ isKnown, level, newest, silos, finishesInSeconds }) {
   // A server that has agreed to the newest level does not start with an older version.
-  return !isKnown ? 'It is not known whether an upgrade is under way, because some groups do not answer.'
+  return isKnown === false ? 'It is not known whether an upgrade is under way, because some groups do not answer.'
     : level < newest && silos.some(silo => silo.level >= newest) ? 'The upgrade is being finished. The servers cannot run the older version any more.'
       : `The cluster still works as the older version does, so you can go back. New operations are not available yet.${finishesInSeconds
         ? ` It finishes by itself in ${count(Math.ceil(finishesInSeconds / 3600))} h.` : ''}`;
@@ -36,7 +36,7 @@ export function showUpgrade(page) {
   return html`<section class="part"><header><h2>Upgrade</h2></header><div class="panel form-panel">
     <p>${describeVersions(upgrade.silos)}</p>
     ${upgrade.isFinished ? html`<p class="quiet">No upgrade is under way.</p>` : html`<p>${describeState(upgrade)}</p>`}
-    ${upgrade.isFinished || !upgrade.isKnown ? nothing : html`
+    ${upgrade.isFinished || upgrade.isKnown === false ? nothing : html`
       ${upgrade.obstacles.length ? html`<ul class="losses">${upgrade.obstacles.map(obstacle => html`<li>${obstacle}</li>`)}</ul>` : nothing}
       ${page.mayChange ? html`<div class="actions"><button ?disabled=${upgrade.obstacles.length > 0} @click=${() => finish(page)}>Finish upgrade …</button></div>` : nothing}`}
   </div></section>`;
