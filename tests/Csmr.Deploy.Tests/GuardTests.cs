@@ -72,7 +72,7 @@ public sealed class GuardTests
         await RefusedAsync(kubernetes, "image.tag=v2", "csmr-gateway was scaled to 1 without Helm, and gateway.count is 2");
         await UpgradeAsync(kubernetes, "gateway.count=1");
 
-        kubernetes.Scale("csmr-replica", 0, "statefulsets");
+        kubernetes.Scale("csmr-replica", 4, "statefulsets");
         await RefusedAsync(kubernetes, "image.tag=v2", "add --force-conflicts --set checks.skipConflicts=3");
         await UpgradeAsync(kubernetes, "checks.skipConflicts=3", "--force-conflicts");
 

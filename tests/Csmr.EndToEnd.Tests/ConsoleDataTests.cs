@@ -188,6 +188,9 @@ public sealed class ConsoleDataTests(ConsoleServer server)
             await server.CallAsync("abandon", new { queue = "mail", job = taken.GetProperty("result"), token = taken.GetProperty("token"), reason });
         }));
         var page = await server.OpenAsync("#/data/parcels", width: 360);
+
+        // A group below level 8 has no pages.
+        await page.RouteAsync("**/data/*-v3", static route => route.FulfillAsync(new() { Status = 404, Body = """{"code": "not-enabled"}""" }));
         await page.ClickAsync("tbody button >> text=mail");
         await page.ClickAsync(".jobs th button >> nth=0");
         await Expect(page.Locator(".whole pre")).ToContainTextAsync(["anna@example.org", "at Mailer.Send()"]);

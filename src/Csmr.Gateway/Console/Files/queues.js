@@ -8,9 +8,10 @@ import { ask, tell } from './question.js';
 
 const states = ['ready', 'taken', 'delayed', 'dead'];
 
-/** Reads a page of the dead jobs or of the others. A group at an older level gives only the first page. @param {'dead' | 'peek'} operation */
+/** Reads a page of the dead jobs or of the others. Below level 8, a group has no pages and gives only the oldest jobs. @param {'dead' | 'peek'} operation */
 async function readJobs(group, operation, queue, after) {
-  const { result, reasons, next } = await look(group, operation, { queue, after });
+  const { result, reasons, next } = await look(group, `${operation}-v3`, { queue, after }).catch(cause =>
+    after === undefined && ['not-enabled', 'unknown-operation'].includes(cause.body?.code) ? look(group, operation, { queue }) : Promise.reject(cause));
   return { jobs: result.map((job, i) => ({ ...job, reason: reasons?.[i] })), next: next ?? undefined };
 }
 
@@ -38,7 +39,8 @@ class Queues extends Listing {
   }
 
   #one({ name, stats, dead, peek }) {
-    const redriveAll = () => this.#run('redrive-all', {}, ({ isWhole }) => isWhole ? 'The dead jobs are ready again' : 'The queue is full. Some jobs are still dead');
+    const redriveAll = () => this.#run('redrive-all', {}, ({ isWhole }) =>
+      isWhole === false ? 'The queue is full. Some jobs are still dead' : 'The dead jobs are ready again');
     return html`<div class="tools"><h2 class="code">${showName(name)}</h2>
         <button class="plain" @click=${() => { this.queue = undefined; this.load(); }}>All queues</button>
         ${this.exposed.find('redrive-all') && dead.jobs.length > 1 ? html`<button @click=${redriveAll}>Put all dead jobs back</button>` : nothing}</div>
