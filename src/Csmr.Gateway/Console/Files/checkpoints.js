@@ -90,7 +90,8 @@ function showRow(page, kept) {
   const services = new Set(kept.groups?.map(group => group.service));
   const isPart = !kept.damage && findUsual(page.composition).some(service => !services.has(service.name));
   return html`<tr>
-    <th scope="row"><b>${kept.checkpoint}</b> ${kept.damage ? html`<small class="bad">damaged</small>` : isPart ? html`<small>only ${listSome([...services])}</small>` : nothing}</th>
+    <th scope="row"><b>${kept.checkpoint}</b>
+      ${kept.damage ? html`<small class="bad">damaged</small>` : isPart ? html`<small>only ${listSome([...services])}</small>` : nothing}</th>
     <td class="quiet">${day(kept.createdAt)}</td><td class="quiet">${kept.silo}</td><td class="number quiet">${size(kept.bytes)}</td>
     <td class="buttons"><button class="plain" @click=${() => download(page, kept)}>Download</button>
       <button class="plain danger" ?disabled=${kept.damage} @click=${() => restore(page, kept)}>Restore …</button>

@@ -11,7 +11,8 @@ const ttlSecondsMax = 31_536_000;
 /** @typedef {{ value?: unknown, version?: unknown, expiresAtMs?: unknown, text: string, isWhole: boolean }} State of a key; without a version, it does not exist */
 
 /** @returns {State} */
-const makeState = (value, version, expiresAtMs) => version === undefined ? { text: '', isWhole: true } : { value, version, expiresAtMs, text: show(value), isWhole: fits(value) };
+const makeState = (value, version, expiresAtMs) => version === undefined ? { text: '', isWhole: true }
+  : { value, version, expiresAtMs, text: show(value), isWhole: fits(value) };
 
 const isSame = (one, other) => String(one.version) === String(other.version);
 

@@ -166,7 +166,8 @@ class Operations extends Part {
 
     const { cause } = call;
     return html`
-      ${cause ? html`<h2 class="bad">${outcomes[cause.body?.outcome] ?? (cause.status < 500 ? 'Not done' : outcomes.unknown)}</h2><p>${visible(cause.message)}</p>${cause.body?.code ? html`<p class="quiet code">${cause.body.code}</p>` : nothing}`
+      ${cause ? html`<h2 class="bad">${outcomes[cause.body?.outcome] ?? (cause.status < 500 ? 'Not done' : outcomes.unknown)}</h2>
+        <p>${visible(cause.message)}</p>${cause.body?.code ? html`<p class="quiet code">${cause.body.code}</p>` : nothing}`
         : html`<h2>Answer</h2><pre>${show(call.result)}</pre>`}
       ${call.steps?.length ? html`<h2>Steps</h2><ol class="steps">${call.steps.map((step, i) => html`<li>
         <b class="number">${i + 1}</b><span><span class="code">${step.step}</span> ${step.call ?? ''}</span><span class=${['refused', 'faulted'].includes(step.state) ? 'bad' : 'quiet'}>${states[step.state] ?? step.state}</span>

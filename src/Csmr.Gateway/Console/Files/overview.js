@@ -22,7 +22,8 @@ function diagnose({ state, nodes, groupCount }) {
   switch (state.code) {
     case 'no-leader':
       return [state.count === 1 ? `${state.group} has no leader` : `${count(state.count)} of ${some(groupCount, 'group')} have no leader`,
-        `Reads and writes that need ${them} fail.${state.count < groupCount ? ' The other groups serve.' : ''} ${state.detail ? `${state.group}: ${state.detail}` : ''}`, 'bad'];
+        `Reads and writes that need ${them} fail.${state.count < groupCount ? ' The other groups serve.' : ''} `
+          + `${state.detail ? `${state.group}: ${state.detail}` : ''}`, 'bad'];
     case 'stopped':
       return [`The replica of ${state.group} on ${node} has stopped`, `${state.detail ?? 'Its log says why.'} Restart the server on ${node}.${risk}`, 'warn'];
     case 'node-down':
@@ -108,7 +109,8 @@ class Overview extends Part {
       <div role="status">${head(title, text + age, kind, this.trouble ? html`<button @click=${() => this.state.now()}>Try now</button>` : nothing)}</div>
       <div class=${this.trouble ? 'stale' : ''}>
         ${this.calls ? html`<div class=${this.areCallsOld && !this.trouble ? 'stale' : ''}>${this.#charts()}</div>` : nothing}
-        ${this.calls && this.areCallsOld && !this.trouble ? html`<p class="warn">The charts end at ${moment(this.calls.endsAtMs)}, because newer figures cannot be read.</p>` : nothing}
+        ${this.calls && this.areCallsOld && !this.trouble
+          ? html`<p class="warn">The charts end at ${moment(this.calls.endsAtMs)}, because newer figures cannot be read.</p>` : nothing}
         <section class="part two">
           <div>
             <header><h2>Groups and nodes</h2><div class="legend">${['leader', 'follower', 'behind', 'down'].map(state => mark({ state }, true))}</div></header>

@@ -24,7 +24,8 @@ class Question extends Part {
         ${losses.length ? html`<ul class="losses">${losses.map(loss => html`<li>${loss}</li>`)}</ul>` : nothing}
         ${choice ? html`<div class="picks">${choice.options.map(option => this.#option(option))}</div><p class="warn" role="status">${fault}</p>` : nothing}
         ${word ? html`<label class="field"><span>To go on, type <b>${word}</b></span><input autocomplete="off" spellcheck="false" autofocus @input=${event => { this.typed = event.target.value; }}></label>` : nothing}
-        <div class="actions end"><button type="button" ?autofocus=${!word} @click=${() => this.querySelector('dialog').close()}>Cancel</button><button class="first ${choice ? '' : 'danger'}" value="yes" ?disabled=${fault || (word && this.typed !== word)}>${verb}</button></div>
+        <div class="actions end"><button type="button" ?autofocus=${!word} @click=${() => this.querySelector('dialog').close()}>Cancel</button>
+          <button class="first ${choice ? '' : 'danger'}" value="yes" ?disabled=${fault || (word && this.typed !== word)}>${verb}</button></div>
       </form></dialog>`;
   }
 

@@ -68,13 +68,15 @@ class Queues extends Listing {
       <td class="code quiet">${brief(job.body)}</td><td class="quiet">${state}${job.reason ? `: ${visible(job.reason.slice(0, 300)).replace(/\s+/g, ' ')}` : ''}</td>
       ${isDead ? html`<td class="buttons">${this.#buttons(job)}</td>` : nothing}</tr>
       ${isOpen ? html`<tr class="whole"><td colspan=${isDead ? 4 : 3}><h3>Body</h3><pre tabindex="0">${write(job.body)}</pre>
-        ${job.reason ? html`<h3>Why attempt ${job.attempts} failed</h3><pre tabindex="0">${visible(job.reason.replaceAll('\r\n', '\n'))}</pre>` : nothing}</td></tr>` : nothing}`;
+        ${job.reason ? html`<h3>Why attempt ${job.attempts} failed</h3>
+          <pre tabindex="0">${visible(job.reason.replaceAll('\r\n', '\n'))}</pre>` : nothing}</td></tr>` : nothing}`;
   }
 
   #buttons({ job, body }) {
     const discard = async () => await ask({ title: `Remove job ${job}?`, text: `Its content is lost: ${brief(body, 120)}`, verb: 'Remove job' })
       && this.#run('discard', { job }, () => `Job ${job} is removed`);
-    return html`${this.exposed.find('redrive') ? html`<button class="plain" @click=${() => this.#run('redrive', { job }, () => `Job ${job} is ready again`)}>Put back</button>` : nothing}
+    return html`${this.exposed.find('redrive')
+      ? html`<button class="plain" @click=${() => this.#run('redrive', { job }, () => `Job ${job} is ready again`)}>Put back</button>` : nothing}
       ${this.exposed.find('discard') ? html`<button class="plain danger" @click=${discard}>Remove …</button>` : nothing}`;
   }
 

@@ -38,6 +38,7 @@ export function showUpgrade(page) {
     ${upgrade.isFinished ? html`<p class="quiet">No upgrade is under way.</p>` : html`<p>${describeState(upgrade)}</p>`}
     ${upgrade.isFinished || upgrade.isKnown === false ? nothing : html`
       ${upgrade.obstacles.length ? html`<ul class="losses">${upgrade.obstacles.map(obstacle => html`<li>${obstacle}</li>`)}</ul>` : nothing}
-      ${page.mayChange ? html`<div class="actions"><button ?disabled=${upgrade.obstacles.length > 0} @click=${() => finish(page)}>Finish upgrade …</button></div>` : nothing}`}
+      ${page.mayChange ? html`<div class="actions">
+        <button ?disabled=${upgrade.obstacles.length > 0} @click=${() => finish(page)}>Finish upgrade …</button></div>` : nothing}`}
   </div></section>`;
 }
