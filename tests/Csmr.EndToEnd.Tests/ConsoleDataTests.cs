@@ -197,6 +197,14 @@ public sealed class ConsoleDataTests(ConsoleServer server)
         Assert.True((await page.Locator(".whole pre").First.BoundingBoxAsync())!.Width > 250);
         Assert.Equal(0, await page.EvaluateAsync<int>("document.documentElement.scrollWidth - innerWidth"));
         await Expect(page.Locator("main")).ToContainTextAsync("Only the oldest 100 of 130 jobs are shown.");
+
+        await page.UnrouteAsync("**/data/*-v3");
+        await page.ClickAsync("text=All queues");
+        await page.ClickAsync("tbody button >> text=mail");
+        await page.ClickAsync("text=Show 100 more");
+        await Expect(page.Locator(".jobs th")).ToHaveCountAsync(130);
+        await page.ClickAsync("text=Put back >> nth=120");
+        await Expect(page.Locator(".jobs td.buttons")).ToHaveCountAsync(129);
     }
 
     [Theory]
