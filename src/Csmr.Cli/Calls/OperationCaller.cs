@@ -61,14 +61,20 @@ internal sealed class OperationCaller(Screen screen, CallSettings settings)
     /// <returns>The answer.</returns>
     public async Task<GatewayAnswer> SendAsync(GatewayRequest request, string? waitWhile, Func<JsonElement, bool> isUnwanted, CancellationToken cancellation)
     {
-        // A waiting call that changes something cannot have a key.
-        var key = settings.Key ?? (request.IsRead || waitWhile is not null ? null : Guid.NewGuid().ToString());
+        var key = settings.Key ?? (request.IsRead ? null : Guid.NewGuid().ToString());
         var (watch, isTold) = (Stopwatch.StartNew(), false);
         GatewayAnswer? unsettled = null;
         while (true)
         {
             var answer = await TryAsync(request, key, waitWhile, GetRest(watch), cancellation);
             _wasReached |= answer.ExitCode == ExitCode.Good || answer.Status is not null;
+            if (answer.Code == "wait-while" && settings.Key is null && key is not null && unsettled is null)
+            {
+                // An older gateway takes no key with a write that waits.
+                key = null;
+                continue;
+            }
+
             var isUnknown = answer.ExitCode == ExitCode.Unknown;
             var isUnsettled = answer.ExitCode == ExitCode.Good ? isUnwanted(answer.Json)
                 : answer.Code == NotMet ? waitWhile is not null
@@ -86,6 +92,12 @@ internal sealed class OperationCaller(Screen screen, CallSettings settings)
 
             isTold = answer.ExitCode != ExitCode.Good;
             unsettled = isUnknown ? answer : unsettled;
+            if (settings.Key is null && key is not null && (answer.ExitCode == ExitCode.Good || answer.Code == NotMet))
+            {
+                // The wait has changed nothing. The next one is a new request.
+                (key, unsettled) = (Guid.NewGuid().ToString(), null);
+            }
+
             await Task.Delay(Pause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

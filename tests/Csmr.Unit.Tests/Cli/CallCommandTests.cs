@@ -131,6 +131,32 @@ public sealed partial class CallCommandTests
         Assert.Equal((expected, output, error), (result.Code, result.Output, result.Error));
     }
 
+    /// <summary>The first wait finds nothing. The answer to the second one is lost.</summary>
+    [Fact]
+    public async Task WaitingTake_WhoseAnswerIsLost_IsRepeatedWithItsKey()
+    {
+        var (code, _, _, requests) = await GatewayDouble.RunAsync(
+            "", [Operations, ("200 OK", """{"result":null}"""), ("", ""), ("200 OK", """{"result":3}""")], "call", "take", "queue=mail", "--wait");
+
+        var keys = requests.Skip(1).Select(static request => Key().Match(request).Value).ToArray();
+        Assert.Equal((ExitCode.Good, keys[1]), (code, keys[2]));
+        Assert.NotEqual(keys[0], keys[1]);
+    }
+
+    [Fact]
+    public async Task WaitingTake_AtAnOlderGateway_GoesWithoutAKey()
+    {
+        var (code, _, _, requests) = await GatewayDouble.RunAsync(
+            "",
+            [Operations, ("400 Bad Request", """{"title":"Invalid argument","code":"wait-while","outcome":"not-done"}"""), ("200 OK", """{"result":3}""")],
+            "call",
+            "take",
+            "queue=mail",
+            "--wait");
+
+        Assert.Equal((ExitCode.Good, false), (code, Key().IsMatch(requests[^1])));
+    }
+
     /// <summary>A leader fails over while the command runs.</summary>
     [Fact]
     public async Task Put_ClusterIsAwayForAMoment_IsRepeatedWithItsKey()
