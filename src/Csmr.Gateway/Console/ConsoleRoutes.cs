@@ -29,9 +29,10 @@ internal static class ConsoleRoutes
     /// <param name="plan">The plan.</param>
     /// <param name="view">The state of the groups.</param>
     /// <param name="history">What has happened.</param>
+    /// <param name="checkpoints">Knows the jobs.</param>
     /// <param name="options">Whether there is an access file.</param>
     /// <param name="clock">The time.</param>
-    public static void Map(IEndpointRouteBuilder routes, Plan plan, IClusterView view, IClusterHistory history, RestOptions options, TimeProvider clock)
+    public static void Map(IEndpointRouteBuilder routes, Plan plan, IClusterView view, IClusterHistory history, IClusterCheckpoints checkpoints, RestOptions options, TimeProvider clock)
     {
         // Routes of the host application come first.
         routes.MapRead("/", RedirectAsync).AllowUnauthenticated().WithOrder(int.MaxValue);
@@ -52,7 +53,7 @@ internal static class ConsoleRoutes
             var calls = await history.GetCallsAsync();
             await JsonAnswer.WriteAsync(context, json => ConsoleJson.WriteCalls(json, calls));
         });
-        var ended = new EndedJobs(routes.ServiceProvider.GetRequiredService<IClusterCheckpoints>(), clock);
+        var ended = new EndedJobs(checkpoints, clock);
         status.MapRead("/events", async context =>
         {
             var limit = ReadNumber(context, "limit", 50, EventsMax);

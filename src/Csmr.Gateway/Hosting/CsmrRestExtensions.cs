@@ -71,7 +71,7 @@ public static class CsmrRestExtensions
             .Map(app, options, app.Services.GetRequiredService<ILogger<InvocationEndpoint>>());
         if (options.ServesConsole && app.Services.GetService<IClusterHistory>() is { } history)
         {
-            ConsoleRoutes.Map(app, plan, view, history, options, app.Services.GetService<TimeProvider>() ?? TimeProvider.System);
+            ConsoleRoutes.Map(app, plan, view, history, app.Services.GetRequiredService<IClusterCheckpoints>(), options, app.Services.GetService<TimeProvider>() ?? TimeProvider.System);
             if (app.Services.GetService<IServiceReader>() is { } reader)
             {
                 DataRoutes.Map(app, plan, reader, history, options);

@@ -96,11 +96,11 @@ public sealed class NamesakeTests
     }
 
     /// <summary>A gateway that answers nobody who asks it by its address.</summary>
-    private sealed class SilentSilo(ILocalSiloDetails self) : IIncomingGrainCallFilter
+    private sealed class SilentSilo(ILocalSiloDetails self, IHostApplicationLifetime lifetime) : IIncomingGrainCallFilter
     {
         public Task Invoke(IIncomingGrainCallContext context) =>
             self.Name == "gateway" && context.TargetId.Type.ToString() == "csmr-silo" && context.TargetId.Key.ToString()!.Contains('@', StringComparison.Ordinal)
-                ? new TaskCompletionSource().Task
+                ? new TaskCompletionSource().Task.WaitAsync(lifetime.ApplicationStopping)
                 : context.Invoke();
     }
 }
