@@ -180,7 +180,7 @@ public sealed partial class WholeServerTests(WholeServerTests.Server server) : I
         Assert.DoesNotContain("r1@", text, StringComparison.Ordinal);
         (code, text) = await CsmrAsync("move-leader", "votes", "--node", "n9");
         Assert.Equal(1, code);
-        Assert.Contains("n9 has no replica", text, StringComparison.Ordinal);
+        Assert.Contains("There is no node n9", text, StringComparison.Ordinal);
         (code, text) = await CsmrAsync("add-replica", "nothing", "--node", "n2");
         Assert.Equal((1, "stderr: csmr: Unknown group: The composition has no group 'nothing'; it has events, locks, store, votes."), (code, text));
     }
