@@ -23,8 +23,12 @@ public sealed class RetentionTests
         }
 
         await cluster.CallAsync("put", """{"key": "day", "value": "today"}""");
-        var saved = (await DoneAsync(checkpoints.SaveAndRestoreAsync("monday", services: null, key: null))).SavedAs!;
+        var saved = (await DoneAsync(checkpoints.SaveAndRestoreAsync("monday", services: null, key: "once"))).SavedAs!;
         Assert.Contains("monday", await ReadAsync(), StringComparison.Ordinal);
+
+        // A repetition names the same way back.
+        await cluster.CallAsync("put", """{"key": "day", "value": "later"}""");
+        Assert.Equal(saved, (await DoneAsync(checkpoints.SaveAndRestoreAsync("monday", services: null, key: "once"))).SavedAs);
         Assert.Equal([saved, "tuesday", "monday"], await ListAsync());
         await DoneAsync(checkpoints.RestoreAsync(saved, services: null, key: null));
         Assert.Contains("today", await ReadAsync(), StringComparison.Ordinal);

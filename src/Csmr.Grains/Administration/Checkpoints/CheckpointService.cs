@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Checkpoints;
@@ -107,7 +109,8 @@ internal sealed class CheckpointService : ICheckpoints
             var (store, checkpoint) = Require(id);
             var head = checkpoint.Head ?? throw new JobRefusedException(JobRefusal.Conflict, checkpoint.Damage ?? "the checkpoint cannot be read");
             var plan = RestorePlan.Make(_plan, head, services);
-            var savedAs = savesFirst ? $"before-restore-{_jobs.NewId()}" : null;
+            var mark = key is null ? "" : $"-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{id}\0{key}")).AsSpan(0, 4))}";
+            var savedAs = savesFirst ? $"before-restore-{_jobs.NewId()}{mark}" : null;
             return _jobs.Start(
                 new JobStatus { Kind = "restore", Checkpoint = id, SavedAs = savedAs },
                 async job =>
@@ -116,6 +119,10 @@ internal sealed class CheckpointService : ICheckpoints
                     restorer.Verify(job, checkpoint);
                     await (savedAs is null ? Task.CompletedTask : SaveAsync(job, store, savedAs, plan));
                     await restorer.RestoreAsync(job, checkpoint, plan, key);
+                    if (savedAs is not null && key is not null)
+                    {
+                        KeepFirstSaved(job, store, savedAs, mark);
+                    }
                 },
                 key,
                 string.Join(';', plan.BySource.Select(static targets => string.Join(',', targets.Select(static group => group.Id.Name)))));
@@ -141,6 +148,18 @@ internal sealed class CheckpointService : ICheckpoints
         .Where(job => job.State == JobState.Running && (job.Checkpoint == id || job.SavedAs == id))
         .OrderByDescending(static job => job.Kind == "restore")
         .FirstOrDefault();
+
+    /// <summary>A repeated restore has saved a state from after the first one. Its job names the state that the first one has saved, if that is still there.</summary>
+    private static void KeepFirstSaved(Job job, ICheckpointStore store, string savedAs, string mark)
+    {
+        var first = store.List().FirstOrDefault(saved => saved.Id.EndsWith(mark, StringComparison.Ordinal) && saved.Head is { } head
+            && head.Groups.All(group => !job.Status.Slots!.TryGetValue(group.Group, out var restoredAt) || group.Slot.Number <= restoredAt));
+        if (first?.Id != savedAs)
+        {
+            job.NameSaved(first?.Id);
+            store.Delete(savedAs);
+        }
+    }
 
     private async Task SaveAsync(Job job, ICheckpointStore store, string name, RestorePlan plan)
     {

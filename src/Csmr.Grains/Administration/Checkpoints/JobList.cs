@@ -118,6 +118,9 @@ internal sealed class Job(TimeProvider clock, JobStatus begun)
         }
     }
 
+    /// <summary>Names the checkpoint with the state before the restore; null if there is none.</summary>
+    public void NameSaved(string? checkpoint) => _status = _status with { SavedAs = checkpoint };
+
     private void End(JobState state, string? error) =>
         _status = _status with { State = state, Error = error, EndedAtMs = clock.GetUtcNow().ToUnixTimeMilliseconds() };
 }
