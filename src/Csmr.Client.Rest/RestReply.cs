@@ -37,6 +37,9 @@ internal static class RestReply
         return new Attempt(null, Judge(response));
     }
 
+    /// <summary>Reads whether a waiting call got no other answer in time; null if the answer does not say.</summary>
+    public static bool? ReadUnwanted(HttpResponseMessage response) => GetHeader(response, "Csmr-Unwanted") is { } text ? text == "true" : null;
+
     /// <summary>Reads the description of the operations.</summary>
     /// <exception cref="CsmrException">The answer is a failure.</exception>
     public static async Task<JsonElement> ReadDescriptionAsync(HttpResponseMessage response) => response.IsSuccessStatusCode

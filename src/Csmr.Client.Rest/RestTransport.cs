@@ -8,9 +8,6 @@ namespace Csmr.Client.Rest;
 /// <param name="describe">Loads the description of the operations.</param>
 internal sealed class RestTransport(Gateways gateways, Func<Task<byte[]>> describe) : ICallTransport
 {
-    /// <summary>.NET's standard resilience handler ends a request after 10 s, and some proxies do so later.</summary>
-    public TimeSpan WaitSlice { get; } = TimeSpan.FromSeconds(8);
-
     /// <inheritdoc/>
     public bool ConnectsInBackground => false;
 
@@ -83,7 +80,7 @@ internal sealed class RestTransport(Gateways gateways, Func<Task<byte[]>> descri
                 {
                     using var response = await _gateways.SendAsync(_gateway, address => RestRequest.Create(_call, address, body, _given), _abort.Token).ConfigureAwait(false);
                     var attempt = await RestReply.ReadAsync(response, _call.Options.IsExplained).ConfigureAwait(false);
-                    return attempt with { WasRepeated = body.Count > 1, IsUnwanted = IsUnwanted(attempt, Stopwatch.GetElapsedTime(begun)) };
+                    return attempt with { WasRepeated = body.Count > 1, IsUnwanted = RestReply.ReadUnwanted(response) ?? LooksUnwanted(attempt, begun) };
                 }
                 catch (Exception cause)
                 {
@@ -116,8 +113,8 @@ internal sealed class RestTransport(Gateways gateways, Func<Task<byte[]>> descri
             }
         }
 
-        // The gateway returns the unwanted answer shortly before the end of its time. An earlier answer is another one, even if it looks like nothing.
-        private bool IsUnwanted(in Attempt attempt, TimeSpan took) => _call.Options.WaitWhile is { } tag && took > _given - (2 * RetryOptions.Transit)
+        // An older gateway does not say it. It returns the unwanted answer half a second before the end of its time. An earlier answer is another one, even if it looks like nothing.
+        private bool LooksUnwanted(in Attempt attempt, long begun) => _call.Options.WaitWhile is { } tag && Stopwatch.GetElapsedTime(begun) > _given - (1.1 * RetryOptions.Transit)
             && (attempt.Result is { } result
                 ? AnswerTag.Matches(tag, Encoding.UTF8.GetBytes(result.Json.GetRawText()))
                 : tag == AnswerTag.None && attempt.Failure is { Code: CsmrTransaction.NotMet, Certainty: Certainty.NotDone });

@@ -3,9 +3,6 @@ namespace Csmr.Client;
 /// <summary>The way to the gateways: Orleans or REST. It sends single attempts. <see cref="RetryingCall"/> decides about all others.</summary>
 internal interface ICallTransport
 {
-    /// <summary>The most time that a gateway gets for one attempt of a waiting call.</summary>
-    TimeSpan WaitSlice { get; }
-
     /// <summary>Whether the transport connects in the background, so that calls wait for a connection.</summary>
     bool ConnectsInBackground { get; }
 

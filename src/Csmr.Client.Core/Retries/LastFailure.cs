@@ -18,7 +18,12 @@ internal static class LastFailure
             CallStatus.Refused or CallStatus.Fault => isRead && last.Certainty == Certainty.Unknown ? last with { Certainty = Certainty.NotDone } : last,
 
             // The caller knows of no key that could expire. An earlier attempt has got a lease that is over, or a restore came in between.
-            CallStatus.Expired when hasOwnKey && isDoubtful => Unknown(call, last),
+            CallStatus.Expired when hasOwnKey && (isDoubtful || last.Certainty == Certainty.Done) => last with
+            {
+                Status = CallStatus.OutcomeUnknown,
+                Certainty = last.Certainty == Certainty.Done ? Certainty.Done : Certainty.Unknown,
+                Message = $"The first answer to '{call.Operation}' was lost, and the retry came too late for it. {last.Message}",
+            },
             _ when last.IsTransient && isDoubtful => Unknown(call, last),
             CallStatus.OutcomeUnknown => last with
             {

@@ -17,6 +17,9 @@ internal sealed class RetryingCall(RetryingCaller caller, RetryOptions options, 
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan KeyKeptFor = TimeSpan.FromHours(1);
 
+    // A call waits in slices. So the client notices a silent gateway while the lease of a lost job still runs, and a gateway soon stops to wait for a client that is gone.
+    private static readonly TimeSpan WaitSlice = TimeSpan.FromSeconds(3);
+
     // With less time left, a waiting call does not wait again.
     private static readonly TimeSpan WaitMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ConnectPauseMax = TimeSpan.FromMilliseconds(250);
@@ -132,8 +135,8 @@ internal sealed class RetryingCall(RetryingCaller caller, RetryOptions options, 
     {
         var left = Repeatable;
         var (whole, end) = options.IncludesTransit ? (Max(left - RetryOptions.Transit, left / 2), left) : (left, left + RetryOptions.Transit);
-        var given = Min(whole, !_call.IsWaiting ? Min(_tryTime, Minute) : WaitsOnce ? Minute : caller.Transport.WaitSlice);
-        return (given, Min(end, given + (!IsRepeatable ? Minute : _call.IsWaiting ? _tryTime : RetryOptions.Transit)));
+        var given = Min(whole, !_call.IsWaiting ? Min(_tryTime, Minute) : WaitsOnce ? Minute : WaitSlice);
+        return (given, Min(end, given + (!IsRepeatable ? Minute : _call.IsWaiting ? Max(_tryTime / 3, RetryOptions.Transit) : RetryOptions.Transit)));
     }
 
     /// <summary>Begins the next request of a waiting call, if there is time for one.</summary>

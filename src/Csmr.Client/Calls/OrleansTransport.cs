@@ -26,9 +26,6 @@ internal sealed class OrleansTransport(Func<long, IProxyGrain> find, IGrainFacto
     /// <summary>The calls that wait for a change.</summary>
     public WaitingCalls Waits { get; } = new(references);
 
-    /// <summary>If a silo cannot reach its client, it stops soon to take a lock for it.</summary>
-    public TimeSpan WaitSlice { get; } = TimeSpan.FromSeconds(3);
-
     /// <inheritdoc/>
     public bool ConnectsInBackground => First is not null;
 

@@ -15,6 +15,7 @@ internal static class HeaderNames
     public const string AgeMs = "Csmr-Age-Ms";
     public const string WaitWhile = "Csmr-Wait-While";
     public const string AnswerTag = "Csmr-Answer-Tag";
+    public const string Unwanted = "Csmr-Unwanted";
     public const string RequestId = "Csmr-Request-Id";
     public const string Slots = "Csmr-Slots";
     public const string ServerTiming = "Server-Timing";

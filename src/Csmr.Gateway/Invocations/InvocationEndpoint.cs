@@ -92,6 +92,11 @@ internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions o
             response.Headers[HeaderNames.IdempotencyReplayed] = "true";
         }
 
+        if (request.WaitWhile is not null)
+        {
+            response.Headers[HeaderNames.Unwanted] = reply.IsUnwanted ? "true" : "false";
+        }
+
         if (FormatSlots(reply.Steps) is { } slots)
         {
             response.Headers[HeaderNames.Slots] = slots;

@@ -86,6 +86,28 @@ public abstract class RetryContract
         Assert.Equal(Certainty.Unknown, (await Assert.ThrowsAsync<CsmrInvalidCallException>(() => Client.InvokeAsync("put"))).Certainty);
     }
 
+    [Theory]
+    [InlineData(Certainty.Done)]
+    [InlineData(Certainty.Unknown)]
+    public async Task Retry_ThatIsSuperseded_SaysWhatTheClusterKnows(Certainty certainty)
+    {
+        First.Script.Enqueue(static _ => Task.FromResult(FakeProxy.Failed(CallStatus.OutcomeUnknown, Certainty.Unknown)));
+        First.Otherwise = Second.Otherwise = _ => Task.FromResult(FakeProxy.Failed(CallStatus.Expired, certainty) with { Code = "superseded" });
+        var failure = await Assert.ThrowsAsync<CsmrOutcomeUnknownException>(() => Client.InvokeAsync("put"));
+        Assert.Equal((certainty, "superseded"), (failure.Certainty, failure.Code));
+    }
+
+    /// <summary>A gateway that stops answers its waiting calls at once.</summary>
+    [Fact]
+    public async Task WaitingWrite_WithAnEarlyUnwantedAnswer_WaitsOn_AsANewRequest()
+    {
+        await LearnAsync();
+        First.Script.Enqueue(static _ => Task.FromResult(new InvocationReply { Status = CallStatus.Done, Certainty = Certainty.Done, Body = """{"result":null}"""u8.ToArray(), IsUnwanted = true }));
+        First.Otherwise = request => Task.FromResult(Second.Execute(request));
+        Assert.Equal(1, (await Client.InvokeAsync("put", null, Waiting)).ResultAs<int>());
+        Assert.Equal([1L, 2L], Requests.Select(static request => request.Sequence).Distinct().Order());
+    }
+
     [Fact]
     public async Task PlainWrite_AtAnOverloadedGroup_FailsAtOnce()
     {
