@@ -42,7 +42,7 @@ internal static class UnusedValues
                 var shown = Suggestion.Shown(name);
                 var remedy = node is null ? $"remove it, or refer to it as '$in.{shown}'"
                     : node.With is null ? $"did you mean '{argument}'? Step '{node.Id.Value}' would run without it"
-                    : $"did you mean '{argument}'? Step '{node.Id.Value}' takes only the arguments under its 'with'";
+                    : $"{(name == argument ? "write it into the step." : $"did you mean '{argument}'?")} Step '{node.Id.Value}' takes only the arguments under its 'with'";
                 findings.Add(FindingCodes.UnusedValue, new Position($"in.{shown}", 1, 1), $"no step uses the value '{shown}'", remedy);
                 return false;
             }

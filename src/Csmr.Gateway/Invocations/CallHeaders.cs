@@ -66,7 +66,7 @@ internal readonly struct CallHeaders
         if (Session is null ? Sequence > 0 && IdempotencyKey is null : Sequence == 0)
         {
             var missing = Session is null ? HeaderNames.Session : HeaderNames.Sequence;
-            reader.Fail(missing, $"{HeaderNames.Session} and {HeaderNames.Sequence} go together: {missing} is missing.");
+            reader.Fail(missing, $"{HeaderNames.Session} and {HeaderNames.Sequence} go together: {missing} is missing.{(Session is null ? $" For a numbered key, add {HeaderNames.IdempotencyKey} instead." : "")}");
         }
         else if (Session is not null && IdempotencyKey is not null)
         {

@@ -62,7 +62,7 @@ internal static class ProblemWriter
         json.WriteString("title"u8, problem.Type.Title);
         json.WriteNumber("status"u8, problem.Type.Status);
         var detail = problem.Detail.Length <= DetailCharsMax ? problem.Detail : $"{problem.Detail[..DetailCharsMax]}…";
-        json.WriteString("detail"u8, OnlyConcernsLastAttempt(context, problem) ? $"{detail} {GatewayRemarks.OnlyLastAttempt}" : detail);
+        json.WriteString("detail"u8, OnlyConcernsLastAttempt(context, problem) ? $"{detail}{(detail is [.., '.' or '?'] ? "" : ".")} {GatewayRemarks.OnlyLastAttempt}" : detail);
         json.WriteString("code"u8, string.IsNullOrEmpty(problem.Code) ? problem.Type.Slug : problem.Code);
         json.WriteString("outcome"u8, GetName(problem.Outcome));
         json.WriteString("requestId"u8, GetId(context, problem));

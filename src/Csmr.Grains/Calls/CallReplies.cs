@@ -215,7 +215,7 @@ internal static class CallReplies
             CallStatus.Expired,
             Certainty.Unknown,
             Superseded,
-            "The request was answered before, and that answer does not hold any more: the session has acknowledged it, its lease is over, or a checkpoint was restored since. "
+            "The request was answered before, and that answer does not hold any more: a later number has acknowledged it, its lease is over, or a checkpoint was restored since. "
             + "Look at what is there now; to have it done again, send a new request."),
         NotExecutedReason.Expired => new Verdict(
             CallStatus.Expired, Certainty.Unknown, "expired", "The request is older than its results are kept, or wants them kept for longer than is allowed."),
