@@ -30,9 +30,11 @@ internal static class ConsoleRoutes
     /// <param name="view">The state of the groups.</param>
     /// <param name="history">What has happened.</param>
     /// <param name="checkpoints">Knows the jobs.</param>
+    /// <param name="moves">Knows the moved keys.</param>
     /// <param name="options">Whether there is an access file.</param>
     /// <param name="clock">The time.</param>
-    public static void Map(IEndpointRouteBuilder routes, Plan plan, IClusterView view, IClusterHistory history, IClusterCheckpoints checkpoints, RestOptions options, TimeProvider clock)
+    public static void Map(
+        IEndpointRouteBuilder routes, Plan plan, IClusterView view, IClusterHistory history, IClusterCheckpoints checkpoints, IKeyMoves moves, RestOptions options, TimeProvider clock)
     {
         // Routes of the host application come first.
         routes.MapRead("/", RedirectAsync).AllowUnauthenticated().WithOrder(int.MaxValue);
@@ -61,7 +63,6 @@ internal static class ConsoleRoutes
             var showsNames = context.Features.Get<CallerIdentity>()?.Principal?.MayAdminister(AdministrationArea.Checkpoints) != false;
             await JsonAnswer.WriteAsync(context, json => ConsoleJson.WriteEvents(json, history.GetEvents(limit), jobs, showsNames));
         });
-        var moves = routes.ServiceProvider.GetRequiredService<IKeyMoves>();
         status.MapRead("/moves", async context =>
         {
             var moved = await moves.ListMovedAsync();

@@ -64,14 +64,15 @@ public static class CsmrRestExtensions
             UpgradeRoutes.Map(app, upgrade);
         }
 
-        MoveRoutes.Map(app, plan, app.Services.GetRequiredService<IKeyMoves>());
-        CheckpointRoutes.Map(app, app.Services.GetRequiredService<IClusterCheckpoints>(), app.Services.GetRequiredService<ICheckpoints>());
+        var (moves, checkpoints) = (app.Services.GetRequiredService<IKeyMoves>(), app.Services.GetRequiredService<IClusterCheckpoints>());
+        MoveRoutes.Map(app, plan, moves);
+        CheckpointRoutes.Map(app, checkpoints, app.Services.GetRequiredService<ICheckpoints>());
         var options = app.Services.GetRequiredService<RestOptions>();
         new ChangeRoutes(plan, invoker, view, app.Services.GetService<AccessControl>(), app.Services.GetService<AuditLog>(), app.Lifetime.ApplicationStopping)
             .Map(app, options, app.Services.GetRequiredService<ILogger<InvocationEndpoint>>());
         if (options.ServesConsole && app.Services.GetService<IClusterHistory>() is { } history)
         {
-            ConsoleRoutes.Map(app, plan, view, history, app.Services.GetRequiredService<IClusterCheckpoints>(), options, app.Services.GetService<TimeProvider>() ?? TimeProvider.System);
+            ConsoleRoutes.Map(app, plan, view, history, checkpoints, moves, options, app.Services.GetService<TimeProvider>() ?? TimeProvider.System);
             if (app.Services.GetService<IServiceReader>() is { } reader)
             {
                 DataRoutes.Map(app, plan, reader, history, options);
