@@ -52,6 +52,9 @@ internal sealed record GroupSetup(int Replicas, int Witnesses)
     /// <returns>The records. Not to be changed.</returns>
     public JournalRecord[][] Formed() => Formations.GetOrAdd(this, static setup => setup.Form());
 
+    /// <summary>Forms each group anew at its next use.</summary>
+    public static void ForgetFormations() => Formations.Clear();
+
     // Nodes with nothing between them: each step's messages arrive at once, until all are formed.
     private JournalRecord[][] Form()
     {

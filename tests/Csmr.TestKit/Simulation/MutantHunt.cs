@@ -20,6 +20,8 @@ public static class MutantHunt
     /// <returns>The first seed that broke something, the invariant's number, and what was seen; null where all held.</returns>
     public static (ulong Seed, string Invariant, string What)? Run(string means, ulong firstSeed, int seedsMax)
     {
+        // A group that was formed under one defect would carry it into the runs of all later ones.
+        GroupSetup.ForgetFormations();
         if (Schedules.Names.Contains(means))
         {
             return Schedules.Run(means) is { } broken ? (0, broken.Id, broken.What) : null;
@@ -49,6 +51,7 @@ public static class MutantHunt
     /// <returns>The hash.</returns>
     public static ulong Trace(string engine, ulong firstSeed, int seeds)
     {
+        GroupSetup.ForgetFormations();
         var run = Engine(engine);
         var hash = 0UL;
         for (var seed = firstSeed; seed < firstSeed + (ulong)seeds; seed++)
