@@ -64,7 +64,7 @@ internal sealed class RestTransport(Gateways gateways, Func<Task<byte[]>> descri
             else
             {
                 // The gateway notices it, and takes nothing more for this call.
-                _ = _abort.CancelAsync();
+                _abort.Cancel();
             }
 
             return isSent;
