@@ -24,6 +24,9 @@ public sealed class EndedKeyTests
         foreach (var ageMsMax in (int[])[0, 60_000])
         {
             await CallAsync("put", """{"key": "otp", "value": 1, "ttlSeconds": 1}""");
+
+            // A replica that lacks the put would answer null too.
+            await cluster.UntilEqualAsync("store", 3);
             await Until.TrueAsync(async () => (await CallAsync("get", """{"key": "otp"}""", ageMsMax)).ValueKind == JsonValueKind.Null, "the end of the key");
             Assert.False((await CallAsync("touch", """{"key": "otp"}""")).GetBoolean());
         }
