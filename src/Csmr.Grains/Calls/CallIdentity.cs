@@ -39,7 +39,6 @@ internal static class CallIdentity
                 {
                     Sequence = request.Sequence,
                     AcknowledgedBelow = request.Sequence,
-                    Retention = retention with { Ms = retention.CrowdedMs },
                     IsBrief = request.ExpiresAtMs == 0,
                 };
             }
