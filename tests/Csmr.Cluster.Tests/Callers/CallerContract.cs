@@ -53,6 +53,9 @@ public abstract partial class CallerContract(string own)
 
     private IJobQueue Jobs => Client.Service<IJobQueue>("api");
 
+    /// <summary>Ends when a call waits for a job. A try that is still on its way can get one after its caller has left.</summary>
+    protected virtual Task UntilWaitingAsync(string queue) => Task.CompletedTask;
+
     [Fact]
     public async Task Values_AreReadAsTheyWereWritten()
     {
@@ -179,7 +182,7 @@ public abstract partial class CallerContract(string own)
         var queue = $"{own}-cancelled";
         using var tired = new CancellationTokenSource();
         var cancelled = Jobs.TakeAsync(queue, options: Patient, cancellationToken: tired.Token);
-        Assert.Null(await Jobs.TakeAsync(queue, cancellationToken: Stop));
+        await UntilWaitingAsync(queue);
         await tired.CancelAsync();
         await Assert.ThrowsAsync<CsmrCanceledException>(() => cancelled);
         var next = Jobs.TakeAsync(queue, options: Patient, cancellationToken: Stop);

@@ -12,6 +12,8 @@ namespace Csmr.Cluster.Tests.Callers;
 public sealed class OrleansCallerTests(ServedCluster shared) : CallerContract("orleans")
 {
     protected override ICsmrCaller Client => shared.Orleans;
+
+    protected override Task UntilWaitingAsync(string queue) => shared.UntilWaitingAsync(queue);
 }
 
 /// <summary>The client over REST keeps the contract.</summary>
@@ -20,6 +22,8 @@ public sealed class OrleansCallerTests(ServedCluster shared) : CallerContract("o
 public sealed class RestCallerTests(ServedCluster shared) : CallerContract("rest")
 {
     protected override ICsmrCaller Client => shared.Rest;
+
+    protected override Task UntilWaitingAsync(string queue) => shared.UntilWaitingAsync(queue);
 }
 
 /// <summary>One cluster with a web server, and both clients.</summary>
@@ -38,6 +42,9 @@ public sealed class ServedCluster : ICollectionFixture<ServedCluster>, IAsyncLif
 
     /// <summary>The address of the gateway.</summary>
     internal Uri Address => _host.Http.BaseAddress!;
+
+    internal Task UntilWaitingAsync(string queue) =>
+        Until.TrueAsync(() => Runner.FindWaiters(new GroupId("jobs"), queue).Length > 0, "the call waits");
 
     public async ValueTask InitializeAsync()
     {
