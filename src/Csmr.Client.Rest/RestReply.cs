@@ -127,9 +127,10 @@ internal static class RestReply
             Steps = ReadSteps(problem),
         };
 
-        // If the only step of a call has expired, this attempt has executed nothing.
+        // Gateways before level 8 do not say it. If the only step of a call has expired, this attempt has executed nothing.
+        var isUnexecuted = problem.TryGetProperty("nothingExecuted", out var said) ? said.GetBoolean() : failure.Steps.Count == 1;
         var groupTimeMs = problem.TryGetProperty("groupTimeMs", out var time) ? time.GetInt64() : 0;
-        return new Attempt(null, failure) { GroupTimeMs = groupTimeMs, MayStampAgain = groupTimeMs > 0 && failure.Steps.Count == 1 };
+        return new Attempt(null, failure) { GroupTimeMs = groupTimeMs, MayStampAgain = groupTimeMs > 0 && isUnexecuted };
     }
 
     private static CallStatus ReadStatus(string slug) => slug switch

@@ -12,10 +12,10 @@ public sealed record InvocationRequest
     public const string HealthOperation = "$health";
 
     /// <summary>
-    /// The <see cref="Session"/> of a call whose <see cref="IdempotencyKey"/> has a <see cref="Sequence"/>. A higher number acknowledges the lower ones. Such a call must not be
-    /// repeated for more than a minute.
+    /// The <see cref="Session"/> of a call whose <see cref="IdempotencyKey"/> has a <see cref="Sequence"/>.
+    /// A higher number acknowledges the lower ones. The call's expiry must be at most an hour after its first attempt.
     /// </summary>
-    public const string NumberedKey = "key";
+    public const string NumberedKey = NumberedKeys.Session;
 
     /// <summary>The operation's name.</summary>
     [Id(0)]

@@ -46,7 +46,9 @@ internal sealed class RetryingCall(RetryingCaller caller, RetryOptions options, 
     private bool WaitsOnce => _call.Options.IdempotencyKey is not null && !IsRead;
 
     /// <summary>The time in which the gateway may still execute a repetition.</summary>
-    private TimeSpan Repeatable => _call.ExpiresAtMs > 0 || !_attempts.MayBeDone || IsRead ? Remaining : Min(Remaining, Minute - caller.Time.GetElapsedTime(_doubtSince));
+    private TimeSpan Repeatable => (_isNamedByCaller && _call.ExpiresAtMs > 0) || !_attempts.MayBeDone || IsRead
+        ? Remaining
+        : Min(Remaining, Minute - caller.Time.GetElapsedTime(_doubtSince));
 
     /// <summary>Sends the call until its outcome is known or its time is over.</summary>
     public async Task<CallResult> RunAsync(CancellationToken cancellationToken)
@@ -90,7 +92,12 @@ internal sealed class RetryingCall(RetryingCaller caller, RetryOptions options, 
             }
 
             var (begun, (given, limit)) = (caller.Time.GetTimestamp(), PlanAttempt());
-            _doubtSince = _attempts.MayBeDone ? _doubtSince : begun;
+            if (!_attempts.MayBeDone)
+            {
+                _doubtSince = begun;
+                _call = _isNamedByCaller ? _call : caller.Keys.Stamp(_call, caller.GroupTimeMs);
+            }
+
             var sent = caller.Transport.Send(_call, given);
             _attempts.Add(sent);
             var ended = await _attempts.WaitAsync(sent, limit, cancellationToken).ConfigureAwait(false);
@@ -188,14 +195,9 @@ internal sealed class RetryingCall(RetryingCaller caller, RetryOptions options, 
     /// <summary>Changes a call that the gateway has turned away for a reason that its caller cannot know. No attempt may have been executed.</summary>
     private bool TryCorrect(in Attempt attempt)
     {
-        if (attempt.GroupTimeMs > 0 && _call.ExpiresAtMs > 0)
+        if (_call.ExpiresAtMs > 0 && TryCorrectExpiry(attempt))
         {
-            caller.GroupTimeMs = attempt.GroupTimeMs;
-            if (attempt.MayStampAgain && !_attempts.MayBeDone && !_hasNewExpiry)
-            {
-                (_hasNewExpiry, _call) = (true, _call with { ExpiresAtMs = GetExpiry() });
-                return true;
-            }
+            return true;
         }
 
         if (_isNamedByCaller || _call.Key is null || attempt.Failure is not { Status: CallStatus.InvalidArgument } refusal)
@@ -215,6 +217,33 @@ internal sealed class RetryingCall(RetryingCaller caller, RetryOptions options, 
         if (refusal.Code == "wait-while" && _call.Options.AgeMax is null)
         {
             _call = _attempts.MayBeDone ? _call : _call with { Key = null, Sequence = 0 };
+            return true;
+        }
+
+        return false;
+    }
+
+    private bool TryCorrectExpiry(in Attempt attempt)
+    {
+        if (attempt.GroupTimeMs > 0)
+        {
+            caller.GroupTimeMs = attempt.GroupTimeMs;
+        }
+
+        if (_attempts.MayBeDone)
+        {
+            return false;
+        }
+
+        if (attempt.MayStampAgain && !_hasNewExpiry)
+        {
+            (_hasNewExpiry, _call) = (true, _call with { ExpiresAtMs = GetExpiry() });
+            return true;
+        }
+
+        if (!_isNamedByCaller && (attempt.MayStampAgain || attempt.Failure!.Argument == "Csmr-Expires-At-Ms"))
+        {
+            caller.Keys.StopStamping();
             return true;
         }
 

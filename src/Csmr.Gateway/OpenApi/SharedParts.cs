@@ -157,6 +157,11 @@ internal static class SharedParts
             ["argument"] = Text("The argument or header that caused the error."),
             ["idempotencyKey"] = Text("The key for repeating the call if the outcome is unknown."),
             ["retryAfterMs"] = new OpenApiSchema { Type = JsonSchemaType.Integer, Format = "int32", Description = "The time to wait before you repeat the call, in milliseconds." },
+            ["nothingExecuted"] = new OpenApiSchema
+            {
+                Type = JsonSchemaType.Boolean,
+                Description = "Whether this try has executed no step. Present if the request had expired.",
+            },
             ["groupTimeMs"] = new OpenApiSchema { Type = JsonSchemaType.Integer, Format = "int64", Description = $"{StatusSchemas.GroupTime} Present if the request had expired." },
             ["groups"] = new OpenApiSchema { Type = JsonSchemaType.Array, Items = Text("A group."), Description = "The groups that are not ready." },
             ["steps"] = new OpenApiSchema { Type = JsonSchemaType.Array, Items = new OpenApiSchemaReference(Step, document), Description = "The result of each step of the operation." },

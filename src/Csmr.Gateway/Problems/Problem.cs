@@ -31,6 +31,9 @@ internal readonly record struct Problem(ProblemType Type, string Detail)
     /// <summary>The group's clock if the call had expired, in milliseconds since 1970-01-01 UTC; otherwise 0.</summary>
     public long GroupTimeMs { get; init; }
 
+    /// <inheritdoc cref="InvocationReply.MayStampAgain"/>
+    public bool MayStampAgain { get; init; }
+
     /// <summary>The steps of an interrupted composite operation.</summary>
     public IReadOnlyList<StepReply>? Steps { get; init; }
 
@@ -62,6 +65,7 @@ internal readonly record struct Problem(ProblemType Type, string Detail)
             },
             Steps = reply.Steps,
             GroupTimeMs = reply.GroupTimeMs,
+            MayStampAgain = reply.MayStampAgain,
             RetryAfterMs = reply.Status is CallStatus.Overloaded or CallStatus.Unavailable ? Math.Max(reply.RetryAfterMs, 1) : 0,
             IdempotencyKey = reply.Certainty == Certainty.Unknown ? request.IdempotencyKey : null,
         };

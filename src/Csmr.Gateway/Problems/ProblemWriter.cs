@@ -77,6 +77,7 @@ internal static class ProblemWriter
         if (problem.GroupTimeMs > 0)
         {
             json.WriteNumber("groupTimeMs"u8, problem.GroupTimeMs);
+            json.WriteBoolean("nothingExecuted"u8, problem.MayStampAgain);
         }
 
         WriteSteps(json, problem);

@@ -91,7 +91,7 @@ internal sealed class AtomicCall(OperationPlan plan, PlanRun run, CallProgress p
         };
         return _request = new CompositeRequest(call.Destinations, command, identity.Retention, call.HasMovedKeys && identity.IsRepeatable ? [.. new StepKeys(plan, call).Keys] : [])
         {
-            IsBrief = identity.IsBrief,
+            BegunAfterMs = identity.BegunAfterMs,
             Tried = command.AllowsTentative ? isFinal => rate.Note(plan.Name, isFinal) : null,
         };
     }

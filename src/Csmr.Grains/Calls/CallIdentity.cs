@@ -39,7 +39,7 @@ internal static class CallIdentity
                 {
                     Sequence = request.Sequence,
                     AcknowledgedBelow = request.Sequence,
-                    IsBrief = request.ExpiresAtMs == 0,
+                    BegunAfterMs = Math.Max(request.ExpiresAtMs - NumberedKeys.LifeMs, 0),
                 };
             }
 

@@ -9,8 +9,8 @@ namespace Csmr.Grains.Groups;
 /// <param name="Keys">The keys that were moved, if previous groups may have executed an earlier try; else none.</param>
 internal sealed record CompositeRequest(IReadOnlyList<GroupId> Groups, Command Command, ResultRetention Retention, IReadOnlyCollection<PlannedKey> Keys)
 {
-    /// <inheritdoc cref="RequestIdentity.IsBrief"/>
-    public bool IsBrief { get; init; }
+    /// <inheritdoc cref="RequestIdentity.BegunAfterMs"/>
+    public long BegunAfterMs { get; init; }
 
     /// <summary>Called when all groups have answered, if they may execute the command tentatively: with whether their tentative answers were final.</summary>
     public Action<bool>? Tried { get; init; }

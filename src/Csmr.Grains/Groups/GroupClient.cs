@@ -106,7 +106,7 @@ internal sealed class GroupClient : IDisposable
             {
                 var packed = Pack(step);
                 if (isOrdered && step.Location.Epoch > 0 && identity.IsRepeatable
-                    && await Previous.FindResultAsync([FindKey(step)], identity.ToCommand(step.Index, packed), identity.IsBrief, deadline, cancellationToken) is { } earlier)
+                    && await Previous.FindResultAsync([FindKey(step)], identity.ToCommand(step.Index, packed), identity.BegunAfterMs, deadline, cancellationToken) is { } earlier)
                 {
                     return earlier;
                 }
@@ -209,7 +209,7 @@ internal sealed class GroupClient : IDisposable
                 return [.. request.Groups.Select(static group => GroupResult.OfUnknownGroup with { Location = KeyLocation.ForUnmoved(group) })];
             }
 
-            if (await Previous.FindResultAsync(request.Keys, request.Command, request.IsBrief, deadline, cancellationToken) is { } earlier)
+            if (await Previous.FindResultAsync(request.Keys, request.Command, request.BegunAfterMs, deadline, cancellationToken) is { } earlier)
             {
                 return [.. request.Groups.Select(_ => earlier)];
             }

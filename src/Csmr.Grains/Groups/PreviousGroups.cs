@@ -21,8 +21,9 @@ internal sealed class PreviousGroups(IReadOnlyDictionary<GroupId, GroupConnectio
     /// <summary>An upper bound of the difference between the times of two groups.</summary>
     private const long ClocksMs = 3_600_000;
 
-    // A previous group keeps results for a day after a move. A call that is repeated for a minute at most needs it only for the first ten minutes.
-    private static readonly long BriefSavesMs = new SessionLimits().RetentionMsMax - 600_000;
+    // A previous group keeps results for a day after a move. It cannot know a call that began after the move.
+    // Ten minutes are left for a client whose clock is ahead.
+    private static readonly long AfterMoveMs = new SessionLimits().RetentionMsMax - 600_000;
 
     private static readonly TimeSpan AskPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan CollectPause = TimeSpan.FromMilliseconds(10);
@@ -30,13 +31,14 @@ internal sealed class PreviousGroups(IReadOnlyDictionary<GroupId, GroupConnectio
     /// <summary>Finds out whether a previous group of some keys has executed a command.</summary>
     /// <param name="keys">The keys of the command.</param>
     /// <param name="command">The command.</param>
-    /// <param name="isBrief">Whether its client repeats it for a minute at most.</param>
+    /// <param name="begunAfterMs">See <see cref="RequestIdentity.BegunAfterMs"/>.</param>
     /// <param name="deadline">When the caller wants an answer (<see cref="Environment.TickCount64"/>).</param>
     /// <param name="cancellationToken">The caller does not wait any more.</param>
     /// <returns>The group's result; null if no previous group has executed the command, and none ever will. If one does not say, the command must not be sent elsewhere.</returns>
-    public async ValueTask<GroupResult?> FindResultAsync(IEnumerable<PlannedKey> keys, Command command, bool isBrief, long deadline, CancellationToken cancellationToken)
+    public async ValueTask<GroupResult?> FindResultAsync(
+        IEnumerable<PlannedKey> keys, Command command, long begunAfterMs, long deadline, CancellationToken cancellationToken)
     {
-        var previous = Find(keys, isBrief);
+        var previous = Find(keys, begunAfterMs);
         var question = previous.Count == 0 ? [] : RequestStatusQuery.For(command).Pack();
         while (previous.Count > 0)
         {
@@ -106,13 +108,15 @@ internal sealed class PreviousGroups(IReadOnlyDictionary<GroupId, GroupConnectio
 
     /// <summary>Finds the groups that may still have results of requests about some keys.</summary>
     /// <param name="keys">The keys.</param>
-    /// <param name="isBrief">Whether only requests of the last minutes count.</param>
+    /// <param name="begunAfterMs">See <see cref="RequestIdentity.BegunAfterMs"/>.</param>
     /// <returns>The groups, each once.</returns>
-    public IReadOnlyList<GroupId> Find(IEnumerable<PlannedKey> keys, bool isBrief = false) =>
+    public IReadOnlyList<GroupId> Find(IEnumerable<PlannedKey> keys, long begunAfterMs = 0) =>
         [.. keys
             .Select(key => locations.FindRange(key.OriginalGroup, key.Key))
             .OfType<KeyRangeLocation>()
-            .SelectMany(stay => stay.PreviousGroups.Where(former => (FindTime(former.Group) ?? FindTime(stay.Group) - ClocksMs ?? 0) <= former.UntilMs - (isBrief ? BriefSavesMs : 0)))
+            .SelectMany(stay => stay.PreviousGroups.Where(former =>
+                (FindTime(former.Group) ?? FindTime(stay.Group) - ClocksMs ?? 0) <= former.UntilMs
+                && (begunAfterMs == 0 || begunAfterMs <= former.UntilMs - AfterMoveMs)))
             .Select(static former => former.Group)
             .Distinct()];
 

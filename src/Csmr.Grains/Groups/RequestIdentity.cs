@@ -13,8 +13,8 @@ namespace Csmr.Grains.Groups;
 internal readonly record struct RequestIdentity(
     SessionId Session, long Sequence, long AcknowledgedBelow, long ExpiresAtMs, ResultRetention Retention, bool IsCallerSession, bool IsRepeatable)
 {
-    /// <summary>Whether the client repeats the call for a minute at most.</summary>
-    public bool IsBrief { get; init; }
+    /// <summary>No attempt of the call was sent before this time of the groups; 0 if the client does not say.</summary>
+    public long BegunAfterMs { get; init; }
 
     /// <summary>The number in the id of the first step. Each try of a call that waits has its own numbers.</summary>
     public int FirstStep { get; init; }

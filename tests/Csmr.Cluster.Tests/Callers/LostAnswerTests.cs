@@ -72,7 +72,7 @@ public sealed class LostAnswerTests(ServedCluster shared)
         var (jobs, direct) = ((isSession ? client.NewSession() : client).Service<IJobQueue>("api"), shared.Orleans.Service<IJobQueue>("api"));
 
         var taking = jobs.TakeAsync(queue, leaseSeconds: 600, Waiting, Stop);
-        await Until.TrueAsync(() => shared.Runner.FindWaiters(new GroupId("jobs"), queue).Length > 0, "the call waits");
+        await shared.UntilWaitingAsync(queue);
         await direct.EnqueueAsync(queue, "first", cancellationToken: Stop);
         await direct.EnqueueAsync(queue, "second", cancellationToken: Stop);
 
@@ -97,6 +97,18 @@ public sealed class LostAnswerTests(ServedCluster shared)
 
         Assert.Single((await Task.WhenAll(takes)).Select(static reply => AnswerTag.Of(reply.Body)).Distinct());
         Assert.Equal(1, (await jobs.TakeAsync("twins", cancellationToken: Stop))!.As<int>());
+    }
+
+    /// <summary>A gateway was frozen with the first attempt, and goes on when the group may have dropped the answer.</summary>
+    [Fact]
+    public async Task Attempt_ThatArrivesAfterItsHour_IsNotExecuted()
+    {
+        var proxy = new FakeProxy { Otherwise = static _ => Task.FromResult(FakeProxy.Failed(CallStatus.Overloaded, Certainty.NotDone)) };
+        await using var client = new CsmrClient(proxy, TimeSpan.FromMinutes(1), TimeProvider.System);
+        client.Caller.GroupTimeMs -= NumberedKeys.LifeMs + 60_000;
+        proxy.Description = "no description";
+        await Assert.ThrowsAsync<CsmrUnavailableException>(() => client.InvokeAsync("add", new { key = "late", amount = 1 }, null, Stop));
+        Assert.Equal(CallStatus.Expired, (await shared.Cluster.Invoker.InvokeAsync(proxy.Requests.Single(), null, Stop)).Status);
     }
 
     /// <summary>A session is the owner of its locks. A numbered key must not be.</summary>

@@ -163,6 +163,53 @@ public abstract class RetryContract
         Assert.Equal(hasExpiry, Requests[0].ExpiresAtMs > DateTimeOffset.UtcNow.AddMinutes(50).ToUnixTimeMilliseconds());
     }
 
+    /// <summary>A frozen gateway may execute an attempt at any later time. The group keeps the answer until the expiry.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task PlainWrite_HasOneExpiry_InAllAttempts(bool isDescribed)
+    {
+        await (isDescribed ? LearnAsync() : Task.CompletedTask);
+        First.Description = Second.Description = isDescribed ? Description : "no description";
+        First.Otherwise = static _ => Task.FromResult(FakeProxy.Failed(CallStatus.OutcomeUnknown, Certainty.Unknown));
+        var before = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds();
+        await Client.InvokeAsync("put");
+        Assert.True(Requests.Length > 1);
+        var expiry = Assert.Single(Requests.Select(static request => request.ExpiresAtMs).Distinct());
+        Assert.InRange(expiry, before, DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds());
+    }
+
+    /// <summary>After the first refusal the client goes by the group's time. If that does not help, it sends no expiry.</summary>
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public async Task PlainWrite_WhoseExpiryDoesNotFit_IsExecutedOnce(int refusals, bool hasExpiry)
+    {
+        await LearnAsync();
+        var groupTimeMs = DateTimeOffset.UtcNow.AddHours(5).ToUnixTimeMilliseconds();
+        var expired = FakeProxy.Failed(CallStatus.Expired, Certainty.Unknown) with { GroupTimeMs = groupTimeMs, MayStampAgain = true };
+        var executed = new List<long>();
+        First.Otherwise = Second.Otherwise = request =>
+        {
+            executed.AddRange(refusals-- > 0 ? [] : [request.ExpiresAtMs]);
+            return Task.FromResult(executed.Count == 0 ? expired : Second.Execute(request));
+        };
+        await Client.InvokeAsync("put");
+        Assert.Equal(hasExpiry, Assert.Single(executed) > groupTimeMs);
+    }
+
+    /// <summary>The gateway refuses an expiry that looks like seconds, or that is more than a day ahead.</summary>
+    [Theory]
+    [InlineData(1970)]
+    [InlineData(2100)]
+    public async Task PlainWrite_OfAClientWhoseClockIsWrongByYears_IsExecuted(int year)
+    {
+        Patient.Caller.GroupTimeMs = new DateTimeOffset(year, 1, 2, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+        First.Otherwise = request => Task.FromResult(Second.Execute(request));
+        await Client.InvokeAsync("put");
+        Assert.Equal(1, Second.Executions);
+    }
+
     private protected abstract (ICsmrCaller Client, RetryingCaller Caller) Connect(TimeSpan tryTimeout);
 
     private Task LearnAsync()

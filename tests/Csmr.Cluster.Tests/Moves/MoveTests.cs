@@ -186,7 +186,10 @@ public sealed class MoveTests
                     return asked.SequenceEqual(groups.Previous.Find([new PlannedKey(store, "k")]));
                 },
                 $"asked are {string.Join(' ', asked)}");
-            Assert.Empty(groups.Previous.Find([new PlannedKey(store, "k")], isBrief: true));
+
+            // The keys left 24 hours ago or earlier. An attempt of that time may come from a gateway that was frozen.
+            Assert.Empty(groups.Previous.Find([new PlannedKey(store, "k")], begunAfterMs: groups[spare].TimeMs));
+            Assert.Equal(asked, groups.Previous.Find([new PlannedKey(store, "k")], begunAfterMs: groups[spare].TimeMs - (28 * hour)));
             if (asked is [var only] && only == gone)
             {
                 // Whoever cannot be asked is named: not the group that has the key now.
