@@ -91,7 +91,7 @@ public sealed class MembershipTests
     [Fact]
     public async Task Message_InTheIdOfAMember_FromAnotherNode_CountsForNothing()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
         await cluster.UntilEveryReplicaFollowsAsync("events");
         var leader = await cluster.LeaderAsync("events");
         var (node, other) = (Plans.Nodes.First(node => node != leader), Plans.Nodes.Last(node => node != leader));
