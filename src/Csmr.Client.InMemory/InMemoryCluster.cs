@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Client.Hosting;
 using Csmr.Composition.Plans;
 
@@ -18,16 +19,14 @@ public sealed class InMemoryCluster : ICsmrCaller, IHealthCaller
 
     private readonly Lock _lock = new();
     private readonly TimeProvider _time;
-    private readonly MachineRoom _machines;
-    private readonly CallBinder _calls;
-    private readonly KeptAnswers _kept;
+    private readonly MemoryGateway _gateway;
     private readonly List<PlannedFailure> _failures = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private InMemoryCluster(Plan plan, TimeProvider? time)
     {
         _time = time ?? TimeProvider.System;
-        (_machines, _calls, _kept) = (new MachineRoom(plan, _time), new CallBinder(plan), new KeptAnswers(_time));
+        _gateway = new MemoryGateway(plan, _time);
     }
 
     /// <summary>
@@ -78,51 +77,85 @@ public sealed class InMemoryCluster : ICsmrCaller, IHealthCaller
 
     /// <inheritdoc/>
     public Task<CallResult> InvokeAsync(string operation, object? arguments = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        InvokeAsync(operation, arguments, options ?? new CallOptions(), SessionId.None, cancellationToken);
+        CallAsync(operation, arguments, options ?? CallOptions.None, session: null, cancellationToken);
 
     /// <inheritdoc/>
     Task<string[]> IHealthCaller.FindGroupsWithoutLeaderAsync(TimeSpan wait, CancellationToken cancellationToken) =>
         IsAvailable ? Task.FromResult<string[]>([]) : throw new CsmrUnavailableException(NoLeader);
 
-    /// <summary>Makes a call.</summary>
-    internal async Task<CallResult> InvokeAsync(string operation, object? arguments, CallOptions options, SessionId session, CancellationToken cancellationToken)
+    internal async Task<CallResult> CallAsync(
+        string operation, object? arguments, CallOptions options, Session? session, CancellationToken cancellationToken)
     {
         ArgumentException.ThrowIfNullOrEmpty(operation);
         var (timeout, json) = (CallOptions.GetTimeout(options, TimeoutDefault), JsonArguments.Write(arguments));
         options.Validate();
-        var begun = _time.GetTimestamp();
-        while (true)
+        var request = new CallRequest(operation, json)
         {
-            if (cancellationToken.IsCancellationRequested)
-            {
-                throw new CsmrCanceledException(Certainty.NotDone, cancellationToken);
-            }
-
-            Execution execution;
-            Task changed;
-            lock (_lock)
-            {
-                (execution, changed) = (Execute(operation, json, options, session), _changed.Task);
-            }
-
-            var left = timeout - _time.GetElapsedTime(begun);
-            if (!execution.IsUnwanted || left <= TimeSpan.Zero)
-            {
-                return execution.Result ?? throw execution.Failure!.ToException();
-            }
-
-            await changed.WaitAsync(left < LookAgain ? left : LookAgain, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Service = options.Service,
+            IdempotencyKey = options.IdempotencyKey,
+            Session = session?.Text,
+            Sequence = session?.Begin() ?? 0,
+            AcknowledgedBelow = session?.AcknowledgedBelow() ?? 0,
+            IsExplained = options.IsExplained,
+            AgeMsMax = options.AgeMax is null ? 0 : int.MaxValue,
+            WaitWhile = options.WaitWhile,
+        };
+        try
+        {
+            return await RepeatAsync(request, Deadline.After(timeout, _time), cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            session?.End(request.Sequence);
         }
     }
 
-    private Execution Execute(string name, byte[] json, CallOptions options, SessionId session)
+    private static CallResult ToResult(in CallReply reply, Exception? fault) => reply.Status == CallStatus.Done
+        ? new CallResult(reply.Body.AsSpan()) { RequestId = reply.RequestId, IsReplayed = reply.IsReplayed, Steps = reply.Steps }
+        : throw new CallFailure
+        {
+            Status = reply.Status,
+            Certainty = reply.Certainty,
+            Code = reply.Code,
+            Message = reply.Message,
+            Argument = reply.Argument,
+            RequestId = reply.RequestId,
+            Steps = reply.Steps,
+            Cause = reply.Status == CallStatus.Fault ? fault : null,
+        }.ToException();
+
+    // A waiting call tries again after each write. It makes no pauses as a server does, because a test's clock may stand still.
+    private async Task<CallResult> RepeatAsync(CallRequest request, Deadline deadline, CancellationToken cancellationToken)
+    {
+        for (var tries = 0; !cancellationToken.IsCancellationRequested;)
+        {
+            Task changed;
+            lock (_lock)
+            {
+                var reply = Execute(request, ref tries);
+                if (!reply.IsUnwanted || deadline.IsOver)
+                {
+                    return ToResult(reply, _gateway.Fault);
+                }
+
+                changed = _changed.Task;
+            }
+
+            await changed.WaitAsync(deadline.Left is var left && left < LookAgain ? left : LookAgain, _time, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        throw new CsmrCanceledException(Certainty.NotDone, cancellationToken);
+    }
+
+    private CallReply Execute(CallRequest request, ref int tries)
     {
         if (!IsAvailable)
         {
             throw new CsmrUnavailableException(NoLeader);
         }
 
-        var planned = _failures.Find(failure => failure.Operation is null || failure.Operation == name);
+        var planned = _failures.Find(failure => failure.Operation is null || failure.Operation == request.Operation);
         if (planned is not null)
         {
             _failures.Remove(planned);
@@ -133,23 +166,15 @@ public sealed class InMemoryCluster : ICsmrCaller, IHealthCaller
             throw planned.Failure;
         }
 
-        var execution = name == ChangeRequest.OperationName ? _machines.ReadChanges(json) : ExecuteOnce(name, json, options, session);
-        if (execution.HasWritten)
+        var reply = _gateway.Execute(request, ref tries, out var mayHaveWritten);
+        if (mayHaveWritten)
         {
             var changed = _changed;
             _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             changed.SetResult();
         }
 
-        return planned is null ? execution : throw planned.Failure;
-    }
-
-    private Execution ExecuteOnce(string name, byte[] json, CallOptions options, SessionId session)
-    {
-        var (operation, arguments, refusal) = _calls.Bind(name, json, options);
-        return refusal is not null ? new Execution { Failure = refusal }
-            : options.IdempotencyKey is { } key && operation!.Access == OperationAccess.Update ? _kept.GetOrAdd(key, name, json, () => _machines.Execute(operation, arguments, options, session))
-            : _machines.Execute(operation!, arguments, options, session);
+        return planned is null ? reply : throw planned.Failure;
     }
 
     /// <summary>A failure that a test has planned.</summary>

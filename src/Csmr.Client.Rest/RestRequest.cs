@@ -18,7 +18,7 @@ internal static class RestRequest
     /// <param name="gateway">The gateway's address, with a slash at its end.</param>
     /// <param name="body">The arguments.</param>
     /// <param name="given">The time within which the gateway answers.</param>
-    public static HttpRequestMessage Create(Call call, Uri gateway, HttpContent body, TimeSpan given)
+    public static HttpRequestMessage Create(ClientCall call, Uri gateway, HttpContent body, TimeSpan given)
     {
         var (operation, options) = (call.Operation, call.Options);
         var path = operation == Transaction && options.Service is null ? "v1/transactions"

@@ -18,7 +18,7 @@ internal sealed class RestTransport(Gateways gateways, Func<Task<byte[]>> descri
     public Task<byte[]> DescribeAsync() => describe();
 
     /// <inheritdoc/>
-    public ISentCall Send(Call call, TimeSpan given)
+    public ISentCall Send(ClientCall call, TimeSpan given)
     {
         // The gateway must answer before the application's HTTP client gives the request up.
         var most = TimeSpan.FromTicks(Math.Max((gateways.RequestMax - RetryOptions.Transit).Ticks, gateways.RequestMax.Ticks / 2));
@@ -31,14 +31,14 @@ internal sealed class RestTransport(Gateways gateways, Func<Task<byte[]>> descri
     {
         private readonly CancellationTokenSource _abort = new();
         private readonly Gateways _gateways;
-        private readonly Call _call;
+        private readonly ClientCall _call;
         private readonly TimeSpan _given;
         private readonly Lock _lock = new();
         private CountedBody? _body;
         private bool _isGivenUp;
         private volatile int _gateway;
 
-        public SentRequest(Gateways gateways, Call call, TimeSpan given)
+        public SentRequest(Gateways gateways, ClientCall call, TimeSpan given)
         {
             (_gateways, _call, _given, _gateway) = (gateways, call, given, gateways.Current);
             Answer = SendAsync();

@@ -117,7 +117,7 @@ public sealed partial class CsmrClient : ICsmrCaller, IClosingCaller, IHealthCal
     /// <inheritdoc/>
     async Task<string[]> IHealthCaller.FindGroupsWithoutLeaderAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
-        var sent = _transport.Send(new Call(InvocationRequest.HealthOperation, JsonArguments.Write(null), CallOptions.None), wait);
+        var sent = _transport.Send(new ClientCall(InvocationRequest.HealthOperation, JsonArguments.Write(null), CallOptions.None), wait);
         await ((Task)sent.Answer).WaitAsync(wait, Caller.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         var attempt = sent.Answer.IsCompleted ? await sent.Answer.ConfigureAwait(false) : Attempt.Lost(new TimeoutException("The time is over."));

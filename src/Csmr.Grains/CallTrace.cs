@@ -26,9 +26,10 @@ public static class CallTrace
     /// <summary>A call at the gateway.</summary>
     /// <param name="plan">The operation.</param>
     /// <param name="caller">The place of an Orleans client's call in its trace; null for other calls.</param>
-    internal static Activity? StartCall(OperationPlan plan, string? caller) => (ActivityContext.TryParse(caller, null, isRemote: true, out var parent)
-        ? Source.StartActivity("csmr.call", ActivityKind.Server, parent)
-        : Source.StartActivity("csmr.call"))?.SetTag("csmr.operation", plan.Name);
+    internal static Activity? StartCall(OperationPlan plan, string? caller) => !IsOn ? null
+        : (ActivityContext.TryParse(caller, null, isRemote: true, out var parent)
+            ? Source.StartActivity("csmr.call", ActivityKind.Server, parent)
+            : Source.StartActivity("csmr.call"))?.SetTag("csmr.operation", plan.Name);
 
     /// <summary>One try of a batch at a leader. The next message to a grain takes the trace along.</summary>
     /// <param name="group">The group.</param>

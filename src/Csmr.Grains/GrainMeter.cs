@@ -50,11 +50,7 @@ public static class GrainMeter
     /// <param name="operation">The operation.</param>
     internal static void ExpectCalls(string operation) => Array.ForEach(Failures, failure => NotServed.Expect(operation, Outcomes[(int)failure]));
 
-    /// <summary>A call has ended.</summary>
-    /// <param name="operation">Its operation.</param>
-    /// <param name="status">Its status.</param>
-    /// <param name="start">When it came: a time stamp of <see cref="Stopwatch"/>.</param>
-    internal static void NoteCall(string operation, CallStatus status, long start)
+    internal static void NoteCall(string operation, CallStatus status, TimeSpan duration)
     {
         var hasFailed = Array.IndexOf(Failures, status) >= 0;
         if (hasFailed)
@@ -62,7 +58,6 @@ public static class GrainMeter
             NotServed.Add(operation, Outcomes[(int)status]);
         }
 
-        var duration = Stopwatch.GetElapsedTime(start);
         CallHistory.OfProcess.Note(hasFailed, duration);
         if (OperationDuration.Enabled)
         {

@@ -15,10 +15,12 @@ public sealed partial class ReferenceTableTests
         ["Csmr.Services"] = ["Csmr.Abstractions"],
         ["Csmr.Storage"] = ["Csmr.Abstractions", "Csmr.Replication"],
         ["Csmr.Client.Core"] = ["Csmr.Abstractions"],
+        ["Csmr.Calls"] = ["Csmr.Abstractions", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Replication"],
         ["Csmr.Client"] = ["Csmr.Abstractions", "Csmr.Client.Core"],
         ["Csmr.Client.Rest"] = ["Csmr.Abstractions", "Csmr.Client.Core"],
-        ["Csmr.Client.InMemory"] = ["Csmr.Abstractions", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Services"],
-        ["Csmr.Grains"] = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Replication"],
+        ["Csmr.Client.InMemory"] =
+            ["Csmr.Abstractions", "Csmr.Calls", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Replication", "Csmr.Services"],
+        ["Csmr.Grains"] = ["Csmr.Abstractions", "Csmr.Calls", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Replication"],
         ["Csmr.Gateway"] = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Grains", "Csmr.Replication"],
         ["Csmr.Server"] =
         [

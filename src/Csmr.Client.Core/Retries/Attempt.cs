@@ -27,7 +27,7 @@ internal readonly record struct Attempt(CallResult? Result, CallFailure? Failure
     public bool LeavesDoubt => Failure is not null && !IsUnwanted && (WasRepeated || (Failure.Certainty == Certainty.Unknown && !MayStampAgain));
 
     /// <summary>No gateway has got the call.</summary>
-    public static Attempt NotSent(Call call, Exception cause) => new(null, new CallFailure
+    public static Attempt NotSent(ClientCall call, Exception cause) => new(null, new CallFailure
     {
         Status = CallStatus.Unavailable,
         Certainty = Certainty.NotDone,

@@ -12,7 +12,7 @@ internal interface ICallTransport
     /// <summary>Sends a call once.</summary>
     /// <param name="call">The call.</param>
     /// <param name="given">The time within which the gateway answers.</param>
-    ISentCall Send(Call call, TimeSpan given);
+    ISentCall Send(ClientCall call, TimeSpan given);
 
     /// <summary>Loads the JSON of <c>GET /v1/operations</c>.</summary>
     Task<byte[]> DescribeAsync();

@@ -21,7 +21,7 @@ internal sealed class KnownCluster(ICallTransport transport, TimeProvider time)
     public bool TakesNumberedKeys => Volatile.Read(ref _known) is { TakesNumberedKeys: true };
 
     /// <summary>Whether a call only reads. Such a call changed nothing, even if its answer is lost. For an operation with several steps, the description decides.</summary>
-    public bool IsRead(Call call) =>
+    public bool IsRead(ClientCall call) =>
         Volatile.Read(ref _known) is { } known && known.Reads.TryGetValue(call.Operation, out var isRead) ? isRead : call.Options.OnlyReads;
 
     /// <summary>Loads the description in the background, once for each connection, because the composition may change while the cluster is down.</summary>

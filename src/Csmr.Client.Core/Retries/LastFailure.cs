@@ -8,7 +8,7 @@ internal static class LastFailure
     /// <param name="last">The failure of its last attempt.</param>
     /// <param name="isDoubtful">Whether an attempt may have changed something.</param>
     /// <param name="isRead">Whether the call only reads.</param>
-    public static CallFailure Judge(Call call, CallFailure last, bool isDoubtful, bool isRead)
+    public static CallFailure Judge(ClientCall call, CallFailure last, bool isDoubtful, bool isRead)
     {
         var hasOwnKey = call is { Session: null, Options.IdempotencyKey: null };
         last = (last.RequestId.Length == 0 || last.IsTransient) && call.Session is { } session ? last with { RequestId = $"{session.Text}-{call.Sequence}" } : last;
@@ -37,7 +37,7 @@ internal static class LastFailure
         };
     }
 
-    private static CallFailure Unknown(Call call, CallFailure last) => last with
+    private static CallFailure Unknown(ClientCall call, CallFailure last) => last with
     {
         Status = CallStatus.OutcomeUnknown,
         Certainty = Certainty.Unknown,

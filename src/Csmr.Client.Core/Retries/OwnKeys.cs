@@ -13,7 +13,7 @@ internal sealed class OwnKeys(KnownCluster cluster)
     private volatile bool _isStamping = true;
 
     /// <summary>Gives a call an identity that no other call has.</summary>
-    public Call Name(Call call)
+    public ClientCall Name(ClientCall call)
     {
         if (!cluster.TakesNumberedKeys)
         {
@@ -28,7 +28,7 @@ internal sealed class OwnKeys(KnownCluster cluster)
     /// Gives a call its expiry. Without one, a frozen gateway could wake up and execute an attempt after the group has dropped the answer.
     /// Many calls with keys of their own get none, because a group has no room to keep all their answers for an hour.
     /// </summary>
-    public Call Stamp(Call call, long groupTimeMs)
+    public ClientCall Stamp(ClientCall call, long groupTimeMs)
     {
         var isStamped = _isStamping && call.Key is not null && (call.Sequence > 0 || !cluster.IsDescribed);
         var expiresAtMs = isStamped ? groupTimeMs + NumberedKeys.LifeMs : 0;
@@ -39,7 +39,7 @@ internal sealed class OwnKeys(KnownCluster cluster)
     public void StopStamping() => _isStamping = false;
 
     /// <summary>The outcome of a call is known, so its answer need not be kept.</summary>
-    public void Free(Call call)
+    public void Free(ClientCall call)
     {
         if (call is { Key: { } key, Sequence: > 0 })
         {

@@ -8,7 +8,7 @@ namespace Csmr.Client;
 /// <param name="options">The times of the attempts.</param>
 /// <param name="call">The call, with the key or session of its caller.</param>
 /// <param name="timeout">The time for all attempts together.</param>
-internal sealed class RetryingCall(RetryingCaller caller, RetryOptions options, Call call, TimeSpan timeout)
+internal sealed class RetryingCall(RetryingCaller caller, RetryOptions options, ClientCall call, TimeSpan timeout)
 {
     // A line of 0.5 Mbit/s carries the arguments within one attempt.
     private const int SlowBytesPerSecond = 64 << 10;
@@ -27,7 +27,7 @@ internal sealed class RetryingCall(RetryingCaller caller, RetryOptions options, 
     private readonly long _startedAt = caller.Time.GetTimestamp();
     private readonly OpenAttempts _attempts = new(caller.Time);
     private readonly bool _isNamedByCaller = call.HasIdentity;
-    private Call _call = call;
+    private ClientCall _call = call;
     private TimeSpan _tryTime = options.TryTimeout + TimeSpan.FromSeconds(call.Arguments.Length / SlowBytesPerSecond);
     private TimeSpan _pause = options.PauseMin;
 

@@ -85,7 +85,8 @@ internal sealed class RetryingCaller
             var timeout = CallOptions.GetTimeout(options, _timeout);
             options ??= CallOptions.None;
             options.Validate();
-            var call = new Call(operation, JsonArguments.Write(arguments), options) { Key = options.IdempotencyKey, Session = session };
+            var call =
+                new ClientCall(operation, JsonArguments.Write(arguments), options) { Key = options.IdempotencyKey, Session = session };
             return new RetryingCall(this, session?.Retries ?? _retries, call, timeout).RunAsync(cancellationToken);
         }
         catch (Exception problem)

@@ -37,14 +37,14 @@ internal sealed class OrleansTransport(Func<long, IProxyGrain> find, IGrainFacto
         First is { IsThere: false } ? throw new IOException(First.Reason) : await find(Volatile.Read(ref _key)).DescribeAsync().ConfigureAwait(false);
 
     /// <inheritdoc/>
-    public ISentCall Send(Call call, TimeSpan given)
+    public ISentCall Send(ClientCall call, TimeSpan given)
     {
         var sent = new SentCall(this, Volatile.Read(ref _key));
         sent.Answer = SendAsync(sent, call, given);
         return sent;
     }
 
-    private static InvocationRequest CreateRequest(Call call, TimeSpan given) => new()
+    private static InvocationRequest CreateRequest(ClientCall call, TimeSpan given) => new()
     {
         Operation = call.Operation,
         Service = call.Options.Service,
@@ -63,7 +63,7 @@ internal sealed class OrleansTransport(Func<long, IProxyGrain> find, IGrainFacto
 
     private static int ToMilliseconds(TimeSpan time) => (int)Math.Clamp(time.TotalMilliseconds, 1, int.MaxValue);
 
-    private async Task<Attempt> SendAsync(SentCall sent, Call call, TimeSpan given)
+    private async Task<Attempt> SendAsync(SentCall sent, ClientCall call, TimeSpan given)
     {
         CallBatcher calls;
         InvocationRequest request;

@@ -123,8 +123,10 @@ internal sealed class ClusterView(
         var grain = grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, group));
 
         // A replica whose digest takes too long is still there.
-        var whole = withDigest ? (await LeaderFinder.AskAsync(grain, DigestTimeout, withDigest: true, cancellationToken)).Status : null;
-        return whole ?? (await LeaderFinder.AskAsync(grain, 2 * options.Value.ProbeTimeout, withDigest: false, cancellationToken)).Status;
+        var whole = withDigest
+            ? (await LeaderFinder.AskAsync(grain, DigestTimeout, TimeProvider.System, withDigest: true, cancellationToken)).Status
+            : null;
+        return whole ?? (await LeaderFinder.AskAsync(grain, 2 * options.Value.ProbeTimeout, TimeProvider.System, withDigest: false, cancellationToken)).Status;
     }
 }
 

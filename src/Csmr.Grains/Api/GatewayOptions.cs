@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Microsoft.Extensions.Options;
 
 namespace Csmr.Grains.Hosting;
@@ -12,7 +13,7 @@ public sealed partial class GatewayOptions
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The longest time that a caller may ask for.</summary>
-    public TimeSpan CallTimeoutMax { get; set; } = TimeSpan.FromSeconds(60);
+    public TimeSpan CallTimeoutMax { get; set; } = CallLimits.Default.TimeoutMax;
 
     /// <summary>How long a starting silo waits for the others to say whether it fits. A later answer counts too.</summary>
     public TimeSpan HandshakeTimeout { get; set; } = TimeSpan.FromSeconds(1);
@@ -45,16 +46,16 @@ public sealed partial class GatewayOptions
     public TimeSpan WatchPeriod { get; set; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long results of calls with a key or a session are kept, if the caller does not say.</summary>
-    public TimeSpan Retention { get; set; } = TimeSpan.FromHours(1);
+    public TimeSpan Retention { get; set; } = CallLimits.Default.Retention;
 
     /// <summary>
     /// The time that is added to a time-out to get the time for which a result is kept: of a call without a key, and of a call with a key if a group holds very many results.
     /// It is more than clocks differ.
     /// </summary>
-    public TimeSpan ExpiryMargin { get; set; } = TimeSpan.FromSeconds(30);
+    public TimeSpan ExpiryMargin { get; set; } = CallLimits.Default.ExpiryMargin;
 
     /// <summary>The most bytes of the arguments of one call.</summary>
-    public int ArgumentsBytesMax { get; set; } = 1 << 20;
+    public int ArgumentsBytesMax { get; set; } = CallLimits.Default.ArgumentsBytesMax;
 
     /// <summary>The most bytes of commands in one batch. A larger single command goes alone.</summary>
     public int BatchBytesMax { get; set; } = 256 << 10;
@@ -74,10 +75,11 @@ public sealed partial class GatewayOptions
     /// <summary>The most bytes of calls that wait for one group.</summary>
     public long WaitingBytesMax { get; set; } = 64 << 20;
 
-    /// <summary>The time that a call has.</summary>
-    /// <param name="wantedMs">The time that its caller wants, in milliseconds; 0 if the caller does not say.</param>
-    /// <returns>The time in milliseconds.</returns>
-    internal int GetTimeoutMs(int wantedMs) => wantedMs > 0 ? Math.Min(wantedMs, CallTimeoutMsMax) : CallTimeoutMs;
+    internal CallLimits Limits => new(ArgumentsBytesMax, CallTimeoutMax, Retention, ExpiryMargin);
+
+    /// <summary>The time that a call has. Its caller wants 0 ms if it does not say.</summary>
+    internal TimeSpan GetTimeout(int wantedMs) =>
+        wantedMs > 0 ? TimeSpan.FromMilliseconds(Math.Min(wantedMs, CallTimeoutMsMax)) : CallTimeout;
 
     /// <summary>The time that a leader has for a batch.</summary>
     /// <param name="bytes">The bytes of the batch, and of all that was sent before it and is not answered.</param>

@@ -7,7 +7,7 @@ namespace Csmr.Grains.Calls;
 /// its own time is over, and would not know whether the call was executed. (Orleans' <c>WaitForMessageToBeQueuedForOutboundTime</c> would delay the stop of each silo, also
 /// of one that no client has called.)
 /// </summary>
-internal sealed class ClientDrain : ILifecycleParticipant<ISiloLifecycle>
+internal sealed class ClientDrain(TimeProvider clock) : ILifecycleParticipant<ISiloLifecycle>
 {
     private static readonly TimeSpan AnswersLeaveWithin = TimeSpan.FromSeconds(1);
 
@@ -32,7 +32,7 @@ internal sealed class ClientDrain : ILifecycleParticipant<ISiloLifecycle>
     {
         if (_hasClients)
         {
-            await Task.Delay(AnswersLeaveWithin, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(AnswersLeaveWithin, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

@@ -5,8 +5,7 @@ using Csmr.Grains.Routing;
 namespace Csmr.Grains.Calls;
 
 /// <summary>Calls of Orleans clients that wait at this silo. Orleans does not tell a silo that a caller has given up or is gone. So clients say it themselves, or the silo asks them. Thread-safe.</summary>
-/// <param name="clients">Reaches them.</param>
-internal sealed class ClientWaits(IGrainFactory clients)
+internal sealed class ClientWaits(IGrainFactory clients, TimeProvider clock)
 {
     // A client that answers later only loses its place among those that wait.
     private static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(1);
@@ -61,7 +60,7 @@ internal sealed class ClientWaits(IGrainFactory clients)
         {
             // Only clients are asked, even if the request names another grain.
             return GrainId.TryParse(name, out var client) && client.IsClient()
-                && await clients.GetGrain<IWaitingCaller>(client).IsWaitingAsync(request.Wait).WaitAsync(AnswerMax);
+                && await clients.GetGrain<IWaitingCaller>(client).IsWaitingAsync(request.Wait).WaitAsync(AnswerMax, clock);
         }
         catch (Exception)
         {

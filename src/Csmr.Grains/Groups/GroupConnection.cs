@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Hosting;
 using Csmr.Replication.Machine;
@@ -12,44 +13,34 @@ internal sealed class GroupConnection
 
     private readonly RequestQueue _commands;
     private readonly RequestQueue _reads;
-    private readonly StaleReads _staleReads;
     private readonly GroupTime _time;
     private readonly GatewayOptions _options;
+    private readonly TimeProvider _clock;
     private volatile bool _isClosed;
 
-    /// <summary>Makes it.</summary>
-    /// <param name="group">The group.</param>
-    /// <param name="leaders">Finds its leader.</param>
-    /// <param name="staleReads">Takes the reads that may see an older state.</param>
-    /// <param name="locations">Learns where keys are that were moved.</param>
-    /// <param name="scheduler">Says when batches may be sent.</param>
-    /// <param name="options">The bounds.</param>
-    /// <param name="clock">Goes on between two answers of the group.</param>
     public GroupConnection(GroupPlan group, LeaderFinder leaders, StaleReads staleReads, KnownLocations locations, BatchScheduler scheduler, GatewayOptions options, TimeProvider clock)
     {
-        (Group, Leaders, _staleReads, _options) = (group, leaders, staleReads, options);
+        (Group, Leaders, StaleReads, _options, _clock) = (group, leaders, staleReads, options, clock);
         _time = new GroupTime(clock);
-        _commands = new RequestQueue(group.Id.Name, leaders, _time, locations, scheduler, options, isRead: false);
-        _reads = new RequestQueue(group.Id.Name, leaders, _time, locations, scheduler, options, isRead: true);
+        _commands = new RequestQueue(group.Id.Name, leaders, _time, locations, scheduler, options, clock, isRead: false);
+        _reads = new RequestQueue(group.Id.Name, leaders, _time, locations, scheduler, options, clock, isRead: true);
     }
 
-    /// <summary>The group.</summary>
     public GroupPlan Group { get; }
 
-    /// <summary>Finds its leader.</summary>
     public LeaderFinder Leaders { get; }
+
+    public StaleReads StaleReads { get; }
 
     /// <summary>The group's time, as this silo computes it, in milliseconds.</summary>
     public long TimeMs => _time.NowMs;
 
-    /// <summary>Sends a command.</summary>
-    /// <param name="command">The command.</param>
-    /// <param name="retention">For how long it may be executed and its result is kept.</param>
-    /// <param name="deadline">When the caller wants an answer.</param>
-    /// <param name="cancellationToken">The caller does not wait any more.</param>
-    /// <param name="tentative">For an atomic call: takes tentative answers, with the position of this group.</param>
-    /// <returns>The request, which completes with its result.</returns>
-    public PendingRequest Send(in Command command, ResultRetention retention, long deadline, CancellationToken cancellationToken, (TentativeReplies Replies, int Group)? tentative = null)
+    public PendingRequest Send(
+        in Command command,
+        ResultRetention retention,
+        Deadline deadline,
+        CancellationToken cancellationToken,
+        (TentativeReplies Replies, int Group)? tentative = null)
     {
         var request = new PendingRequest(command, retention, deadline, cancellationToken) { Tentative = tentative };
         if (command.Invocation.Length > InvocationBytesMax)
@@ -62,22 +53,8 @@ internal sealed class GroupConnection
         return Add(_commands, request);
     }
 
-    /// <summary>Sends a read.</summary>
-    /// <param name="invocation">The packed invocation.</param>
-    /// <param name="deadline">When the caller wants an answer.</param>
-    /// <param name="cancellationToken">The caller does not wait any more.</param>
-    /// <returns>The request, which completes with its result.</returns>
-    public PendingRequest Read(byte[] invocation, long deadline, CancellationToken cancellationToken) =>
+    public PendingRequest Read(byte[] invocation, Deadline deadline, CancellationToken cancellationToken) =>
         Add(_reads, new PendingRequest(new Command { Invocation = invocation }, default, deadline, cancellationToken));
-
-    /// <summary>Sends a read that may see an older state to the replicas.</summary>
-    /// <param name="invocation">The packed invocation.</param>
-    /// <param name="ageMsMax">How old the state may be, in milliseconds.</param>
-    /// <param name="deadline">When the caller wants an answer.</param>
-    /// <param name="cancellationToken">The caller does not wait any more.</param>
-    /// <returns>The result; null if no replica has a state that is new enough. Then the leader has to answer.</returns>
-    public Task<GroupResult?> ReadStaleAsync(byte[] invocation, int ageMsMax, long deadline, CancellationToken cancellationToken) =>
-        _staleReads.ReadAsync(invocation, ageMsMax, deadline, cancellationToken);
 
     /// <summary>Brings messages of another group's outbox into this group's log. It tries once; the sender repeats it.</summary>
     /// <param name="batch">The packed batch.</param>
@@ -93,7 +70,7 @@ internal sealed class GroupConnection
         var isLate = false;
         try
         {
-            var reply = await leader.Grain.ProposeAsync(batch).WaitAsync(sending.Patience, leader.Lost);
+            var reply = await leader.Grain.ProposeAsync(batch).WaitAsync(sending.Patience, _clock, leader.Lost);
             switch (reply.Kind)
             {
                 case GroupReplyKind.Answered:
@@ -150,7 +127,6 @@ internal sealed class GroupConnection
     }
 
     /// <summary>Ends the requests whose time is over or whose callers are gone.</summary>
-    /// <param name="now">The time.</param>
     public void Sweep(long now)
     {
         _commands.Sweep(now);

@@ -3,12 +3,8 @@ using Csmr.Grains.Hosting;
 namespace Csmr.Grains.Groups;
 
 /// <summary>The replica that this silo takes for a group's leader.</summary>
-/// <param name="node">The node that has its disk.</param>
-/// <param name="grain">Its log grain.</param>
-/// <param name="ballot">The ballot that it leads in; null if only another replica has named it.</param>
-/// <param name="options">The timing.</param>
 #pragma warning disable CA1001 // A source without a timer or a wait handle needs no disposal.
-internal sealed class KnownLeader(string node, IPaxosLogGrain grain, string? ballot, GatewayOptions options)
+internal sealed class KnownLeader(string node, IPaxosLogGrain grain, string? ballot, GatewayOptions options, TimeProvider clock)
 #pragma warning restore CA1001
 {
     private const int SlownessMax = 8;
@@ -50,7 +46,7 @@ internal sealed class KnownLeader(string node, IPaxosLogGrain grain, string? bal
     public Sending Begin(int bytes)
     {
         var (sent, slowness) = (Interlocked.Add(ref _sentBytes, bytes), Volatile.Read(ref _slowness));
-        return new Sending(bytes, slowness, Environment.TickCount64, slowness * options.GetTryTimeout(sent));
+        return new Sending(bytes, slowness, clock.GetTimestamp(), slowness * options.GetTryTimeout(sent));
     }
 
     /// <summary>The batch is answered, or its caller waits no longer.</summary>
@@ -64,7 +60,7 @@ internal sealed class KnownLeader(string node, IPaxosLogGrain grain, string? bal
             // Several late answers at once count as one.
             Interlocked.CompareExchange(ref _slowness, Math.Min(2 * sending.Slowness, SlownessMax), sending.Slowness);
         }
-        else if (sending.Slowness > 1 && Environment.TickCount64 - sending.SentAt < options.TryTimeoutMs / 2)
+        else if (sending.Slowness > 1 && clock.GetElapsedTime(sending.SentAt) < options.TryTimeout / 2)
         {
             Volatile.Write(ref _slowness, 1);
         }
@@ -73,7 +69,7 @@ internal sealed class KnownLeader(string node, IPaxosLogGrain grain, string? bal
     /// <summary>A batch on its way to a leader.</summary>
     /// <param name="Bytes">Its size.</param>
     /// <param name="Slowness">How many times the usual time the answer had.</param>
-    /// <param name="SentAt">When it was sent (<see cref="Environment.TickCount64"/>).</param>
+    /// <param name="SentAt">The timestamp of its sending.</param>
     /// <param name="Patience">How long to wait for the answer.</param>
     internal readonly record struct Sending(int Bytes, int Slowness, long SentAt, TimeSpan Patience);
 }

@@ -17,6 +17,7 @@ internal sealed class LeaderFinder
     private readonly GroupPlan _group;
     private readonly SiloMap _silos;
     private readonly GatewayOptions _options;
+    private readonly TimeProvider _clock;
     private readonly TimeSpan _probeTimeout;
     private readonly TimeSpan _pause;
     private volatile KnownLeader? _known;
@@ -32,15 +33,10 @@ internal sealed class LeaderFinder
     private int _losses;
     private Task _round = Task.CompletedTask;
 
-    /// <summary>Makes one.</summary>
-    /// <param name="group">The group.</param>
-    /// <param name="nodes">The nodes that may have a replica of the group, those of its first replicas in front.</param>
-    /// <param name="silos">Where the silos are.</param>
-    /// <param name="grains">Makes references.</param>
-    /// <param name="options">The timing.</param>
-    public LeaderFinder(GroupPlan group, IEnumerable<string> nodes, SiloMap silos, IGrainFactory grains, GatewayOptions options)
+    public LeaderFinder(
+        GroupPlan group, IEnumerable<string> nodes, SiloMap silos, IGrainFactory grains, GatewayOptions options, TimeProvider clock)
     {
-        (_group, _silos, _options) = (group, silos, options);
+        (_group, _silos, _options, _clock) = (group, silos, options, clock);
         _probeTimeout = options.ProbeTimeout;
         _pause = options.ProbePause;
         _candidates = [.. nodes.Select(node => new Candidate(node, grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, group.Id))))];
@@ -104,7 +100,8 @@ internal sealed class LeaderFinder
         var next = hint is null || leader.Ballot is null
             ? null
             : Array.Find(_candidates, candidate => string.Equals(candidate.Node, hint, StringComparison.Ordinal));
-        Rest(leader, next is null || string.Equals(next.Node, leader.Node, StringComparison.Ordinal) ? null : new KnownLeader(next.Node, next.Grain, ballot: null, _options));
+        var isOther = next is not null && next.Node != leader.Node;
+        Rest(leader, isOther ? new KnownLeader(next!.Node, next.Grain, ballot: null, _options, _clock) : null);
     }
 
     /// <summary>Checks whether the known leader still leads, and looks for another one if it does not.</summary>
@@ -118,7 +115,7 @@ internal sealed class LeaderFinder
 
         // Only checks that have ended count: two that run at once see the same silence.
         var misses = known.Misses;
-        var (status, isRefused) = await AskAsync(known.Grain, _probeTimeout);
+        var (status, isRefused) = await AskAsync(known.Grain, _probeTimeout, _clock);
         Note(status);
         if (status is { IsServing: true })
         {
@@ -154,17 +151,13 @@ internal sealed class LeaderFinder
     }
 
     /// <summary>Asks a replica for its status.</summary>
-    /// <param name="grain">Its log grain.</param>
-    /// <param name="timeout">How long to wait.</param>
-    /// <param name="withDigest">Whether a digest is wanted.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
-    /// <returns>The status, null if the replica did not answer; and whether the question came back because no silo has the replica.</returns>
+    /// <returns>No status if it has not answered. <c>IsRefused</c>: its process is gone, and not only slow.</returns>
     public static async Task<(ReplicaStatus? Status, bool IsRefused)> AskAsync(
-        IPaxosLogGrain grain, TimeSpan timeout, bool withDigest = false, CancellationToken cancellationToken = default)
+        IPaxosLogGrain grain, TimeSpan timeout, TimeProvider clock, bool withDigest = false, CancellationToken cancellationToken = default)
     {
         try
         {
-            return (await grain.StatusAsync(withDigest).WaitAsync(timeout, cancellationToken), false);
+            return (await grain.StatusAsync(withDigest).WaitAsync(timeout, clock, cancellationToken), false);
         }
         catch (Exception cause)
         {
@@ -188,7 +181,7 @@ internal sealed class LeaderFinder
 
         try
         {
-            await round.WaitAsync(patience);
+            await round.WaitAsync(patience, _clock);
         }
         catch (TimeoutException)
         {
@@ -202,7 +195,7 @@ internal sealed class LeaderFinder
     // A leader that answers later is taken too, unless a leader was given up meanwhile.
     private async Task AskAllAsync()
     {
-        var pause = Task.Delay(_pause);
+        var pause = Task.Delay(_pause, _clock);
         var asked = _candidates.Where(candidate => _silos.Find(candidate.Node) is not null).Select(TakeIfLeadingAsync);
         await foreach (var answer in Task.WhenEach(asked.Append(pause)))
         {
@@ -216,7 +209,7 @@ internal sealed class LeaderFinder
     private async Task TakeIfLeadingAsync(Candidate candidate)
     {
         var losses = Volatile.Read(ref _losses);
-        var status = (await AskAsync(candidate.Grain, _probeTimeout)).Status;
+        var status = (await AskAsync(candidate.Grain, _probeTimeout, _clock)).Status;
         candidate.Status = status;
         Note(status);
         if (status is { IsServing: true } && losses == Volatile.Read(ref _losses))
@@ -258,7 +251,7 @@ internal sealed class LeaderFinder
             }
 
             former = _former;
-            leader = IsIt(instead) ? instead! : IsIt(former) ? former! : new KnownLeader(node, grain, status.Promised, _options);
+            leader = IsIt(instead) ? instead! : IsIt(former) ? former! : new KnownLeader(node, grain, status.Promised, _options, _clock);
             (leader.Ballot, leader.Misses, leader.ChosenUpTo, leader.TimeMs) = (status.Promised, 0, status.ChosenUpTo, status.TimeMs);
             (_known, _former) = (leader, null);
         }

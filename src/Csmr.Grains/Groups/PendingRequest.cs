@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Csmr.Calls;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Grains.Groups;
@@ -9,9 +10,9 @@ namespace Csmr.Grains.Groups;
 /// </summary>
 /// <param name="command">The command; of a read only the invocation counts.</param>
 /// <param name="retention">For how long after it is first sent it may be executed.</param>
-/// <param name="deadline">When its caller wants an answer (<see cref="Environment.TickCount64"/>).</param>
+/// <param name="deadline">When its caller wants an answer.</param>
 /// <param name="abandoned">Cancelled when the caller does not wait any more.</param>
-internal sealed class PendingRequest(in Command command, ResultRetention retention, long deadline, CancellationToken abandoned)
+internal sealed class PendingRequest(in Command command, ResultRetention retention, Deadline deadline, CancellationToken abandoned)
     : TaskCompletionSource<GroupResult>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
     // A command's other fields take at most this much in a batch.
@@ -52,7 +53,7 @@ internal sealed class PendingRequest(in Command command, ResultRetention retenti
     /// <summary>Whether its time is over, or its caller gone.</summary>
     /// <param name="now">The time.</param>
     /// <returns>Whether it is.</returns>
-    public bool IsOver(long now) => deadline <= now || abandoned.IsCancellationRequested;
+    public bool IsOver(long now) => deadline.IsOverAt(now) || abandoned.IsCancellationRequested;
 
     /// <summary>Gives the command its expiry when it is first sent. Each later try has the same.</summary>
     /// <param name="nowMs">The group's time.</param>

@@ -1,13 +1,9 @@
+using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Grains.Groups;
-
-/// <summary>A key, with the group that the plan leads it to.</summary>
-/// <param name="OriginalGroup">The group.</param>
-/// <param name="Key">The key.</param>
-internal readonly record struct PlannedKey(GroupId OriginalGroup, string Key);
 
 /// <summary>
 /// Asks groups whether they executed a request while they had its keys (P3). A request that may have been sent before goes to its keys' current group only if no previous
@@ -29,16 +25,10 @@ internal sealed class PreviousGroups(IReadOnlyDictionary<GroupId, GroupConnectio
     private static readonly TimeSpan CollectPause = TimeSpan.FromMilliseconds(10);
 
     /// <summary>Finds out whether a previous group of some keys has executed a command.</summary>
-    /// <param name="keys">The keys of the command.</param>
-    /// <param name="command">The command.</param>
-    /// <param name="begunAfterMs">See <see cref="RequestIdentity.BegunAfterMs"/>.</param>
-    /// <param name="deadline">When the caller wants an answer (<see cref="Environment.TickCount64"/>).</param>
-    /// <param name="cancellationToken">The caller does not wait any more.</param>
     /// <returns>The group's result; null if no previous group has executed the command, and none ever will. If one does not say, the command must not be sent elsewhere.</returns>
-    public async ValueTask<GroupResult?> FindResultAsync(
-        IEnumerable<PlannedKey> keys, Command command, long begunAfterMs, long deadline, CancellationToken cancellationToken)
+    public async ValueTask<GroupResult?> FindResultAsync(Call call, IEnumerable<PlannedKey> keys, Command command)
     {
-        var previous = Find(keys, begunAfterMs);
+        var (previous, deadline, cancellationToken) = (Find(keys, call.Identity.BegunAfterMs), call.Deadline, call.Abandoned);
         var question = previous.Count == 0 ? [] : RequestStatusQuery.For(command).Pack();
         while (previous.Count > 0)
         {
@@ -60,7 +50,7 @@ internal sealed class PreviousGroups(IReadOnlyDictionary<GroupId, GroupConnectio
                 return Array.Find(answers, static answer => answer.Kept is not null) is { Kept: not null } over ? over.Result : null;
             }
 
-            if (Environment.TickCount64 >= deadline)
+            if (deadline.IsOver)
             {
                 return new GroupResult(GroupResultKind.Unknown) { Location = answers[0].Result.Location };
             }
@@ -71,20 +61,12 @@ internal sealed class PreviousGroups(IReadOnlyDictionary<GroupId, GroupConnectio
         return null;
     }
 
-    /// <summary>
-    /// Collects the results of a command for several groups that was executed while some of its keys were elsewhere. Each result is at the group that had the keys then:
-    /// their current group, or a previous one.
-    /// </summary>
-    /// <param name="request">The command, with its current groups and keys.</param>
-    /// <param name="findOpen">Gives, for each step without a result, a read that finds its key: the group to ask, and the packed read.</param>
-    /// <param name="take">Takes the result of one group; true when no result is missing.</param>
-    /// <param name="deadline">When the caller wants an answer (<see cref="Environment.TickCount64"/>).</param>
-    /// <param name="cancellationToken">The caller does not wait any more.</param>
-    /// <returns>Whether all results are there; false when the time is over.</returns>
+    /// <summary>Each result is at the group that had the keys then: their current group, or a previous one.</summary>
+    /// <inheritdoc cref="IGroups.CollectAsync"/>
     public async Task<bool> CollectAsync(
-        CompositeRequest request, Func<IEnumerable<(GroupId Group, byte[] Read)>> findOpen, Func<GroupResult, bool> take, long deadline, CancellationToken cancellationToken)
+        Call call, CompositeRequest request, Func<IEnumerable<(GroupId Group, byte[] Read)>> findOpen, Func<GroupResult, bool> take)
     {
-        var question = RequestStatusQuery.For(request.Command).Pack();
+        var (question, deadline, cancellationToken) = (RequestStatusQuery.For(request.Command).Pack(), call.Deadline, call.Abandoned);
         while (true)
         {
             // The connections learn where the keys are from the answers.
@@ -97,7 +79,7 @@ internal sealed class PreviousGroups(IReadOnlyDictionary<GroupId, GroupConnectio
                 isComplete |= answer.Kept is not null && take(answer.Result);
             }
 
-            if (isComplete || Environment.TickCount64 >= deadline)
+            if (isComplete || deadline.IsOver)
             {
                 return isComplete;
             }
@@ -120,7 +102,7 @@ internal sealed class PreviousGroups(IReadOnlyDictionary<GroupId, GroupConnectio
             .Select(static former => former.Group)
             .Distinct()];
 
-    private async Task<Answer> AskAsync(GroupId group, byte[] question, long deadline, CancellationToken cancellationToken)
+    private async Task<Answer> AskAsync(GroupId group, byte[] question, Deadline deadline, CancellationToken cancellationToken)
     {
         // A group that this silo's manifest does not have cannot be asked. It may know the command all the same.
         var result = groups.TryGetValue(group, out var connection) ? await connection.Read(question, deadline, cancellationToken).Task : GroupResult.OfUnknownGroup;

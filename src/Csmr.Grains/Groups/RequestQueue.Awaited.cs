@@ -45,7 +45,7 @@ internal sealed partial class RequestQueue
             try
             {
                 var ids = CommandBatch.PackIds(requests.Select(static request => request.Command.Id));
-                var reply = await leader.Grain.AwaitAsync(ids).WaitAsync(_tryTimeout, leader.Lost);
+                var reply = await leader.Grain.AwaitAsync(ids).WaitAsync(_tryTimeout, clock, leader.Lost);
                 if (reply.Kind != GroupReplyKind.Answered)
                 {
                     break;

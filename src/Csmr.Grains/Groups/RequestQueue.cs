@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Csmr.Calls;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Silos;
 using Csmr.Replication.Machine;
@@ -9,15 +9,15 @@ namespace Csmr.Grains.Groups;
 /// The commands, or the reads, of this silo for one group. The queue sends one batch at a time, or a few small or slow ones. Requests that come meanwhile gather for the next
 /// batch (<see cref="BatchScheduler"/>). A batch that fails is sent again, until the time of its requests is over. The queue is bounded: it refuses what does not fit.
 /// </summary>
-/// <param name="group">The group's name.</param>
-/// <param name="leaders">Finds the group's leader.</param>
-/// <param name="time">Learns the group's time.</param>
-/// <param name="locations">Learns where keys are that were moved.</param>
-/// <param name="scheduler">Says when a batch may be sent.</param>
-/// <param name="options">The bounds.</param>
-/// <param name="isRead">Whether the requests are reads. A read changes nothing, so none can be left uncertain.</param>
 internal sealed partial class RequestQueue(
-    string group, LeaderFinder leaders, GroupTime time, KnownLocations locations, BatchScheduler scheduler, GatewayOptions options, bool isRead)
+    string group,
+    LeaderFinder leaders,
+    GroupTime time,
+    KnownLocations locations,
+    BatchScheduler scheduler,
+    GatewayOptions options,
+    TimeProvider clock,
+    bool isRead)
 {
     // Requests gather for at most this time after the last batch was sent.
     private static readonly TimeSpan GatherMax = TimeSpan.FromMilliseconds(5);
@@ -84,8 +84,8 @@ internal sealed partial class RequestQueue(
         {
             foreach (var batch in _sent)
             {
-                isSilent |= now - batch.AskedAt > options.SilenceMs;
-                if (Stopwatch.GetElapsedTime(batch.BegunAt) > AwaitedMax)
+                isSilent |= batch.AskedAt < now && clock.GetElapsedTime(batch.AskedAt) > options.SilenceMax;
+                if (clock.GetElapsedTime(batch.BegunAt) > AwaitedMax)
                 {
                     slowRequests += batch.TakeAwaited();
                 }
@@ -156,7 +156,7 @@ internal sealed partial class RequestQueue(
     private bool MaySend() =>
         _waiting.Count >= options.BatchCommandsMax
         || _waitingBytes >= options.BatchBytesMax
-        || Stopwatch.GetElapsedTime(_sentAt) >= GatherMax
+        || clock.GetElapsedTime(_sentAt) >= GatherMax
         || scheduler.MayBegin(this, _waiting.Count);
 
     private bool TryFill(SentBatch batch, bool isFirst)
@@ -191,7 +191,7 @@ internal sealed partial class RequestQueue(
             }
             else
             {
-                batch.BegunAt = _sentAt = Stopwatch.GetTimestamp();
+                batch.BegunAt = _sentAt = clock.GetTimestamp();
                 batch.SetAwaited(requests.Count);
                 scheduler.Begin(requests.Count);
             }
@@ -211,7 +211,7 @@ internal sealed partial class RequestQueue(
         }
 
         // The sweep may be late, as after a pause of the whole process. By now the group may have forgotten that another gateway had the request executed.
-        var now = Environment.TickCount64;
+        var now = clock.GetTimestamp();
         foreach (var request in requests)
         {
             if (request.IsOver(now))
@@ -232,10 +232,10 @@ internal sealed partial class RequestQueue(
         {
             var packed = Pack(batch);
             using var span = !CallTrace.IsOn ? null : CallTrace.StartTry(group, requests.Select(static request => request.Trace), isRead);
-            batch.AskedAt = Environment.TickCount64;
+            batch.AskedAt = clock.GetTimestamp();
             sending = leader.Begin(packed.Length);
             var asked = isRead ? leader.Grain.ReadAsync(packed) : leader.Grain.ProposeAsync(packed);
-            var reply = await asked.WaitAsync(sending.Patience, leader.Lost);
+            var reply = await asked.WaitAsync(sending.Patience, clock, leader.Lost);
             batch.AskedAt = long.MaxValue;
             leader.End(sending, isLate: false);
             sending = default;
@@ -273,7 +273,7 @@ internal sealed partial class RequestQueue(
             case GroupReplyKind.Overloaded:
                 MarkReturned(requests, isCertain: true);
                 requests.ForEach(static request => RefuseIfCertain(request));
-                await Task.Delay(OverloadPause);
+                await Task.Delay(OverloadPause, clock);
                 break;
             default:
                 MarkReturned(requests, isCertain: false);

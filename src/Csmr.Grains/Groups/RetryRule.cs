@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Grains.Administration.Checkpoints;
 
 namespace Csmr.Grains.Groups;
@@ -18,8 +19,9 @@ internal enum RequestKind : byte
 /// </summary>
 internal static class RetryRule
 {
-    // A move of keys takes some milliseconds.
-    private static readonly TimeSpan MovePause = TimeSpan.FromMilliseconds(10);
+    /// <summary>A move of keys takes some milliseconds.</summary>
+    public static readonly TimeSpan MovePause = TimeSpan.FromMilliseconds(10);
+
     private static readonly TimeSpan OverloadPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan JobPause = TimeSpan.FromMilliseconds(100);
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Grains.Groups;
@@ -15,10 +14,10 @@ internal sealed class SentBatch(RequestQueue queue)
     /// <summary>The requests that have no answer yet.</summary>
     public List<PendingRequest> Requests { get; } = [];
 
-    /// <summary>When the queue filled it (<see cref="Stopwatch.GetTimestamp"/>).</summary>
+    /// <summary>The timestamp at which the queue filled it.</summary>
     public long BegunAt { get; set; }
 
-    /// <summary>When the leader was asked (<see cref="Environment.TickCount64"/>); far ahead while no answer is awaited.</summary>
+    /// <summary>The timestamp at which the leader was asked; far ahead while no answer is awaited.</summary>
     public long AskedAt { get; set; }
 
     /// <summary>The commands to pack.</summary>

@@ -1,21 +1,20 @@
+using System.Runtime.CompilerServices;
+using Csmr.Calls;
 using Csmr.Grains.Hosting;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Grains.Groups;
 
 /// <summary>The reads that one replica answers from its own state. The queue sends one batch at a time; reads that come meanwhile gather for the next one, within the bounds of a <see cref="RequestQueue"/>.</summary>
-/// <param name="node">The replica's node.</param>
-/// <param name="replica">Its log grain.</param>
-/// <param name="options">The timing and bounds.</param>
-internal sealed class StaleReadQueue(string node, IPaxosLogGrain replica, GatewayOptions options)
+internal sealed class StaleReadQueue(string node, IPaxosLogGrain replica, GatewayOptions options, TimeProvider clock)
 {
     // A replica that has not answered, or does not exist, is asked again after this time.
-    private const int RestMs = 1_000;
+    private static readonly TimeSpan Rest = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
     private readonly Queue<Read> _waiting = new();
     private long _waitingBytes;
-    private long _restsUntil;
+    private volatile StrongBox<Deadline>? _restEnd;
     private bool _isSending;
 
     /// <summary>The replica's node.</summary>
@@ -25,7 +24,7 @@ internal sealed class StaleReadQueue(string node, IPaxosLogGrain replica, Gatewa
     public int Waiting => _waiting.Count;
 
     /// <summary>Whether the replica did not answer a moment ago.</summary>
-    public bool IsResting => Environment.TickCount64 < Volatile.Read(ref _restsUntil);
+    public bool IsResting => _restEnd is { Value.IsOver: false };
 
     /// <summary>Sends a read.</summary>
     /// <param name="invocation">The packed invocation.</param>
@@ -109,7 +108,8 @@ internal sealed class StaleReadQueue(string node, IPaxosLogGrain replica, Gatewa
         {
             var writer = new WireWriter();
             CommandBatch.WriteReads([.. batch.Select(static read => (ReadOnlyMemory<byte>)read.Invocation)], writer);
-            var reply = await replica.ReadStaleAsync(writer.ToArray(), batch.Max(static read => read.AgeMsMax)).WaitAsync(options.ProbeTimeout);
+            var reply = await replica.ReadStaleAsync(writer.ToArray(), batch.Max(static read => read.AgeMsMax))
+                .WaitAsync(options.ProbeTimeout, clock);
             if (reply.Kind == GroupReplyKind.Answered)
             {
                 return (CommandBatch.ReadReplies(reply.Replies, batch.Count), reply.AgeMs);
@@ -125,7 +125,7 @@ internal sealed class StaleReadQueue(string node, IPaxosLogGrain replica, Gatewa
             GrainMeter.TriesFailed.Add();
         }
 
-        Volatile.Write(ref _restsUntil, Environment.TickCount64 + RestMs);
+        _restEnd = new(Deadline.After(Rest, clock));
         return default;
     }
 

@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Silos;
 
@@ -7,25 +8,19 @@ namespace Csmr.Grains.Groups;
 /// The reads of this silo that any replica of one group may answer, from a state that is not too old. While they are few, one replica answers them all, because three small
 /// batches cost more than one. Silos choose different replicas. If many reads wait, the other replicas get their share.
 /// </summary>
-/// <param name="group">The group.</param>
-/// <param name="nodes">The nodes that may have a replica of it.</param>
-/// <param name="silos">Where the silos are.</param>
-/// <param name="grains">Makes references.</param>
-/// <param name="options">The timing and bounds.</param>
-internal sealed class StaleReads(GroupId group, IEnumerable<string> nodes, SiloMap silos, IGrainFactory grains, GatewayOptions options)
+internal sealed class StaleReads(
+    GroupId group, IEnumerable<string> nodes, SiloMap silos, IGrainFactory grains, GatewayOptions options, TimeProvider clock)
 {
     private const int ManyReads = 64;
 
-    private readonly StaleReadQueue[] _lines = [.. nodes.Select(node => new StaleReadQueue(node, grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, group)), options))];
+    private readonly StaleReadQueue[] _lines =
+        [.. nodes.Select(node => new StaleReadQueue(node, grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, group)), options, clock))];
+
     private readonly int _home = Random.Shared.Next(short.MaxValue);
 
     /// <summary>Asks one replica after the other.</summary>
-    /// <param name="invocation">The packed invocation.</param>
-    /// <param name="ageMsMax">How old the state may be, in milliseconds.</param>
-    /// <param name="deadline">When the caller wants an answer (<see cref="Environment.TickCount64"/>).</param>
-    /// <param name="cancellationToken">The caller does not wait any more.</param>
     /// <returns>The result; null if no replica has a state that is new enough, or the read meets pending operations over several groups.</returns>
-    public async Task<GroupResult?> ReadAsync(byte[] invocation, int ageMsMax, long deadline, CancellationToken cancellationToken)
+    public async Task<GroupResult?> ReadAsync(Call call, byte[] invocation)
     {
         var first = First();
         for (var i = 0; i < _lines.Length; i++)
@@ -38,8 +33,7 @@ internal sealed class StaleReads(GroupId group, IEnumerable<string> nodes, SiloM
 
             try
             {
-                var patience = TimeSpan.FromMilliseconds(Math.Max(0, deadline - Environment.TickCount64));
-                if (await line.ReadAsync(invocation, ageMsMax).WaitAsync(patience, cancellationToken) is { } answer)
+                if (await line.ReadAsync(invocation, call.AgeMsMax).WaitAsync(call.Deadline.Left, clock, call.Abandoned) is { } answer)
                 {
                     return answer;
                 }

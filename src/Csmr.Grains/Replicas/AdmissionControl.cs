@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Replication.Machine;
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Csmr.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Replication.Machine;
 
@@ -75,15 +76,14 @@ internal sealed class DueSender(
             return false;
         }
 
-        var sequence = _session.Begin(out var acknowledgedBelow);
+        var identity = _session.Begin(default);
         try
         {
-            var identity = new RequestIdentity(_session.Id, sequence, acknowledgedBelow, ExpiresAtMs: 0, Retention, IsCallerSession: false, IsRepeatable: false);
             return (await send(identity.ToCommand(0, invocation), Retention, Limit)).Outcome is { IsDone: true, IsNegative: false };
         }
         finally
         {
-            _session.End(sequence);
+            _session.End(identity.Sequence);
             _inFlight.TryRemove(name, out _);
         }
     }

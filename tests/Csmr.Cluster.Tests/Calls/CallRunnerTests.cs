@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Reflection;
 using System.Text;
+using Csmr.Calls;
 using Csmr.Client;
 using Csmr.Grains;
 using Csmr.Grains.Calls;

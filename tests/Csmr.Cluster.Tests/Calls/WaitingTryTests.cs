@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Calls;
 using Csmr.Grains.Groups;
@@ -15,17 +16,17 @@ public sealed class WaitingTryTests
     [InlineData("queue", "take", true)]
     [InlineData("kv", "cas", false)]
     [InlineData("kv", "get", false)]
-    public void Caller_StandsInRow_WhereAllWantTheSame(string machine, string operation, bool standsInRow)
+    public void Caller_IsInFairQueue_WhereAllWantTheSame(string machine, string operation, bool isInFairQueue)
     {
         var definition = ShippedMachines.Catalog.Find(machine)!.Definition.Find(operation)!;
         var invocation = new Invocation(definition, new Value[definition.Parameters.Count]);
         var step = new StepCall(0, null!, KeyLocation.ForUnmoved(new GroupId("g")), invocation);
-        var attempt = new WaitingTry(deadline: 0, number: 0);
+        var attempt = new WaitingTry(waitWhile: "none");
         attempt.Note(step, new GroupResult(GroupResultKind.Answered) { Slot = new Slot(1), IsOrdered = true });
-        Assert.Equal(standsInRow, attempt.StandsInRow);
+        Assert.Equal(isInFairQueue, attempt.IsInFairQueue);
 
         // What others of its steps have touched, they may not want.
         attempt.Note(step, new GroupResult(GroupResultKind.Answered) { Slot = new Slot(2), IsOrdered = true });
-        Assert.False(attempt.StandsInRow);
+        Assert.False(attempt.IsInFairQueue);
     }
 }

@@ -138,7 +138,8 @@ public sealed class ConnectedClientTests(HealthyCluster healthy) : IClassFixture
 
         // Without a leader the gateway waits as long as it may.
         await Task.WhenAll(Plans.Nodes[1..].Select(cluster.KillSiloAsync));
-        var sent = client.Caller.Transport.Send(new Call("put", """{"key": "a", "value": 2}"""u8.ToArray(), new CallOptions()), TimeSpan.FromMinutes(1));
+        var sent = client.Caller.Transport.Send(
+            new ClientCall("put", """{"key": "a", "value": 2}"""u8.ToArray(), new CallOptions()), TimeSpan.FromMinutes(1));
         var read = client.InvokeAsync("get", new { key = "a" }, new CallOptions { Timeout = TimeSpan.FromMinutes(10) });
         await cluster.KillSiloAsync("gateway");
         Assert.Equal(Certainty.Unknown, (await sent.Answer.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken)).Failure!.Certainty);

@@ -60,7 +60,7 @@ public sealed class ConnectionWatchTests : IDisposable
         await Until.TrueAsync(() => _watch.HasOnlyEnded, "the end is seen");
         var transport = new OrleansTransport(static _ => new FakeProxy(), references: null, _watch);
 
-        var attempt = await transport.Send(new Call("put", "{}"u8.ToArray(), new CallOptions()), TimeSpan.FromMinutes(1)).Answer;
+        var attempt = await transport.Send(new ClientCall("put", "{}"u8.ToArray(), new CallOptions()), TimeSpan.FromMinutes(1)).Answer;
         Assert.Equal((false, Certainty.NotDone), (attempt.IsSent, attempt.Failure!.Certainty));
         removal.SetResult();
         await closing;

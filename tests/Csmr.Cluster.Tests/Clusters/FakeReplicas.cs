@@ -58,7 +58,7 @@ internal static class FakeReplicas
         var grains = DispatchProxy.Create<IGrainFactory, Grains>();
         ((Grains)grains).ByNode = nodes.Zip(replicas).ToDictionary(static pair => pair.First, static pair => pair.Second, StringComparer.Ordinal);
         var services = new ServiceCollection().AddSingleton<IClusterMembershipService>(new Silos(nodes)).BuildServiceProvider();
-        return new LeaderFinder(Plans.Store().Groups[0], nodes, new SiloMap(services), grains, options);
+        return new LeaderFinder(Plans.Store().Groups[0], nodes, new SiloMap(services), grains, options, TimeProvider.System);
     }
 
     /// <summary>A client of the groups of a plan, each with one replica at the first node.</summary>

@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Grains.Groups;
 
 namespace Csmr.Cluster.Tests.Groups;

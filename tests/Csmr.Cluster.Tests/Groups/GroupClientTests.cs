@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains;
 using Csmr.Grains.Groups;
@@ -102,14 +103,18 @@ public sealed class GroupClientTests : IDisposable
     private Task<GroupResult[]> SendToAllAsync(Action onBuild)
     {
         var sequence = 0;
-        return _groups.SendToAllAsync(
-            () =>
-            {
-                onBuild();
-                return new CompositeRequest([Events, Kv], CommandOf(++sequence), Kept, []);
-            },
-            Environment.TickCount64 + 30_000,
-            TestContext.Current.CancellationToken);
+        var operation = Plans.Store().Operations[0];
+        var call = new Call(
+            operation, new PlanRun(operation, new Value[operation.Parameters.Count]), isExplained: false, TimeProvider.System)
+        {
+            Identity = default,
+            Deadline = Deadline.After(TimeSpan.FromSeconds(30), TimeProvider.System),
+        };
+        return _groups.SendToAllAsync(call, () =>
+        {
+            onBuild();
+            return new CompositeRequest([Events, Kv], CommandOf(++sequence), Kept, []);
+        });
     }
 
     /// <summary>Leads its group, and replies by a script; with "executed" when that is over.</summary>

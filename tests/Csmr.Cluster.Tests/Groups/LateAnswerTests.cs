@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Csmr.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Routing;
@@ -81,7 +82,8 @@ public sealed class LateAnswerTests
     [Fact]
     public void Leader_HasMuchToDoOrIsLate_AnswersHaveMoreTime()
     {
-        var leader = new KnownLeader("n1", new BusyLeader(), "3.0", new GatewayOptions { TryTimeoutMs = 1000, TryBytesPerMs = 10 });
+        var leader = new KnownLeader(
+            "n1", new BusyLeader(), "3.0", new GatewayOptions { TryTimeoutMs = 1000, TryBytesPerMs = 10 }, TimeProvider.System);
         var large = leader.Begin(50_000);
         var small = leader.Begin(0);
         Assert.Equal((TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(6)), (large.Patience, small.Patience));
@@ -102,15 +104,27 @@ public sealed class LateAnswerTests
     }
 
     private static RequestQueue QueueTo(LeaderFinder leaders, bool isRead = false) =>
-        new("g", leaders, new GroupTime(TimeProvider.System), new KnownLocations(), new BatchScheduler(), Options, isRead);
+        new(
+            "g",
+            leaders,
+            new GroupTime(TimeProvider.System),
+            new KnownLocations(),
+            new BatchScheduler(),
+            Options,
+            TimeProvider.System,
+            isRead);
 
     private static PendingRequest NewRequest(int bytes) =>
-        new(new Command { Invocation = new byte[bytes] }, new ResultRetention(1000, 1000), Environment.TickCount64 + (long)Limit.TotalMilliseconds, CancellationToken.None);
+        new(
+            new Command { Invocation = new byte[bytes] },
+            new ResultRetention(1000, 1000),
+            Deadline.After(Limit, TimeProvider.System),
+            CancellationToken.None);
 
     private static Task UntilAsync(RequestQueue queue, Func<bool> condition) => Until.TrueAsync(
         () =>
         {
-            queue.Sweep(Environment.TickCount64);
+            queue.Sweep(TimeProvider.System.GetTimestamp());
             return condition();
         },
         "the queue has come so far",

@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Routing;
@@ -24,7 +25,7 @@ public sealed class RequestQueueTests
             while (leader.Reads < calls && Environment.TickCount64 < until)
             {
                 await Task.Delay(1, TestContext.Current.CancellationToken); // pause: between two sweeps, as the gateway's
-                queue.Sweep(Environment.TickCount64);
+                queue.Sweep(TimeProvider.System.GetTimestamp());
             }
         }
 
@@ -71,7 +72,7 @@ public sealed class RequestQueueTests
             _ = queue.AddAsync(NewRequest());
 
             // The queue itself is not swept: what lets its call go is that those of the other group do not count any more.
-            await ArriveAsync(other, 2, () => silentLane.Sweep(Environment.TickCount64));
+            await ArriveAsync(other, 2, () => silentLane.Sweep(TimeProvider.System.GetTimestamp()));
         }
     }
 
@@ -121,7 +122,8 @@ public sealed class RequestQueueTests
     public async Task Add_TheCallsTimeIsOver_ItIsNotSentAnyMore()
     {
         var leader = new SilentLeader();
-        var call = new PendingRequest(new Command { Invocation = new byte[8] }, new ResultRetention(1000, 1000), Environment.TickCount64 - 1, CancellationToken.None);
+        var call = new PendingRequest(
+            new Command { Invocation = new byte[8] }, new ResultRetention(1000, 1000), deadline: default, CancellationToken.None);
         var answer = await QueueTo(leader, new BatchScheduler(), isRead: false).AddAsync(call).WaitAsync(Limit, TestContext.Current.CancellationToken);
         Assert.Equal((GroupResultKind.NotExecuted, NotExecutedReason.Unavailable, false), (answer.Kind, answer.Reason, call.MayHaveRun));
         Assert.Empty(leader.ExpiriesMs);
@@ -155,10 +157,18 @@ public sealed class RequestQueueTests
     }
 
     private static RequestQueue QueueTo(IPaxosLogGrain leader, BatchScheduler scheduler, bool isRead = true) =>
-        new("g", FakeReplicas.FinderOf(new GatewayOptions(), leader), new GroupTime(TimeProvider.System), new KnownLocations(), scheduler, new GatewayOptions { TryTimeoutMs = 120_000, FlightsMax = 64 }, isRead);
+        new(
+            "g",
+            FakeReplicas.FinderOf(new GatewayOptions(), leader),
+            new GroupTime(TimeProvider.System),
+            new KnownLocations(),
+            scheduler,
+            new GatewayOptions { TryTimeoutMs = 120_000, FlightsMax = 64 },
+            TimeProvider.System,
+            isRead);
 
     private static PendingRequest NewRequest(ResultRetention retention = default) =>
-        new(new Command { Invocation = new byte[8] }, retention, Environment.TickCount64 + (long)Limit.TotalMilliseconds, CancellationToken.None);
+        new(new Command { Invocation = new byte[8] }, retention, Deadline.After(Limit, TimeProvider.System), CancellationToken.None);
 
     /// <summary>Leads, takes reads, and answers none; commands it answers.</summary>
     private sealed class SilentLeader : FakeReplica

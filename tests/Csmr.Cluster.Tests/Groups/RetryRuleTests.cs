@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Grains.Administration.Checkpoints;
 using Csmr.Grains.Groups;
 

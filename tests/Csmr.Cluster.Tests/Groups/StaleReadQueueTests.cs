@@ -1,4 +1,5 @@
 using System.Reflection;
+using Csmr.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
 using Csmr.Replication.Machine;
@@ -69,7 +70,8 @@ public sealed class StaleReadQueueTests
     {
         var grain = DispatchProxy.Create<IPaxosLogGrain, Proxy>();
         ((Proxy)(object)grain).Replica = replica;
-        return new StaleReadQueue("n1", grain, new GatewayOptions { ProbeTimeoutMs = patienceMs, WaitingBytesMax = WaitingBytesMax });
+        var options = new GatewayOptions { ProbeTimeoutMs = patienceMs, WaitingBytesMax = WaitingBytesMax };
+        return new StaleReadQueue("n1", grain, options, TimeProvider.System);
     }
 
     /// <summary>Answers when the test says so.</summary>

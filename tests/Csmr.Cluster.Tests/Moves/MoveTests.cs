@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
+using Csmr.Calls;
 using Csmr.Client;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Cluster.Tests.UseCases;

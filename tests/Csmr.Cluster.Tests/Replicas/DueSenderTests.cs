@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Csmr.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas;
 

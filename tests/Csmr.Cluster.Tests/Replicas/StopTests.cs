@@ -59,7 +59,8 @@ public sealed class StopTests(HealthyCluster healthy) : IClassFixture<HealthyClu
             Gateways = [new IPEndPoint(IPAddress.Loopback, cluster.NodeOf("gateway").Settings.GatewayPort)],
         });
         await Task.WhenAll(Plans.Nodes[1..].Select(cluster.KillSiloAsync));
-        var call = client.Caller.Transport.Send(new Call("put", """{"key": "a", "value": 1}"""u8.ToArray(), new CallOptions()), TimeSpan.FromMinutes(1));
+        var call = client.Caller.Transport.Send(
+            new ClientCall("put", """{"key": "a", "value": 1}"""u8.ToArray(), new CallOptions()), TimeSpan.FromMinutes(1));
         await arrived.Task.WaitAsync(TimeSpan.FromMinutes(1));
         await (isOrdered ? cluster.StopSiloAsync("gateway") : cluster.KillSiloAsync("gateway"));
         if (isOrdered)

@@ -16,7 +16,8 @@ internal sealed class BuildContext : AssemblyLoadContext, IDisposable
     private const string ImplicitUsings = "global using System; global using System.Collections.Generic; global using System.IO; global using System.Linq;";
 
     private static readonly string Folder = Repository.At("tests", "Csmr.Simulation.Tests", "Released");
-    private static readonly string[] Rooms = ["Csmr.Abstractions", "Csmr.Composition", "Csmr.Grains", "Csmr.Replication", "Csmr.Services"];
+    private static readonly string[] Rooms =
+        ["Csmr.Abstractions", "Csmr.Calls", "Csmr.Composition", "Csmr.Grains", "Csmr.Replication", "Csmr.Services"];
 
     private static readonly Dictionary<ReleasedFiles, Lazy<BuildContext>> Releases = ReleasedFiles.All.ToDictionary(
         static files => files,

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Replication.Machine;

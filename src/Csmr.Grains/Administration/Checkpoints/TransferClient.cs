@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
 using Csmr.Grains.Groups;

@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Administration.Checkpoints;

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Csmr.Calls;
 using Csmr.Changes;
 using Csmr.Client;
 using Csmr.Composition.Plans;
@@ -14,7 +15,7 @@ namespace Csmr.Grains.Calls.Changes;
 internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck levels, TimeProvider clock)
 {
     // The answer must reach the client within the call's time.
-    private const int AnswerMs = 500;
+    private static readonly TimeSpan AnswerTime = TimeSpan.FromMilliseconds(500);
 
     // A page takes some MiB on its way from a leader, and thousands of clients may ask for one at the same moment.
     private const int PagesAtOnceMax = 8;
@@ -25,30 +26,29 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
     private readonly FrozenDictionary<GroupId, GroupFeed> _feeds =
         plan.Groups.Where(static group => group.IsFollowed).ToFrozenDictionary(static group => group.Id, group => new GroupFeed(group.Id, groups, clock));
 
-    /// <summary>Answers a request.</summary>
-    /// <param name="arguments">The arguments of <see cref="ChangeRequest.Entry"/>.</param>
-    /// <param name="timeoutMs">The call's time.</param>
-    /// <param name="cancellationToken">The caller does not wait any more.</param>
-    public async Task<InvocationReply> RunAsync(byte[] arguments, int timeoutMs, CancellationToken cancellationToken)
+    public async Task<InvocationReply> RunAsync(byte[] arguments, TimeSpan timeout, CancellationToken cancellationToken)
     {
         if (!ChangeRequest.TryRead(plan, arguments, out var request, out var problem) || Follower.Create(request.Store.Groups, request.Prefix, request.After) is not { } follower)
         {
             problem ??= ChangeRequest.NoId;
-            return CallReplies.InvalidArgument(problem.Code, problem.Argument, problem.Message);
+            return CallReplies.InvalidArgument(problem.Code, problem.Argument, problem.Message).ToInvocationReply();
         }
 
-        var (store, deadline) = (request.Store, Environment.TickCount64 + timeoutMs);
-        var waitMs = Math.Min((int)request.Wait.TotalMilliseconds, timeoutMs - AnswerMs);
-        var failure = await levels.RefuseAsync("changes", store.Groups, Levels.StreamsChanges, deadline, cancellationToken)
-            ?? await (waitMs > 0 ? WaitAsync(follower, store, waitMs, deadline, cancellationToken) : ReadAsync(follower, store, mayLag: false, deadline, cancellationToken));
-        return failure ?? new InvocationReply { Status = CallStatus.Done, Certainty = Certainty.Done, Body = follower.Finish() };
+        var (store, deadline) = (request.Store, Deadline.After(timeout, clock));
+        var wait = request.Wait < timeout - AnswerTime ? request.Wait : timeout - AnswerTime;
+        var failure = await levels.RefuseBelowAsync(Levels.StreamsChanges, "changes", store.Groups, deadline, cancellationToken)
+            ?? await (wait > TimeSpan.Zero
+                ? WaitAsync(follower, store, wait, deadline, cancellationToken)
+                : ReadAsync(follower, store, mayLag: false, deadline, cancellationToken));
+        return (failure ?? new CallReply(CallStatus.Done, Certainty.Done) { Body = follower.Finish() }).ToInvocationReply();
     }
 
-    private async Task<InvocationReply?> WaitAsync(Follower follower, FollowedStore store, int waitMs, long deadline, CancellationToken cancellationToken)
+    private async Task<CallReply?> WaitAsync(
+        Follower follower, FollowedStore store, TimeSpan time, Deadline deadline, CancellationToken cancellationToken)
     {
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, groups.Stopping);
-        over.CancelAfter(waitMs);
-        var ended = Task.Delay(Timeout.Infinite, over.Token);
+        using var timeout = new CancellationTokenSource(time, clock);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, groups.Stopping, timeout.Token);
+        var ended = Task.Delay(Timeout.InfiniteTimeSpan, clock, over.Token);
         do
         {
             PrefixWait[] waits = [.. store.Groups.Select(group => _feeds[group].BeginWait(follower.Prefix))];
@@ -86,7 +86,8 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
 
     /// <summary>Gives the follower one page of each group.</summary>
     /// <returns>The failure; null if all groups have answered.</returns>
-    private async Task<InvocationReply?> ReadAsync(Follower follower, FollowedStore store, bool mayLag, long deadline, CancellationToken cancellationToken)
+    private async Task<CallReply?> ReadAsync(
+        Follower follower, FollowedStore store, bool mayLag, Deadline deadline, CancellationToken cancellationToken)
     {
         var (turns, hasTurn) = (_turns[store.Name], false);
         try
@@ -97,7 +98,7 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
                 var page = mayLag ? _feeds[group].Read(query) : null;
                 if (page is null)
                 {
-                    hasTurn = hasTurn || await turns.WaitAsync((int)Math.Max(deadline - Environment.TickCount64, 0), cancellationToken);
+                    hasTurn = hasTurn || await turns.WaitAsync(deadline.Left, cancellationToken);
                     var result = hasTurn ? await groups.AskAsync(group, query.Pack(), deadline, cancellationToken) : GroupResult.NotExecuted(NotExecutedReason.Unavailable);
                     if (result.Outcome is not { IsDone: true } answer)
                     {

@@ -11,7 +11,7 @@ internal sealed class ChangeReader(ChangeCalls changes, GatewayOptions options, 
 
     /// <inheritdoc/>
     public Task<InvocationReply> ReadAsync(InvocationRequest request, CancellationToken cancellationToken) =>
-        changes.RunAsync(request.Arguments, options.GetTimeoutMs(request.TimeoutMs), cancellationToken);
+        changes.RunAsync(request.Arguments, options.GetTimeout(request.TimeoutMs), cancellationToken);
 
     /// <inheritdoc/>
     public void Dispose() => Interlocked.Exchange(ref _freePlace, null)?.Invoke();

@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Changes;
 using Csmr.Grains.Groups;
 using Csmr.Replication.Machine;
@@ -90,7 +91,7 @@ internal sealed class GroupFeed(GroupId group, GroupClient groups, TimeProvider 
         while (GoesOn(out var after))
         {
             var query = new ChangeQuery(after, "", null, ChangeQuery.LimitMax);
-            var answer = (await groups.AskAsync(group, query.Pack(), Environment.TickCount64 + ReadMs, CancellationToken.None)).Outcome;
+            var answer = (await groups.AskAsync(group, query.Pack(), Deadline.After(TimeSpan.FromMilliseconds(ReadMs), clock), CancellationToken.None)).Outcome;
             var page = answer is { IsDone: true } ? ChangePage.Read(answer.Fields[0].AsJson()) : null;
             _isCutOff = answer is null;
             if (answer is null)

@@ -38,7 +38,8 @@ internal static class GroupDiscovery
         var pause = PauseMin;
         while (!local.IsStopping)
         {
-            var answers = await Task.WhenAll(replicas.Select(static async other => (await LeaderFinder.AskAsync(other, AnswerLimit)).Status));
+            var answers = await Task.WhenAll(
+                replicas.Select(static async other => (await LeaderFinder.AskAsync(other, AnswerLimit, TimeProvider.System)).Status));
             if (answers.Where(static answer => answer is { Role: "leader" or "follower" or "candidate" or "pre-candidate" or "learner" }).MaxBy(static member => member!.Configuration) is { } member)
             {
                 awaits([]);

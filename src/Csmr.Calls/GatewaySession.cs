@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 
-namespace Csmr.Grains.Groups;
+namespace Csmr.Calls;
 
 /// <summary>
 /// This silo's own session, for calls without an idempotency key and without a session. Each call has a sequence number. Answered calls are acknowledged, so that groups do not
@@ -25,15 +25,12 @@ internal sealed class GatewaySession
     /// <returns>Whether it is.</returns>
     public static bool IsOne(SessionId session) => session.High >> 32 == Mark;
 
-    /// <summary>Begins a call.</summary>
-    /// <param name="acknowledgedBelow">All calls below this number have ended.</param>
-    /// <returns>Its sequence number.</returns>
-    public long Begin(out long acknowledgedBelow)
+    /// <summary>Begins a call: gives its identity the next number of this session.</summary>
+    public RequestIdentity Begin(in RequestIdentity identity)
     {
         lock (_lock)
         {
-            acknowledgedBelow = _first;
-            return _next++;
+            return identity with { Session = Id, Sequence = _next++, AcknowledgedBelow = _first };
         }
     }
 

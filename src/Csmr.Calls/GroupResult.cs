@@ -1,8 +1,7 @@
-using System.Diagnostics;
 using Csmr.Composition.Plans;
 using Csmr.Replication.Machine;
 
-namespace Csmr.Grains.Groups;
+namespace Csmr.Calls;
 
 /// <summary>What became of a request to a group.</summary>
 internal enum GroupResultKind : byte
@@ -79,7 +78,7 @@ internal readonly record struct GroupResult(GroupResultKind Kind)
     /// <summary>For a read that may see an older state: how old the state was at most, in milliseconds.</summary>
     public long AgeMs { get; init; }
 
-    /// <summary>For a group of an atomic call: when its answer was here (<see cref="Stopwatch.GetTimestamp"/>); else 0.</summary>
+    /// <summary>For a group of an atomic call: the timestamp of its answer; else 0.</summary>
     public long AnsweredAt { get; init; }
 
     /// <summary>If the request has expired: the group's time, in milliseconds.</summary>

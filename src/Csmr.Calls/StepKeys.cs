@@ -1,9 +1,8 @@
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
-using Csmr.Grains.Groups;
 using Csmr.Replication.Keys;
 
-namespace Csmr.Grains.Calls;
+namespace Csmr.Calls;
 
 /// <summary>The keys of the steps of a composite call.</summary>
 /// <param name="plan">The operation.</param>

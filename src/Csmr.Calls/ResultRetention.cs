@@ -1,4 +1,4 @@
-namespace Csmr.Grains.Groups;
+namespace Csmr.Calls;
 
 /// <summary>
 /// For how long a command may be executed after it is first sent, and its result is kept, by the group's time. A group has room for a limited number of results. If it holds

@@ -1,6 +1,6 @@
 using Csmr.Replication.Machine;
 
-namespace Csmr.Grains.Groups;
+namespace Csmr.Calls;
 
 /// <summary>The identity of a call: the same in every try of it. Each step of the call is one request with an id of its own.</summary>
 /// <param name="Session">The session.</param>

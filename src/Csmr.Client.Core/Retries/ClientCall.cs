@@ -4,7 +4,7 @@ namespace Csmr.Client;
 /// <param name="Operation">The operation.</param>
 /// <param name="Arguments">A JSON object as UTF-8 text.</param>
 /// <param name="Options">The caller's options.</param>
-internal sealed record Call(string Operation, byte[] Arguments, CallOptions Options)
+internal sealed record ClientCall(string Operation, byte[] Arguments, CallOptions Options)
 {
     /// <summary>The caller's idempotency key, or one of the client.</summary>
     public string? Key { get; init; }

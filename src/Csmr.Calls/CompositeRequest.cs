@@ -1,6 +1,9 @@
 using Csmr.Replication.Machine;
 
-namespace Csmr.Grains.Groups;
+namespace Csmr.Calls;
+
+/// <summary>A key, with the group that the plan leads it to.</summary>
+internal readonly record struct PlannedKey(GroupId OriginalGroup, string Key);
 
 /// <summary>One command for several groups.</summary>
 /// <param name="Groups">The groups, in order of their names.</param>
@@ -9,9 +12,6 @@ namespace Csmr.Grains.Groups;
 /// <param name="Keys">The keys that were moved, if previous groups may have executed an earlier try; else none.</param>
 internal sealed record CompositeRequest(IReadOnlyList<GroupId> Groups, Command Command, ResultRetention Retention, IReadOnlyCollection<PlannedKey> Keys)
 {
-    /// <inheritdoc cref="RequestIdentity.BegunAfterMs"/>
-    public long BegunAfterMs { get; init; }
-
     /// <summary>Called when all groups have answered, if they may execute the command tentatively: with whether their tentative answers were final.</summary>
     public Action<bool>? Tried { get; init; }
 }

@@ -1,11 +1,10 @@
 using System.Security.Cryptography;
 using System.Text;
 using Csmr.Client;
-using Csmr.Grains.Groups;
-using Csmr.Grains.Hosting;
+using Csmr.Composition.Plans;
 using Csmr.Replication.Machine;
 
-namespace Csmr.Grains.Calls;
+namespace Csmr.Calls;
 
 /// <summary>Makes the identity of a call from the idempotency key or session that its client gives.</summary>
 internal static class CallIdentity
@@ -13,26 +12,37 @@ internal static class CallIdentity
     private const int KeyCharsMax = CallOptions.KeyCharsMax;
     private const int KeptOfSessionMax = 200_000;
 
-    /// <summary>Makes the identity of a call from its idempotency key or its session.</summary>
-    /// <param name="request">The call.</param>
-    /// <param name="caller">The owner of the key; null if the gateway does not tell callers apart.</param>
-    /// <param name="options">How long results are kept.</param>
-    /// <param name="identity">The identity; default if the call has neither key nor session.</param>
     /// <returns>Null, or the flaw of the key or session: the argument's name and a sentence.</returns>
-    public static (string Argument, string Message)? TryMake(InvocationRequest request, string? caller, GatewayOptions options, out RequestIdentity identity)
+    public static (string Argument, string Message)? TryMake(
+        in CallRequest request, OperationPlan operation, CallLimits limits, out RequestIdentity identity)
+    {
+        var flaw = TryRead(request, request.ExpiresAtMs > 0 ? default : limits.RepeatableRetention, out identity);
+        var isUpdate = operation.Access == OperationAccess.Update;
+        if (!identity.IsRepeatable || !isUpdate || (request.WaitWhile is not null && operation.ChangesNothing))
+        {
+            // A read has an id of its own. If a group had to order it, its answer would be kept under the key, and a repetition could get
+            // an older answer than other clients have by then.
+            var expiresAtMs = isUpdate ? request.ExpiresAtMs : 0;
+            var retention = expiresAtMs > 0 ? default : limits.GetOwnRetention(request.Timeout);
+            identity = new RequestIdentity { ExpiresAtMs = expiresAtMs, Retention = retention };
+        }
+
+        return flaw;
+    }
+
+    private static (string Argument, string Message)? TryRead(
+        in CallRequest request, ResultRetention retention, out RequestIdentity identity)
     {
         identity = default;
-
-        // If a group is full, a result still outlives every try that is under way. A try at another gateway may wait for a leader far longer than this one.
-        var retention = request.ExpiresAtMs > 0 ? default : new ResultRetention(options.RetentionMs, Math.Min(options.RetentionMs, options.CallTimeoutMsMax + options.ExpiryMarginMs));
         if (request.IdempotencyKey is { } key)
         {
-            if (request.Session is not (null or InvocationRequest.NumberedKey) || key.Length is 0 or > KeyCharsMax)
+            if (request.Session is not (null or NumberedKeys.Session) || key.Length is 0 or > KeyCharsMax)
             {
                 return ("idempotency-key", $"An idempotency key has 1 to {KeyCharsMax} characters and goes without a session.");
             }
 
-            identity = new RequestIdentity(ComputeSession(caller, key), 1, 0, request.ExpiresAtMs, retention, IsCallerSession: false, IsRepeatable: true);
+            var id = ComputeSession(request.Caller, key);
+            identity = new RequestIdentity(id, 1, 0, request.ExpiresAtMs, retention, IsCallerSession: false, IsRepeatable: true);
             if (request.Session is not null)
             {
                 identity = identity with
@@ -68,7 +78,8 @@ internal static class CallIdentity
 
         // A client that never acknowledges results would fill the table of the group for all others.
         var acknowledgedBelow = Math.Max(request.AcknowledgedBelow, request.Sequence - KeptOfSessionMax);
-        identity = new RequestIdentity(session, request.Sequence, acknowledgedBelow, request.ExpiresAtMs, retention, IsCallerSession: true, IsRepeatable: true);
+        identity = new RequestIdentity(
+            session, request.Sequence, acknowledgedBelow, request.ExpiresAtMs, retention, IsCallerSession: true, IsRepeatable: true);
         return null;
     }
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Csmr.Grains.Groups;
+namespace Csmr.Calls;
 
 /// <summary>
 /// Decides which atomic calls may be executed tentatively (M7). If the calls of an operation mostly meet others, as when all of them append to one log, the groups would save and put

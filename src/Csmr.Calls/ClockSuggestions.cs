@@ -1,4 +1,4 @@
-namespace Csmr.Grains.Groups;
+namespace Csmr.Calls;
 
 /// <summary>
 /// Suggests the logical clock at which all groups of an atomic call should propose it (M6). Only speed depends on it, so gateways need not agree. They go by the times of the

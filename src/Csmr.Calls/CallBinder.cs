@@ -1,0 +1,90 @@
+using System.Collections.Frozen;
+using System.Diagnostics.CodeAnalysis;
+using Csmr.Composition.Compiling;
+using Csmr.Composition.Json;
+using Csmr.Composition.Plans;
+
+namespace Csmr.Calls;
+
+/// <summary>Makes a <see cref="Call"/> of a request, or says why the request is refused. Thread-safe.</summary>
+internal sealed class CallBinder(Plan plan, IKeyLocations? locations, CallLimits limits, TimeProvider clock)
+{
+    private readonly FrozenDictionary<string, OperationPlan> _operations =
+        plan.Operations.ToFrozenDictionary(static operation => operation.Name, StringComparer.Ordinal);
+
+    private readonly TransactionCompiler? _transactions = plan.AllowsTransactions ? new TransactionCompiler(plan) : null;
+
+    /// <summary>Finds the operation of a request. A transaction is compiled into one.</summary>
+    public bool TryFind(in CallRequest request, [NotNullWhen(true)] out OperationPlan? operation, out CallReply refusal)
+    {
+        (operation, refusal) = (null, default);
+        if (_transactions is null || request is not { Operation: TransactionCompiler.OperationName, Service: null })
+        {
+            if (_operations.TryGetValue(request.Operation, out operation) && (request.Service ?? operation.Service) == operation.Service)
+            {
+                return true;
+            }
+
+            refusal = CallReplies.UnknownOperation(plan, request.Service, request.Operation);
+        }
+        else if (request.Arguments.Length > TransactionCompiler.BytesMax)
+        {
+            refusal = CallReplies.TooLarge(TransactionCompiler.BytesMax);
+        }
+        else if (_transactions.TryCompile(request.Arguments, out operation, out var problem))
+        {
+            return true;
+        }
+        else
+        {
+            refusal = CallReplies.InvalidArgument(problem.Code, problem.Argument, problem.Message);
+        }
+
+        return false;
+    }
+
+    /// <summary>Binds the arguments, and gives the call its identity and its deadline.</summary>
+    public bool TryBind(
+        OperationPlan operation, in CallRequest request, CancellationToken gone, [NotNullWhen(true)] out Call? call, out CallReply refusal)
+    {
+        // A transaction has its values in its steps.
+        var json = operation.Name == TransactionCompiler.OperationName ? [] : request.Arguments;
+        (call, refusal) = (null, default);
+        if (operation.RemovedReason is { } reason)
+        {
+            refusal = CallReplies.RemovedOperation(operation.Name, reason);
+        }
+        else if (json.Length > limits.ArgumentsBytesMax)
+        {
+            refusal = CallReplies.TooLarge(limits.ArgumentsBytesMax);
+        }
+        else if (!ArgumentBinder.TryBind(operation.Parameters, json, out var arguments, out var problem))
+        {
+            refusal = CallReplies.InvalidArgument(problem.Code, problem.Argument, problem.Message);
+        }
+        else if (CallIdentity.TryMake(request, operation, limits, out var identity) is { } flaw)
+        {
+            refusal = CallReplies.InvalidArgument("request-id", flaw.Argument, flaw.Message);
+        }
+        else if (request.AgeMsMax != 0 && operation.Access == OperationAccess.Update)
+        {
+            refusal = CallReplies.UpdateWithAge(operation.Name);
+        }
+        else if (request is { AgeMsMax: not 0, WaitWhile: not null })
+        {
+            refusal = CallReplies.WaitWithAge();
+        }
+        else
+        {
+            call = new Call(operation, new PlanRun(operation, arguments, locations), request.IsExplained, clock)
+            {
+                Identity = identity,
+                AgeMsMax = request.AgeMsMax,
+                Deadline = Deadline.After(request.Timeout, clock),
+                Abandoned = gone,
+            };
+        }
+
+        return call is not null;
+    }
+}

@@ -1,0 +1,88 @@
+using Csmr.Client;
+using Csmr.Composition.Explaining;
+using Csmr.Composition.Json;
+using Csmr.Composition.Plans;
+using Csmr.Composition.Programs;
+
+namespace Csmr.Calls;
+
+/// <summary>Describes the steps of a call for its caller.</summary>
+internal static class StepReplies
+{
+    private const int TextCharsMax = 500;
+
+    /// <summary>Makes one entry for each step, but none for items of a list that the client has not given.</summary>
+    /// <param name="call">The call.</param>
+    /// <param name="rest">The state of steps that the run has not reached.</param>
+    /// <param name="sent">The state of a step that was sent and not answered.</param>
+    public static StepReply[] Of(Call call, string rest = "not-reached", string sent = "unknown")
+    {
+        var replies = new StepReply[call.Plan.Steps.Count];
+        var count = 0;
+        for (var i = 0; i < replies.Length; i++)
+        {
+            var trace = call.Run.GetTrace(i);
+            if (call.Plan.Steps[i].Item > 0 && trace.State == StepState.Skipped && !call.Run.Call.PlanSteps.Contains(i))
+            {
+                continue;
+            }
+
+            var state = trace.State switch
+            {
+                StepState.Skipped => "skipped",
+                StepState.Done => "done",
+                StepState.Refused => "refused",
+                StepState.Faulted => "fault",
+                StepState.Undone => "undone",
+                StepState.Sent => sent,
+                _ => trace.EndedBy is null ? rest : "not-reached",
+            };
+            replies[count++] = call.IsExplained
+                ? Explain(call, i, trace, state)
+                : new StepReply { Step = trace.Step, Group = trace.Group?.Name ?? "", Slot = call.GetSlot(i), State = state };
+        }
+
+        return count == replies.Length ? replies : replies[..count];
+    }
+
+    /// <summary>The sentence of a refusal or fault. Groups do not know how the manifest writes the condition of a step.</summary>
+    public static string MessageOf(OperationPlan plan, StepPlan? step, Outcome failed) =>
+        step?.Require is { } condition && failed.Code == ProgramRun.NotMet
+            ? $"Step '{step.Id}' does not meet its condition {Shorten(ExpressionText.Of(condition, plan))}."
+            : failed.Message;
+
+    private static StepReply Explain(Call call, int index, in StepTrace trace, string state)
+    {
+        var step = call.Plan.Steps[index];
+        var answer = WireWriter.Begin();
+        if (trace.Outcome is { IsDone: true } outcome)
+        {
+            OutcomeJson.Write(step.Operation.Fields, outcome, answer);
+        }
+
+        return new StepReply
+        {
+            Step = trace.Step,
+            Group = trace.Group?.Name ?? "",
+            Slot = call.GetSlot(index),
+            State = state,
+            AnsweredAfterMs = trace.Outcome is null ? 0 : call.GetAnsweredAfterMs(index),
+            Call = $"{step.Service}.{step.Operation.Name}",
+            Answer = answer.Finish(),
+            Code = trace.Outcome is { IsDone: false } failed ? failed.Code : "",
+            Detail = trace switch
+            {
+                { Outcome.IsDone: false } => MessageOf(call.Plan, step, trace.Outcome!),
+                { State: StepState.Undone } => $"Taken back, because step '{call.Run.Ending?.Id}' ended the operation.",
+                { State: StepState.Skipped } => $"The condition does not hold: {Shorten(ExpressionText.Of(step.When!, call.Plan))}",
+                { EndedBy: { } cause } => $"Step '{cause}' ended the operation.",
+                _ => "",
+            },
+        };
+    }
+
+    // The conditions of a transaction contain the caller's values, which can be large.
+    private static string Shorten(string text) => text.Length <= TextCharsMax
+        ? text
+        : $"{text[..(char.IsHighSurrogate(text[TextCharsMax - 1]) ? TextCharsMax - 1 : TextCharsMax)]}…";
+}

@@ -1,0 +1,61 @@
+using System.Runtime.CompilerServices;
+
+namespace Csmr.Calls;
+
+/// <summary>Has the steps of a call executed by their groups, and makes the answer. Thread-safe.</summary>
+internal sealed class StepRunner(IGroups groups)
+{
+    private readonly ClockSuggestions _clocks = new();
+    private readonly TentativeRate _tentativeRate = new();
+    private readonly GatewaySession _session = new();
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<CallReply> RunAsync(Call call)
+    {
+        if (!call.Identity.IsRepeatable)
+        {
+            call.Identity = _session.Begin(call.Identity);
+        }
+
+        try
+        {
+            // A caller that accepts older states accepts states of different moments.
+            if (call.AgeMsMax <= 0 && AtomicCall.IsNeeded(call))
+            {
+                return await new AtomicCall(call, groups, _clocks, _tentativeRate).RunAsync();
+            }
+
+            while (call.Run.TryNext(out var step))
+            {
+                // Updates go through the log. So do the reads of an update that can be repeated: a repetition must see what the first try
+                // saw, because its later steps would differ otherwise.
+                var isOrdered = call.Identity.IsRepeatable || step.Invocation.Operation.Access == OperationAccess.Update;
+                var result = await groups.SendAsync(call, step, isOrdered);
+                step = call.Run.Relocate(step, result.Location);
+                if (result.Outcome is not { } outcome)
+                {
+                    return CallReplies.BrokenOff(call, step, result);
+                }
+
+                call.Add(step.Index, result.Slot, outcome, result);
+                call.Try?.Note(step, result);
+                if (result.IsKept)
+                {
+                    call.CheckLease(step.Index, outcome, groups.FindTimeMs(result.Location.Group));
+                }
+
+                call.Run.Answer(outcome);
+            }
+
+            return CallReplies.Of(call);
+        }
+        finally
+        {
+            // A number that never ends would keep all later answers at the groups.
+            if (!call.Identity.IsRepeatable)
+            {
+                _session.End(call.Identity.Sequence);
+            }
+        }
+    }
+}

@@ -1,0 +1,77 @@
+using Csmr.Calls;
+using Csmr.Changes;
+using Csmr.Composition.Plans;
+
+namespace Csmr.Client.InMemory;
+
+/// <summary>Executes calls with the binder and the runner of a server's gateway. Not thread-safe.</summary>
+internal sealed class MemoryGateway
+{
+    private readonly Plan _plan;
+    private readonly MemoryGroups _groups;
+    private readonly CallBinder _binder;
+    private readonly StepRunner _steps;
+
+    public MemoryGateway(Plan plan, TimeProvider clock)
+    {
+        (_plan, _groups) = (plan, new MemoryGroups(plan, clock));
+        _binder = new CallBinder(plan, locations: null, CallLimits.Default with { ArgumentsBytesMax = int.MaxValue }, clock);
+        _steps = new StepRunner(_groups);
+    }
+
+    /// <summary>The exception of a state machine in the last call.</summary>
+    public Exception? Fault => _groups.Fault;
+
+    /// <summary>Executes a call, or the next try of a call that waits.</summary>
+    /// <param name="request">The call.</param>
+    /// <param name="tries">How many of its tries have got the unwanted answer.</param>
+    /// <param name="mayHaveWritten">Whether other calls may get another answer now.</param>
+    public CallReply Execute(in CallRequest request, ref int tries, out bool mayHaveWritten)
+    {
+        mayHaveWritten = false;
+        _groups.Advance();
+        if (request.Operation == ChangeRequest.OperationName)
+        {
+            return ReadChanges(request.Arguments);
+        }
+
+        if (!_binder.TryFind(request, out var operation, out var reply)
+            || !_binder.TryBind(operation, request, CancellationToken.None, out var bound, out reply))
+        {
+            return reply;
+        }
+
+        Call call;
+        do
+        {
+            call = request.WaitWhile is { } tag ? bound.BeginTry(tag, tries++) : bound;
+            var running = _steps.RunAsync(call);
+            Invariant.Require(running.IsCompleted, "groups in memory answer at once");
+#pragma warning disable VSTHRD002 // The task is complete.
+            reply = running.Result;
+#pragma warning restore VSTHRD002
+        }
+        while (reply.IsUnwanted && call.Try!.IsReplayed);
+
+        mayHaveWritten = call.HasEffects && !reply.IsUnwanted;
+        return reply;
+    }
+
+    private CallReply ReadChanges(byte[] arguments)
+    {
+        if (!ChangeRequest.TryRead(_plan, arguments, out var request, out var problem)
+            || Follower.Create(request.Store.Groups, request.Prefix, request.After) is not { } follower)
+        {
+            problem ??= ChangeRequest.NoId;
+            return CallReplies.InvalidArgument(problem.Code, problem.Argument, problem.Message);
+        }
+
+        for (var i = 0; follower.Ask(i) is { } query; i++)
+        {
+            follower.Take(i, ChangePage.Read(_groups.Read(request.Store.Groups[i], query.Pack()).Outcome!.Fields[0].AsJson()));
+        }
+
+        var isUnwanted = !follower.HasEvents && request.Wait > TimeSpan.Zero;
+        return new CallReply(CallStatus.Done, Certainty.Done) { Body = follower.Finish(), IsUnwanted = isUnwanted };
+    }
+}
