@@ -1,6 +1,6 @@
 using Csmr.Calls;
-using Csmr.Changes;
 using Csmr.Composition.Plans;
+using Csmr.Replication.Changes;
 
 namespace Csmr.Client.InMemory;
 

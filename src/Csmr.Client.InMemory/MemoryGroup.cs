@@ -1,7 +1,7 @@
 using Csmr.Calls;
-using Csmr.Changes;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Replicas;
+using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 
@@ -16,11 +16,7 @@ internal sealed class MemoryGroup
     public MemoryGroup(GroupPlan plan, long timeMs, Action<string, Exception> failed)
     {
         Machine = new ReplicatedMachine(plan.Machine, plan.Settings, limits: null, plan.Id, new CompositeLanguage()) { Failed = failed };
-        if (plan.IsFollowed)
-        {
-            Machine.KeepChanges(ChangeHistory.BytesDefault);
-        }
-
+        Machine.Writes.Changes = plan.IsFollowed ? new ChangeHistory() : null;
         var version = plan.Machine.Definition is { IsPartOfPlatform: false } own ? own.Version : MachineDefinition.FirstVersion;
         var raised = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(Levels.Newest, version);
         Machine.Apply(Machine.AppliedUpTo.Next, Entry.Read(Entry.Pack(timeMs, raised)), replies: null);

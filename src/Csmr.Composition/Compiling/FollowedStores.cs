@@ -1,3 +1,4 @@
+using Csmr.Changes;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
@@ -13,7 +14,7 @@ internal static class FollowedStores
     /// <summary>Finds the groups of each listed store, and the exposed operations that read it.</summary>
     public static FollowedStore[] Compile(ManifestFile root, CompilationContext context, IReadOnlyList<GroupPlan> groups, IReadOnlyList<OperationPlan> exposed)
     {
-        var stores = groups.Where(static group => group.Machine.Definition is { Name: "kv", IsPartOfPlatform: true }).Select(static group => group.Id).ToHashSet();
+        var readOperations = root.Changes.Count == 0 ? [] : groups.ToDictionary(static group => group.Id, FindReadOperation);
         var followed = new List<FollowedStore>();
         foreach (var name in root.Changes.DistinctBy(static name => name.Value))
         {
@@ -22,11 +23,15 @@ internal static class FollowedStores
                 continue;
             }
 
-            var own = FindGroups(service.Find("get"));
+            var read = service.Operations.FirstOrDefault(operation => FindGroups(operation).Length > 0 && IsNamedAsItsStep(operation));
+            var own = FindGroups(read);
             OperationPlan[] readers = [.. exposed.Where(operation => !own.Except(FindGroups(operation)).Any())];
-            var (flaw, remedy) = own.Length == 0 ? ("has no unchanged operation 'get' of the machine kv", "list a kv service, or a partition of such services")
+            var (flaw, remedy) = read is null
+                ? ("has no unchanged operation that reads the keys of a store, such as 'get' of the machine kv",
+                    "list a service of kv or of a machine that implements IFollowableStore, or a partition of such services")
                 : own.Length > GroupsMax ? ($"has more than {GroupsMax} groups", "list its parts one by one")
-                : readers.Length == 0 ? ("has no exposed operation 'get'", "expose it: a client may follow the store if it may call that operation")
+                : readers.Length == 0
+                ? ($"has no exposed operation '{read.Name}'", "expose it: a client may follow the store if it may call that operation")
                 : default((string?, string));
             if (flaw is not null)
             {
@@ -38,8 +43,13 @@ internal static class FollowedStores
 
         return [.. followed];
 
-        GroupId[] FindGroups(OperationPlan? get) => get is { Steps: [{ Operation.Name: "get" } step] } && SingleStepPlans.IsPlain(get) && step.Router.Groups.All(stores.Contains)
+        GroupId[] FindGroups(OperationPlan? read) => read is { Steps: [var step] } && SingleStepPlans.IsPlain(read)
+            && step.Router.Groups.All(group => readOperations.GetValueOrDefault(group) == step.Operation.Name)
             ? [.. step.Router.Groups.Distinct().OrderBy(static group => group.Name, StringComparer.Ordinal)]
             : [];
     }
+
+    private static bool IsNamedAsItsStep(OperationPlan operation) => operation.Name == operation.Steps[0].Operation.Name;
+
+    private static string? FindReadOperation(GroupPlan group) => (PlanChecks.TryCreateMachine(group) as IFollowableStore)?.ReadOperation;
 }

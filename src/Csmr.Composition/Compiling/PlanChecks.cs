@@ -110,17 +110,20 @@ internal static class PlanChecks
         }
     }
 
-    private static bool SavesWholeState(GroupPlan group)
+    private static bool SavesWholeState(GroupPlan group) =>
+        TryCreateMachine(group) is not (null or IUndoableStateMachine or IDivisibleStateMachine);
+
+    public static IStateMachine? TryCreateMachine(GroupPlan group)
     {
         try
         {
-            return group.Machine.Create(group.Settings) is not (IUndoableStateMachine or IDivisibleStateMachine);
+            return group.Machine.Create(group.Settings);
         }
 #pragma warning disable CA1031 // A machine of a user's own may fail in any way: a server reports that.
         catch (Exception)
 #pragma warning restore CA1031
         {
-            return false;
+            return null;
         }
     }
 }

@@ -1,3 +1,4 @@
+using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Grains.Replicas;
@@ -7,14 +8,10 @@ namespace Csmr.Grains.Replicas;
 /// one calls again after a while. If several callers want to change the same state, such as a lock, a write notifies the one that has waited longest
 /// (<see cref="FairWatchQueues"/>). Watches are no replicated state, so nothing here may stop a replica. Used within the replica grain's turns only.
 /// </summary>
-/// <param name="machine">The replica's state.</param>
 internal sealed class FootprintWatches(ReplicatedMachine machine)
 {
     /// <summary>The lifetime of a watch, in milliseconds. A caller that still waits then sends a new one.</summary>
     public const int LifetimeMs = 10_000;
-
-    // Some milliseconds pass between the answer to a call and its watch.
-    private const int HistoryMax = 4096;
 
     // These two have all watches that a write may notify: of each queue only the first one.
     private readonly Dictionary<string, List<StateWatch>> _byKey = new(StringComparer.Ordinal);
@@ -23,12 +20,8 @@ internal sealed class FootprintWatches(ReplicatedMachine machine)
     private readonly FairWatchQueues _queues = new();
     private readonly Queue<StateWatch> _oldestFirst = new();
     private readonly List<StateWatch> _notified = [];
-    private readonly List<(long Slot, StateWrite Written)> _history = [];
     private ReplicatedMachine _machine = machine;
     private long _lastAddedAtMs;
-
-    // The history has all writes of later slots.
-    private long _historyStart;
 
     /// <summary>Whether a caller waits to change state.</summary>
     public bool HasWaitingWriters => !_queues.IsEmpty;
@@ -37,17 +30,11 @@ internal sealed class FootprintWatches(ReplicatedMachine machine)
     /// Adds a watch. Notifies its caller at once if the state was written after the slot of the watch, or if that slot is too old to tell. It does not if another
     /// caller is ahead in the same queue: that one was notified, or has seen a later state.
     /// </summary>
-    /// <param name="packed">The watch.</param>
-    /// <param name="notices">Takes the notices.</param>
     public void Add(in PendingWatch packed, List<(long Token, byte[] Replies)> notices)
     {
         _lastAddedAtMs = Environment.TickCount64;
         RemoveExpired();
-        if (_machine.Written is null)
-        {
-            (_machine.Written, _historyStart) = ([], _machine.AppliedUpTo.Number);
-        }
-
+        _machine.Writes.Watch();
         if (Read(packed, out var slot) is not { } watch)
         {
             notices.Add((packed.Token, []));
@@ -56,7 +43,7 @@ internal sealed class FootprintWatches(ReplicatedMachine machine)
 
         var head = _queues.FindHead(watch);
         var isFirst = head is null || watch.IsAheadOf(head);
-        if (isFirst && (slot < _historyStart || WasWrittenAfter(slot, watch)))
+        if (isFirst && _machine.Writes.MayHaveWritten(slot, write => watch.IsTouchedBy(write)))
         {
             notices.Add((packed.Token, []));
             return;
@@ -76,7 +63,6 @@ internal sealed class FootprintWatches(ReplicatedMachine machine)
     }
 
     /// <summary>Removes a watch, because its caller has gone. The next write notifies the next caller in the queue.</summary>
-    /// <param name="token">Its token.</param>
     public void Remove(long token)
     {
         if (_oldestFirst.FirstOrDefault(watch => watch.Token == token) is { } watch)
@@ -86,25 +72,19 @@ internal sealed class FootprintWatches(ReplicatedMachine machine)
     }
 
     /// <summary>Notifies the callers that the writes of the last entry concern.</summary>
-    /// <param name="notices">Takes the notices.</param>
     public void Notify(List<(long Token, byte[] Replies)> notices)
     {
-        if (_machine.Written is not { } written)
+        if (!_machine.Writes.IsWatched)
         {
             return;
         }
 
-        foreach (var write in written)
+        foreach (var write in _machine.Writes.LastEntry)
         {
-            _history.Add((_machine.AppliedUpTo.Number, write));
-            Notify(write, notices);
-        }
-
-        written.Clear();
-        if (_history.Count > 2 * HistoryMax)
-        {
-            _historyStart = _history[^(HistoryMax + 1)].Slot;
-            _history.RemoveRange(0, _history.Count - HistoryMax);
+            if (write.Change is null)
+            {
+                Notify(write, notices);
+            }
         }
 
         if (Environment.TickCount64 - _lastAddedAtMs > LifetimeMs)
@@ -115,7 +95,6 @@ internal sealed class FootprintWatches(ReplicatedMachine machine)
     }
 
     /// <summary>Notifies the first caller of each queue without a write: a lease may have expired, or the caller that was notified before may have gone.</summary>
-    /// <param name="notices">Takes the notices.</param>
     public void NotifyHeads(List<(long Token, byte[] Replies)> notices)
     {
         foreach (var watch in _queues.Heads.ToArray())
@@ -126,8 +105,6 @@ internal sealed class FootprintWatches(ReplicatedMachine machine)
     }
 
     /// <summary>Notifies all callers, because a snapshot has replaced the state.</summary>
-    /// <param name="restored">The replica's new state.</param>
-    /// <param name="notices">Takes the notices.</param>
     public void Restore(ReplicatedMachine restored, List<(long Token, byte[] Replies)> notices)
     {
         notices.AddRange(_oldestFirst.Where(static watch => !watch.IsDone).Select(static watch => (watch.Token, Array.Empty<byte>())));
@@ -149,19 +126,6 @@ internal sealed class FootprintWatches(ReplicatedMachine machine)
         {
             return null;
         }
-    }
-
-    private bool WasWrittenAfter(long slot, StateWatch watch)
-    {
-        for (var i = _history.Count - 1; i >= 0 && _history[i].Slot > slot; i--)
-        {
-            if (watch.IsTouchedBy(_history[i].Written))
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 
     private void Notify(in StateWrite written, List<(long Token, byte[] Replies)> notices)
@@ -277,7 +241,6 @@ internal sealed class FootprintWatches(ReplicatedMachine machine)
         _byKey.Clear();
         _ofRanges.Clear();
         _queues.Clear();
-        _history.Clear();
-        _machine.Written = null;
+        _machine.Writes.StopWatching();
     }
 }

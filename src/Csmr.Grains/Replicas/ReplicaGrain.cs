@@ -1,7 +1,7 @@
-using Csmr.Changes;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
+using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Ports;
 using Microsoft.Extensions.Logging;
@@ -11,9 +11,6 @@ using Orleans.Placement;
 namespace Csmr.Grains.Replicas;
 
 /// <summary>Owns the state of one replica, and executes the chosen entries in slot order. It is a grain of its own, so that long executions do not delay the log grain.</summary>
-/// <param name="local">The replicas of this silo.</param>
-/// <param name="language">Executes composite operations.</param>
-/// <param name="logger">The log.</param>
 [GrainType(ReplicaKey.ReplicaGrainType), Pinned, GrainDirectory(PinnedDirectory.Name), KeepAlive, Immovable]
 internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage language, ILogger<ReplicaGrain> logger) : SiloOnlyGrain, IReplicaGrain
 {
@@ -156,11 +153,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
     private ReplicatedMachine NewMachine()
     {
         var machine = new ReplicatedMachine(_group.Machine, _group.Settings, limits: null, _group.Id, language) { Failed = _faults.Note };
-        if (_group.IsFollowed)
-        {
-            machine.KeepChanges(ChangeHistory.BytesDefault);
-        }
-
+        machine.Writes.Changes = _group.IsFollowed ? new ChangeHistory() : null;
         return machine;
     }
 

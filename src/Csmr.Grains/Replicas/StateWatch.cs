@@ -1,9 +1,8 @@
-using Csmr.Replication.Machine;
+using Csmr.Replication.Changes;
 
 namespace Csmr.Grains.Replicas;
 
 /// <summary>The wish of a caller to be notified when the state that its call has touched is written (<see cref="FootprintWatches"/>).</summary>
-/// <param name="token">The token of its reply.</param>
 /// <param name="touched">The footprint of the call.</param>
 /// <param name="sinceMs">The time when the watch came (<see cref="Environment.TickCount64"/>).</param>
 /// <param name="waitedMs">The time that the caller had waited by then, if it wants to change the state; null if it only wants to read it.</param>
@@ -27,9 +26,7 @@ internal sealed class StateWatch(long token, Footprint touched, long sinceMs, lo
     /// <summary>The queue of all callers that want to change the same state; null if this caller only wants to read it.</summary>
     public string? Queue { get; } = waitedMs is null ? null : string.Join('\0', touched.Items.ToArray().Select(static item => $"{item.From}\0{item.To}"));
 
-    /// <summary>Gets the keys of a footprint.</summary>
-    /// <param name="footprint">The footprint.</param>
-    /// <returns>The keys; empty if the footprint has ranges of keys, or everything.</returns>
+    /// <summary>The keys; empty if the footprint has ranges of keys, or everything.</summary>
     public static string[] GetKeys(Footprint footprint)
     {
         var items = footprint.Items.ToArray();
@@ -37,13 +34,9 @@ internal sealed class StateWatch(long token, Footprint touched, long sinceMs, lo
     }
 
     /// <summary>Tells whether a write concerns the caller. A write that takes all of the state, such as a lock, does not concern callers in a queue.</summary>
-    /// <param name="written">The write.</param>
-    /// <returns>Whether it does.</returns>
     public bool IsTouchedBy(in StateWrite written) => (Queue is null || !written.TakesAll) && _read.ConflictsWith(written.Footprint);
 
     /// <summary>Tells whether the caller has waited longer than that of another watch.</summary>
-    /// <param name="other">The other watch.</param>
-    /// <returns>Whether it has.</returns>
     public bool IsAheadOf(StateWatch other) => BegunAtMs < other.BegunAtMs;
 
     private long BegunAtMs => sinceMs - (waitedMs ?? 0);

@@ -1,4 +1,5 @@
 using Csmr.Changes;
+using Csmr.Replication.Changes;
 using Csmr.Replication.Multicast;
 
 namespace Csmr.Replication.Machine;
@@ -6,13 +7,40 @@ namespace Csmr.Replication.Machine;
 /// <content>The changes of the group's own keys, for clients that follow them. They are no replicated state.</content>
 internal sealed partial class Executor
 {
-    /// <summary>Takes the changes of updates; null if no client can follow this group.</summary>
-    public List<Change>? Changes { get; set; }
+    private readonly List<Change> _reported = [];
+
+    /// <summary>Answers a follower. It never waits for pending operations.</summary>
+    /// <param name="undecided">The states that undecided steps have saved, the last step of each operation first.</param>
+    public Outcome ReadChanges(ChangeQuery query, IEnumerable<SavedState> undecided)
+    {
+        if (Writes.Changes is not { } changes)
+        {
+            return Outcome.Fault(
+                "not-followed",
+                $"The manifest of the leader of group '{self}' does not list its store under 'changes'. "
+                + "Restart all servers with the same manifest.");
+        }
+
+        if (!Locations.HasAllOwnKeys)
+        {
+            return Outcome.Refused(
+                TransferOperations.KeysMoved, $"Keys of group '{self}' were moved to other groups. Move them back to follow the store.");
+        }
+
+        try
+        {
+            return Outcome.Done(Value.OfJson(changes.Read(query, key => ReadFinalKeys(key, undecided)).Pack()));
+        }
+#pragma warning disable CA1031 // Whatever a user's machine throws must not stop the replica.
+        catch (Exception exception) when (exception is not InvariantBrokenException)
+#pragma warning restore CA1031
+        {
+            return Fail(nameof(IFollowableStore.ReadFrom), exception);
+        }
+    }
 
     /// <summary>Returns the keys from one on, without the writes of steps that may still be taken back (W3).</summary>
-    /// <param name="key">The first key.</param>
-    /// <param name="undecided">The states that such steps have saved, the last step of each operation first.</param>
-    public IEnumerable<Change> ReadFinalKeys(string key, IEnumerable<SavedState> undecided)
+    private IEnumerable<Change> ReadFinalKeys(string key, IEnumerable<SavedState> undecided)
     {
         var copy = ((IFollowableStore)_machine).Copy();
         foreach (var (_, invocation, saved) in undecided)
@@ -26,16 +54,39 @@ internal sealed partial class Executor
         return copy.ReadFrom(key);
     }
 
+    // The machine may use the same code to take an update back or to read a snapshot. Followers must not hear of that.
+    private Outcome Apply(IStateMachine machine, Invocation invocation, in ApplyContext context)
+    {
+        var followed = Writes.Changes is not null && machine == _machine ? machine as IFollowableStore : null;
+        followed?.Changes = _reported;
+        try
+        {
+            return machine.Apply(invocation, context);
+        }
+        finally
+        {
+            followed?.Changes = null;
+            foreach (var change in _reported)
+            {
+                // A defective change must not stop the replica, and must not break the pages of other changes.
+                var isDefective = change is { Key: null } or { Kind: > ChangeKind.Expire } or { Kind: ChangeKind.Put, Value.IsEmpty: true };
+                Writes.Add(StateWrite.Of(isDefective ? new Change(ChangeKind.Lost) : change));
+            }
+
+            _reported.Clear();
+        }
+    }
+
     // Restores and moves change keys without the machine's operations.
     private void NoteGroupOperation(Invocation invocation)
     {
         if (invocation.Operation.Name == TransferOperations.Commit)
         {
-            Changes?.Add(new Change(ChangeKind.Restored));
+            Writes.Add(StateWrite.Of(new Change(ChangeKind.Restored)));
         }
         else if (TransferOperations.IsMove(invocation.Operation.Name) && invocation[0].AsString() == self.Name)
         {
-            Changes?.Add(new Change(ChangeKind.Lost));
+            Writes.Add(StateWrite.Of(new Change(ChangeKind.Lost)));
         }
     }
 }

@@ -1,4 +1,5 @@
 using Csmr.Changes;
+using Csmr.Replication.Changes;
 using Csmr.Replication.Keys;
 
 namespace Csmr.Replication.Machine;
@@ -8,8 +9,6 @@ namespace Csmr.Replication.Machine;
 /// every replica, so all give the same answer. By the contract of <see cref="IStateMachine.Apply"/> it changed nothing. (If memory runs out in a
 /// command, that replica stops.)
 /// </summary>
-/// <param name="factory">Makes the state machines.</param>
-/// <param name="self">The group.</param>
 /// <param name="retentionMs">The longest time for which results of requests are kept.</param>
 internal sealed partial class Executor(MachineFactory factory, GroupId self, long retentionMs)
 {
@@ -32,17 +31,12 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     /// <summary>The state cuts that were made and not taken yet (see <see cref="TransferOperations.Cut"/>). Not part of the replicated state.</summary>
     public List<StateCut> Cuts => _transfer.Cuts;
 
-    /// <summary>
-    /// For watches: the writes of updates that have changed something (<see cref="Outcome.IsNegative"/>). Null while there are no watches. Not part of the
-    /// replicated state.
-    /// </summary>
-    public List<StateWrite>? Written { get; set; }
+    public WriteHistory Writes { get; } = new();
 
     /// <summary>The keys that this group has.</summary>
     public KeyLocations Locations { get; } = new(self, factory.Create, retentionMs);
 
     /// <summary>Whether a restore has replaced the machine's state since the last call.</summary>
-    /// <returns>Whether it has.</returns>
     public bool TakeStateReplaced()
     {
         var isReplaced = _isStateReplaced;
@@ -51,18 +45,9 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     }
 
     /// <summary>Whether an earlier answer is no longer valid. An example is the answer to a lock request whose lease has ended.</summary>
-    /// <param name="packed">The packed invocation.</param>
-    /// <param name="answer">The answer.</param>
-    /// <param name="timeMs">The entry time.</param>
-    /// <returns>Whether its time is over.</returns>
     public bool HasEnded(ReadOnlyMemory<byte> packed, Outcome answer, long timeMs) =>
         factory.Level >= Levels.AnswersEnd && !answer.IsNegative && Read(packed, out _) is { } invocation && AnswerEnd.Find(invocation.Operation, answer) <= timeMs;
 
-    /// <summary>Executes an invocation.</summary>
-    /// <param name="packed">The packed invocation.</param>
-    /// <param name="context">The entry.</param>
-    /// <param name="isRead">Whether it must be a read.</param>
-    /// <returns>The outcome.</returns>
     public Outcome Execute(ReadOnlyMemory<byte> packed, in ApplyContext context, bool isRead)
     {
         var invocation = Read(packed, out var originalGroup);
@@ -72,11 +57,6 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
             return Outcome.Fault("bad-invocation", $"Machine '{factory.Definition.Name}' cannot execute this: the operation or its arguments are unknown to it.");
         }
 
-        if (Changes is not null)
-        {
-            ((IFollowableStore)_machine).Changes = Changes;
-        }
-
         // Watches must not change the outcome, since other replicas may have none.
         var outcome = Run(invocation, originalGroup, context, isRead, AsksForRemainingKeys(packed, invocation, originalGroup));
         if (IsGroupOperation(invocation) && outcome.IsDone)
@@ -84,9 +64,10 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
             NoteGroupOperation(invocation);
         }
 
-        if (Written is not null && invocation.Operation is { Access: OperationAccess.Update, ChangesNothing: false } && outcome is { IsDone: true, IsNegative: false })
+        if (Writes.NeedsFootprints && invocation.Operation is { Access: OperationAccess.Update, ChangesNothing: false }
+            && outcome is { IsDone: true, IsNegative: false })
         {
-            Written.Add(new StateWrite(GetFootprint(invocation, originalGroup), invocation.Operation.Takes == TakenPart.All));
+            Writes.Add(new StateWrite(GetFootprint(invocation, originalGroup), invocation.Operation.Takes == TakenPart.All));
         }
 
         return outcome;
@@ -101,22 +82,27 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         try
         {
             return IsGroupOperation(invocation) ? ExecuteGroupOperation(invocation, context)
-                : (isForRemainingKeys ? _machine : FindMachine(invocation, originalGroup)) is { } machine ? invocation.Operation.AnswerAsOf(machine.Apply(invocation, context), factory.Version)
+                : (isForRemainingKeys ? _machine : FindMachine(invocation, originalGroup)) is { } machine
+                    ? invocation.Operation.AnswerAsOf(Apply(machine, invocation, context), factory.Version)
                 : Outcome.Refused(TransferOperations.KeysMoved, $"Keys of group '{originalGroup}' live in other groups now, and '{invocation.Operation.Name}' is not about one of them alone.");
         }
 #pragma warning disable CA1031 // Whatever a user's machine throws must not stop the group.
         catch (Exception exception) when (exception is not InvariantBrokenException && (isRead || (exception is not OutOfMemoryException && !IsMissingAssembly(exception))))
 #pragma warning restore CA1031
         {
-            Faults++;
-            Failed?.Invoke(invocation.Operation.Name, exception);
-            return Outcome.Fault("machine-failed", $"Operation '{invocation.Operation.Name}' of machine '{factory.Definition.Name}' failed: {exception.GetType().Name}.");
+            return Fail(invocation.Operation.Name, exception);
         }
     }
 
-    /// <summary>Computes the footprint of an invocation.</summary>
-    /// <param name="packed">The packed invocation.</param>
-    /// <returns>The footprint; nothing if the invocation cannot be executed, everything if the machine cannot tell.</returns>
+    private Outcome Fail(string operation, Exception exception)
+    {
+        Faults++;
+        Failed?.Invoke(operation, exception);
+        return Outcome.Fault(
+            "machine-failed", $"Operation '{operation}' of machine '{factory.Definition.Name}' failed: {exception.GetType().Name}.");
+    }
+
+    /// <summary>The footprint; nothing if the invocation cannot be executed, everything if the machine cannot tell.</summary>
     public Footprint GetFootprint(ReadOnlyMemory<byte> packed) => Read(packed, out var originalGroup) is { } invocation ? GetFootprint(invocation, originalGroup) : Footprint.None;
 
     private Footprint GetFootprint(Invocation invocation, GroupId originalGroup)
@@ -139,8 +125,6 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     }
 
     /// <summary>Whether this group has the key of an invocation, with the epoch that the invocation names (P1).</summary>
-    /// <param name="packed">The packed invocation.</param>
-    /// <param name="originalGroup">The key's original group.</param>
     /// <param name="range">Its location, if another group has it; null if this group does not know.</param>
     /// <returns>Whether it does; true if the invocation is not about a single key. Then <see cref="Execute"/> refuses it if keys were moved away.</returns>
     public bool ServesKeyOf(ReadOnlyMemory<byte> packed, out GroupId originalGroup, out KeyRangeLocation? range)
@@ -180,6 +164,12 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
             return;
         }
 
+        if (!factory.Definition.IsPartOfPlatform)
+        {
+            // A user's machine may convert its keys and values.
+            Writes.Add(StateWrite.Of(new Change(ChangeKind.Lost)));
+        }
+
         foreach (var machine in Locations.ReceivedMachines.Prepend(_machine))
         {
             try
@@ -197,17 +187,13 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     }
 
     /// <summary>Captures the machine's state. Any thread may write it.</summary>
-    /// <returns>The state.</returns>
     public IStateView Capture() => _machine.Capture();
 
     /// <summary>Captures the state that is being restored; null if there is none.</summary>
-    /// <returns>It.</returns>
     public StagedView? CaptureStaged() => _transfer.Capture();
 
     /// <summary>Replaces the machine's state, the staged state and the key locations.</summary>
-    /// <param name="snapshot">The snapshot.</param>
     /// <param name="reader">The reader, positioned at the staged state. The machine's own state comes last.</param>
-    /// <param name="hasLocations">Whether the snapshot has key locations.</param>
     /// <exception cref="WireFormatException">The machine does not take the bytes.</exception>
     public void Restore(ReadOnlyMemory<byte> snapshot, ref WireReader reader, bool hasLocations)
     {

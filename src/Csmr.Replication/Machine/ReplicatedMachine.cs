@@ -1,4 +1,4 @@
-using Csmr.Changes;
+using Csmr.Replication.Changes;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Multicast;
 using Csmr.Replication.Paxos;
@@ -10,7 +10,7 @@ namespace Csmr.Replication.Machine;
 /// The deterministic layer between a group's log and its state machine: time, sessions, the order of composite operations, then
 /// the machine. One instance is one executing replica's state; not thread-safe.
 /// </summary>
-public sealed partial class ReplicatedMachine
+public sealed class ReplicatedMachine
 {
     /// <summary>The format of the snapshots of a group whose keys were never moved.</summary>
     public const byte SnapshotFormat = 3;
@@ -36,12 +36,7 @@ public sealed partial class ReplicatedMachine
     private SessionTable _sessions;
     private AtomicMulticast _multicast;
 
-    /// <summary>Makes one in its first state.</summary>
-    /// <param name="type">The type of the state machine.</param>
-    /// <param name="settings">Its settings.</param>
-    /// <param name="limits">The bounds of the session table, the same at every replica.</param>
-    /// <param name="group">The group's name, for composite operations.</param>
-    /// <param name="language">The language of composite operations; null if there are none.</param>
+    /// <summary>All replicas need the same limits. Without a language, the group executes no composite operations.</summary>
     public ReplicatedMachine(
         IStateMachineType type, MachineSettings settings, SessionLimits? limits = null, GroupId group = default, ICompositeLanguage? language = null)
     {
@@ -95,12 +90,8 @@ public sealed partial class ReplicatedMachine
     /// </summary>
     public IReadOnlyList<(RequestId Id, CommandReply Reply)> Released => _multicast.Released;
 
-    /// <summary>The writes of updates, for watches; null while there are no watches. Not part of the replicated state.</summary>
-    public List<StateWrite>? Written
-    {
-        get => _executor.Written;
-        set => _executor.Written = value;
-    }
+    /// <inheritdoc cref="WriteHistory"/>
+    public WriteHistory Writes => _executor.Writes;
 
     /// <summary>The composite operations that this group knows and that are not exposed yet, in the order of arrival.</summary>
     public IEnumerable<PendingComposite> Pending => _multicast.Pending.Select(static composite =>
@@ -113,13 +104,10 @@ public sealed partial class ReplicatedMachine
     public IEnumerable<(GroupId OriginalGroup, KeyRangeLocation Range)> KeyRanges => _executor.Locations.All;
 
     /// <summary>Whether a proposal of an entry holds messages of another group (else it holds commands).</summary>
-    /// <param name="proposal">The proposal.</param>
-    /// <returns>Whether it does.</returns>
     public static bool IsChannelBatch(ReadOnlyMemory<byte> proposal) => Channels.IsBatch(proposal);
 
     /// <summary>Applies the next chosen entry.</summary>
     /// <param name="slot">Its slot: the one after <see cref="AppliedUpTo"/>.</param>
-    /// <param name="entry">The entry.</param>
     /// <param name="replies">
     /// Receives the replies to each proposal: for a batch of commands one packed batch (see <see cref="CommandBatch.ReadReplies"/>), to
     /// a batch of a channel the last received message (see <see cref="ReadReceived"/>); null if no reply is needed.
@@ -129,6 +117,7 @@ public sealed partial class ReplicatedMachine
         Invariant.Require(slot == AppliedUpTo.Next, "A4");
         AppliedUpTo = slot;
         TimeMs = Math.Max(TimeMs, entry.TimeMs);
+        Writes.BeginEntry();
         if (entry.Configuration is not null)
         {
             Reconfigure(entry);
@@ -152,7 +141,7 @@ public sealed partial class ReplicatedMachine
             replies?.Add(_writer.ToArray());
         }
 
-        _history?.AddEntry(slot.Number, TimeMs, _executor.Changes!);
+        Writes.EndEntry(slot, TimeMs);
     }
 
     /// <summary>Answers reads on the present state.</summary>
@@ -179,7 +168,8 @@ public sealed partial class ReplicatedMachine
 
             if (ChangeQuery.Read(packed) is { } changes)
             {
-                CommandBatch.WriteReply(new CommandReply(CommandReplyKind.Executed, AppliedUpTo, ReadChanges(changes)), _writer);
+                var page = _executor.ReadChanges(changes, _multicast.Pending.SelectMany(static call => Enumerable.Reverse(call.Images)));
+                CommandBatch.WriteReply(new CommandReply(CommandReplyKind.Executed, AppliedUpTo, page), _writer);
                 continue;
             }
 
@@ -202,9 +192,7 @@ public sealed partial class ReplicatedMachine
         return _writer.ToArray();
     }
 
-    /// <summary>Computes the footprint of an invocation.</summary>
-    /// <param name="invocation">The packed invocation.</param>
-    /// <returns>The footprint; nothing if the invocation cannot be executed, everything if the machine cannot tell.</returns>
+    /// <summary>The footprint; nothing if the invocation cannot be executed, everything if the machine cannot tell.</summary>
     public Footprint GetFootprint(ReadOnlyMemory<byte> invocation) => _executor.GetFootprint(invocation);
 
     /// <inheritdoc cref="Executor.FindDueTime"/>
@@ -214,7 +202,6 @@ public sealed partial class ReplicatedMachine
     public byte[][] PackDue(long nowMs, int countMax) => _executor.PackDue(nowMs, countMax);
 
     /// <summary>Finds the state of a request.</summary>
-    /// <param name="id">The request.</param>
     /// <returns>Its answer, or <see cref="CommandReplyKind.Waiting"/>; null if the request is unknown.</returns>
     public CommandReply? Find(RequestId id) => _multicast.Find(id);
 
@@ -222,16 +209,13 @@ public sealed partial class ReplicatedMachine
     /// Finds the state of a request for a caller that was told to wait for it. A restore does not supersede this answer (R3): the caller
     /// asked before the restore was answered, so its call may stand in front of it. Asking changes no replicated state.
     /// </summary>
-    /// <param name="id">The request.</param>
     /// <returns>Its answer, or <see cref="CommandReplyKind.Waiting"/>; null if the request is unknown.</returns>
     public CommandReply? FindAwaited(RequestId id) => _multicast.FindAwaited(id);
 
     /// <summary>Lists the groups with messages in the outbox, with the numbers of the oldest and the newest one.</summary>
-    /// <param name="into">The destination.</param>
     public void ListOutgoing(List<(GroupId To, long Oldest, long Newest)> into) => _multicast.Channels.ListOutgoing(into);
 
     /// <summary>Takes the state cuts made since the last call (R1). They are not part of the replicated state: each replica has its own.</summary>
-    /// <returns>The list.</returns>
     public IReadOnlyList<StateCut> TakeCuts()
     {
         if (_executor.Cuts.Count == 0)
@@ -245,20 +229,15 @@ public sealed partial class ReplicatedMachine
     }
 
     /// <summary>Packs messages to another group, as a proposal for that group's log.</summary>
-    /// <param name="to">The group.</param>
     /// <param name="after">The number of the last message that it is known to have received.</param>
     /// <param name="bytesMax">Bytes of messages, at most (a larger one goes alone).</param>
-    /// <returns>The proposal.</returns>
     public byte[] PackOutgoing(GroupId to, long after, int bytesMax) => _multicast.Channels.Pack(to, after, bytesMax);
 
     /// <summary>Packs, as a proposal for this group's own log, that another group has received messages, which then leave the outbox.</summary>
-    /// <param name="by">The other group.</param>
     /// <param name="upTo">The number of the last message that it has received.</param>
-    /// <returns>The proposal.</returns>
     public static byte[] PackReceived(GroupId by, long upTo) => Channels.PackReceived(by, upTo);
 
     /// <summary>Reads the reply to a proposal of <see cref="PackOutgoing"/>.</summary>
-    /// <param name="reply">The reply.</param>
     /// <returns>The number of the last message that the group has received.</returns>
     /// <exception cref="WireFormatException">The bytes are no such reply.</exception>
     public static long ReadReceived(ReadOnlyMemory<byte> reply)
@@ -296,11 +275,10 @@ public sealed partial class ReplicatedMachine
         _multicast.Restore(ref reader, Level);
         _executor.Restore(snapshot, ref reader, head.HasKeyLocations);
         (AppliedUpTo, TimeMs) = (head.Slot, head.TimeMs);
-        _history?.Restart(new ChangePosition(AppliedUpTo.Number, 0, TimeMs));
+        Writes.Restart(AppliedUpTo, TimeMs);
     }
 
     /// <summary>A digest of the whole replicated state: equal at equal applied slots on all replicas (A4).</summary>
-    /// <returns>The digest of the captured state.</returns>
     public ulong Digest() => Capture().Digest();
 
     private (SessionTable Sessions, AtomicMulticast Multicast) CreateState()

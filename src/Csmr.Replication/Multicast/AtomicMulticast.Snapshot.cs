@@ -1,4 +1,5 @@
 using Csmr.Changes;
+using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Replication.Multicast;
@@ -79,7 +80,7 @@ internal sealed partial class AtomicMulticast
         if (operation is Composite composite)
         {
             // The snapshot does not say what the steps have changed. If they stay, followers must begin anew at this replica.
-            composite.Changes = composite.Images.Count > 0 ? [new Change(ChangeKind.Lost)] : null;
+            composite.Writes.AddRange(composite.Images.Count > 0 ? [StateWrite.Of(new Change(ChangeKind.Lost))] : []);
             TrackMove(composite);
             _imageBytes += composite.Images.Sum(static image => image.Bytes);
         }

@@ -79,8 +79,7 @@ internal sealed partial class AtomicMulticast
         }
         else if (!composite.Run.IsUndoable)
         {
-            _executor.Changes?.AddRange(composite.Changes ?? []);
-            _executor.Written?.AddRange(composite.Written);
+            _executor.Writes.Release(composite.Writes);
             DropImages(composite);
         }
 
@@ -152,8 +151,7 @@ internal sealed partial class AtomicMulticast
     {
         _imageBytes -= composite.Images.Sum(static image => image.Bytes);
         composite.Images.Clear();
-        composite.Written.Clear();
-        composite.Changes = null;
+        composite.Writes.Clear();
     }
 
     /// <summary>The answer to a gateway while the operation has no final timestamp.</summary>

@@ -61,11 +61,9 @@ internal sealed partial class AtomicMulticast
     private Outcome ExecuteSaved(Composite composite, in CompositeStep step, ReadOnlyMemory<byte>? image)
     {
         // Watchers hear of a write when it is certain to stay (U6).
-        var (watched, followed) = (_executor.Written, _executor.Changes);
-        _executor.Changes = followed is null ? null : composite.Changes ??= [];
-        _executor.Written = composite.Written;
+        _executor.Writes.HeldBack = composite.Writes;
         var outcome = ExecuteStep(composite, step);
-        (_executor.Written, _executor.Changes) = (watched, followed);
+        _executor.Writes.HeldBack = null;
         if (image is { } saved && outcome.IsDone)
         {
             AddImage(composite, new SavedState(step.Index, step.Invocation.ToArray(), saved));
@@ -114,8 +112,7 @@ internal sealed partial class AtomicMulticast
         composite.Verdict = isKept;
         if (isKept)
         {
-            _executor.Written?.AddRange(composite.Written);
-            _executor.Changes?.AddRange(composite.Changes ?? []);
+            _executor.Writes.Release(composite.Writes);
         }
         else
         {

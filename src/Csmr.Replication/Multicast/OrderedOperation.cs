@@ -1,4 +1,4 @@
-using Csmr.Changes;
+using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Ports;
 
@@ -122,11 +122,8 @@ internal sealed class Composite : OrderedOperation
     /// </summary>
     public List<SavedState> Images { get; } = [];
 
-    /// <summary>The writes that watchers hear of if the steps are kept. Not part of the replicated state.</summary>
-    public List<StateWrite> Written { get; } = [];
-
-    /// <summary>The changes of steps that may be taken back, for followers; null if there are none. Not part of the replicated state.</summary>
-    public List<Change>? Changes { get; set; }
+    /// <summary>The writes that waiting calls and followers hear of if the steps stay. Not part of the replicated state.</summary>
+    public List<StateWrite> Writes { get; } = [];
 
     /// <inheritdoc/>
     /// <remarks>Each of the other groups sends the operation again with its vote.</remarks>

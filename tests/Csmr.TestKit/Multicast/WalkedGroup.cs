@@ -1,3 +1,4 @@
+using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.TestKit.Simulation;
@@ -127,13 +128,16 @@ internal sealed class WalkedGroup(GroupId id, long retentionMs)
     public void CheckWatches()
     {
         var twin = NewMachine(Id, retentionMs);
-        twin.Written = [];
+        var written = new List<StateWrite>();
+        twin.Writes.Watch();
         foreach (var entry in _log)
         {
             twin.Apply(twin.AppliedUpTo.Next, entry, null);
+            written.AddRange(twin.Writes.LastEntry);
         }
 
-        var heard = twin.Written.SelectMany(static write => write.Footprint.Items.ToArray()).Where(static item => item.IsWrite).CountBy(static item => item.From).ToDictionary(StringComparer.Ordinal);
+        var heard = written.SelectMany(static write => write.Footprint.Items.ToArray()).Where(static item => item.IsWrite)
+            .CountBy(static item => item.From).ToDictionary(StringComparer.Ordinal);
         var writer = new WireWriter();
         CommandBatch.WriteReads([ListMachineType.Pack(ListMachineType.Scan, 0)], writer);
         var lists = ListMachineType.ListsOf(CommandBatch.ReadReplies(twin.Read(writer.ToArray()), 1)[0].Outcome!).ToDictionary(static list => list.Key, static list => list.Items.Length, StringComparer.Ordinal);

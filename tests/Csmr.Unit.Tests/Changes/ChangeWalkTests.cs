@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Csmr.Changes;
 using Csmr.Composition.Plans;
+using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;
 using Csmr.Unit.Tests.Composition;

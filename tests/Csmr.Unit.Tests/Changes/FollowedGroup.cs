@@ -1,6 +1,6 @@
-using Csmr.Changes;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Replicas;
+using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 
@@ -57,11 +57,7 @@ internal sealed class FollowedGroup
     private ReplicatedMachine Create(int changeBytes)
     {
         var machine = new ReplicatedMachine(_plan.Machine, _plan.Settings, null, _plan.Id, new CompositeLanguage());
-        if (changeBytes > 0)
-        {
-            machine.KeepChanges(changeBytes);
-        }
-
+        machine.Writes.Changes = changeBytes > 0 ? new ChangeHistory(changeBytes) : null;
         return machine;
     }
 }

@@ -1,9 +1,9 @@
 using System.Collections.Frozen;
 using Csmr.Calls;
-using Csmr.Changes;
 using Csmr.Client;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
+using Csmr.Replication.Changes;
 
 namespace Csmr.Grains.Calls.Changes;
 

@@ -1,7 +1,6 @@
 using Csmr.Calls;
-using Csmr.Changes;
 using Csmr.Grains.Groups;
-using Csmr.Replication.Machine;
+using Csmr.Replication.Changes;
 
 namespace Csmr.Grains.Calls.Changes;
 
@@ -14,13 +13,11 @@ namespace Csmr.Grains.Calls.Changes;
 /// <param name="clock">Drives the pauses.</param>
 internal sealed class GroupFeed(GroupId group, GroupClient groups, TimeProvider clock)
 {
-    private const int ReadMs = 5_000;
+    private static readonly TimeSpan ReadLimit = TimeSpan.FromSeconds(5);
 
     // A client waits again soon after it got events.
-    private const int IdleMs = 30_000;
-
+    private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(200);
-    private static readonly byte[] AllKeys = TransferOperations.Pack("range");
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, PrefixWait> _waits = new(StringComparer.Ordinal);
@@ -28,7 +25,7 @@ internal sealed class GroupFeed(GroupId group, GroupClient groups, TimeProvider 
     private ChangeHistory? _history;
     private bool _isRunning;
     private volatile bool _isCutOff;
-    private long _usedAtMs;
+    private Deadline _idleEnd;
 
     /// <summary>Whether the leader has not answered for some seconds. The copy may lack changes then.</summary>
     public bool IsCutOff => _isCutOff;
@@ -54,7 +51,7 @@ internal sealed class GroupFeed(GroupId group, GroupClient groups, TimeProvider 
             }
 
             wait.Clients++;
-            _usedAtMs = Environment.TickCount64;
+            _idleEnd = Deadline.After(IdleMax, clock);
             if (!_isRunning)
             {
                 _isRunning = true;
@@ -76,7 +73,7 @@ internal sealed class GroupFeed(GroupId group, GroupClient groups, TimeProvider 
     {
         lock (_lock)
         {
-            _usedAtMs = Environment.TickCount64;
+            _idleEnd = Deadline.After(IdleMax, clock);
             if (--wait.Clients == 0 && !wait.Task.IsCompleted)
             {
                 _waits.Remove(wait.Prefix);
@@ -91,7 +88,7 @@ internal sealed class GroupFeed(GroupId group, GroupClient groups, TimeProvider 
         while (GoesOn(out var after))
         {
             var query = new ChangeQuery(after, "", null, ChangeQuery.LimitMax);
-            var answer = (await groups.AskAsync(group, query.Pack(), Deadline.After(TimeSpan.FromMilliseconds(ReadMs), clock), CancellationToken.None)).Outcome;
+            var answer = (await groups.AskAsync(group, query.Pack(), Deadline.After(ReadLimit, clock), CancellationToken.None)).Outcome;
             var page = answer is { IsDone: true } ? ChangePage.Read(answer.Fields[0].AsJson()) : null;
             _isCutOff = answer is null;
             if (answer is null)
@@ -103,7 +100,8 @@ internal sealed class GroupFeed(GroupId group, GroupClient groups, TimeProvider 
                 Take(page);
             }
 
-            if (page is null || (!page.HasMore && !await groups.WatchAsync(group, page.End.Slot, AllKeys, waitedMs: null, groups.Stopping)))
+            if (page is null
+                || (!page.HasMore && !await groups.WatchAsync(group, page.End.Slot, ChangeQuery.AllKeys, waitedMs: null, groups.Stopping)))
             {
                 await Task.Delay(PauseAfterFailure, clock);
             }
@@ -114,7 +112,7 @@ internal sealed class GroupFeed(GroupId group, GroupClient groups, TimeProvider 
     {
         lock (_lock)
         {
-            _isRunning = !groups.Stopping.IsCancellationRequested && (_waits.Count > 0 || Environment.TickCount64 - _usedAtMs < IdleMs);
+            _isRunning = !groups.Stopping.IsCancellationRequested && (_waits.Count > 0 || !_idleEnd.IsOver);
             _history = _isRunning ? _history : null;
             _isCutOff &= _isRunning;
             after = _history?.End;

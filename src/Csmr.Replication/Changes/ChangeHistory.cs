@@ -1,15 +1,13 @@
-namespace Csmr.Changes;
+using Csmr.Changes;
+
+namespace Csmr.Replication.Changes;
 
 /// <summary>
 /// The latest changes of a group. They are no replicated state: each replica makes them from the entries that it executes, and keeps as many as it has room for. They are packed into
 /// blocks, so the garbage collector has little to look at. Not thread-safe.
 /// </summary>
-/// <param name="bytesMax">The memory for them.</param>
-internal sealed class ChangeHistory(int bytesMax = ChangeHistory.BytesDefault)
+public sealed class ChangeHistory(int bytesMax = 16 << 20)
 {
-    /// <summary>The usual memory for the changes of a group.</summary>
-    public const int BytesDefault = 16 << 20;
-
     private const int BlockBytes = 8 << 10;
 
     private readonly WireWriter _writer = new();
@@ -30,18 +28,26 @@ internal sealed class ChangeHistory(int bytesMax = ChangeHistory.BytesDefault)
         (_bytes, _start, End) = (0, position, position);
     }
 
-    /// <summary>Takes the changes that have become final in an entry, and empties the list.</summary>
-    public void AddEntry(long slot, long timeMs, List<Change> changes)
+    /// <summary>Takes the changes among the writes that have become final in an entry.</summary>
+    public void AddEntry(long slot, long timeMs, List<StateWrite> writes)
     {
         // Positions of an older log are before the first time of this one.
         _start = _start.TimeMs == 0 && End.TimeMs == 0 ? _start with { TimeMs = timeMs } : _start;
-        for (var i = 0; i < changes.Count; i++)
+        var left = 0;
+        foreach (var write in writes)
         {
-            Add(new ChangePosition(slot, changes.Count - 1 - i, timeMs), changes[i]);
+            left += write.Change is null ? 0 : 1;
+        }
+
+        foreach (var write in writes)
+        {
+            if (write.Change is { } change)
+            {
+                Add(new ChangePosition(slot, --left, timeMs), change);
+            }
         }
 
         End = new ChangePosition(slot, 0, timeMs);
-        changes.Clear();
     }
 
     /// <summary>Takes the next changes from another history.</summary>
@@ -51,9 +57,7 @@ internal sealed class ChangeHistory(int bytesMax = ChangeHistory.BytesDefault)
         End = page.End;
     }
 
-    /// <summary>Answers a query.</summary>
-    /// <param name="query">The query.</param>
-    /// <param name="readFrom">Returns the keys from one on, as they are at <see cref="End"/>.</param>
+    /// <summary>Answers a query. <paramref name="readFrom"/> returns the keys from one on, as they are at <see cref="End"/>.</summary>
     public ChangePage Read(ChangeQuery query, Func<string, IEnumerable<Change>> readFrom)
     {
         var (after, page, room) = (query.After ?? End, new ChangePage { End = End }, query.Limit * 1024L);
@@ -132,7 +136,7 @@ internal sealed class ChangeHistory(int bytesMax = ChangeHistory.BytesDefault)
         {
             for (var reader = new WireReader(_blocks[i].Bytes.AsMemory(0, _blocks[i].Length)); reader.Remaining > 0;)
             {
-                yield return (ChangePosition.Read(ref reader), Change.Read(ref reader));
+                yield return (ChangePosition.Read(ref reader), ChangeCodec.Read(ref reader));
             }
         }
     }

@@ -2,14 +2,15 @@ using System.Buffers.Binary;
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
+using Csmr.Changes;
 
-namespace Csmr.Changes;
+namespace Csmr.Replication.Changes;
 
 /// <summary>
 /// Makes the next events for one client from the pages of a store's groups. The id of each event holds all that is needed to go on, so no server keeps anything for a client.
 /// A new client gets the keys of one group after the other, and meanwhile the changes of the keys that it has.
 /// </summary>
-internal sealed class Follower
+public sealed class Follower
 {
     private const int LimitMin = 16;
     private const byte IdFormat = 1;
@@ -35,11 +36,7 @@ internal sealed class Follower
     /// <summary>Whether there are events to send.</summary>
     public bool HasEvents { get; private set; }
 
-    /// <summary>Creates a follower.</summary>
-    /// <param name="groups">The groups of the store.</param>
-    /// <param name="prefix">The prefix of the keys.</param>
-    /// <param name="after">The id of the client's last event; null or empty for a new client.</param>
-    /// <returns>The follower; null if the text is no id.</returns>
+    /// <summary>Goes on after the id of a client's last event, or begins anew if that is empty; null if the text is no id.</summary>
     public static Follower? Create(IReadOnlyList<GroupId> groups, string prefix, string? after)
     {
         var follower = new Follower(groups, prefix);

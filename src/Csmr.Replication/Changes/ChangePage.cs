@@ -1,7 +1,9 @@
-namespace Csmr.Changes;
+using Csmr.Changes;
+
+namespace Csmr.Replication.Changes;
 
 /// <summary>The answer to a <see cref="ChangeQuery"/>.</summary>
-internal sealed class ChangePage
+public sealed class ChangePage
 {
     /// <summary>Why the follower must begin anew; null if it can go on.</summary>
     public ChangeKind? Reset { get; init; }
@@ -25,12 +27,12 @@ internal sealed class ChangePage
         var page = new ChangePage { Reset = reader.Byte() is > 0 and var reset ? (ChangeKind)reset : null, End = ChangePosition.Read(ref reader), HasMore = reader.Bool() };
         for (var left = reader.Count(7); left > 0; left--)
         {
-            page.Changes.Add((ChangePosition.Read(ref reader), Change.Read(ref reader)));
+            page.Changes.Add((ChangePosition.Read(ref reader), ChangeCodec.Read(ref reader)));
         }
 
         while (reader.Remaining > 0)
         {
-            page.Keys.Add(Change.Read(ref reader));
+            page.Keys.Add(ChangeCodec.Read(ref reader));
         }
 
         return page;
