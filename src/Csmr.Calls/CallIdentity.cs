@@ -12,7 +12,7 @@ internal static class CallIdentity
     private const int KeyCharsMax = CallOptions.KeyCharsMax;
     private const int KeptOfSessionMax = 200_000;
 
-    /// <returns>Null, or the flaw of the key or session: the argument's name and a sentence.</returns>
+    /// <summary>Returns null, or the flaw of the key or session: the argument's name and a sentence.</summary>
     public static (string Argument, string Message)? TryMake(
         in CallRequest request, OperationPlan operation, CallLimits limits, out RequestIdentity identity)
     {

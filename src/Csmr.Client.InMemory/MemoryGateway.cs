@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Replication.Changes;
@@ -46,9 +47,8 @@ internal sealed class MemoryGateway
         {
             call = request.WaitWhile is { } tag ? bound.BeginTry(tag, tries++) : bound;
             var running = _steps.RunAsync(call);
-            Invariant.Require(running.IsCompleted, "groups in memory answer at once");
 #pragma warning disable VSTHRD002 // The task is complete.
-            reply = running.Result;
+            reply = running.IsCompleted ? running.Result : throw new UnreachableException("Groups in memory answer at once.");
 #pragma warning restore VSTHRD002
         }
         while (reply.IsUnwanted && call.Try!.IsReplayed);

@@ -33,7 +33,7 @@ internal sealed class MemoryGroup
         }
     }
 
-    /// <returns>The reply to the proposal.</returns>
+    /// <summary>Returns the reply to the proposal.</summary>
     public byte[] Apply(byte[] proposal)
     {
         var replies = new List<byte[]>(1);

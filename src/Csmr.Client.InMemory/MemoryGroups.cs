@@ -57,7 +57,7 @@ internal sealed class MemoryGroups : IGroups
     {
         var request = build();
         CommandReply[] replies = [.. request.Groups.Select(id => _groups[id].Submit(request.Command, request.Retention))];
-        while (request.Groups.Count(Deliver) > 0)
+        while (request.Groups.Any(Deliver))
         {
             // The messages have caused further ones.
         }
@@ -81,7 +81,7 @@ internal sealed class MemoryGroups : IGroups
 
     public bool ExecutesTentatively(GroupId group) => false;
 
-    /// <returns>Whether the group had messages for others.</returns>
+    /// <summary>Returns whether the group had messages for others.</summary>
     private bool Deliver(GroupId from)
     {
         var outgoing = new List<(GroupId To, long Oldest, long Newest)>();
@@ -95,7 +95,7 @@ internal sealed class MemoryGroups : IGroups
         return outgoing.Count > 0;
     }
 
-    /// <returns>Whether an update has changed something. Otherwise the same ones would be due for ever.</returns>
+    /// <summary>Returns whether an update has changed something. Otherwise the same ones would be due for ever.</summary>
     private bool ExecuteDue(MemoryGroup group)
     {
         var hasChanged = false;

@@ -21,7 +21,7 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, TimeProvi
     public static bool IsNeeded(OperationPlan operation) =>
         operation.VersionMax > MachineDefinition.FirstVersion || operation.TakesStepsBack;
 
-    /// <returns>The refusal; null if the call may go on.</returns>
+    /// <summary>Returns the refusal; null if the call may go on.</summary>
     public async ValueTask<CallReply?> RefuseAsync(Call call)
     {
         var name = call.Plan.Name;
@@ -41,7 +41,7 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, TimeProvi
             : null;
     }
 
-    /// <returns>The refusal; null if all groups have reached the level.</returns>
+    /// <summary>Returns the refusal; null if all groups have reached the level.</summary>
     public async ValueTask<CallReply?> RefuseBelowAsync(
         int needed, string operation, IEnumerable<GroupId> called, Deadline deadline, CancellationToken abandoned)
     {
