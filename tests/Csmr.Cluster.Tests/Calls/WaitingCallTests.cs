@@ -227,22 +227,6 @@ public sealed class WaitingCallTests(WaitingCallTests.Shared shared) : IClassFix
         }
     }
 
-    [Fact]
-    public async Task Call_WhoseTimeIsOver_IsAnsweredWithTheUnwantedAnswer_AndOneTooManyIsRefused()
-    {
-        await using var cluster = await SiloCluster.StartAsync(
-            SamplePlan.OfText(Manifest), static silo => silo.Services.Configure<GatewayOptions>(static options => options.PatientCallsMax = 1));
-        var first = cluster.CallAsync("get", """{"key": "a"}""", timeoutMs: LongMs, waitWhile: AnswerTag.None);
-        var second = await cluster.CallAsync("get", """{"key": "a"}""", waitWhile: AnswerTag.None);
-        Assert.Equal((CallStatus.Overloaded, Certainty.NotDone), (second.Status, second.Certainty));
-        await DoneAsync(cluster, "put", """{"key": "a", "value": 1}""");
-        var answer = await first;
-        Assert.Equal(CallStatus.Done, answer.Status);
-
-        var late = await cluster.CallAsync("get", """{"key": "a"}""", timeoutMs: 1_000, waitWhile: AnswerTag.Of(answer.Body));
-        Assert.Equal((CallStatus.Done, Encoding.UTF8.GetString(answer.Body)), (late.Status, Encoding.UTF8.GetString(late.Body)));
-    }
-
     /// <summary>It answers what was there before: nothing, the first time.</summary>
     [Fact]
     public async Task Update_ThatHasWritten_IsNotMadeAgain_WhateverItAnswers()

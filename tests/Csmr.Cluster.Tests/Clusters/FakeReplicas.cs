@@ -28,9 +28,10 @@ internal abstract class FakeReplica : IPaxosLogGrain
 
     public Task<GroupReply> AwaitAsync(byte[] ids) => throw new NotSupportedException();
 
-    public Task<GroupReply> WatchAsync(byte[] watch) => throw new NotSupportedException();
+    public virtual Task<GroupReply> WatchAsync(byte[] watch) => throw new NotSupportedException();
 
-    public Task<GroupReply> AwaitTurnAsync(byte[] watch, long waitedMs, CancellationToken gone) => throw new NotSupportedException();
+    public virtual Task<GroupReply> AwaitTurnAsync(byte[] watch, long waitedMs, CancellationToken gone) =>
+        throw new NotSupportedException();
 
     public Task DeliverAsync(int from, string node, byte[] message) => throw new NotSupportedException();
 
@@ -62,12 +63,20 @@ internal static class FakeReplicas
     }
 
     /// <summary>A client of the groups of a plan, each with one replica at the first node.</summary>
-    public static GroupClient ClientOf(Plan plan, KnownLocations locations, Ticker ticker, IHostApplicationLifetime lifetime, Func<GroupId, IPaxosLogGrain> replicaOf)
+    public static GroupClient ClientOf(
+        Plan plan,
+        KnownLocations locations,
+        Ticker ticker,
+        IHostApplicationLifetime lifetime,
+        Func<GroupId, IPaxosLogGrain> replicaOf,
+        GatewayOptions? options = null,
+        TimeProvider? clock = null)
     {
         var grains = DispatchProxy.Create<IGrainFactory, Grains>();
         ((Grains)grains).ByGroup = replicaOf;
         var services = new ServiceCollection().AddSingleton<IClusterMembershipService>(new Silos([Plans.Nodes[0]])).BuildServiceProvider();
-        return new GroupClient(plan, new SiloMap(services), grains, locations, Options.Create(new GatewayOptions { StopGraceMs = 0 }), TimeProvider.System, ticker, lifetime);
+        var given = Options.Create(options ?? new GatewayOptions { StopGraceMs = 0 });
+        return new GroupClient(plan, new SiloMap(services), grains, locations, given, clock ?? TimeProvider.System, ticker, lifetime);
     }
 
     private sealed class Silos(IEnumerable<string> nodes) : IClusterMembershipService

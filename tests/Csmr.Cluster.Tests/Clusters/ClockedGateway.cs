@@ -1,0 +1,125 @@
+using System.Collections.Concurrent;
+using System.Text;
+using Csmr.Client;
+using Csmr.Client.InMemory;
+using Csmr.Cluster.Tests.Gateway;
+using Csmr.Grains;
+using Csmr.Grains.Calls;
+using Csmr.Grains.Groups;
+using Csmr.Grains.Hosting;
+using Csmr.Grains.Routing;
+using Csmr.Replication.Ports;
+using Microsoft.Extensions.Hosting.Internal;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Csmr.Cluster.Tests.Clusters;
+
+/// <summary>The code of a gateway without a silo. Its groups are in memory, and its time passes only when the test moves it.</summary>
+internal sealed class ClockedGateway : IDisposable
+{
+    private readonly ApplicationLifetime _lifetime = new(NullLogger<ApplicationLifetime>.Instance);
+    private readonly Dictionary<GroupId, Leader> _leaders;
+    private readonly Ticker _ticker;
+    private readonly GroupClient _groups;
+    private readonly CallRunner _runner;
+
+    public ClockedGateway(string manifest, GatewayOptions options)
+    {
+        var (plan, locations) = (SamplePlan.OfText(manifest), new KnownLocations());
+        _leaders = plan.Groups.ToDictionary(static group => group.Id, group => new Leader(new MemoryGroup(group, 0, (_, _) => { }), Clock));
+        _ticker = new Ticker(Options.Create(new ReplicaOptions()), Clock);
+        _groups = FakeReplicas.ClientOf(plan, locations, _ticker, _lifetime, group => _leaders[group], options, Clock);
+        _runner = new CallRunner(plan, _groups, locations, Options.Create(options), Clock, new SiloLevelInMemory());
+    }
+
+    public WatchedClock Clock { get; } = new();
+
+    public Leader this[string group] => _leaders[new GroupId(group)];
+
+    public Task<InvocationReply> CallAsync(string operation, string arguments, int timeoutMs = 60_000, string? waitWhile = null)
+    {
+        var request = new InvocationRequest { Operation = operation, Arguments = Encoding.UTF8.GetBytes(arguments) };
+        return _runner.InvokeAsync(request with { TimeoutMs = timeoutMs, WaitWhile = waitWhile }).AsTask().WaitAsync(Until.Limit);
+    }
+
+    public void Dispose()
+    {
+        _lifetime.StopApplication();
+        _groups.Dispose();
+        _ticker.Dispose();
+    }
+
+    /// <summary>A clock that tells when the gateway has begun to wait.</summary>
+    internal sealed class WatchedClock : FakeTimeProvider
+    {
+        private readonly ConcurrentDictionary<TimeSpan, bool> _timers = new();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            var timer = base.CreateTimer(callback, state, dueTime, period);
+            _timers[dueTime] = true;
+            return timer;
+        }
+
+        /// <summary>Ends when a timer of this length was started since the last such call.</summary>
+        public Task UntilTimerAsync(int ms) =>
+            Until.TrueAsync(() => _timers.TryRemove(TimeSpan.FromMilliseconds(ms), out _), $"the gateway waits for {ms} ms");
+
+        public void Advance(int ms) => Advance(TimeSpan.FromMilliseconds(ms));
+    }
+
+    /// <summary>Executes what it gets at once, and tells all watchers of each batch of commands.</summary>
+    internal sealed class Leader(MemoryGroup group, TimeProvider clock) : FakeReplica
+    {
+        private readonly Lock _lock = new();
+        private TaskCompletionSource<GroupReply> _written = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private int _batches;
+        private int _watches;
+
+        /// <summary>Whether its answers to commands and reads are lost.</summary>
+        public bool IsUnheard { get; set; }
+
+        public int Batches => Volatile.Read(ref _batches);
+
+        public int Watches => Volatile.Read(ref _watches);
+
+        private long NowMs => clock.GetUtcNow().ToUnixTimeMilliseconds();
+
+        public override Task<ReplicaStatus> StatusAsync(bool withDigest) =>
+            Task.FromResult(new ReplicaStatus { Role = "leader", IsServing = true, Level = Levels.Newest, TimeMs = NowMs });
+
+        public override Task<GroupReply> ProposeAsync(byte[] batch) => AnswerAsync(() =>
+        {
+            var (replies, written) = (group.Apply(batch), _written);
+            _written = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            written.SetResult(GroupReply.Answered([], NowMs));
+            return replies;
+        });
+
+        public override Task<GroupReply> ReadAsync(byte[] batch) => AnswerAsync(() => group.Machine.Read(batch, NowMs));
+
+        public override Task<GroupReply> WatchAsync(byte[] watch)
+        {
+            lock (_lock)
+            {
+                _watches++;
+                return _written.Task;
+            }
+        }
+
+        public override Task<GroupReply> AwaitTurnAsync(byte[] watch, long waitedMs, CancellationToken gone) => WatchAsync(watch);
+
+        private Task<GroupReply> AnswerAsync(Func<byte[]> execute)
+        {
+            lock (_lock)
+            {
+                group.Advance(NowMs);
+                var (reply, isUnheard) = (GroupReply.Answered(execute(), NowMs), IsUnheard);
+                _batches++;
+                return isUnheard ? new TaskCompletionSource<GroupReply>().Task : Task.FromResult(reply);
+            }
+        }
+    }
+}
