@@ -19,9 +19,6 @@ internal sealed class OperationCaller(Screen screen, CallSettings settings)
     // A step of a transaction does not meet its condition.
     private const string NotMet = "step.not-met";
 
-    // The gateway adds a sentence that begins so to answers for calls with a key. It only concerns callers who have sent the key before.
-    private const string EarlierAttempt = " If an earlier attempt with the same key";
-
     // The longest wait that a gateway accepts.
     private static readonly TimeSpan TryLimit = TimeSpan.FromSeconds(60);
 
@@ -37,9 +34,9 @@ internal sealed class OperationCaller(Screen screen, CallSettings settings)
     /// <returns>The operations; null if they cannot be loaded, with the exit code.</returns>
     public async Task<(OperationCatalog? Catalog, int ExitCode)> LoadAsync(CancellationToken cancellation)
     {
-        var answer = await Gateway.AskAsync(screen, settings.Url, OperationCatalog.Request(CallSettings.DefaultLimit), cancellation);
-        _wasReached = answer.ExitCode == ExitCode.Good;
-        return _wasReached ? (OperationCatalog.Read(answer), ExitCode.Good) : (null, answer.Tell(screen));
+        var (answer, catalog) = await OperationCatalog.LoadAsync(screen, settings.Url, CallSettings.DefaultLimit, cancellation);
+        _wasReached = catalog is not null;
+        return (catalog, answer.Tell(screen));
     }
 
     /// <summary>Calls an operation.</summary>
@@ -137,7 +134,7 @@ internal sealed class OperationCaller(Screen screen, CallSettings settings)
             headers.Add(("Csmr-Wait-While", waitWhile));
         }
 
-        return Gateway.AskAsync(screen, settings.Url, request with { Headers = headers, Member = "result", Limit = limit + Grace }, cancellation);
+        return Gateway.CallAsync(screen, settings.Url, request with { Headers = headers, Limit = limit + Grace }, cancellation);
     }
 
     private TimeSpan GetRest(Stopwatch watch) => settings.Limit == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : settings.Limit - watch.Elapsed;
@@ -162,7 +159,8 @@ internal sealed class OperationCaller(Screen screen, CallSettings settings)
             return key is null ? unknown : unknown with { Problem = $"{unknown.Problem.TrimEnd('.')}. To repeat the command safely, add --key {key}" };
         }
 
-        var end = settings.Key is null ? answer.Problem.IndexOf(EarlierAttempt, StringComparison.Ordinal) : -1;
+        // The remark only concerns callers who have sent the key before.
+        var end = settings.Key is null ? answer.Problem.IndexOf($" {Client.GatewayRemarks.EarlierAttempt}", StringComparison.Ordinal) : -1;
         return end < 0 ? answer : answer with { Problem = answer.Problem[..end] };
     }
 }

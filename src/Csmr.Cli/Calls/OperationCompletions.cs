@@ -1,6 +1,5 @@
 using System.CommandLine.Completions;
 using System.Text.RegularExpressions;
-using Csmr.Cli.Commands;
 
 namespace Csmr.Cli.Calls;
 
@@ -18,24 +17,19 @@ internal sealed partial class OperationCompletions
         .Select(static operation => new CompletionItem(operation.Name, detail: operation.Summary));
 
     /// <summary>Loads the operations of a cluster. There are none if its gateway does not answer at once.</summary>
-    /// <param name="url">The gateway.</param>
-    /// <param name="cancellation">Cancels the request.</param>
-    /// <returns>Completes when they are loaded.</returns>
     public async Task LoadAsync(string url, CancellationToken cancellation)
     {
         var silent = new Screen(TextWriter.Null, TextWriter.Null, IsTerminal: false) { OpenInput = static () => Stream.Null };
-        var answer = await Gateway.AskAsync(silent, url, OperationCatalog.Request(Limit), cancellation);
-        _operations = answer.ExitCode == ExitCode.Good ? [.. OperationCatalog.Read(answer).Operations.Where(static operation => !operation.IsRemoved)] : [];
+        var (_, catalog) = await OperationCatalog.LoadAsync(silent, url, Limit, cancellation);
+        _operations = [.. (catalog?.Operations ?? []).Where(static operation => !operation.IsRemoved)];
     }
 
     /// <summary>Returns the names of the arguments, each with an equals sign.</summary>
-    /// <param name="operation">The typed operation.</param>
-    /// <returns>The names.</returns>
     public IEnumerable<CompletionItem> Arguments(string? operation) => _operations
         .Where(offered => offered.Name == TypedArguments.NormaliseName(operation ?? ""))
         .SelectMany(static offered => offered.Arguments)
         .Where(static argument => Name().IsMatch(argument.Name))
-        .Select(static argument => new CompletionItem($"{argument.Name}=", detail: Gateway.Text(argument.Json, "summary")));
+        .Select(static argument => new CompletionItem($"{argument.Name}=", detail: argument.Declared.Summary));
 
     // Shells may expand other characters.
     [GeneratedRegex("^[A-Za-z][A-Za-z0-9-]*$", RegexOptions.None, 1000)]

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using System.Text.Json;
 using Csmr.Cli.Calls;
+using Csmr.Composition.Status;
 
 namespace Csmr.Cli.Commands;
 
@@ -31,15 +31,18 @@ internal static class CheckpointCommands
         var url = GatewayAddress.Option();
         var services = Services("A service to include. Repeat the option for several services. By default, all are included.");
         var command = new Command("create", "Creates a checkpoint: a consistent copy of the services' states.") { id, services, url };
-        command.SetAction((result, cancellation) => JobFollower.FollowAsync(
-            screen,
-            result.GetRequiredValue(url),
-            Path,
-            new Dictionary<string, object?>(StringComparer.Ordinal) { ["id"] = result.GetValue(id) is { } name ? TypedArguments.NormaliseName(name) : null, ["services"] = result.GetValue(services) is { Length: > 0 } named ? named : null }
-                .Where(static member => member.Value is not null).ToDictionary(StringComparer.Ordinal),
-            key: null,
-            cancellation,
-            job => PrintServicesAsync(screen, result.GetRequiredValue(url), Gateway.Text(job, "checkpoint"), cancellation)));
+        command.SetAction((result, cancellation) =>
+        {
+            var body = new Dictionary<string, object?>(StringComparer.Ordinal)
+            {
+                ["id"] = result.GetValue(id) is { } name ? TypedArguments.NormaliseName(name) : null,
+                ["services"] = result.GetValue(services) is { Length: > 0 } named ? named : null,
+            };
+            var given = body.Where(static member => member.Value is not null).ToDictionary(StringComparer.Ordinal);
+            var (gateway, request) = (result.GetRequiredValue(url), GatewayRequest.Post(Path, given));
+            return JobFollower.FollowAsync(
+                screen, gateway, request, cancellation, job => PrintServicesAsync(screen, gateway, job.Checkpoint ?? "", cancellation));
+        });
         return command;
     }
 
@@ -47,17 +50,17 @@ internal static class CheckpointCommands
     {
         var (url, isJson) = (GatewayAddress.Option(), CallOptions.JsonOption());
         var command = new Command("list", "Lists the checkpoints, newest first.") { isJson, url };
-        command.SetAction((result, cancellation) => Gateway.SendAsync(
-            screen, result.GetRequiredValue(url), HttpMethod.Get, Path, body: null, "checkpoints", json => AnswerText.Print(screen, json, result.GetValue(isJson), Print), cancellation));
+        command.SetAction((result, cancellation) => Gateway.ShowAsync<CheckpointsAnswer>(
+            screen, result.GetRequiredValue(url), GatewayRequest.Get(Path), result.GetValue(isJson), Print, cancellation));
         return command;
     }
 
-    private static void Print(Screen screen, JsonElement json)
+    private static void Print(Screen screen, CheckpointsAnswer all)
     {
-        foreach (var checkpoint in json.GetProperty("checkpoints").EnumerateArray())
+        foreach (var checkpoint in all.Checkpoints)
         {
-            var damage = Gateway.Text(checkpoint, "damage");
-            screen.Print($"{Gateway.Text(checkpoint, "checkpoint")}  {Gateway.Text(checkpoint, "createdAt")}  {Gateway.Text(checkpoint, "bytes")} bytes  {(damage.Length > 0 ? damage : ListServices(checkpoint))}");
+            var content = checkpoint.Damage is { Length: > 0 } damage ? damage : ListServices(checkpoint);
+            screen.Print($"{checkpoint.Checkpoint}  {checkpoint.CreatedAt}  {checkpoint.Bytes} bytes  {content}");
         }
     }
 
@@ -91,11 +94,12 @@ internal static class CheckpointCommands
                 body["saveFirst"] = true;
             }
 
+            var request = GatewayRequest.Post($"{BuildPath(name)}/restore", body.Count == 0 ? null : body, result.GetValue(key));
             var targets = named.Length == 0 ? "all its services" : string.Join(", ", named.Select(static pair => pair[^1]));
             return confirmation.RunAsync(
                 result,
                 $"Checkpoint {name} replaces the data of {targets} at {gateway}. All later changes there are lost.",
-                () => JobFollower.FollowAsync(screen, gateway, $"{BuildPath(name)}/restore", body.Count == 0 ? null : body, result.GetValue(key), cancellation),
+                () => JobFollower.FollowAsync(screen, gateway, request, cancellation),
                 cancellation);
         });
         return command;
@@ -106,7 +110,7 @@ internal static class CheckpointCommands
         var (id, url) = (Id(), GatewayAddress.Option());
         var command = new Command("verify", "Reads a checkpoint completely and checks it for damage.") { id, url };
         command.SetAction((result, cancellation) => JobFollower.FollowAsync(
-            screen, result.GetRequiredValue(url), $"{BuildPath(result.GetRequiredValue(id))}/verify", body: null, key: null, cancellation));
+            screen, result.GetRequiredValue(url), GatewayRequest.Post($"{BuildPath(result.GetRequiredValue(id))}/verify"), cancellation));
         return command;
     }
 
@@ -117,11 +121,19 @@ internal static class CheckpointCommands
         command.SetAction((result, cancellation) =>
         {
             var (gateway, name) = (result.GetRequiredValue(url), result.GetRequiredValue(id));
-            return confirmation.RunAsync(
-                result,
-                $"This deletes checkpoint {name} at {gateway}. Only a downloaded copy can bring it back.",
-                () => Gateway.SendAsync(screen, gateway, HttpMethod.Delete, BuildPath(name), body: null, member: null, _ => screen.Print($"{name} is deleted"), cancellation),
-                cancellation);
+            var loss = $"This deletes checkpoint {name} at {gateway}. Only a downloaded copy can bring it back.";
+            return confirmation.RunAsync(result, loss, DeleteAsync, cancellation);
+
+            async Task<int> DeleteAsync()
+            {
+                var answer = await Gateway.SendAsync(screen, gateway, new(HttpMethod.Delete, BuildPath(name)), read: null, cancellation);
+                if (answer.ExitCode == ExitCode.Good)
+                {
+                    screen.Print($"{name} is deleted");
+                }
+
+                return answer.Tell(screen);
+            }
         });
         return command;
     }
@@ -202,8 +214,8 @@ internal static class CheckpointCommands
         // The address may stand for several gateways, and only one of them has the checkpoint.
         for (var asked = 0; asked < GatewaysAsked; asked++)
         {
-            var answer = await Gateway.AskAsync(screen, url, HttpMethod.Get, BuildPath(id), body: null, key: null, "checkpoint", cancellation);
-            if (answer.ExitCode == ExitCode.Good && ListServices(answer.Json) is { Length: > 0 } services)
+            var (answer, found) = await Gateway.AskAsync<CheckpointAnswer>(screen, url, GatewayRequest.Get(BuildPath(id)), cancellation);
+            if (found is not null && ListServices(found) is { Length: > 0 } services)
             {
                 screen.Print($"services: {services}");
                 return;
@@ -216,9 +228,8 @@ internal static class CheckpointCommands
         }
     }
 
-    private static string ListServices(JsonElement checkpoint) => checkpoint.TryGetProperty("groups", out var groups)
-        ? string.Join(", ", groups.EnumerateArray().Select(static group => Gateway.Text(group, "service")).Distinct(StringComparer.Ordinal))
-        : "";
+    private static string ListServices(CheckpointAnswer checkpoint) =>
+        string.Join(", ", (checkpoint.Groups ?? []).Select(static group => group.Service).Distinct(StringComparer.Ordinal));
 
     private static Argument<string> Id() => TypedArguments.RequireName(new Argument<string>("ID") { Description = "The checkpoint's name." });
 

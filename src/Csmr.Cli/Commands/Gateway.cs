@@ -5,7 +5,9 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Csmr.Cli.Calls;
 using Csmr.Client.Security;
+using Csmr.Composition.Status;
 
 namespace Csmr.Cli.Commands;
 
@@ -19,10 +21,6 @@ internal static class Gateway
     public const string NameVariable = "CSMR_SERVER_NAME";
 
     /// <summary>Creates an HTTP client for a gateway. Environment variables can set the caller's key and the trusted authority.</summary>
-    /// <param name="screen">Receives the error message.</param>
-    /// <param name="url">The gateway's address.</param>
-    /// <param name="limit">The maximum time for an answer.</param>
-    /// <param name="environment">Reads an environment variable.</param>
     /// <returns>The client; null if a variable is invalid. The error is printed.</returns>
     public static HttpClient? Connect(Screen screen, string url, TimeSpan limit, Func<string, string?> environment)
     {
@@ -67,73 +65,39 @@ internal static class Gateway
         return http;
     }
 
-    /// <summary>Sends a request and prints the answer.</summary>
-    /// <param name="screen">Receives the output.</param>
-    /// <param name="url">The gateway.</param>
-    /// <param name="method">The method.</param>
-    /// <param name="path">The path.</param>
-    /// <param name="body">The body; null for none.</param>
-    /// <param name="member">A member that each valid answer contains; null if answers have no body.</param>
-    /// <param name="print">Prints a successful answer.</param>
-    /// <param name="cancellation">Cancels the wait.</param>
-    /// <returns>The exit code.</returns>
-    public static async Task<int> SendAsync(
-        Screen screen, string url, HttpMethod method, string path, object? body, string? member, Action<JsonElement> print, CancellationToken cancellation) =>
-        Print(screen, url, await AskAsync(screen, url, method, path, body, key: null, member, cancellation), print);
-
-    /// <summary>Prints an answer, or its failure.</summary>
-    /// <param name="screen">Receives the output.</param>
-    /// <param name="url">The gateway.</param>
-    /// <param name="answer">The answer.</param>
-    /// <param name="print">Prints a successful answer.</param>
-    /// <returns>The exit code.</returns>
-    public static int Print(Screen screen, string url, GatewayAnswer answer, Action<JsonElement> print)
+    /// <summary>Sends a request, prints its answer or its failure, and returns the exit code.</summary>
+    /// <param name="isJson">Whether to print the answer as it is.</param>
+    public static async Task<int> ShowAsync<T>(
+        Screen screen, string url, GatewayRequest request, bool isJson, Action<Screen, T> print, CancellationToken cancellation)
+        where T : class
     {
-        if (answer.ExitCode != ExitCode.Good)
+        var (answer, body) = await AskAsync<T>(screen, url, request, cancellation);
+        if (body is not null)
         {
-            return answer.Tell(screen);
+            AnswerText.Print(screen, answer.Json, isJson, (_, _) => print(screen, body));
         }
 
-        try
-        {
-            print(answer.Json);
-            return ExitCode.Good;
-        }
-        catch (Exception cause) when (cause is KeyNotFoundException or InvalidOperationException)
-        {
-            return screen.Refuse(NoGateway(url));
-        }
+        return answer.Tell(screen);
     }
 
-    /// <summary>Sends a request.</summary>
-    /// <param name="screen">Receives the error message for an invalid variable.</param>
-    /// <param name="url">The gateway.</param>
-    /// <param name="method">The method.</param>
-    /// <param name="path">The path.</param>
-    /// <param name="body">The body; null for none.</param>
-    /// <param name="key">The idempotency key; null for none.</param>
-    /// <param name="member">A member that each valid answer contains; null if answers have no body.</param>
-    /// <param name="cancellation">Cancels the wait.</param>
-    /// <returns>The answer.</returns>
-    public static Task<GatewayAnswer> AskAsync(
-        Screen screen, string url, HttpMethod method, string path, object? body, string? key, string? member, CancellationToken cancellation) => AskAsync(
-            screen,
-            url,
-            new GatewayRequest(method, path)
-            {
-                Json = body is null ? null : JsonSerializer.SerializeToUtf8Bytes(body),
-                Headers = key is null ? [] : [("Idempotency-Key", RequestKey.FormatHeader(key))],
-                Member = member,
-            },
-            cancellation);
+    /// <summary>Sends a request whose answer is a record of <see cref="StatusJson"/>. The record is null if the request failed.</summary>
+    public static async Task<(GatewayAnswer Answer, T? Body)> AskAsync<T>(
+        Screen screen, string url, GatewayRequest request, CancellationToken cancellation)
+        where T : class
+    {
+        T? body = null;
+        var answer = await SendAsync(screen, url, request, json => body = StatusJson.Read<T>(json), cancellation);
+        return (answer, body);
+    }
+
+    /// <summary>Sends a request whose answer has a result.</summary>
+    public static Task<GatewayAnswer> CallAsync(Screen screen, string url, GatewayRequest request, CancellationToken cancellation) =>
+        SendAsync(screen, url, request, RequireResult, cancellation);
 
     /// <summary>Sends a request.</summary>
-    /// <param name="screen">Receives the error message for an invalid variable.</param>
-    /// <param name="url">The gateway.</param>
-    /// <param name="request">The request.</param>
-    /// <param name="cancellation">Cancels the wait.</param>
-    /// <returns>The answer.</returns>
-    public static async Task<GatewayAnswer> AskAsync(Screen screen, string url, GatewayRequest request, CancellationToken cancellation)
+    /// <param name="read">Throws <see cref="JsonException"/> for an answer of another server. Null if the answer has no body.</param>
+    public static async Task<GatewayAnswer> SendAsync(
+        Screen screen, string url, GatewayRequest request, Action<JsonElement>? read, CancellationToken cancellation)
     {
         var message = CreateRequest(request.Method, request.Path);
         if (request.Json is not null)
@@ -154,19 +118,13 @@ internal static class Gateway
         var (json, tag) = (default(JsonElement), "");
         var answer = await UseAsync(screen, url, message, request.Limit, request.IsRead, async response =>
         {
-            json = await ReadAsync(response.Content, request.Member, cancellation);
+            json = await ReadAsync(response.Content, read, cancellation);
             tag = response.Headers.TryGetValues(GatewayRequest.AnswerTag, out var tags) ? string.Concat(tags) : "";
         }, cancellation);
         return answer with { Json = json, Tag = tag };
     }
 
     /// <summary>Downloads a file. The file appears under its name when it is complete.</summary>
-    /// <param name="screen">Receives the messages.</param>
-    /// <param name="url">The gateway.</param>
-    /// <param name="path">The path.</param>
-    /// <param name="file">The file.</param>
-    /// <param name="cancellation">Cancels the download.</param>
-    /// <returns>The exit code.</returns>
     public static async Task<int> DownloadAsync(Screen screen, string url, string path, FileInfo file, CancellationToken cancellation)
     {
         var part = $"{file.FullName}.part";
@@ -212,13 +170,6 @@ internal static class Gateway
         return ExitCode.Good;
     }
 
-    /// <summary>Uploads a file.</summary>
-    /// <param name="screen">Receives the messages.</param>
-    /// <param name="url">The gateway.</param>
-    /// <param name="path">The path.</param>
-    /// <param name="file">The file.</param>
-    /// <param name="cancellation">Cancels the upload.</param>
-    /// <returns>The exit code.</returns>
     public static async Task<int> UploadAsync(Screen screen, string url, string path, FileInfo file, CancellationToken cancellation)
     {
         if (Directory.Exists(file.FullName))
@@ -234,7 +185,8 @@ internal static class Gateway
 
             // With this header, a refusal arrives before the upload starts.
             request.Headers.ExpectContinue = true;
-            var answer = await UseAsync(screen, url, request, Timeout.InfiniteTimeSpan, isRead: false, stored => ReadAsync(stored.Content, "checkpoint", cancellation), cancellation);
+            var answer = await UseAsync(screen, url, request, Timeout.InfiniteTimeSpan, isRead: false, stored =>
+                ReadAsync(stored.Content, static json => StatusJson.Read<CheckpointAnswer>(json), cancellation), cancellation);
             if (answer.ExitCode != ExitCode.Good)
             {
                 return answer.Tell(screen);
@@ -266,24 +218,30 @@ internal static class Gateway
             ? " If the gateway uses TLS, its address begins with https://."
             : "";
 
-    /// <summary>Reads an answer. An answer without the expected member comes from another server, such as a proxy.</summary>
-    private static async Task<JsonElement> ReadAsync(HttpContent content, string? member, CancellationToken cancellation)
+    private static async Task<JsonElement> ReadAsync(HttpContent content, Action<JsonElement>? read, CancellationToken cancellation)
     {
         var text = await content.ReadAsStringAsync(cancellation);
-        if (member is null)
+        if (read is null)
         {
             return text.Length == 0 ? default : throw new JsonException("an answer without a body was expected");
         }
 
-        using var document = JsonDocument.Parse(text);
-        return document.RootElement.ValueKind == JsonValueKind.Object && document.RootElement.TryGetProperty(member, out _) ? document.RootElement.Clone() : throw new JsonException($"there is no member '{member}'");
+        var json = JsonElement.Parse(text);
+        read(json);
+        return json;
+    }
+
+    private static void RequireResult(JsonElement json)
+    {
+        if (json.ValueKind != JsonValueKind.Object || !json.TryGetProperty("result", out _))
+        {
+            throw new JsonException("there is no result");
+        }
     }
 
     private static string DescribeErrors(X509Chain? chain, SslPolicyErrors errors) => errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
         ? $"it is for another host name. Set the variable {NameVariable} to a name in the certificate"
         : string.Join(", ", (chain?.ChainStatus ?? []).Select(static status => status.StatusInformation.Trim().TrimEnd('.')).Distinct(StringComparer.Ordinal));
-
-    private static string NoGateway(string url) => $"the server at {GatewayAddress.Format(url)} is no gateway of a cluster";
 
     // The path is relative to the gateway's address, which may have a path itself.
     private static HttpRequestMessage CreateRequest(HttpMethod method, string path) => new(method, path.TrimStart('/'));
@@ -318,7 +276,8 @@ internal static class Gateway
         }
         catch (JsonException)
         {
-            return new GatewayAnswer(isRead ? ExitCode.Usage : ExitCode.Unknown) { Problem = NoGateway(url) };
+            var problem = $"the server at {GatewayAddress.Format(url)} is no gateway of a cluster";
+            return new GatewayAnswer(isRead ? ExitCode.Usage : ExitCode.Unknown) { Problem = problem };
         }
         catch (Exception cause) when (cause is HttpRequestException or TaskCanceledException or IOException)
         {

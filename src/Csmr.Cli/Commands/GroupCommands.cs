@@ -1,6 +1,6 @@
 using System.CommandLine;
-using System.Text.Json;
 using Csmr.Cli.Calls;
+using Csmr.Composition.Status;
 
 namespace Csmr.Cli.Commands;
 
@@ -13,9 +13,13 @@ internal static class GroupCommands
         var group = TypedArguments.RequireName(new Argument<string?>("GROUP") { Description = "A group, to show its replicas. By default, all groups are listed.", Arity = ArgumentArity.ZeroOrOne });
         var (url, isJson) = (GatewayAddress.Option(), CallOptions.JsonOption());
         var command = new Command("groups", "Shows the groups of a running cluster.") { group, isJson, url };
-        command.SetAction((result, cancellation) => result.GetValue(group) is { } name
-            ? Gateway.SendAsync(screen, result.GetRequiredValue(url), HttpMethod.Get, BuildPath(name), body: null, "group", json => AnswerText.Print(screen, json, result.GetValue(isJson), PrintReplicas), cancellation)
-            : Gateway.SendAsync(screen, result.GetRequiredValue(url), HttpMethod.Get, "/v1/groups", body: null, "groups", json => AnswerText.Print(screen, json, result.GetValue(isJson), PrintGroups), cancellation));
+        command.SetAction((result, cancellation) =>
+        {
+            var (gateway, asJson) = (result.GetRequiredValue(url), result.GetValue(isJson));
+            return result.GetValue(group) is { } name
+                ? Gateway.ShowAsync<GroupAnswer>(screen, gateway, GatewayRequest.Get(BuildPath(name)), asJson, PrintReplicas, cancellation)
+                : Gateway.ShowAsync<GroupsAnswer>(screen, gateway, GatewayRequest.Get("/v1/groups"), asJson, PrintGroups, cancellation);
+        });
         return command;
     }
 
@@ -26,14 +30,13 @@ internal static class GroupCommands
         var node = TypedArguments.RequireName(new Option<string>("--node") { Description = "The node for the new replica.", Required = true });
         var witness = new Option<bool>("--witness") { Description = "Add a witness: it votes, but executes nothing." };
         var command = new Command("add-replica", "Adds a replica to a group. The replica votes as soon as it has caught up.") { group, node, witness, url };
-        command.SetAction((result, cancellation) => Gateway.SendAsync(
+        command.SetAction((result, cancellation) => ChangeAsync(
             screen,
             result.GetRequiredValue(url),
-            HttpMethod.Post,
-            $"{BuildPath(result.GetRequiredValue(group))}/replicas",
-            new { node = TypedArguments.NormaliseName(result.GetRequiredValue(node)), witness = result.GetValue(witness) },
-            "outcome",
-            json => screen.Print($"{Gateway.Text(json, "replica")} is added"),
+            GatewayRequest.Post(
+                $"{BuildPath(result.GetRequiredValue(group))}/replicas",
+                new { node = TypedArguments.NormaliseName(result.GetRequiredValue(node)), witness = result.GetValue(witness) }),
+            static change => $"{change.Replica} is added",
             cancellation));
         return command;
     }
@@ -54,11 +57,11 @@ internal static class GroupCommands
                 return await RemoveAsync(screen, gateway, path, name, cancellation);
             }
 
-            var before = await Gateway.AskAsync(screen, gateway, HttpMethod.Get, path, body: null, key: null, "replicas", cancellation);
+            var (_, before) = await Gateway.AskAsync<GroupAnswer>(screen, gateway, GatewayRequest.Get(path), cancellation);
             var loss = $"This removes replica {name} of {result.GetRequiredValue(group)} at {gateway}.";
             return await confirmation.RunAsync(
                 result,
-                before.ExitCode == ExitCode.Good ? $"{loss}{DescribeRemoval(before.Json, name)}" : loss,
+                before is null ? loss : $"{loss}{DescribeRemoval(before, name)}",
                 () => RemoveAsync(screen, gateway, path, name, cancellation),
                 cancellation);
         });
@@ -71,14 +74,13 @@ internal static class GroupCommands
         var (group, url) = (Group(), GatewayAddress.Option());
         var node = TypedArguments.RequireName(new Option<string?>("--node") { Description = "The node of the new leader. By default, any replica that is up to date can lead." });
         var command = new Command("move-leader", "Moves the leadership of a group to another replica.") { group, node, url };
-        command.SetAction((result, cancellation) => Gateway.SendAsync(
+        command.SetAction((result, cancellation) => ChangeAsync(
             screen,
             result.GetRequiredValue(url),
-            HttpMethod.Post,
-            $"{BuildPath(result.GetRequiredValue(group))}/leader",
-            result.GetValue(node) is { } name ? new { node = TypedArguments.NormaliseName(name) } : new { },
-            "outcome",
-            json => screen.Print($"{Gateway.Text(json, "leader")} leads"),
+            GatewayRequest.Post(
+                $"{BuildPath(result.GetRequiredValue(group))}/leader",
+                result.GetValue(node) is { } name ? new { node = TypedArguments.NormaliseName(name) } : new { }),
+            static change => $"{change.Leader} leads",
             cancellation));
         return command;
     }
@@ -106,28 +108,26 @@ internal static class GroupCommands
                 ? confirmation.RunAsync(result, loss, MoveAsync, cancellation)
                 : MoveAsync();
 
-            Task<int> MoveAsync() => JobFollower.FollowAsync(screen, gateway, $"{BuildPath(home)}/moves", body, key: null, cancellation);
+            Task<int> MoveAsync() =>
+                JobFollower.FollowAsync(screen, gateway, GatewayRequest.Post($"{BuildPath(home)}/moves", body), cancellation);
         });
         return command;
     }
 
+    private static Task<int> ChangeAsync(
+        Screen screen, string url, GatewayRequest request, Func<MemberChangeAnswer, string> describe, CancellationToken cancellation) =>
+        Gateway.ShowAsync<MemberChangeAnswer>(screen, url, request, isJson: false, (_, done) => screen.Print(describe(done)), cancellation);
+
     private static async Task<int> RemoveAsync(Screen screen, string url, string path, string replica, CancellationToken cancellation)
     {
-        var exitCode = await Gateway.SendAsync(
-            screen,
-            url,
-            HttpMethod.Delete,
-            $"{path}/replicas/{Uri.EscapeDataString(replica)}",
-            body: null,
-            "outcome",
-            json => screen.Print($"{Gateway.Text(json, "replica")} is removed"),
-            cancellation);
+        var request = new GatewayRequest(HttpMethod.Delete, $"{path}/replicas/{Uri.EscapeDataString(replica)}");
+        var exitCode = await ChangeAsync(screen, url, request, static change => $"{change.Replica} is removed", cancellation);
         if (exitCode == ExitCode.Good
-            && await Gateway.AskAsync(screen, url, HttpMethod.Get, path, body: null, key: null, "replicas", cancellation) is { ExitCode: ExitCode.Good } left)
+            && await Gateway.AskAsync<GroupAnswer>(screen, url, GatewayRequest.Get(path), cancellation) is (_, { } left))
         {
-            var group = Gateway.Text(left.Json, "group");
-            var voters = CallableOperation.Members(left.Json, "replicas").Count(IsVoter);
-            screen.Tell($"{group} has {DescribeTolerance(voters)}{(voters < 3 ? $" To add a replica: csmr add-replica {group} --node NODE" : "")}");
+            var voters = left.Replicas.Count(IsVoter);
+            var advice = voters < 3 ? $" To add a replica: csmr add-replica {left.Group} --node NODE" : "";
+            screen.Tell($"{left.Group} has {DescribeTolerance(voters)}{advice}");
         }
 
         return exitCode;
@@ -137,16 +137,17 @@ internal static class GroupCommands
 
     private static string BuildPath(string group) => $"/v1/groups/{Uri.EscapeDataString(TypedArguments.NormaliseName(group))}";
 
-    private static bool IsVoter(JsonElement replica) => Gateway.Text(replica, "role") != "learner";
+    private static bool IsVoter(ReplicaAnswer replica) => replica.Role != "learner";
 
     /// <summary>Tells what is left of a group without a replica; empty if the gateway will refuse the removal.</summary>
-    private static string DescribeRemoval(JsonElement group, string replica)
+    private static string DescribeRemoval(GroupAnswer group, string replica)
     {
-        var replicas = CallableOperation.Members(group, "replicas").ToLookup(one => Gateway.Text(one, "replica").TrimStart('r') == replica.TrimStart('r'));
+        var replicas = group.Replicas.ToLookup(one => one.Replica.TrimStart('r') == replica.TrimStart('r'));
         var voters = replicas[false].Count(IsVoter);
-        var absent = replicas[false].Where(IsVoter).Count(static one => Gateway.Text(one, "role") is "" or "outcast" or "stopped");
+        var absent = replicas[false].Where(IsVoter).Count(static one => one.Role is null or "outcast" or "stopped");
         return !replicas[true].Any() || voters == 0 ? ""
-            : $" It is on {Gateway.Text(replicas[true].First(), "node")}. The group then has {DescribeTolerance(voters)}{(absent > 0 ? $" Down already: {absent}." : "")}";
+            : $" It is on {replicas[true].First().Node}. The group then has {DescribeTolerance(voters)}"
+                + (absent > 0 ? $" Down already: {absent}." : "");
     }
 
     /// <summary>Tells how many replicas of a group may fail. A majority of the voting replicas must run.</summary>
@@ -157,38 +158,34 @@ internal static class GroupCommands
         _ => $"{voters} voting replicas left. Calls go on while {(voters - 1) / 2} of them {(voters < 5 ? "is" : "are")} down.",
     };
 
-    private static void PrintGroups(Screen screen, JsonElement json)
+    private static void PrintGroups(Screen screen, GroupsAnswer all)
     {
-        foreach (var group in json.GetProperty("groups").EnumerateArray())
+        foreach (var group in all.Groups)
         {
-            var replicas = group.GetProperty("replicas").EnumerateArray().Select(Brief);
-            screen.Print($"{Gateway.Text(group, "group")}  {string.Join("  ", replicas)}");
+            screen.Print($"{group.Group}  {string.Join("  ", group.Replicas.Select(Brief))}");
         }
     }
 
-    private static string Brief(JsonElement replica) => $"{Gateway.Text(replica, "replica")}@{Gateway.Text(replica, "node")} {DescribeRole(replica)}";
+    private static string Brief(ReplicaAnswer replica) => $"{replica.Replica}@{replica.Node} "
+        + (replica.Reachable ? $"{(replica.Witness ? "witness, " : "")}{replica.Role}" : "not reachable");
 
-    private static void PrintReplicas(Screen screen, JsonElement group)
+    private static void PrintReplicas(Screen screen, GroupAnswer group)
     {
-        screen.Print($"{Gateway.Text(group, "group")}: {Gateway.Text(group, "machine")}, configuration {Gateway.Text(group, "configuration")}");
-        if (Gateway.Text(group, "trouble") is { Length: > 0 } trouble)
+        screen.Print($"{group.Group}: {group.Machine}, configuration {group.Configuration}");
+        if (group.Trouble is { Length: > 0 } trouble)
         {
             screen.Print($"cannot serve calls: {trouble}");
         }
 
-        foreach (var keys in group.TryGetProperty("moved", out var moved) ? [.. moved.EnumerateArray()] : Array.Empty<JsonElement>())
+        foreach (var keys in group.Moved ?? [])
         {
-            screen.Print($"keys of {Gateway.Text(keys, "home")} [{Gateway.Text(keys, "from")}, {Gateway.Text(keys, "to")}) are in {Gateway.Text(keys, "group")}");
+            screen.Print($"keys of {keys.Home} [{keys.From}, {keys.To}) are in {keys.Group}");
         }
 
-        foreach (var replica in group.GetProperty("replicas").EnumerateArray())
+        foreach (var replica in group.Replicas)
         {
-            var place = replica.TryGetProperty("chosenUpTo", out var slot) ? $", chosen up to {slot}, applied up to {Gateway.Text(replica, "appliedUpTo")}" : "";
-            var stopped = Gateway.Text(replica, "stopped");
-            screen.Print($"{Brief(replica)}{place}{(stopped.Length > 0 ? $", stopped: {stopped}" : "")}");
+            var place = replica.ChosenUpTo is { } slot ? $", chosen up to {slot}, applied up to {replica.AppliedUpTo}" : "";
+            screen.Print($"{Brief(replica)}{place}{(replica.Stopped is { Length: > 0 } stopped ? $", stopped: {stopped}" : "")}");
         }
     }
-
-    private static string DescribeRole(JsonElement replica) => !replica.GetProperty("reachable").GetBoolean() ? "not reachable"
-        : $"{(replica.GetProperty("witness").GetBoolean() ? "witness, " : "")}{Gateway.Text(replica, "role")}";
 }

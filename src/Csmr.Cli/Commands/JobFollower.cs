@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Text.Json;
+using Csmr.Composition.Status;
 
 namespace Csmr.Cli.Commands;
 
@@ -16,26 +16,21 @@ internal static class JobFollower
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     /// <summary>Starts a job and waits for its end.</summary>
-    /// <param name="screen">Receives the output.</param>
-    /// <param name="url">The gateway.</param>
-    /// <param name="path">The path of the request that starts the job.</param>
-    /// <param name="body">The request's body; null for none.</param>
-    /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellation">Cancels the wait. The job continues.</param>
     /// <param name="onDone">Prints more about a completed job; null for nothing.</param>
     /// <returns>The exit code.</returns>
     public static async Task<int> FollowAsync(
-        Screen screen, string url, string path, object? body, string? key, CancellationToken cancellation, Func<JsonElement, Task>? onDone = null)
+        Screen screen, string url, GatewayRequest start, CancellationToken cancellation, Func<JobAnswer, Task>? onDone = null)
     {
-        var begun = await Gateway.AskAsync(screen, url, HttpMethod.Post, path, body, key, "job", cancellation);
-        if (begun.ExitCode != ExitCode.Good)
+        var (begun, job) = await Gateway.AskAsync<JobAnswer>(screen, url, start, cancellation);
+        if (job is null)
         {
             return begun.Tell(screen);
         }
 
-        var (job, shown, silence) = (begun.Json, "", Stopwatch.StartNew());
-        var place = $"/v1/jobs/{Uri.EscapeDataString(Gateway.Text(job, "job"))}";
-        while (Gateway.Text(job, "state") == "running")
+        var (shown, silence) = ("", Stopwatch.StartNew());
+        var place = $"/v1/jobs/{Uri.EscapeDataString(job.Job)}";
+        while (job.State == "running")
         {
             await Task.Delay(Pause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (cancellation.IsCancellationRequested)
@@ -44,10 +39,10 @@ internal static class JobFollower
                 return ExitCode.Unknown;
             }
 
-            var answer = await Gateway.AskAsync(screen, url, HttpMethod.Get, place, body: null, key: null, "state", cancellation);
-            if (answer.ExitCode == ExitCode.Good)
+            var (answer, now) = await Gateway.AskAsync<JobAnswer>(screen, url, GatewayRequest.Get(place), cancellation);
+            if (now is not null)
             {
-                (job, silence) = (answer.Json, Stopwatch.StartNew());
+                (job, silence) = (now, Stopwatch.StartNew());
             }
             else if (!cancellation.IsCancellationRequested && (!answer.IsTemporary || silence.Elapsed > Patience))
             {
@@ -74,19 +69,19 @@ internal static class JobFollower
         return exitCode;
     }
 
-    private static int End(Screen screen, JsonElement job)
+    private static int End(Screen screen, JobAnswer job)
     {
-        var text = $"{Gateway.Text(job, "kind")} {Gateway.Text(job, "checkpoint")}{Gateway.Text(job, "keys")}: {Gateway.Text(job, "state")}";
-        switch (Gateway.Text(job, "state"))
+        var text = $"{job.Kind} {job.Checkpoint}{job.Keys}: {job.State}";
+        switch (job.State)
         {
             case "done":
                 screen.Print(text);
-                if (Gateway.Text(job, "savedAs") is { Length: > 0 } saved)
+                if (job.SavedAs is { Length: > 0 } saved)
                 {
                     screen.Print($"the state before it is in checkpoint {saved}");
                 }
 
-                if (Gateway.Text(job, "note") is { Length: > 0 } note)
+                if (job.Note is { Length: > 0 } note)
                 {
                     screen.Tell(note);
                 }
@@ -94,16 +89,18 @@ internal static class JobFollower
                 return ExitCode.Good;
             case "failed":
                 // Keys move in several steps.
-                var left = Gateway.Text(job, "keys").Length > 0 ? "Some keys may have moved. To continue, run the same command again" : "Nothing was changed";
-                screen.Tell($"csmr: {text}. {left}: {Gateway.Text(job, "error")}");
+                var left = job.Keys is null or ""
+                    ? "Nothing was changed"
+                    : "Some keys may have moved. To continue, run the same command again";
+                screen.Tell($"csmr: {text}. {left}: {job.Error}");
                 return ExitCode.Bad;
             default:
-                screen.Tell($"csmr: {text}: {Gateway.Text(job, "error")}");
+                screen.Tell($"csmr: {text}: {job.Error}");
                 return ExitCode.Unknown;
         }
     }
 
-    private static string Progress(JsonElement job) => string.Create(
+    private static string Progress(JobAnswer job) => string.Create(
         CultureInfo.InvariantCulture,
-        $"{Gateway.Text(job, "phase")} {Gateway.Text(job, "bytesDone")}{(Gateway.Text(job, "bytesTotal") is { Length: > 0 } total ? $" of {total}" : "")} bytes");
+        $"{job.Phase} {job.BytesDone}{(job.BytesTotal is { } total ? $" of {total}" : "")} bytes");
 }

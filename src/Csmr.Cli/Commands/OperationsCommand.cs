@@ -1,7 +1,7 @@
 using System.CommandLine;
-using System.Text.Json;
 using Csmr.Cli.Calls;
 using Csmr.Composition.Findings;
+using Csmr.Composition.Status;
 
 namespace Csmr.Cli.Commands;
 
@@ -16,15 +16,15 @@ internal static class OperationsCommand
         var command = new Command("operations", "Lists the operations that 'csmr call' can call.") { name, json, url };
         command.SetAction(async (result, cancellation) =>
         {
-            var answer = await Gateway.AskAsync(screen, result.GetRequiredValue(url), OperationCatalog.Request(CallSettings.DefaultLimit), cancellation);
-            return answer.ExitCode == ExitCode.Good ? Print(screen, answer, result.GetValue(name), result.GetValue(json)) : answer.Tell(screen);
+            var gateway = result.GetRequiredValue(url);
+            var (answer, all) = await OperationCatalog.LoadAsync(screen, gateway, CallSettings.DefaultLimit, cancellation);
+            return all is null ? answer.Tell(screen) : Print(screen, answer, all, result.GetValue(name), result.GetValue(json));
         });
         return command;
     }
 
-    private static int Print(Screen screen, GatewayAnswer answer, string? name, bool isJson)
+    private static int Print(Screen screen, GatewayAnswer answer, OperationCatalog catalog, string? name, bool isJson)
     {
-        var catalog = OperationCatalog.Read(answer);
         if (name is null)
         {
             AnswerText.Print(screen, answer.Json, isJson, (_, _) => PrintAll(screen, catalog));
@@ -36,7 +36,9 @@ internal static class OperationsCommand
             return screen.Refuse(problem);
         }
 
-        AnswerText.Print(screen, operation.Json, isJson, (_, _) => PrintOne(screen, operation));
+        // The JSON has also the members that only a newer gateway knows.
+        var json = answer.Json.GetProperty("operations")[catalog.Operations.ToList().IndexOf(operation)];
+        AnswerText.Print(screen, json, isJson, (_, _) => PrintOne(screen, operation));
         return ExitCode.Good;
     }
 
@@ -53,9 +55,10 @@ internal static class OperationsCommand
     {
         screen.Print(operation.Signature);
         screen.Print(VisibleText.EscapeProse(operation.Summary));
-        PrintPart(screen, "arguments", operation.Arguments.Select(static argument => (string[])[argument.Name, Describe(argument), VisibleText.EscapeProse(Gateway.Text(argument.Json, "summary"))]));
-        PrintPart(screen, "answer", CallableOperation.Members(operation.Json, "answer").Select(static field => (string[])[Gateway.Text(field, "name"), DescribeType(field), VisibleText.EscapeProse(Gateway.Text(field, "summary"))]));
-        PrintPart(screen, "refusals", CallableOperation.Members(operation.Json, "refusals").Select(static refusal => (string[])[Gateway.Text(refusal, "code"), VisibleText.EscapeProse(Gateway.Text(refusal, "summary"))]));
+        var (arguments, fields) = (operation.Described.Arguments, operation.Described.Answer);
+        PrintPart(screen, "arguments", arguments.Select(static one => (string[])[one.Name, Describe(one), one.Summary]));
+        PrintPart(screen, "answer", fields.Select(static one => (string[])[one.Name, Describe(one.ToType()), one.Summary]));
+        PrintPart(screen, "refusals", operation.Described.Refusals.Select(static one => (string[])[one.Code, one.Summary]));
     }
 
     private static void PrintPart(Screen screen, string title, IEnumerable<string[]> rows)
@@ -64,22 +67,27 @@ internal static class OperationsCommand
         if (all.Length > 0)
         {
             screen.Print($"{title}:");
-            Columns.Print(screen, all.Select(static row => (string[])[$"  {row[0]}", .. row[1..]]));
+            Columns.Print(screen, all.Select(static row => (string[])[$"  {row[0]}", .. row[1..^1], VisibleText.EscapeProse(row[^1])]));
         }
     }
 
-    private static string Describe(CallableArgument argument)
+    private static string Describe(Declaration argument)
     {
-        var (least, most) = (Gateway.Text(argument.Json, "minimum"), Gateway.Text(argument.Json, "maximum"));
-        var bounds = least.Length > 0 && most.Length > 0 ? $", {least} to {most}" : least.Length > 0 ? $", at least {least}" : most.Length > 0 ? $", at most {most}" : "";
-        var bytes = Gateway.Text(argument.Json, "bytesMax") is { Length: > 0 } limit ? $", at most {limit} bytes" : "";
-        return $"{DescribeType(argument.Json)}{bounds}{bytes}{(argument.IsOptional ? ", optional" : "")}";
+        var bounds = (argument.Minimum, argument.Maximum) switch
+        {
+            (null, null) => "",
+            (var least, null) => $", at least {least}",
+            (null, var most) => $", at most {most}",
+            var (least, most) => $", {least} to {most}",
+        };
+        var bytes = argument.BytesMax is { } limit ? $", at most {limit} bytes" : "";
+        return $"{Describe(argument.ToType())}{bounds}{bytes}{(argument.Optional == true ? ", optional" : "")}";
     }
 
-    private static string DescribeType(JsonElement json) => Gateway.Text(json, "type") switch
+    private static string Describe(DeclaredType type) => type.Type switch
     {
-        "list" when json.TryGetProperty("element", out var element) => $"list of {DescribeType(element)}",
-        "record" => $"{{{string.Join(", ", CallableOperation.Members(json, "fields").Select(static field => Gateway.Text(field, "name")))}}}",
+        "list" when type.Element is { } element => $"list of {Describe(element)}",
+        "record" => $"{{{string.Join(", ", (type.Fields ?? []).Select(static field => field.Name))}}}",
         var name => name,
     };
 

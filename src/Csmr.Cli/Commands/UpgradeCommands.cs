@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Net;
-using System.Text.Json;
 using Csmr.Cli.Calls;
+using Csmr.Composition.Status;
 
 namespace Csmr.Cli.Commands;
 
@@ -38,46 +38,46 @@ internal static class UpgradeCommands
 
     private static async Task<int> SendAsync(Screen screen, string url, HttpMethod method, string path, bool isJson, CancellationToken cancellation)
     {
-        var answer = await Gateway.AskAsync(screen, url, new GatewayRequest(method, path) { Member = "level" }, cancellation);
+        var (answer, status) = await Gateway.AskAsync<UpgradeAnswer>(screen, url, new GatewayRequest(method, path), cancellation);
         if (answer is { Status: HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed, Code.Length: > 0 })
         {
             answer = answer with { Problem = $"the gateway at {url} runs the first release, which cannot show or finish an upgrade. Ask a server of the new version." };
         }
 
-        var exitCode = Gateway.Print(screen, url, answer, json => AnswerText.Print(screen, json, isJson, Print));
-        return exitCode == ExitCode.Good && Gateway.Text(answer.Json, "isFinished") != "true" ? ExitCode.Bad : exitCode;
+        if (status is null)
+        {
+            return answer.Tell(screen);
+        }
+
+        AnswerText.Print(screen, answer.Json, isJson, (_, _) => Print(screen, status));
+        return status.IsFinished ? ExitCode.Good : ExitCode.Bad;
     }
 
-    private static void Print(Screen screen, JsonElement status)
+    private static void Print(Screen screen, UpgradeAnswer status)
     {
-        var (level, newest) = (status.GetProperty("level").GetInt32(), status.GetProperty("newest").GetInt32());
-        if (status.GetProperty("isFinished").GetBoolean())
+        if (status.IsFinished)
         {
-            screen.Print($"level {level}: the upgrade is finished");
+            screen.Print($"level {status.Level}: the upgrade is finished");
             return;
         }
 
-        var obstacles = status.GetProperty("obstacles").EnumerateArray().Select(static obstacle => obstacle.GetString()).ToArray();
-        screen.Print(Gateway.Text(status, "isKnown") == "false" ? "the level is not known, because some groups do not answer"
-            : obstacles.Length > 0 || level == newest ? $"level {level}"
-            : $"level {level}, {newest} is possible");
-        foreach (var machine in status.GetProperty("groups").EnumerateArray()
-            .Select(static group => (Name: Gateway.Text(group, "machine"), Version: group.GetProperty("machineVersion").GetInt32(), Newest: group.GetProperty("newestMachineVersion").GetInt32()))
-            .Where(static machine => machine.Newest > machine.Version).Distinct())
+        screen.Print(status.IsKnown == false ? "the level is not known, because some groups do not answer"
+            : status.Obstacles.Count > 0 || status.Level == status.Newest ? $"level {status.Level}"
+            : $"level {status.Level}, {status.Newest} is possible");
+        var machines = status.Groups
+            .Where(static group => group.NewestMachineVersion > group.MachineVersion)
+            .Select(static group => $"{group.Machine}: version {group.MachineVersion}, {group.NewestMachineVersion} is possible");
+        foreach (var line in machines.Distinct(StringComparer.Ordinal).Concat(status.Obstacles.Select(static text => $"obstacle: {text}")))
         {
-            screen.Print($"{machine.Name}: version {machine.Version}, {machine.Newest} is possible");
+            screen.Print(line);
         }
 
-        foreach (var obstacle in obstacles)
+        if (status.Obstacles.Count == 0)
         {
-            screen.Print($"obstacle: {obstacle}");
-        }
-
-        if (obstacles.Length == 0)
-        {
-            screen.Print(status.GetProperty("finishesInSeconds") is { ValueKind: JsonValueKind.Number } seconds
-                ? $"the upgrade finishes automatically in {TimeSpan.FromSeconds(seconds.GetInt64()).ToString(@"d\.hh\:mm\:ss", CultureInfo.InvariantCulture)}. To finish it now: csmr upgrade finish"
-                : "to finish the upgrade: csmr upgrade finish");
+            var left = TimeSpan.FromSeconds(status.FinishesInSeconds ?? 0).ToString(@"d\.hh\:mm\:ss", CultureInfo.InvariantCulture);
+            screen.Print(status.FinishesInSeconds is null
+                ? "to finish the upgrade: csmr upgrade finish"
+                : $"the upgrade finishes automatically in {left}. To finish it now: csmr upgrade finish");
         }
     }
 }

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Csmr.Cli.Calls;
+using Csmr.Composition.Status;
 
 namespace Csmr.Cli.Commands;
 
@@ -26,33 +26,32 @@ internal static class VerifyEmptyCommand
 
     private static async Task<int> RunAsync(Screen screen, string url, string[] nodes, bool allowsUnknown, CancellationToken cancellation)
     {
-        var cluster = await Gateway.AskAsync(screen, url, new GatewayRequest(HttpMethod.Get, "/v1/cluster") { Member = "nodes" }, cancellation);
-        if (cluster.ExitCode != ExitCode.Good)
+        var (answer, cluster) = await Gateway.AskAsync<ClusterAnswer>(screen, url, GatewayRequest.Get("/v1/cluster"), cancellation);
+        if (cluster is null)
         {
-            return cluster.Tell(screen);
+            return answer.Tell(screen);
         }
 
         // A misspelt name has no replicas either.
-        string[] known = [.. CallableOperation.Members(cluster.Json, "nodes").Select(static node => node.ToString())];
-        if (!allowsUnknown && nodes.Except(known, StringComparer.Ordinal).FirstOrDefault() is { } unknown)
+        if (!allowsUnknown && nodes.Except(cluster.Nodes, StringComparer.Ordinal).FirstOrDefault() is { } unknown)
         {
-            return screen.Refuse($"the composition has no node '{unknown}'; it has {string.Join(", ", known)}");
+            return screen.Refuse($"the composition has no node '{unknown}'; it has {string.Join(", ", cluster.Nodes)}");
         }
 
-        var answer = await Gateway.AskAsync(screen, url, new GatewayRequest(HttpMethod.Get, "/v1/groups") { Member = "groups" }, cancellation);
-        if (answer.ExitCode != ExitCode.Good)
+        (answer, var all) = await Gateway.AskAsync<GroupsAnswer>(screen, url, GatewayRequest.Get("/v1/groups"), cancellation);
+        if (all is null)
         {
             return answer.Tell(screen);
         }
 
         var obstacles = new List<string>();
-        foreach (var group in CallableOperation.Members(answer.Json, "groups"))
+        foreach (var group in all.Groups)
         {
-            var name = Gateway.Text(group, "group");
-            obstacles.AddRange(CallableOperation.Members(group, "replicas")
-                .Where(replica => nodes.Contains(Gateway.Text(replica, "node"), StringComparer.Ordinal))
-                .Select(replica => $"{Gateway.Text(replica, "node")} has a replica of {name}: csmr remove-replica {name} {Gateway.Text(replica, "replica")}"));
-            if (Gateway.Text(group, "leader").Length == 0)
+            var name = group.Group;
+            obstacles.AddRange(group.Replicas
+                .Where(replica => nodes.Contains(replica.Node, StringComparer.Ordinal))
+                .Select(replica => $"{replica.Node} has a replica of {name}: csmr remove-replica {name} {replica.Replica}"));
+            if (string.IsNullOrEmpty(group.Leader))
             {
                 obstacles.Add($"{name} has no leader, so its replicas are not known for sure: see csmr groups {name}");
             }

@@ -19,14 +19,12 @@ internal static class CheckpointRoutes
     {
         var administration = routes.MapGroup("/v1").RequireAdministration(AdministrationArea.Checkpoints);
         administration.MapRead("/checkpoints", context => ServeAsync(context, async () =>
-        {
-            var all = await checkpoints.ListAsync();
-            await JsonAnswer.WriteAsync(context, json => CheckpointJson.Write(json, all));
-        }));
+            await JsonAnswer.WriteRecordAsync(context, CheckpointAnswers.Of(await checkpoints.ListAsync()))));
 
         // This route takes precedence over an operation with the same name, which callers can still reach by its service.
         administration.MapPost("/checkpoints", context => CreateAsync(context, checkpoints)).WithOrder(-1);
-        administration.MapRead("/checkpoints/{checkpoint}", context => FindAsync(context, checkpoints, found => JsonAnswer.WriteAsync(context, json => CheckpointJson.Write(json, found))));
+        administration.MapRead("/checkpoints/{checkpoint}", context => FindAsync(context, checkpoints, found =>
+            JsonAnswer.WriteRecordAsync(context, CheckpointAnswers.Of(found.Checkpoint, found.Silo))));
         administration.MapDelete("/checkpoints/{checkpoint}", context => FindAsync(context, checkpoints, async found =>
         {
             await checkpoints.DeleteAsync(found);
@@ -37,10 +35,7 @@ internal static class CheckpointRoutes
         administration.MapPost("/checkpoints/{checkpoint}/verify", context => VerifyAsync(context, checkpoints));
         administration.MapPost("/checkpoints/{checkpoint}/restore", context => RestoreAsync(context, checkpoints));
         administration.MapRead("/jobs", async context =>
-        {
-            var all = await checkpoints.ListJobsAsync();
-            await JsonAnswer.WriteAsync(context, json => CheckpointJson.Write(json, all));
-        });
+            await JsonAnswer.WriteRecordAsync(context, CheckpointAnswers.Of(await checkpoints.ListJobsAsync())));
         administration.MapRead("/jobs/{job}", context => ServeAsync(context, () => AnswerJobAsync(context, checkpoints)))
             .RequireAdministration(AdministrationArea.Checkpoints, or: AdministrationArea.Members);
     }
@@ -93,7 +88,7 @@ internal static class CheckpointRoutes
     {
         var id = RequestedNames.FromPath(context, "job");
         await (await checkpoints.FindJobAsync(id) is { } found
-            ? JsonAnswer.WriteAsync(context, json => CheckpointJson.Write(json, found))
+            ? JsonAnswer.WriteRecordAsync(context, CheckpointAnswers.Of(found))
             : ProblemWriter.WriteAsync(context, new Problem(
                 ProblemTypes.UnknownJob,
                 $"No silo has a job '{Problem.Shown(id)}'. A silo remembers its last hundred jobs until its process ends. Check the result of the job before you start it again.")));
@@ -153,6 +148,6 @@ internal static class CheckpointRoutes
 
         var stored = await store.ImportAsync(id, context.Request.Body, context.RequestAborted);
         context.Response.StatusCode = StatusCodes.Status201Created;
-        await JsonAnswer.WriteAsync(context, json => CheckpointJson.Write(json, stored));
+        await JsonAnswer.WriteRecordAsync(context, CheckpointAnswers.Of(stored, silo: null));
     }
 }

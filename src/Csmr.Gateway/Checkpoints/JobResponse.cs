@@ -17,7 +17,7 @@ internal static class JobResponse
             var job = await start();
             context.Response.StatusCode = StatusCodes.Status202Accepted;
             context.Response.Headers.Location = GetLocation(context.Request.Path, job);
-            await JsonAnswer.WriteAsync(context, json => CheckpointJson.Write(json, job));
+            await JsonAnswer.WriteRecordAsync(context, CheckpointAnswers.Of(job));
         }
         catch (JobRefusedException cause)
         {

@@ -24,50 +24,36 @@ internal static class ConsoleRoutes
     private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; img-src 'self'; connect-src 'self'; "
         + "form-action 'none'; base-uri 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types lit-html";
 
-    /// <summary>Adds the routes.</summary>
-    /// <param name="routes">The routes.</param>
-    /// <param name="plan">The plan.</param>
-    /// <param name="view">The state of the groups.</param>
-    /// <param name="history">What has happened.</param>
-    /// <param name="checkpoints">Knows the jobs.</param>
-    /// <param name="moves">Knows the moved keys.</param>
-    /// <param name="options">Whether there is an access file.</param>
-    /// <param name="clock">The time.</param>
     public static void Map(
         IEndpointRouteBuilder routes, Plan plan, IClusterView view, IClusterHistory history, IClusterCheckpoints checkpoints, IKeyMoves moves, RestOptions options, TimeProvider clock)
     {
         // Routes of the host application come first.
         routes.MapRead("/", RedirectAsync).AllowUnauthenticated().WithOrder(int.MaxValue);
         routes.MapRead(Path + "{**file}", AnswerFileAsync).AllowUnauthenticated().WithOrder(int.MaxValue);
-        routes.MapRead("/v1/me", context => JsonAnswer.WriteAsync(
-            context, json => ConsoleJson.WriteCaller(json, plan, context.Features.Get<CallerIdentity>()?.Principal, options.AccessFile is not null))).RequirePrincipal();
+        routes.MapRead("/v1/me", context => JsonAnswer.WriteRecordAsync(
+            context, ConsoleAnswers.Caller(plan, context.Features.Get<CallerIdentity>()?.Principal, options.AccessFile is not null)))
+            .RequirePrincipal();
         var status = routes.MapGroup("/v1").RequireAdministration(AdministrationArea.Status);
         var shared = new SharedStatus(view, clock);
         status.MapRead("/overview", async context =>
         {
             var (now, silo) = await shared.GetAsync();
             var (skip, limit) = (ReadNumber(context, "skip", 0, int.MaxValue), ReadNumber(context, "limit", 50, GroupsMax));
-            await JsonAnswer.WriteAsync(context, json => ConsoleJson.WriteOverview(json, plan, now, silo, shared.Age, skip, limit));
+            await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Overview(plan, now, silo, shared.Age, skip, limit));
         });
-        status.MapRead("/composition", context => JsonAnswer.WriteAsync(context, json => ConsoleJson.WriteComposition(json, plan)));
+        status.MapRead("/composition", context => JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Composition(plan)));
         status.MapRead("/history", async context =>
-        {
-            var calls = await history.GetCallsAsync();
-            await JsonAnswer.WriteAsync(context, json => ConsoleJson.WriteCalls(json, calls));
-        });
+            await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.History(await history.GetCallsAsync())));
         var ended = new EndedJobs(checkpoints, clock);
         status.MapRead("/events", async context =>
         {
             var limit = ReadNumber(context, "limit", 50, EventsMax);
             var jobs = (await ended.GetAsync()).OrderByDescending(static job => job.EndedAtMs).Take(limit);
             var showsNames = context.Features.Get<CallerIdentity>()?.Principal?.MayAdminister(AdministrationArea.Checkpoints) != false;
-            await JsonAnswer.WriteAsync(context, json => ConsoleJson.WriteEvents(json, history.GetEvents(limit), jobs, showsNames));
+            await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Events(history.GetEvents(limit), jobs, showsNames));
         });
         status.MapRead("/moves", async context =>
-        {
-            var moved = await moves.ListMovedAsync();
-            await JsonAnswer.WriteAsync(context, json => ConsoleJson.WriteMoves(json, moves.Sets, moved));
-        });
+            await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Moves(moves.Sets, await moves.ListMovedAsync())));
     }
 
     private static int ReadNumber(HttpContext context, string name, int usual, int max) =>

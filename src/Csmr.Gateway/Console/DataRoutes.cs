@@ -21,7 +21,7 @@ internal static class DataRoutes
         data.MapRead("/waiters", context => MemberRoutes.ServeAsync(context, plan, async group =>
         {
             var waiters = await history.GetWaitersAsync(group, context.Request.Query["key"].ToString());
-            await JsonAnswer.WriteAsync(context, json => ConsoleJson.WriteWaiters(json, waiters));
+            await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Waiters(waiters));
         }));
     }
 

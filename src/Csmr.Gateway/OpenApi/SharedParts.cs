@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Csmr.Client;
+using Csmr.Composition.Status;
 using Csmr.Gateway.Hosting;
 using Csmr.Gateway.Invocations;
 using Csmr.Gateway.Problems;
@@ -162,7 +163,12 @@ internal static class SharedParts
                 Type = JsonSchemaType.Boolean,
                 Description = "Whether this try has executed no step. Present if the request had expired.",
             },
-            ["groupTimeMs"] = new OpenApiSchema { Type = JsonSchemaType.Integer, Format = "int64", Description = $"{StatusSchemas.GroupTime} Present if the request had expired." },
+            ["groupTimeMs"] = new OpenApiSchema
+            {
+                Type = JsonSchemaType.Integer,
+                Format = "int64",
+                Description = $"{GroupAnswer.GroupTime} Present if the request had expired.",
+            },
             ["groups"] = new OpenApiSchema { Type = JsonSchemaType.Array, Items = Text("A group."), Description = "The groups that are not ready." },
             ["steps"] = new OpenApiSchema { Type = JsonSchemaType.Array, Items = new OpenApiSchemaReference(Step, document), Description = "The result of each step of the operation." },
         },

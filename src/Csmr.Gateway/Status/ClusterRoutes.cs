@@ -1,4 +1,5 @@
 using Csmr.Composition.Plans;
+using Csmr.Composition.Status;
 using Csmr.Gateway.Access;
 using Csmr.Gateway.Hosting;
 using Csmr.Gateway.Problems;
@@ -13,14 +14,11 @@ internal static class ClusterRoutes
     {
         var status = routes.MapGroup("/v1").RequireAdministration(AdministrationArea.Status);
         status.MapRead("/cluster", async context =>
-        {
-            var now = await view.GetStatusAsync(context.RequestAborted);
-            await JsonAnswer.WriteAsync(context, json => ClusterJson.WriteCluster(json, plan, now));
-        });
+            await JsonAnswer.WriteRecordAsync(context, ClusterAnswers.Of(plan, await view.GetStatusAsync(context.RequestAborted))));
         status.MapRead("/groups", async context =>
         {
             var now = await view.GetStatusAsync(context.RequestAborted);
-            await JsonAnswer.WriteAsync(context, json => ClusterJson.WriteGroups(json, plan, now.Groups));
+            await JsonAnswer.WriteRecordAsync(context, new GroupsAnswer([.. now.Groups.Select(group => ClusterAnswers.Of(plan, group))]));
         });
         status.MapRead("/groups/{group}", context => AnswerGroupAsync(context, plan, view));
     }
@@ -35,6 +33,6 @@ internal static class ClusterRoutes
             return;
         }
 
-        await JsonAnswer.WriteAsync(context, json => ClusterJson.WriteGroup(json, plan, status));
+        await JsonAnswer.WriteRecordAsync(context, ClusterAnswers.Of(plan, status));
     }
 }

@@ -1,3 +1,4 @@
+using Csmr.Composition.Status;
 using Csmr.Gateway.Access;
 using Csmr.Gateway.Hosting;
 using Csmr.Gateway.Invocations;
@@ -14,8 +15,8 @@ namespace Csmr.Gateway.Status;
 /// </summary>
 internal static class HealthRoutes
 {
-    private static readonly byte[] Live = """{"status":"live"}"""u8.ToArray();
-    private static readonly byte[] Ready = """{"status":"ready"}"""u8.ToArray();
+    private static readonly byte[] Live = StatusJson.Write(new HealthAnswer("live"));
+    private static readonly byte[] Ready = StatusJson.Write(new HealthAnswer("ready"));
 
     public static void Map(IEndpointRouteBuilder routes, IClusterView view, ServingState state)
     {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Csmr.Composition.Plans;
+using Csmr.Composition.Status;
 using Csmr.Gateway.Access;
 using Csmr.Gateway.Invocations;
 using Csmr.Gateway.Problems;
@@ -67,7 +68,8 @@ internal static class MemberRoutes
 
     private static Task AnswerAsync(HttpContext context, ChangeReply reply) => reply.Outcome switch
     {
-        ChangeOutcome.Done => JsonAnswer.WriteAsync(context, json => Write(json, reply)),
+        ChangeOutcome.Done => JsonAnswer.WriteRecordAsync(
+            context, new MemberChangeAnswer("done", reply.Replica is { } replica ? $"r{replica}" : null, reply.Leader)),
         ChangeOutcome.Refused => ProblemWriter.WriteAsync(context, new Problem(ProblemTypes.Refused, reply.Reason ?? "")),
         ChangeOutcome.NotLeader => ProblemWriter.WriteAsync(context, new Problem(ProblemTypes.Unavailable, $"No leader of the group could be reached. Nothing was changed. {reply.Reason}".TrimEnd()) { RetryAfterMs = 1000 }),
         _ => ProblemWriter.WriteAsync(context, new Problem(ProblemTypes.OutcomeUnknown, reply.Reason ?? ExplainUnknown(RequestedNames.FromPath(context, "group")))),
@@ -75,23 +77,6 @@ internal static class MemberRoutes
 
     private static string ExplainUnknown(string group) =>
         $"The leader was replaced during the change. 'csmr groups {group}' or GET /v1/groups/{group} shows whether it was done.";
-
-    private static void Write(Utf8JsonWriter json, ChangeReply reply)
-    {
-        json.WriteStartObject();
-        json.WriteString("outcome"u8, "done");
-        if (reply.Replica is { } replica)
-        {
-            json.WriteString("replica"u8, $"r{replica}");
-        }
-
-        if (reply.Leader is { } leader)
-        {
-            json.WriteString("leader"u8, leader);
-        }
-
-        json.WriteEndObject();
-    }
 
     private sealed record MemberBody(string? Node, bool IsWitness);
 }

@@ -34,7 +34,6 @@ internal static class OperationRoutes
             return ProblemWriter.WriteAsync(context, problem);
         }
 
-        var steps = ReplicationSets.Of(operation, arguments);
-        return JsonAnswer.WriteAsync(context, json => ReplicationSetJson.Write(json, plan, operation, arguments, steps));
+        return JsonAnswer.WriteRecordAsync(context, ReplicationSets.Of(plan, operation, arguments));
     }
 }

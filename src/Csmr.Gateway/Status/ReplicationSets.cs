@@ -1,19 +1,35 @@
 using Csmr.Composition.Plans;
+using Csmr.Composition.Status;
 
 namespace Csmr.Gateway.Status;
 
-/// <summary>The groups that a step of a call may reach.</summary>
-/// <param name="Step">The step.</param>
-/// <param name="Groups">A single group if the arguments determine it, otherwise all possible groups.</param>
-internal readonly record struct StepGroups(StepPlan Step, IReadOnlyList<GroupId> Groups);
-
-/// <summary>Computes replication sets: R(x, a) if the arguments that determine the groups are given, otherwise R(x), as far as the given arguments restrict it.</summary>
+/// <summary>Computes replication sets: R(x, a) if the arguments determine the groups, otherwise R(x) as far as they restrict it.</summary>
 internal static class ReplicationSets
 {
-    /// <summary>Returns the steps that are possible with the given arguments.</summary>
-    public static IReadOnlyList<StepGroups> Of(OperationPlan operation, Value[] arguments) =>
-    [
-        .. operation.Steps.Zip(Destinations.Possible(operation, arguments), static (step, groups) => new StepGroups(step, groups))
-            .Where(static step => step.Groups.Count > 0),
-    ];
+    public static ReplicationSetAnswer Of(Plan plan, OperationPlan operation, Value[] arguments)
+    {
+        ReachedStep[] steps =
+        [
+            .. operation.Steps.Zip(Destinations.Possible(operation, arguments), Describe).Where(static step => step.Groups.Count > 0),
+        ];
+        ReachedGroup[] groups =
+        [
+            .. steps.SelectMany(static step => step.Groups).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)
+                .Select(name => plan.Group(new GroupId(name))).OfType<GroupPlan>().Select(Describe),
+        ];
+        var given = operation.Parameters.Zip(arguments)
+            .Where(static pair => !pair.Second.IsNull)
+            .ToDictionary(static pair => pair.First.Name, static pair => pair.Second, StringComparer.Ordinal);
+        var executing = groups.SelectMany(static group =>
+            group.Replicas.Where(static replica => !replica.Witness).Select(replica => $"{group.Group}/{replica.Replica}@{replica.Node}"));
+        return new ReplicationSetAnswer(operation.Name, given, steps, groups, [.. executing]);
+    }
+
+    private static ReachedStep Describe(StepPlan step, IReadOnlyList<GroupId> groups) =>
+        new(step.Id, step.Service, step.Operation.OfferedName, [.. groups.Select(static group => group.Name)]);
+
+    private static ReachedGroup Describe(GroupPlan group) => new(
+        group.Id.Name,
+        group.F,
+        [.. group.Replicas.Select(static replica => new ReachedReplica(replica.Id.ToString(), replica.Node, replica.IsWitness))]);
 }

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Csmr.Composition.Status;
 using Csmr.Gateway.Access;
 using Csmr.Gateway.Hosting;
 using Csmr.Gateway.Problems;
@@ -21,56 +21,14 @@ internal static class UpgradeRoutes
         }).RequireAdministration(AdministrationArea.Members);
     }
 
-    private static Task WriteAsync(HttpContext context, UpgradeStatus status) => JsonAnswer.WriteAsync(context, json => Write(json, status));
-
-    private static void Write(Utf8JsonWriter json, UpgradeStatus status)
-    {
-        json.WriteStartObject();
-        json.WriteNumber("level"u8, status.Level);
-        json.WriteNumber("newest"u8, status.Newest);
-        json.WriteBoolean("isFinished"u8, status.IsFinished);
-        json.WriteBoolean("isKnown"u8, status.IsKnown);
-        if (status.FinishesInSeconds is { } seconds)
-        {
-            json.WriteNumber("finishesInSeconds"u8, seconds);
-        }
-        else
-        {
-            json.WriteNull("finishesInSeconds"u8);
-        }
-
-        json.WriteStartArray("obstacles"u8);
-        foreach (var obstacle in status.Obstacles)
-        {
-            json.WriteStringValue(obstacle);
-        }
-
-        json.WriteEndArray();
-        json.WriteStartArray("silos"u8);
-        foreach (var silo in status.Silos)
-        {
-            json.WriteStartObject();
-            json.WriteString("name"u8, silo.Name);
-            json.WriteString("program"u8, silo.Program);
-            json.WriteNumber("level"u8, silo.Level);
-            json.WriteNumber("newest"u8, silo.Newest);
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
-        json.WriteStartArray("groups"u8);
-        foreach (var group in status.Groups)
-        {
-            json.WriteStartObject();
-            json.WriteString("group"u8, group.Group.Name);
-            json.WriteNumber("level"u8, group.Level);
-            json.WriteString("machine"u8, group.Machine);
-            json.WriteNumber("machineVersion"u8, group.MachineVersion);
-            json.WriteNumber("newestMachineVersion"u8, group.NewestMachineVersion);
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
-        json.WriteEndObject();
-    }
+    private static Task WriteAsync(HttpContext context, UpgradeStatus status) => JsonAnswer.WriteRecordAsync(context, new UpgradeAnswer(
+        status.Level,
+        status.Newest,
+        status.IsFinished,
+        status.IsKnown,
+        status.FinishesInSeconds,
+        status.Obstacles,
+        [.. status.Silos.Select(static silo => new SiloVersion(silo.Name, silo.Program, silo.Level, silo.Newest))],
+        [.. status.Groups.Select(static group =>
+            new GroupLevel(group.Group.Name, group.Level, group.Machine, group.MachineVersion, group.NewestMachineVersion))]));
 }

@@ -34,8 +34,10 @@ public sealed partial class MutantTests
         }
     }
 
-    // The generator of GeneratedRegex does not run here. The tests that catch these mutants read no text, so they need no expression.
-    private static string WithoutRegexes(string text) => PartialRegex().Replace(text, "Regex ${name}() => throw new NotSupportedException();");
+    // Source generators do not run here. The tests that catch these mutants read no text and write no status, so they need none.
+    private static string WithoutGenerators(string text) => PartialRegex()
+        .Replace(text, "Regex ${name}() => throw new NotSupportedException();")
+        .Replace(" : JsonSerializerContext;", " { public static JsonSerializerContext? Default => null; }", StringComparison.Ordinal);
 
     [GeneratedRegex(@"partial Regex (?<name>\w+)\(\);", RegexOptions.ExplicitCapture)]
     private static partial Regex PartialRegex();
@@ -44,7 +46,7 @@ public sealed partial class MutantTests
         MutantHunt.Projects.Single(built => built.GetName().Name == mutant.Edits[0].File.Split('/')[1]);
 
     private static MutantSet MakeSet(Assembly project, IReadOnlyList<Mutant> mutants) => new(
-        new MutantCompiler(project, WithoutRegexes),
+        new MutantCompiler(project, WithoutGenerators),
         mutants,
         [.. MutantHunt.Projects.SkipWhile(built => built != project).Skip(1), typeof(MachineUnderTest).Assembly, typeof(MutantHunt).Assembly]);
 

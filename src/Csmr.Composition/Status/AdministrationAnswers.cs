@@ -1,0 +1,55 @@
+using System.Text.Json.Serialization;
+
+namespace Csmr.Composition.Status;
+
+public sealed record MemberChangeAnswer([property: JsonRequired] string Outcome, string? Replica, string? Leader);
+
+public sealed record UpgradeAnswer(
+    [property: JsonRequired] int Level,
+    int Newest,
+    bool IsFinished,
+    bool? IsKnown, // Older gateways do not send it.
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? FinishesInSeconds,
+    [property: JsonRequired] IReadOnlyList<string> Obstacles,
+    IReadOnlyList<SiloVersion> Silos,
+    [property: JsonRequired] IReadOnlyList<GroupLevel> Groups);
+
+public sealed record SiloVersion(
+    string Name, [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Program, int Level, int Newest);
+
+public sealed record GroupLevel(string Group, int Level, string Machine, int MachineVersion, int NewestMachineVersion);
+
+public sealed record CheckpointsAnswer(
+    [property: JsonRequired] IReadOnlyList<CheckpointAnswer> Checkpoints, IReadOnlyList<string>? Unreachable);
+
+/// <summary>A damaged checkpoint has no members behind <c>damage</c>.</summary>
+public sealed record CheckpointAnswer(
+    [property: JsonRequired] string Checkpoint,
+    string? Silo,
+    long Bytes,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Damage,
+    string? CreatedAt,
+    string? Composition,
+    long? Version,
+    string? Sha256,
+    IReadOnlyList<SavedGroup>? Groups);
+
+public sealed record SavedGroup(string Group, string Service, string Machine, long Slot, long Parts, long Bytes);
+
+public sealed record JobsAnswer(IReadOnlyList<JobAnswer> Jobs, IReadOnlyList<string>? Unreachable);
+
+public sealed record JobAnswer(
+    [property: JsonRequired] string Job,
+    string Kind,
+    string? Checkpoint,
+    string? SavedAs,
+    string? Keys,
+    [property: JsonRequired] string State,
+    string Phase,
+    long BytesDone,
+    long? BytesTotal,
+    string StartedAt,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? EndedAt,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Error,
+    IReadOnlyDictionary<string, long>? Slots,
+    string? Note);

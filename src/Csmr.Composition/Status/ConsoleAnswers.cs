@@ -1,0 +1,81 @@
+using System.Text.Json.Serialization;
+
+namespace Csmr.Composition.Status;
+
+public sealed record OverviewAnswer(
+    string Composition,
+    long Version,
+    string Gateway,
+    long AgeMs,
+    OverviewState State,
+    IEnumerable<OverviewNode> Nodes,
+    int GroupCount,
+    IEnumerable<OverviewGroup> Groups);
+
+public sealed record OverviewState(
+    string Code,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Group,
+    IEnumerable<string> Nodes,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Detail,
+    long Lag,
+    int Count,
+    int AtRisk,
+    int FragileCount,
+    IEnumerable<string> Fragile);
+
+public sealed record OverviewNode(string Node, int Leads, int Replicas, bool Answers);
+
+public sealed record OverviewGroup(
+    string Group,
+    string Service,
+    string Machine,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Leader,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Problem,
+    long LastSlot,
+    IEnumerable<OverviewReplica> Replicas);
+
+public sealed record OverviewReplica(string Replica, string Node, string State, long Lag, bool Votes);
+
+public sealed record CompositionAnswer(
+    string Composition,
+    IEnumerable<string> Exposed,
+    int CheckpointGroupsMax,
+    IEnumerable<ComposedService> Compositions,
+    IEnumerable<ReplicatedService> Services);
+
+public sealed record ComposedService(string Name, string Kind, IEnumerable<ComposedPart> Parts);
+
+public sealed record ComposedPart(string Service, [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Share);
+
+public sealed record ReplicatedService(string Name, string Machine, bool IsInMemory, IEnumerable<string> Groups);
+
+public sealed record HistoryAnswer(
+    int StepMs, long EndsAtMs, double?[] PerSecond, double?[] Failed, double?[] MedianMs, double?[] P99Ms, IEnumerable<string> Silent);
+
+public sealed record EventsAnswer(IEnumerable<PastEvent> Events, IEnumerable<PastJob> Jobs);
+
+public sealed record PastEvent(
+    long AtMs, string Kind, string Node, [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Group);
+
+public sealed record PastJob(
+    long AtMs,
+    string Kind,
+    string State,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Checkpoint,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Keys);
+
+public sealed record MovesAnswer(IEnumerable<MovableGroups> Sets, IEnumerable<MovedKeys> Moved);
+
+public sealed record MovableGroups(IEnumerable<string> Groups, IEnumerable<string> Homes);
+
+public sealed record WaitersAnswer(int Count, IEnumerable<Waiter> Waiters);
+
+public sealed record Waiter([property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Owner, long WaitedMs);
+
+public sealed record CallerAnswer(
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Name,
+    bool AccessControl,
+    IEnumerable<string> Areas,
+    IEnumerable<string> Operations,
+    IEnumerable<string> Direct,
+    bool Transactions);

@@ -1,0 +1,136 @@
+using Csmr.Composition.Plans;
+using Csmr.Composition.Status;
+using Csmr.Gateway.Access;
+using Csmr.Gateway.Checkpoints;
+using Csmr.Gateway.Status;
+using Csmr.Grains.Checkpoints;
+using Csmr.Grains.Moves;
+using Csmr.Grains.Routing;
+using Csmr.Replication.Multicast;
+
+namespace Csmr.Gateway.Console;
+
+/// <summary>Makes the answers of the console's routes.</summary>
+internal static class ConsoleAnswers
+{
+    private const int WaitersMax = 100;
+    private const int FragileNamedMax = 4;
+
+    public static OverviewAnswer Overview(Plan plan, ClusterDiagnosis now, string silo, TimeSpan age, int skip, int limit) => new(
+        plan.Name,
+        plan.Version,
+        silo,
+        (long)age.TotalMilliseconds,
+        new OverviewState(
+            now.Code, now.Group, now.Nodes, now.Detail, now.Lag, now.Count, now.AtRisk,
+            now.Fragile.Count(), now.Fragile.Take(FragileNamedMax)),
+        CountByNode(now),
+        now.Groups.Count,
+        now.Groups.Skip(skip).Take(limit).Select(group => Describe(plan.Group(group.Status.Id)!, group)));
+
+    public static CompositionAnswer Composition(Plan plan) => new(
+        plan.Name,
+        plan.Exposed,
+        MulticastCall.DestinationsMax,
+        plan.Compositions.Select(static shape =>
+            new ComposedService(shape.Name, shape.Kind, shape.Parts.Select(static part => new ComposedPart(part.Service, part.Share)))),
+        plan.Groups.GroupBy(static group => group.Service, StringComparer.Ordinal).Select(static service => new ReplicatedService(
+            service.Key,
+            service.First().Machine.Definition.Name,
+            service.First().Durability == Durability.Memory,
+            service.Select(static group => group.Id.Name))));
+
+    public static HistoryAnswer History(CallFigures calls)
+    {
+        return new HistoryAnswer(
+            calls.StepMs,
+            calls.EndsAtMs,
+            Series(static step => Math.Round(step.PerSecond, 2)),
+            Series(static step => step.Failed),
+            Series(static step => step.MedianMs),
+            Series(static step => step.P99Ms),
+            calls.Silent);
+
+        double?[] Series(Func<CallStep, double?> get) =>
+            [.. calls.Steps.Select(step => get(step) is { } value ? Math.Round(value, 3) : (double?)null)];
+    }
+
+    public static EventsAnswer Events(IReadOnlyList<ClusterEvent> events, IEnumerable<JobStatus> jobs, bool showsNames) => new(
+        events.Select(static happened => new PastEvent(happened.AtMs, Text(happened.Kind), happened.Node, happened.Group)),
+        jobs.Select(job => new PastJob(
+            job.EndedAtMs ?? 0, job.Kind, CheckpointAnswers.Text(job.State),
+            showsNames ? job.Checkpoint : null, showsNames ? job.Keys : null)));
+
+    public static MovesAnswer Moves(IReadOnlyList<MoveSet> sets, IReadOnlyList<MovedEntry> moved) => new(
+        sets.Select(static set => new MovableGroups(set.Groups.Select(static id => id.Name), set.Homes.Select(static id => id.Name))),
+        moved.Select(static keys => ClusterAnswers.Of(keys) with { Moves = null }));
+
+    public static WaitersAnswer Waiters(IReadOnlyList<WaitingClient> waiters) =>
+        new(waiters.Count, waiters.Take(WaitersMax).Select(static waiter => new Waiter(waiter.Owner, waiter.WaitedMs)));
+
+    public static CallerAnswer Caller(Plan plan, Principal? principal, bool hasAccessControl)
+    {
+        var allowed = plan.Operations.Where(operation => operation.RemovedReason is null && principal?.MayCall(operation.Name) != false);
+        return new CallerAnswer(
+            principal?.Name,
+            hasAccessControl,
+            AdministrationArea.All.Where(area => principal?.MayAdminister(area) != false),
+            allowed.Select(static operation => operation.Name),
+            allowed.Where(IsDirect).Select(static operation => operation.Name),
+            plan.AllowsTransactions);
+    }
+
+    /// <summary>
+    /// Whether the console may call an operation in place of its first step: the step gets the caller's arguments under their own names.
+    /// An operation with further steps must have the step's name, as a put with an audit entry has.
+    /// </summary>
+    private static bool IsDirect(OperationPlan operation) =>
+        operation.Steps is [{ When: null } step, ..] && (operation.Steps.Count == 1 || operation.Name == step.Operation.OfferedName)
+        && operation.Parameters.Select(static parameter => parameter.Name)
+            .SequenceEqual(step.Operation.Parameters.Select(static parameter => parameter.Name), StringComparer.Ordinal)
+        && step.Arguments.Index().All(static argument => argument.Item is ArgumentExpression given && given.Index == argument.Index);
+
+    private static OverviewGroup Describe(GroupPlan planned, DiagnosedGroup group) => new(
+        planned.Id.Name,
+        planned.Service,
+        planned.Machine.Definition.Name,
+        group.Status.Leader,
+        group.Problem switch
+        {
+            GroupProblem.NoLeader => "no-leader",
+            GroupProblem.AtRisk => "at-risk",
+            GroupProblem.Reduced => "reduced",
+            GroupProblem.Behind => "behind",
+            _ => null,
+        },
+        group.Replicas.Max(static replica => replica.Entry.Status?.ChosenUpTo ?? 0),
+        group.Replicas.Select(replica => new OverviewReplica(
+            replica.Entry.Id.ToString(), replica.Entry.Node, Text(replica, group.Status.Leader), replica.Lag, replica.Votes)));
+
+    private static string Text(DiagnosedReplica replica, string? leader) => replica.State switch
+    {
+        ReplicaState.Well => replica.Entry.Node == leader ? "leader" : replica.Entry.IsWitness ? "witness" : "follower",
+        ReplicaState.Behind => "behind",
+        ReplicaState.Starting => "starting",
+        ReplicaState.Stopped => "stopped",
+        _ => "down",
+    };
+
+    private static string Text(ClusterEventKind kind) => kind switch
+    {
+        ClusterEventKind.Leader => "leader",
+        ClusterEventKind.NoLeader => "no-leader",
+        ClusterEventKind.SiloUp => "silo-up",
+        _ => "silo-down",
+    };
+
+    private static IEnumerable<OverviewNode> CountByNode(ClusterDiagnosis now) => now.Groups
+        .SelectMany(static group => group.Replicas.Select(replica => (replica.Entry.Node, group.Status.Leader, replica.State)))
+        .GroupBy(static replica => replica.Node, StringComparer.Ordinal)
+        .OrderBy(static node => node.Key, StringComparer.Ordinal)
+        .Select(static node => new OverviewNode(
+            node.Key,
+            node.Count(static replica => replica.Node == replica.Leader),
+            node.Count(),
+            node.Any(static replica => replica.State != ReplicaState.Down)));
+}

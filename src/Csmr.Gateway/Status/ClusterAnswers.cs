@@ -1,0 +1,74 @@
+using Csmr.Composition.Plans;
+using Csmr.Composition.Status;
+using Csmr.Grains.Replicas;
+using Csmr.Grains.Routing;
+
+namespace Csmr.Gateway.Status;
+
+/// <summary>Makes the answers of the routes for the cluster and its groups.</summary>
+internal static class ClusterAnswers
+{
+    public static ClusterAnswer Of(Plan plan, ClusterStatus status) => new(
+        plan.Name,
+        plan.Version,
+        status.Silo,
+        status.IsReady,
+        plan.Nodes,
+        [.. status.Silos.Select(static silo => new SiloAnswer(silo.Name, silo.Address, silo.Status))],
+        [.. plan.Groups.Select(group => Summarize<GroupSummary>(group, status.Groups.FirstOrDefault(now => now.Id == group.Id)))]);
+
+    public static GroupAnswer Of(Plan plan, GroupStatus group)
+    {
+        // The unfinished calls are those of the leader, or else of the replica that has executed the most slots.
+        var pending = group.Replicas
+            .Select(static replica => replica.Status)
+            .Where(static status => status?.Pending is not null)
+            .MaxBy(static status => (status!.IsServing, status.AppliedUpTo))?.Pending;
+        return Summarize<GroupAnswer>(plan.Group(group.Id)!, group) with
+        {
+            Trouble = group.Trouble,
+            Configuration = group.Configuration,
+            GroupTimeMs = group.TimeMs > 0 ? group.TimeMs : null,
+            Pending = pending is null ? null : Of(pending),
+            Moved = pending is { Moved.Count: > 0 } ? [.. pending.Moved.Select(Of)] : null,
+            Replicas = [.. group.Replicas.Select(Of)],
+        };
+    }
+
+    public static MovedKeys Of(MovedEntry keys) => new(keys.Home, keys.From, keys.To, keys.Group, keys.Moves);
+
+    private static T Summarize<T>(GroupPlan group, GroupStatus? status)
+        where T : GroupSummary, new() => new()
+        {
+            Group = group.Id.Name,
+            Service = group.Service,
+            Machine = group.Machine.Definition.Name,
+            F = status?.F ?? group.F,
+            Durability = group.Durability == Durability.Fsync ? "fsync" : "memory",
+            Promise = group.Durability == Durability.Fsync
+                ? "A write is acknowledged when it is flushed to disk at a quorum."
+                : "In memory only, for experiments: the data are lost when the replicas restart.",
+            Leader = status?.Leader,
+            Serving = status is not null && status.IsServed(),
+        };
+
+    private static PendingAnswer Of(PendingStatus pending) => new(
+        pending.Count,
+        pending.OldestAgeMs,
+        [.. pending.Calls.Select(static call => new PendingCall(call.RequestId, call.State, call.Groups))]);
+
+    private static ReplicaAnswer Of(ReplicaEntry replica) => new(
+        replica.Id.ToString(),
+        replica.Node,
+        replica.IsWitness,
+        replica.IsReachable,
+        replica.Status?.Role,
+        replica.Status?.Promised,
+        replica.Status?.LastSlot,
+        replica.Status?.ChosenUpTo,
+        replica.Status?.AppliedUpTo,
+        replica.Status?.SnapshotSlot,
+        replica.Status?.JournalBytes,
+        replica.Status?.Digest,
+        replica.Status?.Stopped);
+}
