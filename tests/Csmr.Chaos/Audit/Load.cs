@@ -70,6 +70,7 @@ public sealed class Load(Func<HttpClient> http) : IAsyncDisposable
 
     private async Task WriteAsync(string first)
     {
+        var pauseMs = 0;
         while (!_stop.IsCancellationRequested)
         {
             var number = Interlocked.Increment(ref _next);
@@ -79,11 +80,13 @@ public sealed class Load(Func<HttpClient> http) : IAsyncDisposable
                 using var answer = await PutAsync(http(), put);
                 var body = await answer.Content.ReadAsStringAsync();
                 Note(put, answer.StatusCode, body);
+                pauseMs = 0;
             }
             catch (Exception error) when (error is HttpRequestException or TaskCanceledException or IOException or ObjectDisposedException)
             {
                 Open.Enqueue(put);
-                await Task.Delay(20); // pause: the server is down; the loop must not spin
+                pauseMs = Math.Clamp(2 * pauseMs, 20, 500);
+                await Task.Delay(pauseMs); // pause: the server is down, and the check has to repeat each open put
             }
         }
     }

@@ -11,7 +11,8 @@ using Orleans.Runtime;
 
 namespace Csmr.Cluster.Tests.Replicas;
 
-/// <summary>Parts of a snapshot that a replica gets.</summary>
+/// <summary>Parts of a snapshot that a replica gets. One test keeps all processors busy.</summary>
+[Collection(AloneCollection.Name)]
 public sealed class SnapshotTransferTests
 {
     /// <summary>
