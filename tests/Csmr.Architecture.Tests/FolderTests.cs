@@ -14,6 +14,9 @@ public sealed class FolderTests
 {
     private const string Room = "src/Csmr.Grains";
 
+    // Released programs know this type under its namespace in Csmr.Grains.
+    private const string Forwarded = "src/Csmr.Calls/CompositeLanguage.cs";
+
     // Folders of one line do not use each other.
     private static readonly string[][] Order = [["Api"], [""], ["Silos"], ["Groups"], ["Calls", "Replicas"], ["Administration"], ["Hosting"]];
 
@@ -35,6 +38,20 @@ public sealed class FolderTests
             where folder != file.Folder && PlaceOf(folder) >= PlaceOf(file.Folder) && !folderOf[name].Contains(file.Folder)
             select $"{file.Path}: {name} is in {folder}");
     }
+
+    /// <summary>
+    /// The packages for users have flat namespaces, so that one <c>using</c> is enough. The folder <c>Api</c> is no part of a namespace.
+    /// </summary>
+    [Fact]
+    public void Namespaces_OfTheServerAndItsTools_AreTheirFolders() => Offenders.None(
+        from path in ProjectFiles.Sources("src")
+        let folder = Path.GetDirectoryName(path)!["src/".Length..].Replace("Csmr.Grains/Api/", "Csmr.Grains/", StringComparison.Ordinal)
+        where !folder.StartsWith("Csmr.Client", StringComparison.Ordinal)
+            && !folder.StartsWith("Csmr.Abstractions", StringComparison.Ordinal)
+        where path != Forwarded
+        from line in File.ReadLines(Repository.At(path))
+        where line.StartsWith("namespace ", StringComparison.Ordinal) && line != $"namespace {folder.Replace('/', '.')};"
+        select $"{path}: {line}");
 
     private static int PlaceOf(string folder) => Array.FindIndex(Order, folders => folders.Contains(folder));
 
