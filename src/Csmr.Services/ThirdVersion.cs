@@ -5,7 +5,4 @@ internal static class ThirdVersion
 {
     /// <summary>Returns a copy of an operation that takes its place, under the older name with <c>-v3</c> in the log.</summary>
     public static OperationDefinition Of(OperationDefinition older) => older with { Name = $"{older.Name}-v3", Replaces = older.Name, Since = Levels.ThirdManifestVersion };
-
-    /// <summary>Whether a call is one of such an operation.</summary>
-    public static bool Is(Invocation invocation) => invocation.Operation.Replaces is not null;
 }

@@ -1,6 +1,3 @@
-using Csmr.Changes;
-using Csmr.Services.Leases;
-
 namespace Csmr.Services.KeyValue;
 
 /// <content>
@@ -9,10 +6,11 @@ namespace Csmr.Services.KeyValue;
 /// </content>
 internal sealed partial class KvMachine : ITimedStateMachine, IAgingStateMachine
 {
+    public KvExpiries Expiries => _state.Expiries;
+
     public long DueAtMs => _state.Expiries.FirstAtMs;
 
-    public IEnumerable<Invocation> FindDue(long nowMs) =>
-        _state.Expiries.FindOver(nowMs).Select(static key => new Invocation(KvOperations.Machine.Find(KvOperations.Expire)!, [Value.Of(key)]));
+    public IEnumerable<Invocation> FindDue(long nowMs) => _state.Expiries.FindOver(nowMs).Select(KvOperations.ToExpire);
 
     public bool MayMeetEnded(Invocation read, long nowMs) => HasEndedKeys(nowMs);
 
@@ -20,37 +18,18 @@ internal sealed partial class KvMachine : ITimedStateMachine, IAgingStateMachine
 
     private bool HasEnded(string key, long nowMs) => HasEndedKeys(nowMs) && IsOver(key, nowMs);
 
-    private bool IsOver(string key, long nowMs) => _state.Expiries.Find(key)?.AtMs <= nowMs;
+    public bool IsOver(string key, long nowMs) => _state.Expiries.Find(key)?.AtMs <= nowMs;
 
     /// <summary>Finds a key that has not ended.</summary>
-    private bool TryGet(string key, long nowMs, out KvEntry entry) => _state.TryGet(key, out entry) && !HasEnded(key, nowMs);
+    public bool TryGet(string key, long nowMs, out KvEntry entry) => _state.TryGet(key, out entry) && !HasEnded(key, nowMs);
 
     /// <summary>Finds the expiry of a key that has not ended.</summary>
-    private KvExpiry? FindExpiry(string key, long nowMs) => HasEnded(key, nowMs) ? null : _state.Expiries.Find(key);
+    public KvExpiry? FindExpiry(string key, long nowMs) => HasEnded(key, nowMs) ? null : _state.Expiries.Find(key);
 
     /// <summary>Returns the keys of a range that have not ended.</summary>
-    private IEnumerable<KvEntry> ListKeys(KeyRange keys, long nowMs)
+    public IEnumerable<KvEntry> ListKeys(KeyRange keys, long nowMs)
     {
         var entries = _state.From(keys.First).TakeWhile(entry => keys.Reaches(entry.Key));
         return HasEndedKeys(nowMs) ? entries.Where(entry => !IsOver(entry.Key, nowMs)) : entries;
     }
-
-    private static KvExpiry? ToExpiry(Value ttlSeconds, long nowMs) =>
-        ttlSeconds.IsNull || ttlSeconds.AsLong() <= 0 ? null : new KvExpiry(LeaseTime.After(ttlSeconds.AsLong(), nowMs), ttlSeconds.AsLong());
-
-    private Outcome Touch(string key, Value ttlSeconds, long nowMs)
-    {
-        if (TryGet(key, nowMs, out _))
-        {
-            _state.Expiries.Set(key, ToExpiry(ttlSeconds.IsNull ? Value.Of(_state.Expiries.Find(key)?.Seconds ?? 0) : ttlSeconds, nowMs));
-        }
-
-        return GetExpiry(key, nowMs);
-    }
-
-    private Outcome GetExpiry(string key, long nowMs) =>
-        Outcome.Done(Value.Of(TryGet(key, nowMs, out _)), FindExpiry(key, nowMs) is { } expiry ? Value.Of(expiry.AtMs) : Value.Null);
-
-    // A client may have written or touched the key since the leader found it.
-    private Outcome Expire(string key, long nowMs) => Outcome.Done(Value.Of(IsOver(key, nowMs) && Remove(key, ChangeKind.Expire, out _)));
 }

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Text;
 using Csmr.Changes;
 
 namespace Csmr.Services.KeyValue;
@@ -21,19 +20,11 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
 
     public List<Change>? Changes { get; set; }
 
-    public Outcome Apply(Invocation invocation, in ApplyContext context) => Apply(invocation, context.TimeMs);
+    public long ValueBytesMax => valueBytesMax;
 
-    public Footprint FootprintOf(Invocation invocation) => invocation.Operation.OfferedName switch
-    {
-        KvOperations.Get or KvOperations.Expiry => Footprint.Read(invocation[0].AsString()),
-        KvOperations.Range or KvOperations.Keys => ReadRange(invocation[0], invocation[1], invocation[3]).ToFootprint(isWrite: false),
-        KvOperations.Count => ReadRange(invocation[0], invocation[1], invocation[2]).ToFootprint(isWrite: false),
-        KvOperations.DeleteAll => ReadRange(Value.Null, Value.Null, invocation[0]).ToFootprint(isWrite: true),
-        KvOperations.GetMany => ToFootprint(ReadKeys(invocation[0]), isWrite: false),
-        KvOperations.PutMany => ToFootprint(ReadItems(invocation[0]).Select(static item => item.Key), isWrite: true),
-        KvOperations.DeleteMany => ToFootprint(ReadKeys(invocation[0]), isWrite: true),
-        _ => Footprint.Write(invocation[0].AsString()),
-    };
+    public Outcome Apply(Invocation invocation, in ApplyContext context) => KvOperations.Table.Apply(this, invocation, context);
+
+    public Footprint FootprintOf(Invocation invocation) => KvOperations.Table.FootprintOf(invocation);
 
     public void Snapshot(IBufferWriter<byte> output) => KvCodec.Write(_state, output);
 
@@ -70,27 +61,7 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
         }
     }
 
-    private Outcome Apply(Invocation invocation, long nowMs) => invocation.Operation.OfferedName switch
-    {
-        KvOperations.Put => Put(invocation[0].AsString(), invocation[1].AsJson(), ToExpiry(invocation[2], nowMs), nowMs),
-        KvOperations.Get => Get(invocation[0].AsString(), nowMs),
-        KvOperations.Delete => Delete(invocation[0].AsString(), nowMs),
-        KvOperations.Cas => Cas(invocation[0].AsString(), invocation[1].AsJson(), invocation[2], invocation[3], invocation[4], nowMs),
-        KvOperations.Add => Add(invocation[0].AsString(), invocation[1].AsLong(), invocation[2], invocation[3], ToExpiry(invocation[4], nowMs), nowMs),
-        KvOperations.Range => Range(ListKeys(ReadRange(invocation[0], invocation[1], invocation[3]), nowMs), invocation[2], withValues: true),
-        KvOperations.Keys => Range(ListKeys(ReadRange(invocation[0], invocation[1], invocation[3]), nowMs), invocation[2], withValues: false),
-        KvOperations.Count => Count(ListKeys(ReadRange(invocation[0], invocation[1], invocation[2]), nowMs), ReadLimit(invocation, KvOperations.CountMax)),
-        KvOperations.DeleteAll => DeleteAll(ListKeys(ReadRange(Value.Null, Value.Null, invocation[0]), nowMs), ReadLimit(invocation, KvOperations.DeleteMax)),
-        KvOperations.GetMany => GetMany(ReadKeys(invocation[0]), nowMs),
-        KvOperations.PutMany => PutMany(ReadItems(invocation[0]), ToExpiry(invocation[1], nowMs), nowMs),
-        KvOperations.DeleteMany => DeleteMany(ReadKeys(invocation[0]), nowMs),
-        KvOperations.Touch => Touch(invocation[0].AsString(), invocation[1], nowMs),
-        KvOperations.Expiry => GetExpiry(invocation[0].AsString(), nowMs),
-        KvOperations.Expire => Expire(invocation[0].AsString(), nowMs),
-        var other => throw new ArgumentException($"The store has no operation '{other}'.", nameof(invocation)),
-    };
-
-    private long Write(string key, byte[] value, KvExpiry? expiry, long nowMs)
+    public long Write(string key, byte[] value, KvExpiry? expiry, long nowMs)
     {
         if (HasEnded(key, nowMs))
         {
@@ -104,7 +75,7 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
         return version;
     }
 
-    private bool Remove(string key, ChangeKind kind, out long version)
+    public bool Remove(string key, ChangeKind kind, out long version)
     {
         var isThere = _state.Remove(key, out version);
         if (isThere)
@@ -115,68 +86,9 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
         return isThere;
     }
 
-    private Outcome Put(string key, byte[] value, KvExpiry? expiry, long nowMs) => value.Length > valueBytesMax
-        ? TooLarge(value)
-        : Outcome.Done(Value.Of(true), Value.Of(Write(key, value, expiry, nowMs)));
-
-    private Outcome Get(string key, long nowMs) => TryGet(key, nowMs, out var entry)
-        ? Outcome.Done(Value.OfJson(entry.ValueToKeep), Value.Of(entry.Version))
-        : Outcome.Done(Value.Null, Value.Null);
-
-    private Outcome Delete(string key, long nowMs) => !HasEnded(key, nowMs) && Remove(key, ChangeKind.Delete, out var version)
-        ? Outcome.Done(Value.Of(true), Value.Of(version))
-        : Outcome.Done(Value.Of(false), Value.Null);
-
-    private Outcome Cas(string key, byte[] value, Value expectedVersion, Value expectedValue, Value ttlSeconds, long nowMs)
+    public bool Delete(string key, long nowMs, out long version)
     {
-        if (expectedVersion.IsNull == expectedValue.IsNull)
-        {
-            return expectedVersion.IsNull
-                ? Outcome.Refused(KvOperations.NoExpectation, "Give expectedVersion (0: the key must not exist) or expectedValue.")
-                : Outcome.Refused(KvOperations.TwoExpectations, "Give expectedVersion or expectedValue, not both.");
-        }
-
-        if (value.Length > valueBytesMax)
-        {
-            return TooLarge(value);
-        }
-
-        var exists = TryGet(key, nowMs, out var entry);
-        var current = exists ? entry.Version : 0;
-        var holds = expectedValue.IsNull
-            ? expectedVersion.AsLong() == current
-            : exists && entry.Value.Span.SequenceEqual(expectedValue.AsJson());
-        return Outcome.Done(Value.Of(holds), Value.Of(holds ? Write(key, value, ttlSeconds.IsNull ? FindExpiry(key, nowMs) : ToExpiry(ttlSeconds, nowMs), nowMs) : current));
+        version = 0;
+        return !HasEnded(key, nowMs) && Remove(key, ChangeKind.Delete, out version);
     }
-
-    private Outcome Add(string key, long amount, Value minimum, Value maximum, KvExpiry? expiry, long nowMs)
-    {
-        var old = 0L;
-        if (TryGet(key, nowMs, out var entry) && !(Utf8Parser.TryParse(entry.Value.Span, out old, out var read) && read == entry.Value.Length))
-        {
-            return Outcome.Refused(KvOperations.NotAnInteger, "The value under the key is no integer of 64 bits.");
-        }
-
-        // 128 bits are enough for the sum of any two 64-bit integers.
-        var sum = (Int128)old + amount;
-        var least = minimum.IsNull ? long.MinValue : minimum.AsLong();
-        var most = maximum.IsNull ? long.MaxValue : maximum.AsLong();
-        if (sum < least || sum > most)
-        {
-            return Outcome.Refused(KvOperations.OutOfBounds, $"The sum would be {sum}, which is not from {least} to {most}.");
-        }
-
-        return Outcome.Done(Value.Of((long)sum), Value.Of(Write(key, new JsonBuilder(32).Number((long)sum).ToUtf8(), FindExpiry(key, nowMs) ?? expiry, nowMs)));
-    }
-
-    private Outcome TooLarge(byte[] value) => Outcome.Refused(
-        KvOperations.ValueTooLarge,
-        $"The value has {value.Length} bytes; at most {valueBytesMax} are allowed.");
-
-    private static JsonBuilder WriteItem(JsonBuilder items, string key, in KvEntry entry) =>
-        items.BeginObject().Member("key").Text(key).Member("value").Raw(entry.Value.Span).Member("version").Number(entry.Version).EndObject();
-
-    private static KeyRange ReadRange(Value from, Value to, Value prefix) => new(GetText(from) ?? "", GetText(to), GetText(prefix) ?? "");
-
-    private static string? GetText(Value value) => value.IsNull ? null : value.AsString();
 }

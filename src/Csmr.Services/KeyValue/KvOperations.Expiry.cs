@@ -1,3 +1,4 @@
+using Csmr.Changes;
 using Csmr.Services.Leases;
 
 namespace Csmr.Services.KeyValue;
@@ -5,13 +6,34 @@ namespace Csmr.Services.KeyValue;
 /// <content>The operations for values that expire.</content>
 internal static partial class KvOperations
 {
-    public const string Touch = "touch";
-    public const string Expiry = "expiry";
-    public const string Expire = "expire";
+    private const string ExpireName = "expire";
 
-    private static OperationDefinition ExpiryDefinition => new()
+    private static Operation<KvMachine>[] OnExpiries => [Touch, Expiry, Expire];
+
+    private static Operation<KvMachine> Touch => new(Expiry.Definition with
     {
-        Name = Expiry,
+        Name = "touch",
+        Summary = "Starts a new time to live of a key. Its value and version stay.",
+        Access = OperationAccess.Update,
+        HoldsUntil = "expiresAtMs",
+        Parameters = [Key, Ttl("By default, as long as before.")],
+    })
+    {
+        Apply = static (store, call, at) =>
+        {
+            var key = call.Text("key");
+            if (store.TryGet(key, at.TimeMs, out _))
+            {
+                store.Expiries.Set(key, ToExpiry(call.NumberOrNull("ttlSeconds") ?? store.Expiries.Find(key)?.Seconds, at.TimeMs));
+            }
+
+            return ShowExpiry(store, call, at);
+        },
+    };
+
+    private static Operation<KvMachine> Expiry => new(new()
+    {
+        Name = "expiry",
         Summary = "Shows when a key expires.",
         Access = OperationAccess.Read,
         Since = Levels.ValuesExpire,
@@ -23,20 +45,18 @@ internal static partial class KvOperations
         ],
         KeyParameters = ["key"],
         Example = """{"ok":true,"expiresAtMs":1767225600000}""",
+    })
+    {
+        Apply = ShowExpiry,
     };
 
-    private static OperationDefinition TouchDefinition => ExpiryDefinition with
-    {
-        Name = Touch,
-        Summary = "Starts a new time to live of a key. Its value and version stay.",
-        Access = OperationAccess.Update,
-        HoldsUntil = "expiresAtMs",
-        Parameters = [Key, Ttl("By default, as long as before.")],
-    };
+    private static Outcome ShowExpiry(KvMachine store, Invocation call, ApplyContext at) => Outcome.Done(
+        Value.Of(store.TryGet(call.Text("key"), at.TimeMs, out _)),
+        store.FindExpiry(call.Text("key"), at.TimeMs) is { } expiry ? Value.Of(expiry.AtMs) : Value.Null);
 
-    private static OperationDefinition ExpireDefinition => new()
+    private static Operation<KvMachine> Expire => new(new()
     {
-        Name = Expire,
+        Name = ExpireName,
         Summary = "Deletes a key if its time is over.",
         Access = OperationAccess.Update,
         Since = Levels.ValuesExpire,
@@ -45,7 +65,16 @@ internal static partial class KvOperations
         Fields = [new FieldDefinition("ok", ValueType.Bool, "Whether it was deleted.")],
         KeyParameters = ["key"],
         Example = """{"ok":true}""",
+    })
+    {
+        Apply = static (store, call, at) => DeleteIfOver(store, call.Text("key"), at.TimeMs),
     };
+
+    // A client may have written or touched the key since the leader found it.
+    private static Outcome DeleteIfOver(KvMachine store, string key, long nowMs) =>
+        Outcome.Done(Value.Of(store.IsOver(key, nowMs) && store.Remove(key, ChangeKind.Expire, out _)));
+
+    public static Invocation ToExpire(string key) => new(Machine.Find(ExpireName)!, [Value.Of(key)]);
 
     private static ParameterDefinition Ttl(string rule) => new("ttlSeconds", ValueType.Long, $"The number of seconds after which the key is deleted; 0 for never. {rule}")
     {
@@ -54,4 +83,9 @@ internal static partial class KvOperations
         Minimum = 0,
         Maximum = LeaseTime.SecondsMax,
     };
+
+    private static KvExpiry? ReadExpiry(Invocation call, in ApplyContext at) => ToExpiry(call.NumberOrNull("ttlSeconds"), at.TimeMs);
+
+    private static KvExpiry? ToExpiry(long? ttlSeconds, long nowMs) =>
+        ttlSeconds is > 0 and var seconds ? new KvExpiry(LeaseTime.After(seconds, nowMs), seconds) : null;
 }

@@ -1,31 +1,56 @@
+using System.Runtime.InteropServices;
+
 namespace Csmr.Services.KeyValue;
 
 /// <content>The operations that take a list of keys.</content>
 internal static partial class KvOperations
 {
-    public const string GetMany = "get-many";
-    public const string PutMany = "put-many";
-    public const string DeleteMany = "delete-many";
     public const string AnswerTooLarge = "kv.answer-too-large";
 
     // Each key is compared with the keys of all pending atomic calls.
     private const int ListedKeysMax = 256;
 
-    private static OperationDefinition GetManyDefinition => new()
+    private static Operation<KvMachine>[] OnSeveralKeys => [GetMany, PutMany, DeleteMany];
+
+    private static Operation<KvMachine> GetMany => new(new()
     {
-        Name = GetMany,
+        Name = "get-many",
         Summary = "Reads several keys at one moment.",
         Access = OperationAccess.Read,
         Since = Levels.SeveralKeys,
         Parameters = [KeyList],
-        Fields = [RangeDefinition.Fields[0] with { Summary = "The keys that exist, in the given order, with their values and versions." }],
+        Fields = [Range.Definition.Fields[0] with { Summary = "The keys that exist, in the given order, with their values and versions." }],
         Refusals = [new RefusalDefinition(AnswerTooLarge, "The values have more than 1 MiB together. Ask for fewer keys.")],
         Example = """{"items":[{"key":"a","value":1,"version":42}]}""",
+    })
+    {
+        Footprint = static call => ToFootprint(ReadKeys(call), isWrite: false),
+        Apply = static (store, call, at) =>
+        {
+            var (items, count) = (new JsonBuilder().BeginList(), 0);
+            foreach (var key in ReadKeys(call).Distinct(StringComparer.Ordinal))
+            {
+                if (!store.TryGet(key, at.TimeMs, out var entry))
+                {
+                    continue;
+                }
+
+                if (count++ > 0 && items.Length + entry.Value.Length > AnswerBytesMax)
+                {
+                    return Outcome.Refused(
+                        AnswerTooLarge, $"The values have more than {AnswerBytesMax} bytes together. Ask for fewer keys.");
+                }
+
+                WriteItem(items, key, entry);
+            }
+
+            return Outcome.Done(items.EndList().ToValue());
+        },
     };
 
-    private static OperationDefinition PutManyDefinition => new()
+    private static Operation<KvMachine> PutMany => new(new()
     {
-        Name = PutMany,
+        Name = "put-many",
         Summary = "Sets the values of several keys, all or none.",
         Access = OperationAccess.Update,
         Since = Levels.SeveralKeys,
@@ -46,20 +71,52 @@ internal static partial class KvOperations
         ],
         Refusals = [TooLarge with { OnlyAbove = null }],
         Example = """{"items":[{"key":"a","version":42},{"key":"b","version":43}]}""",
+    })
+    {
+        Footprint = static call => ToFootprint(ReadItems(call).Select(static item => item.Key), isWrite: true),
+        Apply = static (store, call, at) =>
+        {
+            var (items, expiry) = (ReadItems(call), ReadExpiry(call, at));
+            if (Array.Find(items, item => item.Value.Length > store.ValueBytesMax).Value is { } large)
+            {
+                return RefuseSize(store, large);
+            }
+
+            var written = new JsonBuilder().BeginList();
+            foreach (var (key, value) in items)
+            {
+                var version = store.Write(key, value, expiry, at.TimeMs);
+                written.BeginObject().Member("key").Text(key).Member("version").Number(version).EndObject();
+            }
+
+            return Outcome.Done(written.EndList().ToValue());
+        },
     };
 
-    private static OperationDefinition DeleteManyDefinition => new()
+    private static Operation<KvMachine> DeleteMany => new(new()
     {
-        Name = DeleteMany,
+        Name = "delete-many",
         Summary = "Deletes several keys at one moment.",
         Access = OperationAccess.Update,
         Since = Levels.SeveralKeys,
         Parameters = [KeyList],
         Fields = [new FieldDefinition("count", ValueType.Long, "The number of keys that existed.")],
         Example = """{"count":2}""",
+    })
+    {
+        Footprint = static call => ToFootprint(ReadKeys(call), isWrite: true),
+        Apply = static (store, call, at) => Outcome.Done(Value.Of(ReadKeys(call).Count(key => store.Delete(key, at.TimeMs, out _)))),
     };
 
     private static FieldDefinition KeyField => new("key", ValueType.String, "The key.");
 
     private static ParameterDefinition KeyList => new("keys", ValueType.ListOf(ValueType.String), "The keys.") { ItemsMax = ListedKeysMax, Items = [Key], Example = """["a","c"]""" };
+
+    private static string[] ReadKeys(Invocation call) => call.Items("keys", static key => key.GetString()!);
+
+    private static (string Key, byte[] Value)[] ReadItems(Invocation call) => call.Items("items", static item =>
+        (item.GetProperty("key").GetString()!, JsonMarshal.GetRawUtf8Value(item.GetProperty("value")).ToArray()));
+
+    private static Footprint ToFootprint(IEnumerable<string> keys, bool isWrite) =>
+        Footprint.Of([.. keys.Distinct(StringComparer.Ordinal).Select(key => new FootprintItem(key, null, isWrite))]);
 }

@@ -5,18 +5,28 @@ internal static partial class KvOperations
 {
     public const string TooManyKeys = "kv.too-many-keys";
 
-    private static OperationDefinition WholeCountDefinition => ThirdVersion.Of(CountDefinition) with
+    private static Operation<KvMachine>[] OnWholeRanges => [WholeCount, WholeDelete];
+
+    private static Operation<KvMachine> WholeCount => new(ThirdVersion.Of(Count.Definition) with
     {
         Summary = "Counts the keys in a range. Without a limit, more than 100,000 keys are refused.",
-        Parameters = [.. CountDefinition.Parameters, PartLimit("counted", CountMax)],
+        Parameters = [.. Count.Definition.Parameters, PartLimit("counted", CountMax)],
         Refusals = [new RefusalDefinition(TooManyKeys, "The range has more than 100,000 keys, and no limit is given.")],
+    })
+    {
+        Footprint = Count.Footprint,
+        Apply = static (store, call, at) => CountKeys(store.ListKeys(ToRange(call), at.TimeMs), call.Limit(CountMax)),
     };
 
-    private static OperationDefinition WholeDeleteDefinition => ThirdVersion.Of(DeleteAllDefinition) with
+    private static Operation<KvMachine> WholeDelete => new(ThirdVersion.Of(DeleteAll.Definition) with
     {
         Summary = "Deletes all keys with a prefix, as one atomic step. Without a limit, more than 10,000 keys are refused.",
-        Parameters = [.. DeleteAllDefinition.Parameters, PartLimit("deleted", DeleteMax)],
+        Parameters = [.. DeleteAll.Definition.Parameters, PartLimit("deleted", DeleteMax)],
         Refusals = [new RefusalDefinition(TooManyKeys, "More than 10,000 keys have the prefix, and no limit is given. Nothing was deleted.")],
+    })
+    {
+        Footprint = DeleteAll.Footprint,
+        Apply = static (store, call, at) => DeleteKeys(store, call.Text("prefix"), call.Limit(DeleteMax), at.TimeMs),
     };
 
     private static ParameterDefinition PartLimit(string done, int maximum) =>

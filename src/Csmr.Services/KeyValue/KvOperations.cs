@@ -1,17 +1,10 @@
+using System.Buffers.Text;
+
 namespace Csmr.Services.KeyValue;
 
-/// <summary>The definition of the <c>kv</c> machine.</summary>
+/// <summary>The operations of the <c>kv</c> machine. This file has those on one key.</summary>
 internal static partial class KvOperations
 {
-    public const string Put = "put";
-    public const string Get = "get";
-    public const string Delete = "delete";
-    public const string Cas = "cas";
-    public const string Add = "add";
-    public const string Range = "range";
-    public const string Keys = "keys";
-    public const string Count = "count";
-    public const string DeleteAll = "delete-all";
     public const string ValueBytesMax = "valueBytesMax";
     public const string ValueTooLarge = "kv.value-too-large";
     public const string NoExpectation = "kv.no-expectation";
@@ -19,46 +12,24 @@ internal static partial class KvOperations
     public const string NotAnInteger = "kv.not-an-integer";
     public const string OutOfBounds = "kv.out-of-bounds";
 
-    /// <summary>The default number of items in an answer.</summary>
-    public const long LimitDefault = 100;
-
-    /// <summary>The maximum number of items in an answer.</summary>
-    public const long LimitMax = 1000;
-
-    /// <summary>The approximate maximum size of an answer in bytes. A single item may be larger.</summary>
-    public const int AnswerBytesMax = 1 << 20;
-
-    /// <summary>The maximum number of keys counted by one call, because the group executes nothing else meanwhile.</summary>
-    public const int CountMax = 100_000;
-
-    /// <summary>The maximum number of keys deleted by one call.</summary>
-    public const int DeleteMax = 10_000;
-
     private static readonly RefusalDefinition TooLarge =
         new(ValueTooLarge, "The value's JSON text is larger than the setting valueBytesMax.") { OnlyAbove = new("value", ValueBytesMax) };
 
-    public static MachineDefinition Machine { get; } = new(
+    public static OperationTable<KvMachine> Table { get; } =
+        new([Put, Get, Delete, Cas, Add, .. OnRanges, .. OnSeveralKeys, .. OnExpiries, .. OnWholeRanges]);
+
+    public static MachineDefinition Machine { get; } = Table.Define(
         "kv",
         "A key-value store, sorted by key, with versions and conditional writes.",
-        [
-            PutDefinition, GetDefinition, DeleteDefinition, CasDefinition, AddDefinition, RangeDefinition, KeysDefinition, CountDefinition, DeleteAllDefinition,
-            GetManyDefinition, PutManyDefinition, DeleteManyDefinition, TouchDefinition, ExpiryDefinition, ExpireDefinition, WholeCountDefinition, WholeDeleteDefinition,
-        ],
-        [
-            new SettingDefinition(ValueBytesMax, ValueType.Long, Value.Of(1 << 20), "The maximum size of a value's JSON text in bytes.")
-            {
-                Minimum = 1,
-                Maximum = 64 << 20,
-            },
-        ])
-    {
-        Version = Levels.Newest,
-        IsPartOfPlatform = true,
-    };
+        new SettingDefinition(ValueBytesMax, ValueType.Long, Value.Of(1 << 20), "The maximum size of a value's JSON text in bytes.")
+        {
+            Minimum = 1,
+            Maximum = 64 << 20,
+        });
 
-    private static OperationDefinition PutDefinition => new()
+    private static Operation<KvMachine> Put => new(new()
     {
-        Name = Put,
+        Name = "put",
         Summary = "Sets the value of a key. The key may already exist.",
         Access = OperationAccess.Update,
         Parameters = [Key, NewValue, Ttl("By default, the key does not expire.")],
@@ -70,11 +41,16 @@ internal static partial class KvOperations
         KeyParameters = ["key"],
         Refusals = [TooLarge],
         Example = """{"ok":true,"version":42}""",
+    })
+    {
+        Apply = static (store, call, at) => call["value"].AsJson() is var value && value.Length > store.ValueBytesMax
+            ? RefuseSize(store, value)
+            : Outcome.Done(Value.Of(true), Value.Of(store.Write(call.Text("key"), value, ReadExpiry(call, at), at.TimeMs))),
     };
 
-    private static OperationDefinition GetDefinition => new()
+    private static Operation<KvMachine> Get => new(new()
     {
-        Name = Get,
+        Name = "get",
         Summary = "Reads the value of a key.",
         Access = OperationAccess.Read,
         Parameters = [Key],
@@ -85,11 +61,16 @@ internal static partial class KvOperations
         ],
         KeyParameters = ["key"],
         Example = """{"value":{"colour":"red"},"version":42}""",
+    })
+    {
+        Apply = static (store, call, at) => store.TryGet(call.Text("key"), at.TimeMs, out var entry)
+            ? Outcome.Done(Value.OfJson(entry.ValueToKeep), Value.Of(entry.Version))
+            : Outcome.Done(Value.Null, Value.Null),
     };
 
-    private static OperationDefinition DeleteDefinition => new()
+    private static Operation<KvMachine> Delete => new(new()
     {
-        Name = Delete,
+        Name = "delete",
         Summary = "Deletes a key.",
         Access = OperationAccess.Update,
         Parameters = [Key],
@@ -100,11 +81,16 @@ internal static partial class KvOperations
         ],
         KeyParameters = ["key"],
         Example = """{"ok":true,"version":42}""",
+    })
+    {
+        Apply = static (store, call, at) => store.Delete(call.Text("key"), at.TimeMs, out var version)
+            ? Outcome.Done(Value.Of(true), Value.Of(version))
+            : Outcome.Done(Value.Of(false), Value.Null),
     };
 
-    private static OperationDefinition CasDefinition => new()
+    private static Operation<KvMachine> Cas => new(new()
     {
-        Name = Cas,
+        Name = "cas",
         IsCondition = true,
         Summary = "Sets the value of a key if the key has the expected version or the expected value. Give one of the two.",
         Access = OperationAccess.Update,
@@ -137,11 +123,39 @@ internal static partial class KvOperations
             new RefusalDefinition(TwoExpectations, "Both expectedVersion and expectedValue are given."),
         ],
         Example = """{"ok":true,"version":42}""",
+    })
+    {
+        Apply = CompareAndSet,
     };
 
-    private static OperationDefinition AddDefinition => new()
+    private static Outcome CompareAndSet(KvMachine store, Invocation call, ApplyContext at)
     {
-        Name = Add,
+        var (key, value) = (call.Text("key"), call["value"].AsJson());
+        var (expectedVersion, expectedValue) = (call["expectedVersion"], call["expectedValue"]);
+        if (expectedVersion.IsNull == expectedValue.IsNull)
+        {
+            return expectedVersion.IsNull
+                ? Outcome.Refused(NoExpectation, "Give expectedVersion (0: the key must not exist) or expectedValue.")
+                : Outcome.Refused(TwoExpectations, "Give expectedVersion or expectedValue, not both.");
+        }
+
+        if (value.Length > store.ValueBytesMax)
+        {
+            return RefuseSize(store, value);
+        }
+
+        var exists = store.TryGet(key, at.TimeMs, out var entry);
+        var current = exists ? entry.Version : 0;
+        var holds = expectedValue.IsNull
+            ? expectedVersion.AsLong() == current
+            : exists && entry.Value.Span.SequenceEqual(expectedValue.AsJson());
+        var expiry = call["ttlSeconds"].IsNull ? store.FindExpiry(key, at.TimeMs) : ReadExpiry(call, at);
+        return Outcome.Done(Value.Of(holds), Value.Of(holds ? store.Write(key, value, expiry, at.TimeMs) : current));
+    }
+
+    private static Operation<KvMachine> Add => new(new()
+    {
+        Name = "add",
         Summary = "Adds an amount to the integer under a key, such as a balance, if the result is within the given bounds. A missing key counts as 0.",
         Access = OperationAccess.Update,
         Parameters =
@@ -172,99 +186,31 @@ internal static partial class KvOperations
             new RefusalDefinition(OutOfBounds, "The sum would be below the minimum, above the maximum or outside of 64 bits. Nothing was added."),
         ],
         Example = """{"value":37,"version":42}""",
+    })
+    {
+        Apply = AddAmount,
     };
 
-    private static OperationDefinition RangeDefinition => new()
+    private static Outcome AddAmount(KvMachine store, Invocation call, ApplyContext at)
     {
-        Name = Range,
-        Summary = "Lists keys and values, sorted by key (ordinal order). An answer has at most about 1 MiB.",
-        Access = OperationAccess.Read,
-        Parameters =
-        [
-            From,
-            To,
-            new ParameterDefinition("limit", ValueType.Long, "The maximum number of items; 100 by default.")
-            {
-                IsOptional = true,
-                Minimum = 1,
-                Maximum = LimitMax,
-                Example = "10",
-            },
-            Prefix with { Since = Levels.RangesOfKeys },
-        ],
-        Fields =
-        [
-            new FieldDefinition(
-                "items",
-                ValueType.ListOf(ValueType.Record(
-                    new FieldDefinition("key", ValueType.String, "The key."),
-                    new FieldDefinition("value", ValueType.Json, "Its value."),
-                    new FieldDefinition("version", ValueType.Long, "Its version.") { IsStamp = true })),
-                "The keys with their values and versions."),
-            new FieldDefinition("next", ValueType.String, "The value of 'from' for the next page; null on the last page.", IsNullable: true),
-        ],
-        Example = """{"items":[{"key":"apple","value":{"colour":"red"},"version":42}],"next":"apricot"}""",
-    };
+        var (key, old) = (call.Text("key"), 0L);
+        if (store.TryGet(key, at.TimeMs, out var entry)
+            && !(Utf8Parser.TryParse(entry.Value.Span, out old, out var read) && read == entry.Value.Length))
+        {
+            return Outcome.Refused(NotAnInteger, "The value under the key is no integer of 64 bits.");
+        }
 
-    private static OperationDefinition KeysDefinition => RangeDefinition with
-    {
-        Name = Keys,
-        Summary = "Lists keys without their values, sorted (ordinal order).",
-        Since = Levels.SeveralKeys,
-        Fields = [new FieldDefinition("keys", ValueType.ListOf(ValueType.String), "The keys."), RangeDefinition.Fields[1]],
-        Example = """{"keys":["apple"],"next":"apricot"}""",
-    };
+        // 128 bits are enough for the sum of any two 64-bit integers.
+        var sum = (Int128)old + call.Number("amount");
+        var (least, most) = (call.NumberOrNull("minimum") ?? long.MinValue, call.NumberOrNull("maximum") ?? long.MaxValue);
+        if (sum < least || sum > most)
+        {
+            return Outcome.Refused(OutOfBounds, $"The sum would be {sum}, which is not from {least} to {most}.");
+        }
 
-    private static OperationDefinition CountDefinition => new()
-    {
-        Name = Count,
-        Summary = "Counts the keys in a range. One call counts at most 100,000 keys.",
-        Access = OperationAccess.Read,
-        Since = Levels.RangesOfKeys,
-        Parameters = [From, To, Prefix],
-        Fields =
-        [
-            new FieldDefinition("count", ValueType.Long, "The number of keys."),
-            new FieldDefinition("next", ValueType.String, "The value of 'from' for counting the remaining keys; null if all are counted.", IsNullable: true),
-        ],
-        Example = """{"count":42,"next":null}""",
-    };
-
-    private static OperationDefinition DeleteAllDefinition => new()
-    {
-        Name = DeleteAll,
-        Summary = "Deletes all keys with a prefix, as one atomic step. One call deletes at most 10,000 keys.",
-        Access = OperationAccess.Update,
-        Since = Levels.RangesOfKeys,
-        Parameters = [new ParameterDefinition("prefix", ValueType.String, "The prefix of the keys.") { BytesMin = 1, BytesMax = 1024, Example = "\"session/\"" }],
-        Fields =
-        [
-            new FieldDefinition("count", ValueType.Long, "The number of deleted keys."),
-            new FieldDefinition("isWhole", ValueType.Bool, "Whether all such keys are deleted. If not, repeat the call."),
-        ],
-        Example = """{"count":3,"isWhole":true}""",
-    };
-
-    private static ParameterDefinition From => new("from", ValueType.String, "The first key; by default, the range starts with the smallest key.")
-    {
-        IsOptional = true,
-        BytesMax = 1024,
-        Example = "\"apple\"",
-    };
-
-    private static ParameterDefinition To => new("to", ValueType.String, "The end of the range, which is not included; no end by default.")
-    {
-        IsOptional = true,
-        BytesMax = 1024,
-        Example = "\"banana\"",
-    };
-
-    private static ParameterDefinition Prefix => new("prefix", ValueType.String, "The prefix of the keys; any key by default.")
-    {
-        IsOptional = true,
-        BytesMax = 1024,
-        Example = "\"ap\"",
-    };
+        var (value, expiry) = (new JsonBuilder(32).Number((long)sum).ToUtf8(), store.FindExpiry(key, at.TimeMs) ?? ReadExpiry(call, at));
+        return Outcome.Done(Value.Of((long)sum), Value.Of(store.Write(key, value, expiry, at.TimeMs)));
+    }
 
     private static ParameterDefinition Key => ParameterDefinition.Key("key", "The key.");
 
@@ -272,4 +218,7 @@ internal static partial class KvOperations
     {
         Example = """{"colour":"red"}""",
     };
+
+    private static Outcome RefuseSize(KvMachine store, byte[] value) =>
+        Outcome.Refused(ValueTooLarge, $"The value has {value.Length} bytes; at most {store.ValueBytesMax} are allowed.");
 }

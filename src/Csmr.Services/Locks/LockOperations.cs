@@ -2,56 +2,34 @@ using Csmr.Services.Leases;
 
 namespace Csmr.Services.Locks;
 
-/// <summary>The definition of the <c>lock</c> machine.</summary>
-internal static class LockOperations
+/// <summary>The operations of the <c>lock</c> machine.</summary>
+internal static partial class LockOperations
 {
-    public const string Acquire = "acquire";
-    public const string Release = "release";
-    public const string Renew = "renew";
-    public const string Check = "check";
-    public const string Query = "query";
-    public const string List = "list";
-    public const string Claim = "claim";
-    public const string Claims = "claims";
     public const string LeaseSecondsDefault = "leaseSecondsDefault";
-    public const string OtherClaim = "lock.other-claim";
-    public const string TooManyClaims = "lock.too-many-claims";
 
-    /// <summary>The maximum number of claims of one lock.</summary>
-    public const int ClaimsMax = 1000;
+    private const int LimitDefault = 100;
+    private const int LimitMax = 1000;
 
-    /// <summary>The lease of a claim if neither the call nor the service names one. Without a lease, a client that stops while it waits would block all later ones.</summary>
-    public const int ClaimSecondsDefault = 30;
+    private static readonly Outcome NotHeld = Outcome.Done(Value.Of(false), Value.Null, Value.Null);
 
-    /// <summary>The default number of locks in an answer.</summary>
-    public const int LimitDefault = 100;
+    public static OperationTable<LockMachine> Table { get; } = new([Acquire, Release, Renew, Check, Query, List, .. OnClaims]);
 
-    /// <summary>The maximum number of locks in an answer.</summary>
-    public const int LimitMax = 1000;
-
-    public static MachineDefinition Machine { get; } = new(
+    public static MachineDefinition Machine { get; } = Table.Define(
         "lock",
         "Named locks with owners, leases and fencing tokens.",
-        [AcquireDefinition, ReleaseDefinition, RenewDefinition, CheckDefinition, QueryDefinition, ListDefinition, ClaimDefinition, ClaimsDefinition],
-        [
-            new SettingDefinition(
-                LeaseSecondsDefault,
-                ValueType.Long,
-                Value.Of(0),
-                "The default length of a lease in seconds, if the holder has never requested one; 0: the lock is held until it is released.")
-            {
-                Minimum = 0,
-                Maximum = LeaseTime.SecondsMax,
-            },
-        ])
-    {
-        Version = Levels.Newest,
-        IsPartOfPlatform = true,
-    };
+        new SettingDefinition(
+            LeaseSecondsDefault,
+            ValueType.Long,
+            Value.Of(0),
+            "The default length of a lease in seconds, if the holder has never requested one; 0: the lock is held until it is released.")
+        {
+            Minimum = 0,
+            Maximum = LeaseTime.SecondsMax,
+        });
 
-    private static OperationDefinition AcquireDefinition => new()
+    private static Operation<LockMachine> Acquire => new(new()
     {
-        Name = Acquire,
+        Name = "acquire",
         IsCondition = true,
         Summary = "Acquires a lock if it is free. If the owner already holds it, the token stays the same and a new lease starts.",
         Access = OperationAccess.Update,
@@ -70,22 +48,47 @@ internal static class LockOperations
         ],
         KeyParameters = ["key"],
         Example = """{"ok":true,"token":7,"expiresAtMs":1767225600000}""",
+    })
+    {
+        Apply = static (locks, call, at) =>
+        {
+            var wanted = new Claim(GetOwner(call, at), 1);
+            return locks.AdvanceLine(call.Text("key"), at.TimeMs) switch
+            {
+                { Claims: [] } => Hold(locks, call, new LockLine([new Leased<Claim>(wanted, locks.State.NextToken(), null)]), 0),
+                var line when wanted.Owner is not null && line.Claims[0].Content == wanted => Hold(locks, call, line, 0),
+                _ => NotHeld,
+            };
+        },
     };
 
-    private static OperationDefinition ReleaseDefinition => new()
+    private static Operation<LockMachine> Release => new(new()
     {
-        Name = Release,
+        Name = "release",
         Summary = "Releases a lock that the caller holds.",
         Access = OperationAccess.Update,
         Parameters = [Key, Owner, Token],
         Fields = [new FieldDefinition("ok", ValueType.Bool, "Whether it was released; false if the lock is free, has another owner, or has another token.")],
         KeyParameters = ["key"],
         Example = """{"ok":true}""",
+    })
+    {
+        Apply = static (locks, call, at) =>
+        {
+            var line = locks.AdvanceLine(call.Text("key"), at.TimeMs);
+            var position = line.Find(GetOwner(call, at), call["token"]);
+            if (position >= 0)
+            {
+                locks.Store(call.Text("key"), new LockLine(line.Claims.RemoveAt(position)));
+            }
+
+            return Outcome.Done(Value.Of(position >= 0));
+        },
     };
 
-    private static OperationDefinition RenewDefinition => new()
+    private static Operation<LockMachine> Renew => new(new()
     {
-        Name = Renew,
+        Name = "renew",
         IsCondition = true,
         Summary = "Starts a new lease of a lock that the caller holds.",
         Access = OperationAccess.Update,
@@ -100,11 +103,19 @@ internal static class LockOperations
         ],
         KeyParameters = ["key"],
         Example = """{"ok":true,"token":7,"expiresAtMs":1767225600000}""",
+    })
+    {
+        Apply = static (locks, call, at) =>
+        {
+            var line = locks.AdvanceLine(call.Text("key"), at.TimeMs);
+            var position = line.Find(GetOwner(call, at), call["token"]);
+            return position >= 0 && position < line.HolderCount ? Hold(locks, call, line, position) : NotHeld;
+        },
     };
 
-    private static OperationDefinition CheckDefinition => new()
+    private static Operation<LockMachine> Check => new(new()
     {
-        Name = Check,
+        Name = "check",
         IsCondition = true,
         Summary = "Checks whether a lock is held with a token. Use it as the condition of a fenced write. The call is ordered like an update, because leases expire by the log's time.",
         Access = OperationAccess.Update,
@@ -113,11 +124,19 @@ internal static class LockOperations
         Fields = [new FieldDefinition("ok", ValueType.Bool, "Whether the lock is held with this token.")],
         KeyParameters = ["key"],
         Example = """{"ok":true}""",
+    })
+    {
+        Footprint = ReadKey,
+        Apply = static (locks, call, at) =>
+        {
+            var (line, token) = (locks.AdvanceLine(call.Text("key"), at.TimeMs), call.Number("token"));
+            return Outcome.Done(Value.Of(line.Claims.Take(line.HolderCount).Any(claim => claim.Token == token)));
+        },
     };
 
-    private static OperationDefinition QueryDefinition => new()
+    private static Operation<LockMachine> Query => new(new()
     {
-        Name = Query,
+        Name = "query",
         Summary = "Shows the holder of a lock. The call is ordered like an update, because leases expire by the log's time.",
         Access = OperationAccess.Update,
         ChangesNothing = true,
@@ -131,11 +150,17 @@ internal static class LockOperations
         ],
         KeyParameters = ["key"],
         Example = """{"held":true,"owner":"worker-3","token":7,"expiresAtMs":1767225600000}""",
+    })
+    {
+        Footprint = ReadKey,
+        Apply = static (locks, call, at) => locks.AdvanceLine(call.Text("key"), at.TimeMs).Claims is [var held, ..]
+            ? Outcome.Done(Value.Of(true), Value.Of(held.Content.Owner), Value.Of(held.Token), OrNull(held.ExpiresAtMs))
+            : Outcome.Done(Value.Of(false), Value.Null, Value.Null, Value.Null),
     };
 
-    private static OperationDefinition ListDefinition => new()
+    private static Operation<LockMachine> List => new(new()
     {
-        Name = List,
+        Name = "list",
         Summary = "Lists the held locks, sorted by name (ordinal order). The call is ordered like an update, because leases expire by the log's time.",
         Access = OperationAccess.Update,
         Since = Levels.RangesOfKeys,
@@ -159,66 +184,30 @@ internal static class LockOperations
                     new FieldDefinition("next", ValueType.String, "The value of 'after' for the next page; null on the last page.", IsNullable: true),
         ],
         Example = """{"locks":[{"key":"job/17","owner":"worker-3","token":7,"expiresAtMs":1767225600000}],"next":null}""",
-    };
-
-    private static OperationDefinition ClaimDefinition => new()
+    })
     {
-        Name = Claim,
-        Summary = "Claims a lock. Owners get it in the order of their claims. If the owner has a claim already, it keeps its position and a new lease starts.",
-        Access = OperationAccess.Update,
-        Since = Levels.LocksHaveClaims,
-        HoldsUntil = "expiresAtMs",
-        Parameters =
-        [
-            Key,
-            Owner with { IsOptional = false, Summary = "The owner of the claim." },
-            LeaseSeconds with { Earlier = null, Summary = "The number of seconds after which the claim ends, also while it waits; by default as long as before, or the setting leaseSecondsDefault, or 30." },
-            new ParameterDefinition("shared", ValueType.Bool, "Whether any number of shared claims may hold the lock at once; false by default.") { IsOptional = true },
-            new ParameterDefinition("places", ValueType.Long, "The most holders at once, as in a semaphore. If it is given, shared has no effect.") { IsOptional = true, Minimum = 1, Maximum = ClaimsMax },
-        ],
-        Fields =
-        [
-            ClaimToken,
-            IsHeld,
-            new FieldDefinition("ahead", ValueType.Long, "The number of earlier claims that hold the lock or wait for it."),
-            new FieldDefinition("expiresAtMs", ValueType.Long, "The end of the lease, in milliseconds since 1970-01-01 UTC."),
-        ],
-        KeyParameters = ["key"],
-        Refusals =
-        [
-            new RefusalDefinition(OtherClaim, "The owner has a claim with other values of shared or places."),
-            new RefusalDefinition(TooManyClaims, "The lock has 1,000 claims."),
-        ],
-        Example = """{"token":7,"isHeld":false,"ahead":2,"expiresAtMs":1767225600000}""",
+        Footprint = Arguments.ReadPrefix,
+        Apply = static (locks, call, at) =>
+        {
+            locks.State.Advance(at.TimeMs);
+            var (items, itemsMax) = (new JsonBuilder().BeginList(), call.Limit(LimitMax) ?? LimitDefault);
+            var (count, next) = (0, (string?)null);
+            foreach (var (key, stored) in locks.State.HeldWith(call.TextOrNull("prefix") ?? "", call.TextOrNull("after") ?? ""))
+            {
+                if (count == itemsMax)
+                {
+                    return Outcome.Done(items.EndList().ToValue(), Value.Of(next));
+                }
+
+                var held = LockLine.From(stored, locks.State.NowMs).Claims[0];
+                items.BeginObject().Member("key").Text(key.Text).Member("owner").Value(Value.Of(held.Content.Owner))
+                    .Member("token").Number(held.Token).Member("expiresAtMs").Value(OrNull(held.ExpiresAtMs)).EndObject();
+                (count, next) = (count + 1, key.Text);
+            }
+
+            return Outcome.Done(items.EndList().ToValue(), Value.Null);
+        },
     };
-
-    private static OperationDefinition ClaimsDefinition => new()
-    {
-        Name = Claims,
-        Summary = "Lists the holders of a lock, and the claims that wait for it. The call is ordered like an update, because leases expire by the log's time.",
-        Access = OperationAccess.Update,
-        Since = Levels.LocksHaveClaims,
-        ChangesNothing = true,
-        Parameters = [Key],
-        Fields =
-        [
-            new FieldDefinition(
-                "claims",
-                ValueType.ListOf(ValueType.Record(
-                    new FieldDefinition("owner", ValueType.String, "The owner; null if the lock has no named owner.", IsNullable: true),
-                    ClaimToken,
-                    IsHeld,
-                    new FieldDefinition("places", ValueType.Long, "The most holders that the claim allows; null for any number.", IsNullable: true),
-                    ExpiresAtMs("null if the lock is held until it is released"))),
-                "The claims, the oldest first."),
-        ],
-        KeyParameters = ["key"],
-        Example = """{"claims":[{"owner":"worker-3","token":7,"isHeld":true,"places":1,"expiresAtMs":1767225600000}]}""",
-    };
-
-    private static FieldDefinition ClaimToken => new("token", ValueType.Long, "The fencing token. Use it only while the claim holds the lock.") { IsStamp = true };
-
-    private static FieldDefinition IsHeld => new("isHeld", ValueType.Bool, "Whether the claim holds the lock. If not, wait until check is true for its token.");
 
     private static ParameterDefinition Key => ParameterDefinition.Key("key", "The lock's name.");
 
@@ -243,4 +232,17 @@ internal static class LockOperations
 
     private static FieldDefinition ExpiresAtMs(string whenNull) =>
         new("expiresAtMs", ValueType.Long, $"The end of the lease, in milliseconds since 1970-01-01 UTC; {whenNull}.", IsNullable: true);
+
+    private static Footprint ReadKey(Invocation call) => Footprint.Read(call.Text("key"));
+
+    private static Outcome Hold(LockMachine locks, Invocation call, LockLine line, int position)
+    {
+        var held = locks.Hold(call.Text("key"), line, position, call["leaseSeconds"]);
+        return Outcome.Done(Value.Of(true), Value.Of(held.Token), OrNull(held.ExpiresAtMs));
+    }
+
+    private static string? GetOwner(Invocation call, in ApplyContext at) =>
+        call.TextOrNull("owner") ?? (at.Session.IsNone ? null : $"session:{at.Session}");
+
+    private static Value OrNull(long? number) => number is { } some ? Value.Of(some) : Value.Null;
 }

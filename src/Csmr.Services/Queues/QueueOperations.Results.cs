@@ -5,18 +5,19 @@ namespace Csmr.Services.Queues;
 /// <content>The operations for the results of jobs.</content>
 internal static partial class QueueOperations
 {
-    public const string ResultOf = "result-of";
-    public const string DropResults = "drop-results";
-
     /// <summary>The maximum number of results of a queue.</summary>
     public const int ResultsMax = 10_000;
 
     /// <summary>The default time for which a result is kept: a day.</summary>
     public const long ResultSecondsDefault = 86_400;
 
-    private static OperationDefinition ResultOfDefinition => new()
+    private const string DropResultsName = "drop-results";
+
+    private static Operation<QueueMachine>[] OnResults => [ResultOf, DropResults];
+
+    private static Operation<QueueMachine> ResultOf => new(new()
     {
-        Name = ResultOf,
+        Name = "result-of",
         Summary = "Shows the result or the state of a job. The call is ordered like an update, because leases expire by the log's time.",
         Access = OperationAccess.Update,
         Since = Levels.QueuesOrderJobs,
@@ -31,11 +32,21 @@ internal static partial class QueueOperations
         ],
         KeyParameters = ["queue"],
         Example = """{"value":"sent","state":"done","reason":null}""",
+    })
+    {
+        Apply = OnQueue(static (machine, queue, call, nowMs) =>
+        {
+            var number = call.Number("job");
+            return queue.FindResult(number) is { } done && (machine.Version < Levels.QueuesEndOnTime || done.UntilMs > nowMs)
+                ? Outcome.Done(done.Body.Length == 0 ? Value.Null : Value.OfJson(done.Body), Value.Of(done.State), Value.Null)
+                : queue.FindDead(number) is { } dead ? Outcome.Done(Value.Null, Value.Of("dead"), Value.Of(dead.Reason))
+                : Outcome.Done(Value.Null, Value.Of(queue.Find(number)?.State), Value.Null);
+        }),
     };
 
-    private static OperationDefinition DropResultsDefinition => new()
+    private static Operation<QueueMachine> DropResults => new(new()
     {
-        Name = DropResults,
+        Name = DropResultsName,
         Summary = "Deletes the results whose time is over.",
         Access = OperationAccess.Update,
         Since = Levels.QueuesOrderJobs,
@@ -44,7 +55,12 @@ internal static partial class QueueOperations
         Fields = [Ok("whether there were any")],
         KeyParameters = ["queue"],
         Example = """{"ok":true}""",
+    })
+    {
+        Apply = OnQueue(static (_, queue, _, nowMs) => Outcome.Done(Value.Of(queue.DropResults(nowMs)))),
     };
+
+    public static Invocation ToDropResults(string queue) => new(Machine.Find(DropResultsName)!, [Value.Of(queue)]);
 
     private static ParameterDefinition Result => new("value", ValueType.Json, "The job's result, for result-of; none by default.") { IsOptional = true, Since = Levels.QueuesOrderJobs, BytesMax = 65_536 };
 

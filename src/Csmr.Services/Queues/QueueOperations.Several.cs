@@ -1,15 +1,16 @@
+using System.Runtime.InteropServices;
+using System.Text.Json;
+
 namespace Csmr.Services.Queues;
 
 /// <content>The operations on several jobs of a queue.</content>
 internal static partial class QueueOperations
 {
-    public const string TakeMany = "take-many";
-    public const string CompleteMany = "complete-many";
-    public const string RedriveAll = "redrive-all";
+    private static Operation<QueueMachine>[] OnSeveralJobs => [TakeMany, CompleteMany, RedriveAll];
 
-    private static OperationDefinition TakeManyDefinition => TakeDefinition with
+    private static Operation<QueueMachine> TakeMany => new(Take.Definition with
     {
-        Name = TakeMany,
+        Name = "take-many",
         Summary = "Takes the first ready jobs, each with a lease. An answer has at most about 1 MiB.",
         Since = Levels.QueuesOrderJobs,
         Parameters = [Queue, Limit with { IsOptional = false, Summary = "The maximum number of jobs.", Example = "10" }, Lease],
@@ -23,11 +24,32 @@ internal static partial class QueueOperations
             ExpiresAtMs("null if no job is ready"),
         ],
         Example = """{"jobs":[{"job":17,"body":1,"token":18,"attempt":1}],"expiresAtMs":1767225600000}""",
+    })
+    {
+        Apply = OnQueue(static (machine, queue, call, nowMs) =>
+        {
+            var (list, seconds) = (new JsonBuilder().BeginList(), call["leaseSeconds"]);
+            Job? last = null;
+            for (var left = call.Limit(AnswerJobsMax); left > 0 && queue.FirstReady() is { } job; left--)
+            {
+                if (last is not null && list.Length + job.Body.Length > AnswerBytesMax)
+                {
+                    break;
+                }
+
+                last = machine.Lease(queue, job with { Attempts = job.Attempts + 1 }, machine.State.NextNumber(), seconds, nowMs);
+                list.BeginObject().Member("job").Number(last.Number).Member("body").Raw(last.Body)
+                    .Member("token").Number(last.Token).Member("attempt").Number(last.Attempts).EndObject();
+            }
+
+            // Null, and not an empty list, tells waiting calls that nothing was changed.
+            return last is null ? Outcome.Done(Value.Null, Value.Null) : Outcome.Done(list.EndList().ToValue(), Value.Of(last.UntilMs));
+        }),
     };
 
-    private static OperationDefinition CompleteManyDefinition => new()
+    private static Operation<QueueMachine> CompleteMany => new(new()
     {
-        Name = CompleteMany,
+        Name = "complete-many",
         Summary = "Removes several finished jobs from the queue.",
         Access = OperationAccess.Update,
         Since = Levels.QueuesOrderJobs,
@@ -45,11 +67,30 @@ internal static partial class QueueOperations
         Fields = [new FieldDefinition("ok", ValueType.ListOf(ValueType.Bool), "For each job, whether it was taken with its token and is now completed.")],
         KeyParameters = ["queue"],
         Example = """{"ok":[true]}""",
+    })
+    {
+        Apply = OnQueue(static (machine, queue, call, nowMs) =>
+        {
+            var done = new JsonBuilder().BeginList();
+            foreach (var (number, token, result) in call.Items("jobs", ReadCompletion))
+            {
+                done.Value(Value.Of(machine.Complete(queue, queue.Held(number, token), result, call["ttlSeconds"], nowMs)));
+            }
+
+            return Outcome.Done(done.EndList().ToValue());
+        }),
     };
 
-    private static OperationDefinition RedriveAllDefinition => new()
+    private static (long Number, long Token, Value Result) ReadCompletion(JsonElement item) => (
+        item.GetProperty("job").GetInt64(),
+        item.GetProperty("token").GetInt64(),
+        item.TryGetProperty("value", out var result) && result.ValueKind != JsonValueKind.Null
+            ? Value.OfJson(JsonMarshal.GetRawUtf8Value(result).ToArray())
+            : Value.Null);
+
+    private static Operation<QueueMachine> RedriveAll => new(new()
     {
-        Name = RedriveAll,
+        Name = "redrive-all",
         Summary = "Makes all dead jobs of a queue ready again and resets their attempts.",
         Access = OperationAccess.Update,
         Since = Levels.QueuesOrderJobs,
@@ -61,7 +102,21 @@ internal static partial class QueueOperations
         ],
         KeyParameters = ["queue"],
         Example = """{"count":3,"isWhole":true}""",
+    })
+    {
+        Apply = OnQueue(static (machine, queue, _, _) => RedriveSome(machine, queue, long.MaxValue)),
     };
+
+    private static Outcome RedriveSome(QueueMachine machine, JobQueue queue, long limit)
+    {
+        var count = 0;
+        while (count < limit && machine.Redrive(queue, queue.Dead.FirstOrDefault()))
+        {
+            count++;
+        }
+
+        return Outcome.Done(Value.Of(count), Value.Of(queue.DeadCount == 0));
+    }
 
     private static FieldDefinition JobToken => new("token", ValueType.Long, "The fencing token of the attempt.") { IsStamp = true };
 }

@@ -3,34 +3,62 @@ namespace Csmr.Services.Queues;
 /// <content>The operations of <c>csmr/v3</c>, which leave nothing out without a sign.</content>
 internal static partial class QueueOperations
 {
-    private static OperationDefinition PagedPeekDefinition => ThirdVersion.Of(PeekDefinition) with
+    private static Operation<QueueMachine>[] Replacements => [PagedPeek, PagedDead, WholeRedrive, FinalResult];
+
+    private static Operation<QueueMachine> PagedPeek => new(ThirdVersion.Of(Peek.Definition) with
     {
-        Parameters = [.. PeekDefinition.Parameters, AfterJob],
-        Fields = [WithDetails(PeekDefinition.Fields[0]), NextJob],
+        Parameters = [.. Peek.Definition.Parameters, AfterJob],
+        Fields = [WithDetails(Peek.Definition.Fields[0]), NextJob],
         Example = """{"jobs":[{"job":17,"body":1,"state":"ready","attempts":0,"id":null,"priority":0,"orderKey":null}],"next":null}""",
-    };
-
-    private static OperationDefinition PagedDeadDefinition => ThirdVersion.Of(DeadDefinition) with
+    })
     {
-        Parameters = [.. DeadDefinition.Parameters, AfterJob],
-        Fields = [WithDetails(DeadDefinition.Fields[0]) with { Summary = "The dead jobs, sorted by number." }, DeadDefinition.Fields[1], NextJob],
-        Example = """{"jobs":[{"job":17,"body":1,"attempts":5,"id":"order-4711","priority":0,"orderKey":null}],"reasons":["The mailbox is full."],"next":null}""",
+        Apply = OnQueue(static (_, queue, call, _) =>
+            Show(queue.JobsAfter(call.NumberOrNull("after") ?? 0), call.Limit(AnswerJobsMax), withState: true, isPaged: true)),
     };
 
-    private static OperationDefinition WholeRedriveDefinition => ThirdVersion.Of(RedriveAllDefinition) with
+    private static Operation<QueueMachine> PagedDead => new(ThirdVersion.Of(Dead.Definition) with
+    {
+        Parameters = [.. Dead.Definition.Parameters, AfterJob],
+        Fields =
+        [
+            WithDetails(Dead.Definition.Fields[0]) with { Summary = "The dead jobs, sorted by number." },
+            Dead.Definition.Fields[1],
+            NextJob,
+        ],
+        Example = """{"jobs":[{"job":17,"body":1,"attempts":5,"id":"order-4711","priority":0,"orderKey":null}],"reasons":["The mailbox is full."],"next":null}""",
+    })
+    {
+        Apply = OnQueue(static (_, queue, call, _) =>
+            Show(queue.DeadAfter(call.NumberOrNull("after") ?? 0), call.Limit(AnswerJobsMax), withState: false, isPaged: true)),
+    };
+
+    private static Operation<QueueMachine> WholeRedrive => new(ThirdVersion.Of(RedriveAll.Definition) with
     {
         Parameters =
         [
             Queue,
             new ParameterDefinition("limit", ValueType.Long, "The maximum number of jobs, as far as the queue has room; by default, all or none.") { IsOptional = true, Minimum = 1 },
         ],
-        Fields = [RedriveAllDefinition.Fields[0], RedriveAllDefinition.Fields[1] with { Summary = "Whether no dead job is left." }],
+        Fields = [RedriveAll.Definition.Fields[0], RedriveAll.Definition.Fields[1] with { Summary = "Whether no dead job is left." }],
         Refusals = [new RefusalDefinition(Full, "The queue has no room for all dead jobs, and no limit is given. No job was made ready.")],
+    })
+    {
+        Apply = OnQueue(
+            static (machine, queue, call, _) => RedriveSome(machine, queue, call.NumberOrNull("limit") ?? long.MaxValue), RefuseRedrive),
     };
 
-    private static OperationDefinition FinalResultDefinition => ThirdVersion.Of(ResultOfDefinition) with
+    private static Outcome? RefuseRedrive(QueueMachine machine, JobQueue queue, Invocation call, long nowMs) =>
+        call["limit"].IsNull && queue.CountAllAt(nowMs) is (var alive, > 0 and var dead) && alive + dead > machine.JobsMax
+            ? Outcome.Refused(Full, $"The queue has room for {Math.Max(machine.JobsMax - alive, 0)} of its {dead} dead jobs. "
+                + "Give limit to make a part of them ready.")
+            : null;
+
+    private static Operation<QueueMachine> FinalResult => new(ThirdVersion.Of(ResultOf.Definition) with
     {
         IsFinal = static answer => !HasState(answer, "ready", "taken", "delayed"),
+    })
+    {
+        Apply = ResultOf.Apply,
     };
 
     private static ParameterDefinition AfterJob =>

@@ -2,20 +2,9 @@ using Csmr.Services.Leases;
 
 namespace Csmr.Services.Queues;
 
-/// <summary>The definition of the <c>queue</c> machine.</summary>
+/// <summary>The operations of the <c>queue</c> machine. This file has those on one job.</summary>
 internal static partial class QueueOperations
 {
-    public const string Enqueue = "enqueue";
-    public const string Take = "take";
-    public const string Extend = "extend";
-    public const string Complete = "complete";
-    public const string Abandon = "abandon";
-    public const string Redrive = "redrive";
-    public const string Discard = "discard";
-    public const string Stats = "stats";
-    public const string Peek = "peek";
-    public const string Dead = "dead";
-    public const string Queues = "queues";
     public const string BodyBytesMax = "bodyBytesMax";
     public const string JobsMax = "jobsMax";
     public const string DeadMax = "deadMax";
@@ -26,41 +15,21 @@ internal static partial class QueueOperations
 
     private const string LeaseSummary = "The length of the lease in seconds";
 
-    /// <summary>The maximum number of jobs in an answer.</summary>
-    public const int AnswerJobsMax = 100;
+    public static OperationTable<QueueMachine> Table { get; } =
+        new([Enqueue, Take, Extend, Complete, Abandon, .. Lists, Redrive, Discard, .. OnSeveralJobs, .. OnResults, .. Replacements]);
 
-    /// <summary>The default number of queues in an answer.</summary>
-    public const int QueuesDefault = 100;
-
-    /// <summary>The maximum number of queues in an answer.</summary>
-    public const int QueuesMax = 1000;
-
-    /// <summary>The approximate maximum size of an answer in bytes. A single job may be larger.</summary>
-    public const int AnswerBytesMax = 1 << 20;
-
-    public static MachineDefinition Machine { get; } = new(
+    public static MachineDefinition Machine { get; } = Table.Define(
         "queue",
         "Job queues with leases, fencing tokens, limited attempts and dead jobs.",
-        [
-            EnqueueDefinition, TakeDefinition, ExtendDefinition, CompleteDefinition, AbandonDefinition, StatsDefinition, PeekDefinition, DeadDefinition, QueuesDefinition, RedriveDefinition, DiscardDefinition,
-            TakeManyDefinition, CompleteManyDefinition, RedriveAllDefinition, ResultOfDefinition, DropResultsDefinition,
-            PagedPeekDefinition, PagedDeadDefinition, WholeRedriveDefinition, FinalResultDefinition,
-        ],
-        [
-            Setting(LeaseSecondsDefault, 30, LeaseTime.SecondsMax, "The default length of a lease in seconds."),
-            Setting(AttemptsMax, 5, 1_000_000, "The maximum number of attempts. A job that fails more often is dead."),
-            Setting(JobsMax, 100_000, 10_000_000, "The maximum number of jobs in a queue, without dead ones."),
-            Setting(DeadMax, 1_000, 100_000, "The maximum number of dead jobs in a queue. If there are more, the oldest is deleted."),
-            Setting(BodyBytesMax, 65_536, 64 << 20, "The maximum size of a body's JSON text in bytes."),
-        ])
-    {
-        Version = Levels.Newest,
-        IsPartOfPlatform = true,
-    };
+        Setting(LeaseSecondsDefault, 30, LeaseTime.SecondsMax, "The default length of a lease in seconds."),
+        Setting(AttemptsMax, 5, 1_000_000, "The maximum number of attempts. A job that fails more often is dead."),
+        Setting(JobsMax, 100_000, 10_000_000, "The maximum number of jobs in a queue, without dead ones."),
+        Setting(DeadMax, 1_000, 100_000, "The maximum number of dead jobs in a queue. If there are more, the oldest is deleted."),
+        Setting(BodyBytesMax, 65_536, 64 << 20, "The maximum size of a body's JSON text in bytes."));
 
-    private static OperationDefinition EnqueueDefinition => new()
+    private static Operation<QueueMachine> Enqueue => new(new()
     {
-        Name = Enqueue,
+        Name = "enqueue",
         Summary = "Adds a job at the end of a queue, unless the queue contains one with the same id.",
         Access = OperationAccess.Update,
         Parameters =
@@ -97,11 +66,44 @@ internal static partial class QueueOperations
             new RefusalDefinition(Full, "The queue contains as many jobs as the setting jobsMax allows."),
         ],
         Example = """{"job":17,"isNew":true,"state":"ready"}""",
+    })
+    {
+        Apply = OnQueue(AddJob, RefuseJob),
     };
 
-    private static OperationDefinition TakeDefinition => new()
+    private static Outcome? RefuseJob(QueueMachine machine, JobQueue queue, Invocation call, long nowMs) =>
+        call["body"].AsJson().Length is var bytes && bytes > machine.BodyBytesMax
+            ? Outcome.Refused(BodyTooLarge, $"The body has {bytes} bytes; at most {machine.BodyBytesMax} are allowed.")
+        : queue.CountAt(nowMs) >= machine.JobsMax ? Outcome.Refused(Full, $"The queue has {machine.JobsMax} jobs, as many as are allowed.")
+        : null;
+
+    private static Outcome AddJob(QueueMachine machine, JobQueue queue, Invocation call, long nowMs)
     {
-        Name = Take,
+        var id = call.TextOrNull("id");
+        if (id is not null && queue.FindById(id) is { } present)
+        {
+            var state = queue.FindDead(present.Number) is null ? present.State : "dead";
+            return Outcome.Done(Value.Of(present.Number), Value.Of(false), Value.Of(state));
+        }
+
+        if (queue.IsEmpty)
+        {
+            machine.State.Add(call.Text("queue"), queue);
+        }
+
+        var job = new Job(machine.State.NextNumber(), call["body"].AsJson(), id)
+        {
+            UntilMs = machine.Delay(call["delaySeconds"], nowMs),
+            Priority = call.NumberOrNull("priority") ?? 0,
+            OrderKey = call.TextOrNull("orderKey"),
+        };
+        queue.Add(job);
+        return Outcome.Done(Value.Of(job.Number), Value.Of(true), Value.Of(job.State));
+    }
+
+    private static Operation<QueueMachine> Take => new(new()
+    {
+        Name = "take",
         Summary = "Takes the first ready job with a lease. No other caller gets the job before the lease ends.",
         Access = OperationAccess.Update,
         Takes = TakenPart.Some,
@@ -117,11 +119,24 @@ internal static partial class QueueOperations
         ],
         KeyParameters = ["queue"],
         Example = """{"job":17,"body":{"mail":"anna@example.org"},"token":18,"attempt":1,"expiresAtMs":1767225600000}""",
+    })
+    {
+        Apply = OnQueue(static (machine, queue, call, nowMs) =>
+        {
+            if (queue.FirstReady() is not { } job)
+            {
+                return Outcome.Done(Value.Null, Value.Null, Value.Null, Value.Null, Value.Null);
+            }
+
+            job = machine.Lease(queue, job with { Attempts = job.Attempts + 1 }, machine.State.NextNumber(), call["leaseSeconds"], nowMs);
+            return Outcome.Done(
+                Value.Of(job.Number), Value.OfJson(job.Body), Value.Of(job.Token), Value.Of(job.Attempts), Value.Of(job.UntilMs));
+        }),
     };
 
-    private static OperationDefinition ExtendDefinition => new()
+    private static Operation<QueueMachine> Extend => new(new()
     {
-        Name = Extend,
+        Name = "extend",
         IsCondition = true,
         Summary = "Starts a new lease of a job that the caller has taken.",
         Access = OperationAccess.Update,
@@ -130,11 +145,16 @@ internal static partial class QueueOperations
         Fields = [Ok("whether the job was taken with this token"), ExpiresAtMs("null if ok is false")],
         KeyParameters = ["queue"],
         Example = """{"ok":true,"expiresAtMs":1767225600000}""",
+    })
+    {
+        Apply = OnQueue(static (machine, queue, call, nowMs) => FindHeld(queue, call) is { } job
+            ? Outcome.Done(Value.Of(true), Value.Of(machine.Lease(queue, job, job.Token, call["leaseSeconds"], nowMs).UntilMs))
+            : Outcome.Done(Value.Of(false), Value.Null)),
     };
 
-    private static OperationDefinition CompleteDefinition => new()
+    private static Operation<QueueMachine> Complete => new(new()
     {
-        Name = Complete,
+        Name = "complete",
         IsCondition = true,
         Summary = "Removes a finished job from the queue.",
         Access = OperationAccess.Update,
@@ -142,11 +162,15 @@ internal static partial class QueueOperations
         Fields = [Ok("whether the job was taken with this token; if not, another worker has finished it, it will be attempted again, or it is dead")],
         KeyParameters = ["queue"],
         Example = """{"ok":true}""",
+    })
+    {
+        Apply = OnQueue(static (machine, queue, call, nowMs) =>
+            Outcome.Done(Value.Of(machine.Complete(queue, FindHeld(queue, call), call["value"], call["ttlSeconds"], nowMs)))),
     };
 
-    private static OperationDefinition AbandonDefinition => new()
+    private static Operation<QueueMachine> Abandon => new(new()
     {
-        Name = Abandon,
+        Name = "abandon",
         Summary = "Returns a failed job. It becomes ready again, at once or after a delay. After its last attempt, it is dead.",
         Access = OperationAccess.Update,
         Parameters =
@@ -166,102 +190,58 @@ internal static partial class QueueOperations
         Fields = [Ok("whether the job was taken with this token"), new FieldDefinition("isDead", ValueType.Bool, "Whether the job is now dead.")],
         KeyParameters = ["queue"],
         Example = """{"ok":true,"isDead":false}""",
+    })
+    {
+        Apply = OnQueue(static (machine, queue, call, nowMs) =>
+        {
+            var (job, untilMs) = (FindHeld(queue, call), machine.Delay(call["delaySeconds"], nowMs));
+            if (job is not null && call["countAttempt"] == Value.Of(false))
+            {
+                queue.Return(job, untilMs);
+                return Outcome.Done(Value.Of(true), Value.Of(false));
+            }
+
+            var reason = call.TextOrNull("reason") ?? (machine.State.KeepsMore ? "The worker gave the job back." : null);
+            return Outcome.Done(Value.Of(job is not null), Value.Of(job is not null && queue.GiveBack(job, untilMs, reason)));
+        }),
     };
 
-    private static OperationDefinition StatsDefinition => new()
+    private static Operation<QueueMachine> Redrive => new(new()
     {
-        Name = Stats,
-        Summary = "Counts the jobs of a queue. The call is ordered like an update, because leases expire by the log's time.",
-        Access = OperationAccess.Update,
-        ChangesNothing = true,
-        Parameters = [Queue],
-        Fields =
-        [
-            new FieldDefinition("ready", ValueType.Long, "The number of ready jobs."),
-            new FieldDefinition("taken", ValueType.Long, "The number of taken jobs."),
-            new FieldDefinition("delayed", ValueType.Long, "The number of delayed jobs."),
-            new FieldDefinition("dead", ValueType.Long, "The number of stored dead jobs."),
-            new FieldDefinition("dropped", ValueType.Long, "The number of dead jobs that were deleted because of the setting deadMax, since the queue was last empty.") { Since = Levels.QueuesCountDropped },
-        ],
-        KeyParameters = ["queue"],
-        Example = """{"ready":3,"taken":1,"delayed":0,"dead":0,"dropped":0}""",
-    };
-
-    private static OperationDefinition PeekDefinition => new()
-    {
-        Name = Peek,
-        Summary = "Lists the jobs of a queue without taking them. The call is ordered like an update, because leases expire by the log's time.",
-        Access = OperationAccess.Update,
-        ChangesNothing = true,
-        Parameters = [Queue, Limit],
-        Fields = [new FieldDefinition("jobs", ValueType.ListOf(ValueType.Record(
-            JobNumber, Body, new FieldDefinition("state", ValueType.String, "ready, taken or delayed."), Attempts)), "The jobs, sorted by number.")],
-        KeyParameters = ["queue"],
-        Example = """{"jobs":[{"job":17,"body":1,"state":"ready","attempts":0}]}""",
-    };
-
-    private static OperationDefinition DeadDefinition => new()
-    {
-        Name = Dead,
-        Summary = "Lists the dead jobs of a queue. The call is ordered like an update, because leases expire by the log's time.",
-        Access = OperationAccess.Update,
-        ChangesNothing = true,
-        Parameters = [Queue, Limit],
-        Fields =
-        [
-            new FieldDefinition("jobs", ValueType.ListOf(ValueType.Record(JobNumber, Body, Attempts)), "The dead jobs, in the order of their deaths."),
-            new FieldDefinition("reasons", ValueType.ListOf(ValueType.String), "Why each of them is dead; empty if that was not stored.") { Since = Levels.QueuesOrderJobs },
-        ],
-        KeyParameters = ["queue"],
-        Example = """{"jobs":[{"job":17,"body":1,"attempts":5}],"reasons":["The mailbox is full."]}""",
-    };
-
-    private static OperationDefinition QueuesDefinition => new()
-    {
-        Name = Queues,
-        Summary = "Lists the queues that contain jobs or results, sorted by name (ordinal order).",
-        Access = OperationAccess.Read,
-        Since = Levels.ListsQueues,
-        Parameters =
-        [
-            new ParameterDefinition("prefix", ValueType.String, "The prefix of the names; all queues by default.") { IsOptional = true, BytesMax = 1024, Example = "\"mail/\"" },
-            new ParameterDefinition("after", ValueType.String, "The value of 'next' from the previous page. The list starts after this name.") { IsOptional = true, BytesMax = 1024, Example = "\"mail/fr\"" },
-            new ParameterDefinition("limit", ValueType.Long, "The maximum number of queues; 100 by default.") { IsOptional = true, Minimum = 1, Maximum = QueuesMax, Example = "10" },
-        ],
-        Fields =
-        [
-            new FieldDefinition(
-                "queues",
-                ValueType.ListOf(ValueType.Record(
-                    new FieldDefinition("queue", ValueType.String, "The queue's name."),
-                    new FieldDefinition("jobs", ValueType.Long, "The number of its jobs, without dead ones."),
-                    new FieldDefinition("dead", ValueType.Long, "The number of its dead jobs."))),
-                "The queues."),
-            new FieldDefinition("next", ValueType.String, "The value of 'after' for the next page; null on the last page.", IsNullable: true),
-        ],
-        Example = """{"queues":[{"queue":"mail","jobs":3,"dead":0}],"next":null}""",
-    };
-
-    private static OperationDefinition RedriveDefinition => new()
-    {
-        Name = Redrive,
+        Name = "redrive",
         Summary = "Makes a dead job ready again and resets its attempts.",
         Access = OperationAccess.Update,
         Parameters = [Queue, Job],
         Fields = [Ok("whether the job was dead and the queue had room for it")],
         KeyParameters = ["queue"],
         Example = """{"ok":true}""",
+    })
+    {
+        Apply = OnQueue(static (machine, queue, call, _) =>
+            Outcome.Done(Value.Of(machine.Redrive(queue, queue.FindDead(call.Number("job")))))),
     };
 
-    private static OperationDefinition DiscardDefinition => new()
+    private static Operation<QueueMachine> Discard => new(new()
     {
-        Name = Discard,
+        Name = "discard",
         Summary = "Deletes a dead job.",
         Access = OperationAccess.Update,
         Parameters = [Queue, Job],
         Fields = [Ok("whether the job was dead")],
         KeyParameters = ["queue"],
         Example = """{"ok":true}""",
+    })
+    {
+        Apply = OnQueue(static (_, queue, call, _) =>
+        {
+            var job = queue.FindDead(call.Number("job"));
+            if (job is not null)
+            {
+                queue.Forget(job);
+            }
+
+            return Outcome.Done(Value.Of(job is not null));
+        }),
     };
 
     private static ParameterDefinition Queue => ParameterDefinition.Key("queue", "The queue's name.") with { Example = "\"mail\"" };
@@ -281,18 +261,6 @@ internal static partial class QueueOperations
         Maximum = LeaseTime.SecondsMax,
     };
 
-    private static ParameterDefinition Limit => new("limit", ValueType.Long, "The maximum number of jobs; 100 by default.")
-    {
-        IsOptional = true,
-        Minimum = 1,
-        Maximum = AnswerJobsMax,
-    };
-
-    private static FieldDefinition JobNumber => new("job", ValueType.Long, "The job's number.") { IsStamp = true };
-
-    private static FieldDefinition Body => new("body", ValueType.Json, "The job's content.");
-    private static FieldDefinition Attempts => new("attempts", ValueType.Long, "The number of attempts so far.");
-
     private static FieldDefinition Ok(string whether) => new("ok", ValueType.Bool, $"{char.ToUpperInvariant(whether[0])}{whether[1..]}.");
 
     private static FieldDefinition ExpiresAtMs(string whenNull) =>
@@ -300,4 +268,25 @@ internal static partial class QueueOperations
 
     private static SettingDefinition Setting(string name, long value, long maximum, string summary) =>
         new(name, ValueType.Long, Value.Of(value), summary) { Minimum = 1, Maximum = maximum };
+
+    private static Job? FindHeld(JobQueue queue, Invocation call) => queue.Held(call.Number("job"), call.Number("token"));
+
+    /// <summary>Settles the ended leases and delays of a queue, and changes it. A refusal comes first, and changes nothing.</summary>
+    private static Func<QueueMachine, Invocation, ApplyContext, Outcome> OnQueue(
+        Func<QueueMachine, JobQueue, Invocation, long, Outcome> change,
+        Func<QueueMachine, JobQueue, Invocation, long, Outcome?>? refuse = null) =>
+        (machine, call, at) =>
+        {
+            var name = call.Text("queue");
+            var queue = machine.FindQueue(name);
+            if (refuse?.Invoke(machine, queue, call, at.TimeMs) is { } refusal)
+            {
+                return refusal;
+            }
+
+            queue.Settle(at.TimeMs, machine.State.KeepsMore ? "The lease of the last attempt ended." : null);
+            var outcome = change(machine, queue, call, at.TimeMs);
+            machine.State.EndChange(name, queue);
+            return outcome;
+        };
 }

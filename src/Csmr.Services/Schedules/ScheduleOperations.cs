@@ -2,48 +2,24 @@ using Csmr.Services.Leases;
 
 namespace Csmr.Services.Schedules;
 
-/// <summary>The definition of the <c>schedule</c> machine.</summary>
+/// <summary>The operations of the <c>schedule</c> machine. This file has those on the schedules themselves.</summary>
 internal static partial class ScheduleOperations
 {
-    public const string Schedule = "schedule";
-    public const string Unschedule = "unschedule";
-    public const string Schedules = "schedules";
-    public const string TakeRun = "take-run";
-    public const string ExtendRun = "extend-run";
-    public const string CompleteRun = "complete-run";
-    public const string AbandonRun = "abandon-run";
-    public const string PlanRun = "plan-run";
     public const string BadMissed = "schedule.bad-missed";
-    public const long LeaseSecondsDefault = 30;
     public const long GraceSecondsDefault = 60;
     public const int LimitDefault = 100;
     public const int LimitMax = 1000;
     public const int AnswerBytesMax = 1 << 20;
 
-    private const string HasRun = "Whether the caller still had the run.";
+    private static readonly string[] MissedNames = ["once", "skip", "all"];
 
-    public static MachineDefinition Machine { get; } = new(
+    public static OperationTable<ScheduleMachine> Table { get; } = new([Define, Unschedule, Schedules, .. OnRuns, .. Replacements]);
+
+    public static MachineDefinition Machine { get; } =
+        Table.Define("schedule", "Recurring jobs by cron expression and time zone. Workers take each run with a lease.");
+
+    private static Operation<ScheduleMachine> Define => new(Update(
         "schedule",
-        "Recurring jobs by cron expression and time zone. Workers take each run with a lease.",
-        [
-            ScheduleDefinition,
-            Update(Unschedule, "Removes a schedule with its run.", "Whether it existed."),
-            SchedulesDefinition,
-            TakeRunDefinition,
-            ExtendRunDefinition,
-            Update(CompleteRun, "Ends a run. The schedule then gets its next one.", HasRun, Token) with { IsCondition = true },
-            Update(AbandonRun, "Gives a run back. A worker can take it again.", HasRun, Token, Seconds("delaySeconds", "The number of seconds until the run is ready; none by default.") with { Minimum = 0 }),
-            PlanRunDefinition,
-            StrictScheduleDefinition,
-            WholeSchedulesDefinition,
-        ])
-    {
-        Version = Levels.Newest,
-        IsPartOfPlatform = true,
-    };
-
-    private static OperationDefinition ScheduleDefinition => Update(
-        Schedule,
         "Adds or changes a schedule. If cron and timeZone mean the same as before, its next run stays too.",
         "Always true.",
         new ParameterDefinition("cron", ValueType.String, "The times: minute, hour, day, month and weekday. A sixth field in front gives the second.")
@@ -68,11 +44,50 @@ internal static partial class ScheduleOperations
         Fields = [Ok("Always true."), new FieldDefinition("isNew", ValueType.Bool, "Whether the schedule was added.")],
         Refusals = [new RefusalDefinition(BadMissed, "missed is not skip, once or all.")],
         Example = """{"ok":true,"isNew":true}""",
+    })
+    {
+        Apply = OnSchedule(static (machine, before, call, nowMs) => SetSchedule(machine, before, call, nowMs, isStrict: false)),
     };
 
-    private static OperationDefinition SchedulesDefinition => new()
+    private static (Schedule? After, Outcome Outcome) SetSchedule(
+        ScheduleMachine machine, Schedule? before, Invocation call, long nowMs, bool isStrict)
     {
-        Name = Schedules,
+        var missed = Array.FindIndex(MissedNames, name => System.Text.Ascii.EqualsIgnoreCase(name, call.TextOrNull("missed") ?? "once"));
+        if (missed < 0)
+        {
+            return (before, Outcome.Refused(BadMissed, "Give skip, once or all for missed."));
+        }
+
+        if (isStrict && !call["graceSeconds"].IsNull && (MissedRuns)missed != MissedRuns.Skip)
+        {
+            return (before, Outcome.Refused(
+                GraceWithoutSkip, "graceSeconds has an effect only if missed is skip. Give skip for missed, or leave graceSeconds out."));
+        }
+
+        var grace = GetSeconds(call["graceSeconds"], GraceSecondsDefault);
+        var given = new Schedule(call.Text("cron"), call.TextOrNull("timeZone") ?? "UTC", call["body"], (MissedRuns)missed, grace);
+
+        // Programs send their schedules at each start. That must not drop a run that is due. A run that has begun is finished in any case.
+        var hasSameTimes = before is not null && (machine.Version >= Levels.SchedulesCompareMeanings
+            ? CronLine.AreSame(before.Cron, given.Cron) && ZoneNames.AreSame(before.Zone, given.Zone)
+            : before.Cron == given.Cron && before.Zone == given.Zone);
+        var after = hasSameTimes || before?.Attempts > 0
+            ? before! with { Cron = given.Cron, Zone = given.Zone, Body = given.Body, Missed = given.Missed, GraceSeconds = grace }
+            : given;
+        Value[] fields = [Value.Of(true), Value.Of(before is null)];
+        var answer = Outcome.Done(isStrict ? [.. fields, Value.Of(before is not null && !hasSameTimes)] : fields);
+        return (hasSameTimes ? after : after with { AfterMs = Math.Max(before?.AfterMs ?? 0, nowMs) }, answer);
+    }
+
+    private static Operation<ScheduleMachine> Unschedule =>
+        new(Update("unschedule", "Removes a schedule with its run.", "Whether it existed."))
+    {
+        Apply = OnSchedule(static (_, before, _, _) => (null, Answer(before is not null))),
+    };
+
+    private static Operation<ScheduleMachine> Schedules => new(new()
+    {
+        Name = "schedules",
         Summary = "Lists the schedules of a queue, sorted by name (ordinal order).",
         Access = OperationAccess.Read,
         Since = Levels.Schedules,
@@ -100,53 +115,40 @@ internal static partial class ScheduleOperations
         ],
         KeyParameters = ["queue"],
         Example = """{"schedules":[{"name":"invoices","cron":"30 2 * * *","timeZone":"UTC","body":1,"missed":"once","dueAtMs":1767234600000,"attempts":0,"problem":null}],"next":null}""",
-    };
-
-    private static OperationDefinition TakeRunDefinition => new()
+    })
     {
-        Name = TakeRun,
-        Summary = "Takes a run that is due, with a lease. No other caller gets it before the lease ends.",
-        Access = OperationAccess.Update,
-        Since = Levels.Schedules,
-        Takes = TakenPart.Some,
-        HoldsUntil = "expiresAtMs",
-        Parameters = [Queue, Seconds("leaseSeconds", "The length of the lease in seconds; 30 by default.")],
-        Fields =
-        [
-            new FieldDefinition("name", ValueType.String, "The schedule's name; null if no run is due.", IsNullable: true),
-            Time("dueAtMs", "The time of the run", "no run is due"),
-            Body,
-            new FieldDefinition("token", ValueType.Long, "The fencing token, which is higher than those of all earlier attempts; null if no run is due.", IsNullable: true) { IsStamp = true },
-            new FieldDefinition("attempt", ValueType.Long, "The number of this attempt, starting at 1; null if no run is due.", IsNullable: true),
-            Time("expiresAtMs", "The end of the lease", "no run is due"),
-        ],
-        KeyParameters = ["queue"],
-        Example = """{"name":"invoices","dueAtMs":1767234600000,"body":1,"token":7,"attempt":1,"expiresAtMs":1767234630000}""",
+        Apply = static (machine, call, _) => List(machine.State, call, withGrace: false),
     };
 
-    private static OperationDefinition ExtendRunDefinition =>
-        Update(ExtendRun, "Starts a new lease of a run.", HasRun, Token, Seconds("leaseSeconds", "The length of the lease in seconds; by default, as long as before.")) with
+    private static Outcome List(ScheduleState state, Invocation call, bool withGrace)
+    {
+        var (queue, first) = (call.Text("queue"), call.TextOrNull("after") is { } after ? after + '\0' : "");
+        var (items, itemsMax) = (new JsonBuilder().BeginList(), call.Limit(LimitMax) ?? LimitDefault);
+        var (count, next) = (0, (string?)null);
+        foreach (var (_, name, schedule) in state.From(queue, first).TakeWhile(entry => entry.Queue == queue))
         {
-            IsCondition = true,
-            HoldsUntil = "expiresAtMs",
-            Fields = [Ok(HasRun), Time("expiresAtMs", "The end of the lease", "ok is false")],
-            Example = """{"ok":true,"expiresAtMs":1767234630000}""",
-        };
+            if (count == itemsMax || items.Length > AnswerBytesMax)
+            {
+                return Outcome.Done(items.EndList().ToValue(), Value.Of(next));
+            }
 
-    private static OperationDefinition PlanRunDefinition => Update(
-        PlanRun,
-        "Stores the time of the next run.",
-        "Whether the schedule still needed it.",
-        new ParameterDefinition("basis", ValueType.String, "The state of the schedule for which the time was computed."),
-        new ParameterDefinition("dueAtMs", ValueType.Long, "The time."),
-        new ParameterDefinition("problem", ValueType.String, "Why there is no time.") { IsOptional = true }) with
-    {
-        IsInternal = true,
-    };
+            items.BeginObject().Member("name").Text(name).Member("cron").Text(schedule.Cron).Member("timeZone").Text(schedule.Zone)
+                .Member("body").Value(schedule.Body).Member("missed").Text(MissedNames[(int)schedule.Missed])
+                .Member("dueAtMs").Value(schedule.DueMs == 0 ? Value.Null : Value.Of(schedule.DueMs))
+                .Member("attempts").Number(schedule.Attempts).Member("problem").Value(Value.Of(schedule.Problem));
+            if (withGrace)
+            {
+                items.Member("graceSeconds").Value(schedule.Missed == MissedRuns.Skip ? Value.Of(schedule.GraceSeconds) : Value.Null);
+            }
+
+            items.EndObject();
+            (count, next) = (count + 1, name);
+        }
+
+        return Outcome.Done(items.EndList().ToValue(), Value.Null);
+    }
 
     private static ParameterDefinition Queue => ParameterDefinition.Key("queue", "The name under which workers take the runs of some schedules.") with { Example = "\"nightly\"" };
-
-    private static ParameterDefinition Token => new("token", ValueType.Long, "The fencing token from take-run.") { Minimum = 1, Example = "7" };
 
     private static FieldDefinition Body => new("body", ValueType.Json, "The content of each run; null if there is none.", IsNullable: true);
 
@@ -169,4 +171,19 @@ internal static partial class ScheduleOperations
 
     private static FieldDefinition Time(string name, string summary, string nullIf) =>
         new(name, ValueType.Long, $"{summary}, in milliseconds since 1970-01-01 UTC; null if {nullIf}.", IsNullable: true);
+
+    /// <summary>Executes an update of the schedule that the call names. A missing schedule is null, before and after it.</summary>
+    private static Func<ScheduleMachine, Invocation, ApplyContext, Outcome> OnSchedule(
+        Func<ScheduleMachine, Schedule?, Invocation, long, (Schedule? After, Outcome Outcome)> change) => (machine, call, at) =>
+        {
+            var (queue, name) = (call.Text("queue"), call.Text("name"));
+            var (after, outcome) = change(machine, machine.State.Find(queue, name), call, at.TimeMs);
+            machine.State.Set(queue, name, after);
+            return outcome;
+        };
+
+    private static long GetSeconds(Value given, long otherwise) =>
+        given.IsNull ? otherwise : Math.Clamp(given.AsLong(), 0, LeaseTime.SecondsMax);
+
+    private static Outcome Answer(bool isOk) => Outcome.Done(Value.Of(isOk));
 }

@@ -24,7 +24,7 @@ public sealed class DocumentationTests
         {
             var section = Section(machine.Name);
             var written = WithRows(section, "| operation | answer | kind | |", [.. machine.Offered.Select(operation =>
-                $"{Row(operation)} {FindText(section, $"| `{operation.OfferedName}(") ?? operation.Summary} |")]);
+                $"{Row(operation)} {FindText(section, $"| `{operation.OfferedName}(") ?? Describe(machine, operation)} |")]);
             written = WithRows(written, "| setting | type | default | meaning |", [.. machine.Settings.Select(setting =>
                 $"| `{setting.Name}` | {setting.Type} | {setting.Default} | {FindText(section, $"| `{setting.Name}` | {setting.Type} |") ?? setting.Summary} |")]);
             page = page.Replace(section, written, StringComparison.Ordinal);
@@ -42,11 +42,19 @@ public sealed class DocumentationTests
         {
             var (text, first) = (FindText(Section(machine), $"| `{operation.OfferedName}(") ?? "", definition.Find(operation.OfferedName)!);
             Assert.All(operation.Refusals, refusal => Assert.Contains($"`{refusal.Code}`", text, StringComparison.Ordinal));
-            Assert.Equal(first.Since > MachineDefinition.FirstVersion, text.StartsWith("(*v2*) ", StringComparison.Ordinal));
+            Assert.Equal(Mark(first), text.StartsWith("(*v", StringComparison.Ordinal) ? text[..7] : "");
             Assert.All(ListParts(first).Where(part => part.Since > first.Since), part => Assert.Contains($"`{part.Name}` (*v2*)", text, StringComparison.Ordinal));
             Assert.All(ListParts(operation).Except(ListParts(first)), part => Assert.Contains($"`{part.Name}` (*v3*)", text, StringComparison.Ordinal));
         }
     }
+
+    /// <summary>The text of a row that the page does not have yet.</summary>
+    private static string Describe(MachineDefinition machine, OperationDefinition operation) =>
+        $"{Mark(machine.Find(operation.OfferedName)!)}{operation.Summary}"
+        + string.Concat(operation.Refusals.Select(static refusal => $" `{refusal.Code}`: {refusal.Summary}"));
+
+    private static string Mark(OperationDefinition operation) =>
+        operation.Since >= Levels.ThirdManifestVersion ? "(*v3*) " : operation.Since > MachineDefinition.FirstVersion ? "(*v2*) " : "";
 
     private static IEnumerable<(string Name, int Since)> ListParts(OperationDefinition operation) => operation.Parameters.Select(static parameter => (parameter.Name, parameter.Since))
         .Concat(operation.Fields.SelectMany(static field => (field.Type.Element?.Fields ?? []).Prepend(field)).Select(static field => (field.Name, field.Since)));
