@@ -21,8 +21,8 @@ public interface IStateMachine
     /// <param name="invocation">The operation and its arguments, checked against the definition. You may keep its arrays, but not change them.</param>
     /// <param name="context">The log entry of the operation. For a read, the last applied entry.</param>
     /// <returns>
-    /// The outcome. An operation with <see cref="OperationAccess.Read"/> must not change the state. Neither may an update whose first field is null or
-    /// false: if the caller waits for another answer, the platform executes the update again (<see cref="Outcome.IsNegative"/>).
+    /// The outcome. An operation with <see cref="OperationAccess.Read"/> must not change the state. Neither may an update whose answer
+    /// says that it has changed nothing, by default with null or false (<see cref="OperationDefinition.ChangesNothingIf"/>).
     /// </returns>
     Outcome Apply(Invocation invocation, in ApplyContext context);
 

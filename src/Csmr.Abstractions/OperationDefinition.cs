@@ -122,6 +122,14 @@ public sealed record OperationDefinition
     public bool ChangesNothing { get; init; }
 
     /// <summary>
+    /// Whether an answer of the update says that it has changed nothing. Such a call wakes no waiting calls, and it is executed again if
+    /// its caller waits for another answer. By default, a first field of null or false says so (<see cref="Outcome.IsNegative"/>).
+    /// For an update that always changes something, give <c>static _ => false</c>.
+    /// </summary>
+    /// <remarks>Replicas and gateways call it, so it must look only at the answer. An exception counts as a change.</remarks>
+    public Func<Outcome, bool> ChangesNothingIf { get; init; } = static answer => answer.IsNegative;
+
+    /// <summary>
     /// Whether no machine can take it back, because the removed state is too large to save. An atomic operation that takes back its steps can call it only in a step that no refusal
     /// can follow.
     /// </summary>
@@ -223,6 +231,23 @@ public sealed record OperationDefinition
 
         var count = Fields.Count(field => field.Since <= version);
         return count >= outcome.Fields.Length ? outcome : Outcome.Done([.. outcome.Fields[..count]]);
+    }
+
+    /// <summary>Tells whether a call has changed something that other callers can see (<see cref="ChangesNothingIf"/>).</summary>
+    /// <param name="outcome">The call's outcome.</param>
+    /// <returns>False for reads, refusals and faults.</returns>
+    public bool HasChanged(Outcome outcome)
+    {
+        try
+        {
+            return Access == OperationAccess.Update && !ChangesNothing && outcome.IsDone && !ChangesNothingIf(outcome);
+        }
+#pragma warning disable CA1031 // Only replicas with waiting calls ask, so a defect in a user's function must not stop them.
+        catch (Exception)
+#pragma warning restore CA1031
+        {
+            return true;
+        }
     }
 
     /// <summary>Counts the leading arguments that must be written. Arguments at the end can be left out if they are null and newer than the operation.</summary>

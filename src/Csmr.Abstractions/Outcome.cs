@@ -37,8 +37,8 @@ public sealed class Outcome
     public bool IsDone => Kind == OutcomeKind.Done;
 
     /// <summary>
-    /// Whether it is an answer whose first field is null or false. With such an answer, an update says that it changed nothing (the lock is taken,
-    /// the queue is empty). Calls that wait for a change are not woken.
+    /// Whether it is an answer whose first field is null or false: the lock is taken, the queue is empty. By default, an update with such
+    /// an answer has changed nothing (<see cref="OperationDefinition.ChangesNothingIf"/>).
     /// </summary>
     public bool IsNegative => IsDone && _fields is [var first, ..] && (first.IsNull || (first.Kind == ValueKind.Bool && !first.AsBool()));
 

@@ -49,8 +49,7 @@ internal sealed class WaitingTry(string waitWhile)
         _ => false,
     };
 
-    public void NoteUpdate(OperationDefinition operation, Outcome outcome) =>
-        _hasWritten |= !operation.ChangesNothing && !outcome.IsNegative;
+    public void NoteUpdate(OperationDefinition operation, Outcome outcome) => _hasWritten |= operation.HasChanged(outcome);
 
     /// <summary>A step was answered by its group. If it went through the log, others may have written behind it in the same slot.</summary>
     public void Note(in StepCall step, in GroupResult result)

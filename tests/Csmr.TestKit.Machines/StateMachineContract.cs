@@ -88,7 +88,9 @@ public abstract class StateMachineContract
             var (second, before) = (generator.Next(), machine.Snapshot());
             var outcome = machine.Apply(second, context).Outcome;
             generator.See(outcome);
-            Assert.True(!outcome.IsNegative || before.AsSpan().SequenceEqual(machine.Snapshot()), $"'{second.Operation.Name}' answers null or false first, and has changed the state.");
+            Assert.True(
+                !(outcome.IsDone && second.Operation.ChangesNothingIf(outcome)) || before.AsSpan().SequenceEqual(machine.Snapshot()),
+                $"'{second.Operation.Name}' answers null or false first, or what its ChangesNothingIf names, and has changed the state.");
         }
     });
 

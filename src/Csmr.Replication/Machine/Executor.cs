@@ -64,8 +64,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
             NoteGroupOperation(invocation);
         }
 
-        if (Writes.NeedsFootprints && invocation.Operation is { Access: OperationAccess.Update, ChangesNothing: false }
-            && outcome is { IsDone: true, IsNegative: false })
+        if (Writes.NeedsFootprints && invocation.Operation.HasChanged(outcome))
         {
             Writes.Add(new StateWrite(GetFootprint(invocation, originalGroup), invocation.Operation.Takes == TakenPart.All));
         }
