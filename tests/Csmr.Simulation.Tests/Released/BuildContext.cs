@@ -62,7 +62,7 @@ internal sealed class BuildContext : AssemblyLoadContext, IDisposable
     {
         var syntax = new CSharpParseOptions(LanguageVersion.Latest, DocumentationMode.None, preprocessorSymbols: [name]);
         var others = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(path => !assemblies.ContainsKey(Path.GetFileNameWithoutExtension(path)))
+            .Where(path => Path.GetFileNameWithoutExtension(path) is var room && !assemblies.ContainsKey(room) && !Rooms.Contains(room))
             .Select(static path => MetadataReference.CreateFromFile(path));
         var compilation = CSharpCompilation.Create(
             "Csmr.Build",

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.ExceptionServices;
 using System.Text.RegularExpressions;
+using Csmr.Calls;
 using Csmr.Composition.Programs;
 using Csmr.Mutation;
 using Csmr.Replication.Machine;
@@ -61,7 +62,11 @@ public sealed partial class MutantTests
 public static class MutantHunt
 {
     /// <summary>The projects into which defects are planted, each after those that it uses.</summary>
-    public static IReadOnlyList<Assembly> Projects { get; } = [typeof(Levels).Assembly, typeof(ReplicatedMachine).Assembly, typeof(ProgramRun).Assembly, typeof(ShippedMachines).Assembly];
+    public static IReadOnlyList<Assembly> Projects { get; } =
+    [
+        typeof(Levels).Assembly, typeof(ReplicatedMachine).Assembly, typeof(ProgramRun).Assembly, typeof(ShippedMachines).Assembly,
+        typeof(CallBinder).Assembly,
+    ];
 
     /// <summary>Which build of a project this copy is bound to.</summary>
     /// <param name="project">The project's name.</param>
