@@ -157,7 +157,6 @@ public enum CommandReplyKind : byte
 }
 
 /// <summary>A group's answer to one command or read.</summary>
-/// <param name="Kind">The kind of answer.</param>
 /// <param name="Slot">The slot of the first execution; for a read, the last applied slot.</param>
 /// <param name="Outcome">The outcome, for <see cref="CommandReplyKind.Executed"/>, <see cref="CommandReplyKind.Replayed"/> and <see cref="CommandReplyKind.Tentative"/>.</param>
 public readonly record struct CommandReply(CommandReplyKind Kind, Slot Slot, Outcome? Outcome)
@@ -167,4 +166,7 @@ public readonly record struct CommandReply(CommandReplyKind Kind, Slot Slot, Out
 
     /// <summary>The clock that the group has proposed, for <see cref="CommandReplyKind.Tentative"/>.</summary>
     public long Clock { get; init; }
+
+    /// <summary>A reply without an outcome.</summary>
+    public static CommandReply Of(CommandReplyKind kind) => new(kind, Slot.None, null);
 }

@@ -88,7 +88,7 @@ public sealed class ReplicatedMachine
     /// The answers of requests that were answered <see cref="CommandReplyKind.Waiting"/> before and were released by the entry
     /// applied last.
     /// </summary>
-    public IReadOnlyList<(RequestId Id, CommandReply Reply)> Released => _multicast.Released;
+    public IReadOnlyList<(RequestId Id, CommandReply Reply)> Released => _multicast.Requests.Released;
 
     /// <inheritdoc cref="WriteHistory"/>
     public WriteHistory Writes => _executor.Writes;
@@ -124,7 +124,6 @@ public sealed class ReplicatedMachine
         }
 
         _sessions.Expire(TimeMs);
-        _multicast.Released.Clear();
         _multicast.BeginEntry(slot, TimeMs);
         foreach (var proposal in entry.Proposals)
         {
@@ -162,7 +161,8 @@ public sealed class ReplicatedMachine
 
             if (RequestStatusQuery.TryRead(packed, out var query))
             {
-                CommandBatch.WriteReply(new CommandReply(CommandReplyKind.Executed, AppliedUpTo, RequestStatusQuery.Answer(_multicast.Find(query, TimeMs), TimeMs)), _writer);
+                var status = RequestStatusQuery.Answer(_multicast.Requests.Find(query, TimeMs), TimeMs);
+                CommandBatch.WriteReply(new CommandReply(CommandReplyKind.Executed, AppliedUpTo, status), _writer);
                 continue;
             }
 
@@ -175,7 +175,7 @@ public sealed class ReplicatedMachine
 
             if (_multicast.MustBeOrdered(packed) || _executor.IsOutdated(packed, last, nowMs))
             {
-                CommandBatch.WriteReply(new CommandReply(CommandReplyKind.MustBeOrdered, Slot.None, null), _writer);
+                CommandBatch.WriteReply(CommandReply.Of(CommandReplyKind.MustBeOrdered), _writer);
                 continue;
             }
 
@@ -203,14 +203,14 @@ public sealed class ReplicatedMachine
 
     /// <summary>Finds the state of a request.</summary>
     /// <returns>Its answer, or <see cref="CommandReplyKind.Waiting"/>; null if the request is unknown.</returns>
-    public CommandReply? Find(RequestId id) => _multicast.Find(id);
+    public CommandReply? Find(RequestId id) => _multicast.Requests.Find(id);
 
     /// <summary>
     /// Finds the state of a request for a caller that was told to wait for it. A restore does not supersede this answer (R3): the caller
     /// asked before the restore was answered, so its call may stand in front of it. Asking changes no replicated state.
     /// </summary>
     /// <returns>Its answer, or <see cref="CommandReplyKind.Waiting"/>; null if the request is unknown.</returns>
-    public CommandReply? FindAwaited(RequestId id) => _multicast.FindAwaited(id);
+    public CommandReply? FindAwaited(RequestId id) => _multicast.Requests.FindAwaited(id);
 
     /// <summary>Lists the groups with messages in the outbox, with the numbers of the oldest and the newest one.</summary>
     public void ListOutgoing(List<(GroupId To, long Oldest, long Newest)> into) => _multicast.Channels.ListOutgoing(into);
@@ -284,7 +284,7 @@ public sealed class ReplicatedMachine
     private (SessionTable Sessions, AtomicMulticast Multicast) CreateState()
     {
         var sessions = new SessionTable(_limits) { Level = Level };
-        return (sessions, new AtomicMulticast(_group, _executor, sessions, _language, _limits));
+        return (sessions, new AtomicMulticast(_group, _executor, sessions, _language));
     }
 
     /// <summary>V1: the level at the slot decides the behaviour of all replicas, whatever newer levels their programs know.</summary>

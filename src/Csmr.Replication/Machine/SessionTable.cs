@@ -22,6 +22,8 @@ internal sealed class SessionTable(SessionLimits limits)
     private object _owner = new();
     private LastRestore _lastRestore = new();
 
+    public SessionLimits Limits => limits;
+
     /// <summary>The group's level.</summary>
     public int Level { get; set; } = Levels.First;
 

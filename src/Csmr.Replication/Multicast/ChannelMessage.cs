@@ -4,7 +4,6 @@ using Csmr.Replication.Ports;
 namespace Csmr.Replication.Multicast;
 
 /// <summary>A message between groups about a composite operation. It is sent on <see cref="Channels"/>: in order, exactly once.</summary>
-/// <param name="Id">The operation.</param>
 internal abstract record ChannelMessage(RequestId Id)
 {
     private const long RemainingMsMax = 1L << 52;
@@ -199,12 +198,9 @@ internal sealed record Proposed(Command Command, long Clock, long RemainingMs, b
     }
 }
 
-/// <summary>The sender cannot take part, so no group executes the operation (DESIGN §6, rule 8).</summary>
-/// <param name="Id">The operation.</param>
-/// <param name="Destinations">Its destinations.</param>
+/// <summary>The sender cannot take part, so no group executes the operation.</summary>
 /// <param name="Content">The fingerprint of its content.</param>
 /// <param name="Request">The fingerprint of the request: see <see cref="Command.Request"/>.</param>
-/// <param name="Reason">Why.</param>
 /// <param name="RemainingMs">How long the receiver has to remember the void.</param>
 internal sealed record Voided(RequestId Id, IReadOnlyList<GroupId> Destinations, ulong Content, ulong Request, CommandReplyKind Reason, long RemainingMs)
     : ChannelMessage(Id);
@@ -213,18 +209,13 @@ internal sealed record Voided(RequestId Id, IReadOnlyList<GroupId> Destinations,
 /// The sender's clock has reached the final timestamp, the operation is ordered there, and everything that it follows
 /// there is exposed: FIN(m). When all groups have sent this, other operations may observe it.
 /// </summary>
-/// <param name="Id">The operation.</param>
 internal sealed record Cleared(RequestId Id) : ChannelMessage(Id);
 
 /// <summary>The result of a step of the sender that a step of the receiver depends on: RES(m, i, value).</summary>
-/// <param name="Id">The operation.</param>
-/// <param name="Step">The step.</param>
-/// <param name="Result">Its result.</param>
 internal sealed record StepSettled(RequestId Id, int Step, StepResult Result) : ChannelMessage(Id);
 
 /// <summary>
 /// All first-phase steps of the sender have ended, and this is its vote. Channels keep order, so it is the last message of the sender's first phase.
 /// </summary>
-/// <param name="Id">The operation.</param>
 /// <param name="IsYes">Whether none of them ended the operation.</param>
 internal sealed record Voted(RequestId Id, bool IsYes) : ChannelMessage(Id);

@@ -6,7 +6,6 @@ namespace Csmr.Replication.Multicast;
 /// The group's channels to and from other groups, part of its replicated state. A message stays in the outbox until the
 /// receiver has ordered it. Messages are numbered, so that none is lost or duplicated when a leader changes.
 /// </summary>
-/// <param name="self">This group.</param>
 internal sealed class Channels(GroupId self)
 {
     private const byte FormatVersion = 2;
@@ -19,13 +18,22 @@ internal sealed class Channels(GroupId self)
     /// <summary>Whether a proposal holds messages of a channel (else it holds commands).</summary>
     public static bool IsBatch(ReadOnlyMemory<byte> proposal) => proposal.Length > 0 && proposal.Span[0] == FormatVersion;
 
-    /// <summary>Puts a message into the outbox to a group.</summary>
-    /// <param name="to">The group.</param>
-    /// <param name="packed">The packed message (<see cref="ChannelMessage.Pack"/>).</param>
     public void Send(GroupId to, byte[] packed)
     {
         GetOrAdd(to.Name).Outbox.Enqueue(packed);
         OutboxBytes += packed.Length;
+    }
+
+    public void SendToOthers(IReadOnlyList<GroupId> destinations, ChannelMessage message)
+    {
+        byte[]? packed = null;
+        foreach (var group in destinations)
+        {
+            if (group != self)
+            {
+                Send(group, packed ??= message.Pack());
+            }
+        }
     }
 
     /// <summary>Lists the groups with messages in the outbox, with the numbers of the oldest and the newest one.</summary>
@@ -44,7 +52,6 @@ internal sealed class Channels(GroupId self)
     /// Packs messages to a group as a proposal for its log. The proposal also acknowledges the messages received from that group, which
     /// trims its outbox. Without messages, it is only an acknowledgement.
     /// </summary>
-    /// <param name="to">The group.</param>
     /// <param name="after">The last message that it is known to have.</param>
     /// <param name="bytesMax">The bytes of messages, at most (a larger one goes alone).</param>
     public byte[] Pack(GroupId to, long after, int bytesMax)

@@ -27,7 +27,7 @@ internal delegate OrderedOperation OperationReader(ref WireReader reader);
 
 /// <summary>
 /// Executes conflicting operations in the order of their timestamps, and holds back answers as long as they would
-/// reveal an operation that some of its groups have not ordered (DESIGN §6, rules 3 to 6; execution is early, answers are held back).
+/// reveal an operation that some of its groups have not ordered (steps 3 to 5 in <c>docs/inside/multicast.md</c>).
 /// </summary>
 /// <remarks>
 /// <para>
@@ -47,7 +47,6 @@ internal delegate OrderedOperation OperationReader(ref WireReader reader);
 /// once final stays.
 /// </para>
 /// </remarks>
-/// <param name="actions">The actions for operations whose turn has come.</param>
 internal sealed class ExecutionOrder(IOrderedActions actions)
 {
     private readonly HoldTable _holds = new();
@@ -65,8 +64,6 @@ internal sealed class ExecutionOrder(IOrderedActions actions)
     public long Bytes => _holds.Bytes;
 
     /// <summary>Whether a command must wait for conflicting operations to be executed.</summary>
-    /// <param name="footprint">Its footprint.</param>
-    /// <returns>Whether it must be ordered.</returns>
     public bool MustWait(Footprint footprint)
     {
         _holds.FindConflicts(footprint, _conflicts);
@@ -81,7 +78,6 @@ internal sealed class ExecutionOrder(IOrderedActions actions)
     }
 
     /// <summary>Finds the unexposed composite operations that an operation follows, and links them.</summary>
-    /// <param name="footprint">Its footprint.</param>
     /// <param name="operation">The operation, which is about to be executed.</param>
     public void Follow(Footprint footprint, OrderedOperation operation)
     {
@@ -116,7 +112,6 @@ internal sealed class ExecutionOrder(IOrderedActions actions)
         }
     }
 
-    /// <summary>Adds an operation.</summary>
     public void Add(OrderedOperation operation)
     {
         _holds.Add(operation);
@@ -151,8 +146,6 @@ internal sealed class ExecutionOrder(IOrderedActions actions)
     }
 
     /// <summary>Reads the output of <see cref="Snapshot"/>, into an order just made.</summary>
-    /// <param name="reader">The source.</param>
-    /// <param name="read">Reads an operation.</param>
     /// <exception cref="WireFormatException">The bytes are no order.</exception>
     public void Restore(ref WireReader reader, OperationReader read)
     {
@@ -224,7 +217,7 @@ internal sealed class ExecutionOrder(IOrderedActions actions)
         while (_proceeding.Count > 0 || _exposing.Count > 0);
     }
 
-    /// <summary>Starts, in the order of timestamps, the operations without an earlier conflicting one that is not executed (rule 3).</summary>
+    /// <summary>Starts, in the order of timestamps, the operations without an earlier conflicting one that is not executed.</summary>
     private void Start()
     {
         _started.Clear();

@@ -13,7 +13,6 @@ internal abstract class OrderedOperation
     /// <summary>The smallest size of an operation in a snapshot.</summary>
     public const int BytesMin = 28;
 
-    /// <summary>The command.</summary>
     public required Command Command { get; init; }
 
     /// <summary>Its footprint at this group.</summary>
@@ -22,7 +21,6 @@ internal abstract class OrderedOperation
     /// <summary>Its timestamp: the final one, or the proposal of this group. The final one is never lower.</summary>
     public required Timestamp Timestamp { get; set; }
 
-    /// <summary>Whether <see cref="Timestamp"/> is final.</summary>
     public required bool IsFinal { get; set; }
 
     /// <summary>Whether its turn has come: all earlier conflicting operations are executed here.</summary>
@@ -53,7 +51,6 @@ internal abstract class OrderedOperation
     public static IComparer<OrderedOperation> ByTimestamp { get; } =
         Comparer<OrderedOperation>.Create(static (left, right) => left.Timestamp.CompareTo(right.Timestamp));
 
-    /// <summary>Writes it.</summary>
     public virtual void Snapshot(WireWriter writer)
     {
         writer.Bool(this is Composite);
@@ -93,7 +90,6 @@ internal sealed class OrderedCommand : OrderedOperation;
 /// <summary>A composite operation, at one of its groups.</summary>
 internal sealed class Composite : OrderedOperation
 {
-    /// <summary>The call.</summary>
     public required MulticastCall Call { get; init; }
 
     /// <summary>The group's time when the operation arrived.</summary>
@@ -102,11 +98,10 @@ internal sealed class Composite : OrderedOperation
     /// <summary>This group's position among the destinations.</summary>
     public required int Self { get; init; }
 
-    /// <summary>Its steps.</summary>
     public required ICompositeRun Run { get; set; }
 
     /// <summary>The destinations that have sent <see cref="Multicast.Cleared"/>.</summary>
-    public required bool[] Cleared { get; init; }
+    public bool[] Cleared => field ??= new bool[Call.Destinations.Count];
 
     /// <summary>The known results, by step. Results of other groups are included only if a step here depends on them.</summary>
     public SortedDictionary<int, SettledStep> Results { get; } = [];
@@ -135,10 +130,39 @@ internal sealed class Composite : OrderedOperation
     /// <summary>Whether other operations may observe it here.</summary>
     public bool IsExposed { get; set; }
 
-    /// <summary>Whether it can be exposed.</summary>
     public bool IsExposable => IsExecuted && Array.TrueForAll(Cleared, static cleared => cleared);
 
-    /// <inheritdoc/>
+    public IEnumerable<SettledStep> OwnResults => Results.Values.Where(settled => Run.GetGroup(settled.Step) == Self);
+
+    /// <summary>Whether this group has executed steps of it before its timestamp is final.</summary>
+    public bool IsTentative => !IsFinal && OwnResults.Any();
+
+    public long ImageBytes => Images.Sum(static image => image.Bytes);
+
+    public Outcome PackOwnResults() => MulticastCall.PackResults(OwnResults);
+
+    public void Settle(int step, StepResult result, Slot slot)
+    {
+        Results.Add(step, new SettledStep(step, result, slot));
+        Run.Settle(step, result);
+    }
+
+    public bool HasFirstPhase(int group)
+    {
+        for (var step = 0; step < Run.StepCount; step++)
+        {
+            if (Run.GetGroup(step) == group && Run.IsFirstPhase(step))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Finds this group's vote; null if it has no first-phase steps, or they have not ended.</summary>
+    public bool? FindOwnVote() => HasFirstPhase(Self) ? Run.FindVote(Self) : null;
+
     public override void Snapshot(WireWriter writer)
     {
         base.Snapshot(writer);
@@ -183,9 +207,7 @@ internal sealed class Composite : OrderedOperation
             SnapshotRules.Require(step > last && step < Run.StepCount, $"step {step} of an operation has no place in it");
             last = (int)step;
             var slot = new Slot(reader.Number());
-            var settled = new SettledStep(last, StepResult.Read(ref reader), slot);
-            Results.Add(last, settled);
-            Run.Settle(last, settled.Result);
+            Settle(last, StepResult.Read(ref reader), slot);
         }
 
         if (Run.IsUndoable)

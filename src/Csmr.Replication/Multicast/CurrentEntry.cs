@@ -1,0 +1,15 @@
+using Csmr.Replication.Machine;
+
+namespace Csmr.Replication.Multicast;
+
+/// <summary>The entry that is being applied, for all parts of <see cref="AtomicMulticast"/>.</summary>
+internal sealed class CurrentEntry
+{
+    public Slot Slot { get; set; }
+
+    public long TimeMs { get; set; }
+
+    public ApplyContext GetContext(in Command command) => new(Slot, TimeMs, command.IsCallerSession ? command.Id.Session : SessionId.None);
+
+    public CommandReply Answer(Outcome outcome) => new(CommandReplyKind.Executed, Slot, outcome);
+}

@@ -1,0 +1,153 @@
+using Csmr.Replication.Keys;
+using Csmr.Replication.Machine;
+
+namespace Csmr.Replication.Multicast;
+
+/// <summary>The requests whose operations are in the order, and their answers. Afterwards the session table keeps the answer.</summary>
+internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
+{
+    // Other groups may not have executed the operation when its answer is released, and the gateway asks for the answer again.
+    private const long KeptAfterReleaseMs = 60_000;
+
+    private static readonly CommandReply Waiting = CommandReply.Of(CommandReplyKind.Waiting);
+
+    private readonly Dictionary<RequestId, OrderedOperation> _open = [];
+
+    /// <summary>Answers released by this entry, of requests that were answered <see cref="CommandReplyKind.Waiting"/> before.</summary>
+    public List<(RequestId Id, CommandReply Reply)> Released { get; } = [];
+
+    public int Level => sessions.Level;
+
+    /// <summary>M7: it differs between two tries of a request if keys were moved. Then their groups and steps may differ too.</summary>
+    public static ulong GetContent(in Command command) => SessionTable.Fingerprint(command.Invocation.Span);
+
+    public void Add(OrderedOperation operation) => _open.Add(operation.Command.Id, operation);
+
+    public OrderedOperation? FindOpen(RequestId id) => _open.TryGetValue(id, out var open) ? open : null;
+
+    /// <summary>Finds the answer to a request, or <see cref="CommandReplyKind.Waiting"/>; null if nothing is known of it.</summary>
+    public CommandReply? Find(RequestId id) =>
+        FindOpen(id) is { } open ? open.IsReleased ? open.Reply : Waiting : sessions.Find(id)?.Reply ?? FindMoved(id);
+
+    /// <inheritdoc cref="ReplicatedMachine.FindAwaited"/>
+    public CommandReply? FindAwaited(RequestId id) => _open.ContainsKey(id) ? Find(id) : sessions.FindFirstAnswer(id) ?? FindMoved(id);
+
+    /// <summary>Finds the answer to a request with the same content; null if the group knows nothing of it, and would have to.</summary>
+    public CommandReply? Find(in RequestStatusQuery query, long timeMs)
+    {
+        if ((FindOpen(query.Id) is { } open ? open.Command.Request : sessions.Find(query.Id)?.Fingerprint) is { } known)
+        {
+            return Command.AreSame(known, query.Request, Level) ? Find(query.Id) : CommandReply.Of(CommandReplyKind.IdReused);
+        }
+
+        // A request that has expired may have been executed, and be forgotten.
+        return sessions.IsAcknowledged(query.Id) ? CommandReply.Of(CommandReplyKind.Superseded)
+            : query.ExpiresAtMs > 0 && timeMs >= query.ExpiresAtMs ? CommandReply.Of(CommandReplyKind.Expired)
+            : null;
+    }
+
+    /// <summary>Finds the reason why this group cannot take part in an operation of another group; null if it can.</summary>
+    public CommandReplyKind? FindObjection(in Command command)
+    {
+        // The content is the same: the other group has dropped the result, or the voided round, and has started again.
+        if (FindOpen(command.Id) is { } open)
+        {
+            return GetContent(open.Command) == GetContent(command) ? CommandReplyKind.Expired
+                : IsSame(open.Command, command) ? CommandReplyKind.Moved // An earlier try, with other key locations, is still open here.
+                : CommandReplyKind.IdReused;
+        }
+
+        if (sessions.Find(command.Id) is { } kept)
+        {
+            var isSame = Command.AreSame(kept.Fingerprint, command.GetFingerprint(Level), Level);
+            return isSame ? CommandReplyKind.Expired : CommandReplyKind.IdReused;
+        }
+
+        return sessions.IsAcknowledged(command.Id) ? CommandReplyKind.Superseded : null;
+    }
+
+    /// <summary>Answers the repetition of an open request; null if no request with its id is open.</summary>
+    public CommandReply? ReplyIfOpen(in Command command) => FindOpen(command.Id) is not { } open ? null
+        : !IsSame(open.Command, command) ? CommandReply.Of(CommandReplyKind.IdReused)
+        : open.IsReleased ? open.Reply
+        : GetContent(open.Command) != GetContent(command) ? Waiting
+        : ReplyPending(open);
+
+    /// <summary>Answers the command that has just put an operation into the order.</summary>
+    public CommandReply ReplyFirst(OrderedOperation operation)
+    {
+        if (!operation.IsReleased)
+        {
+            return ReplyPending(operation);
+        }
+
+        Released.RemoveAll(released => released.Id == operation.Command.Id);
+        var reply = operation.Reply;
+        return reply.Kind == CommandReplyKind.Replayed ? reply with { Kind = CommandReplyKind.Executed } : reply;
+    }
+
+    public void Release(OrderedOperation operation)
+    {
+        Released.Add((operation.Command.Id, operation.Reply));
+        if (operation is OrderedCommand)
+        {
+            Close(operation);
+        }
+        else
+        {
+            // Repetitions get this reply until the operation is exposed.
+            operation.Reply = operation.Reply with { Kind = CommandReplyKind.Replayed };
+        }
+    }
+
+    /// <summary>The operation has left the order: hands its answer to the session table.</summary>
+    public void Close(OrderedOperation operation)
+    {
+        _open.Remove(operation.Command.Id);
+        if (operation.Reply.Outcome is { } outcome)
+        {
+            var expiresAtMs = Math.Max(operation.Command.ExpiresAtMs, entry.TimeMs + KeptAfterReleaseMs);
+            sessions.Keep(operation.Command with { ExpiresAtMs = expiresAtMs }, operation.Reply.Slot, outcome);
+        }
+    }
+
+    /// <summary>No group executes an operation: answers it if it was in the order here, and refuses late copies.</summary>
+    public void Void(Voided voided, bool wasInOrder)
+    {
+        var reply = voided.Reason == CommandReplyKind.Moved ? MovedKeys.RetrySoon : CommandReply.Of(voided.Reason);
+        if (wasInOrder)
+        {
+            _open.Remove(voided.Id);
+            Released.Add((voided.Id, reply));
+        }
+
+        // If keys were moved, the same request is sent again when they have a location. So it is not refused later.
+        if (voided.Reason != CommandReplyKind.Moved
+            && !_open.ContainsKey(voided.Id) && sessions.Find(voided.Id) is null && !sessions.IsAcknowledged(voided.Id))
+        {
+            var unmet = new Command(voided.Id, entry.TimeMs + voided.RemainingMs, 0, false, ReadOnlyMemory<byte>.Empty, IsComposite: true);
+            sessions.Keep(unmet, voided.Request, reply);
+        }
+    }
+
+    private bool IsSame(in Command one, in Command other) => Command.AreSame(one.GetFingerprint(Level), other.GetFingerprint(Level), Level);
+
+    private CommandReply ReplyPending(OrderedOperation operation) => operation is Composite { IsTentative: true } composite
+        && composite.Run.IsFinished(composite.Self) && (!composite.Run.IsUndoable || composite.Votes[composite.Self] == true)
+        ? new CommandReply(CommandReplyKind.Tentative, entry.Slot, composite.PackOwnResults()) { Clock = composite.Timestamp.Clock }
+        : Waiting;
+
+    /// <summary>Finds the answer of the last entry to an operation whose keys were moved. Such answers are not kept.</summary>
+    private CommandReply? FindMoved(RequestId id)
+    {
+        foreach (var (released, reply) in Released)
+        {
+            if (released == id && reply.Kind == CommandReplyKind.Moved)
+            {
+                return reply;
+            }
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,109 @@
+using Csmr.Replication.Machine;
+
+namespace Csmr.Replication.Multicast;
+
+/// <summary>
+/// Writes and reads the operations of the order. Runs and holds are not written: they follow from the programs and the known results.
+/// At the first level, footprints follow from the programs too.
+/// </summary>
+internal sealed class OrderSnapshot(GroupId self, Executor executor, StepExecutor steps)
+{
+    private readonly Queue<Footprint> _footprints = [];
+
+    public static void Write(ExecutionOrder order, WireWriter writer, int level)
+    {
+        if (level >= Levels.KeepsFootprints)
+        {
+            writer.VarUInt((uint)order.All.Count);
+            foreach (var operation in order.All)
+            {
+                Write(operation.Footprint, writer);
+            }
+        }
+
+        order.Snapshot(writer);
+    }
+
+    public void Read(ExecutionOrder order, ref WireReader reader, int level)
+    {
+        for (var left = level >= Levels.KeepsFootprints ? reader.Count(2) : 0; left > 0; left--)
+        {
+            _footprints.Enqueue(ReadFootprint(ref reader));
+        }
+
+        var count = _footprints.Count;
+        order.Restore(ref reader, ReadOperation);
+        SnapshotRules.Require(
+            level < Levels.KeepsFootprints || count == order.All.Count, "there are more footprints than operations, or fewer");
+    }
+
+    private OrderedOperation ReadOperation(ref WireReader reader)
+    {
+        var isComposite = reader.Bool();
+
+        // The bytes are copied: an operation must not keep the whole snapshot in memory.
+        var command = Command.Read(ref reader);
+        command = command with { Invocation = command.Invocation.ToArray() };
+        SnapshotRules.Require(command.IsComposite == isComposite, "an operation is of two kinds");
+        OrderedOperation operation = isComposite ? ReadComposite(command, ref reader) : ReadCommand(command, ref reader);
+        operation.Restore(ref reader);
+        return operation;
+    }
+
+    private OrderedCommand ReadCommand(in Command command, ref WireReader reader) => new()
+    {
+        Command = command,
+        Footprint = _footprints.TryDequeue(out var kept) ? kept : executor.GetFootprint(command.Invocation),
+        Timestamp = Timestamp.Read(ref reader),
+        IsFinal = reader.Bool(),
+    };
+
+    private Composite ReadComposite(in Command command, ref WireReader reader)
+    {
+        var sinceMs = reader.VarInt();
+        var read = steps.Read(command);
+        SnapshotRules.Require(read is not null, $"a composite operation is unknown to group '{self}'");
+        var (call, run) = read.Value;
+        return new Composite
+        {
+            Command = command,
+            Call = call,
+            SinceMs = sinceMs,
+            Self = call.IndexOf(self),
+            Run = run,
+            Footprint = _footprints.TryDequeue(out var kept) ? kept : executor.GetFootprint(run, call.IndexOf(self)),
+            Timestamp = Timestamp.Read(ref reader),
+            IsFinal = reader.Bool(),
+        };
+    }
+
+    private static void Write(Footprint footprint, WireWriter writer)
+    {
+        writer.Bool(footprint.IsEverything);
+        writer.VarUInt((uint)footprint.Items.Length);
+        foreach (var item in footprint.Items)
+        {
+            writer.String(item.From);
+            writer.Bool(item.To is not null);
+            if (item.To is not null)
+            {
+                writer.String(item.To);
+            }
+
+            writer.Bool(item.IsWrite);
+        }
+    }
+
+    private static Footprint ReadFootprint(ref WireReader reader)
+    {
+        var isEverything = reader.Bool();
+        var items = new FootprintItem[reader.Count(3)];
+        for (var i = 0; i < items.Length; i++)
+        {
+            items[i] = new FootprintItem(reader.String(), reader.Bool() ? reader.String() : null, reader.Bool());
+        }
+
+        SnapshotRules.Require(!isEverything || items.Length == 0, "everything is touched, and parts of it are told");
+        return isEverything ? Footprint.Everything : Footprint.Of(items);
+    }
+}

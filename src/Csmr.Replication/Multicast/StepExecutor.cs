@@ -1,0 +1,80 @@
+using Csmr.Replication.Machine;
+using Csmr.Replication.Ports;
+
+namespace Csmr.Replication.Multicast;
+
+/// <summary>Reads the programs of composite operations, and executes single commands and steps.</summary>
+internal sealed class StepExecutor(
+    GroupId self, Executor executor, SessionTable sessions, ICompositeLanguage? language, MoveGuard moves, CurrentEntry entry)
+{
+    private static readonly Outcome MoveOutsideOperation = Outcome.Fault("bad-invocation", "Keys are moved by a whole operation alone.");
+
+    /// <summary>Reads a composite operation; null if this group cannot execute it.</summary>
+    public (MulticastCall Call, ICompositeRun Run)? Read(in Command command)
+    {
+        try
+        {
+            var call = MulticastCall.Read(command.Invocation);
+            if (call.IndexOf(self) < 0 || language is null)
+            {
+                return null;
+            }
+
+            // If a step's group is not a destination, no group would execute the step, and all others would wait for it.
+            var run = language.Start(call.Program);
+            return Enumerable.Range(0, run.StepCount).All(step => run.GetGroup(step) < call.Destinations.Count)
+                && (!run.IsUndoable || sessions.Level >= Levels.TakesStepsBack) ? (call, run) : null;
+        }
+        catch (WireFormatException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Gives an operation a new run that knows just the results that the operation has.</summary>
+    public void Restart(Composite composite)
+    {
+        composite.Run = language!.Start(composite.Call.Program);
+        foreach (var (step, result, _) in composite.Results.Values)
+        {
+            composite.Run.Settle(step, result);
+        }
+    }
+
+    public Footprint GetFootprint(ICompositeRun run, int group) => executor.GetFootprint(run, group);
+
+    public Outcome Execute(Composite composite, in CompositeStep step)
+    {
+        // M2: a step only touches state that the operation holds.
+        if (!composite.Footprint.Covers(executor.GetFootprint(step.Invocation)))
+        {
+            return Outcome.Fault("footprint-disagrees", "The operation touches other state than its machine told before.");
+        }
+
+        if (executor.ServesKeyOf(step.Invocation, out var originalGroup, out _))
+        {
+            return Execute(composite.Command, step.Invocation, moves.Contains(composite));
+        }
+
+        // P2: the key was unknown when the group agreed to take part only if it depends on an earlier step.
+        Invariant.Require(composite.Run.Preview(step.Index) is null, "P2");
+        return Outcome.Refused(
+            TransferOperations.KeysMoved, $"The key hangs on an earlier step, and lives in another group than '{originalGroup}' now.");
+    }
+
+    public Outcome Execute(in Command command, ReadOnlyMemory<byte> invocation, bool isMove = false)
+    {
+        if (!isMove && MoveGuard.IsMoveStep(invocation))
+        {
+            return MoveOutsideOperation;
+        }
+
+        var outcome = executor.Execute(invocation, entry.GetContext(command), isRead: false);
+        if (executor.TakeStateReplaced())
+        {
+            sessions.OnStateReplaced(entry.Slot, command.Id);
+        }
+
+        return outcome;
+    }
+}

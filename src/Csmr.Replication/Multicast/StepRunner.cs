@@ -1,0 +1,118 @@
+using Csmr.Replication.Machine;
+using Csmr.Replication.Ports;
+
+namespace Csmr.Replication.Multicast;
+
+/// <summary>Runs this group's steps of an operation whose turn has come, and tells their results to the groups that need them.</summary>
+/// <remarks>
+/// An undoable operation (U1 to U8) is a two-phase commit without a coordinator: each group runs its first-phase steps and sends its vote
+/// to all others, and each computes the verdict from all votes. The operation counts as executed only after that, so commands and reads
+/// that conflict with it wait for the verdict.
+/// </remarks>
+internal sealed class StepRunner(StepExecutor steps, UndecidedSteps undecided, Channels channels, CurrentEntry entry)
+{
+    public static readonly StepResult UndoFailed =
+        StepResult.Of(Outcome.Fault("undo-failed", "The state machine could not take the step back."));
+
+    private static readonly StepResult TooMuchToSave = StepResult.Of(Outcome.Refused(
+        "step.too-much-to-save",
+        $"The operation would change more state of one group than can be taken back: {Executor.ImageBytesMax} bytes. "
+        + "Change less in one operation."));
+
+    /// <summary>Runs the steps as far as they can run now. Returns whether all steps of this group have ended.</summary>
+    public bool Proceed(Composite composite)
+    {
+        RunSteps(composite);
+        if (composite.Run.IsUndoable && composite.Verdict is null)
+        {
+            Vote(composite);
+            if (FindVerdict(composite) is not { } isKept)
+            {
+                return false;
+            }
+
+            Decide(composite, isKept);
+            RunSteps(composite);
+        }
+
+        return composite.Run.IsFinished(composite.Self);
+    }
+
+    public void Settle(Composite composite, int step, StepResult result)
+    {
+        composite.Settle(step, result, entry.Slot);
+
+        // After an "undo" every group knows by itself that the other steps are not reached.
+        for (var group = 0; group < composite.Call.Destinations.Count && composite.Verdict != false; group++)
+        {
+            if (group != composite.Self && composite.Run.IsNeededBy(step, group))
+            {
+                channels.Send(composite.Call.Destinations[group], new StepSettled(composite.Command.Id, step, result).Pack());
+            }
+        }
+    }
+
+    private void RunSteps(Composite composite)
+    {
+        while (composite.Run.TryNext(composite.Self, out var step))
+        {
+            var result = step.Decided ?? (composite.Run.IsUndoable && composite.Run.IsFirstPhase(step.Index)
+                ? undecided.TryExecute(composite, step) ?? TooMuchToSave
+                : StepResult.Of(steps.Execute(composite, step)));
+            Settle(composite, step.Index, result);
+        }
+    }
+
+    /// <summary>Tells all groups this group's vote, when its first-phase steps have ended.</summary>
+    private void Vote(Composite composite)
+    {
+        if (composite.Votes[composite.Self] is null && composite.FindOwnVote() is { } vote)
+        {
+            composite.Votes[composite.Self] = vote;
+            channels.SendToOthers(composite.Call.Destinations, new Voted(composite.Command.Id, vote));
+        }
+    }
+
+    /// <summary>U2: every group finds the same verdict, because each waits for all votes, also after a "no".</summary>
+    private static bool? FindVerdict(Composite composite)
+    {
+        var isKept = true;
+        for (var group = 0; group < composite.Votes.Length; group++)
+        {
+            if (composite.Votes[group] is { } vote)
+            {
+                isKept &= vote;
+            }
+            else if (composite.HasFirstPhase(group))
+            {
+                return null;
+            }
+        }
+
+        return isKept;
+    }
+
+    private void Decide(Composite composite, bool isKept)
+    {
+        composite.Verdict = isKept;
+        if (isKept)
+        {
+            undecided.Keep(composite);
+        }
+        else
+        {
+            // No answer shows the results of steps that are taken back (U5).
+            foreach (var settled in composite.OwnResults.Where(static settled => settled.Result.Outcome is { IsDone: true }).ToArray())
+            {
+                composite.Results[settled.Step] = settled with { Result = new StepResult(StepResultKind.Undone, null) };
+            }
+
+            foreach (var step in undecided.TakeBack(composite))
+            {
+                composite.Results[step] = composite.Results[step] with { Result = UndoFailed };
+            }
+        }
+
+        composite.Run.Decide(isKept);
+    }
+}

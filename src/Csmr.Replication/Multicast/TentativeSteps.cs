@@ -1,0 +1,118 @@
+using Csmr.Replication.Machine;
+using Csmr.Replication.Ports;
+
+namespace Csmr.Replication.Multicast;
+
+/// <summary>
+/// Tentative execution (M7). If nothing conflicts with an operation, the group executes its steps when it proposes a timestamp, and sends
+/// the results with the proposal. If all groups propose the same clock, that clock is final, so the steps were executed in their place
+/// in the order. Else each group takes its steps back and executes them in their turn.
+/// </summary>
+internal sealed class TentativeSteps(Executor executor, StepExecutor steps, UndecidedSteps undecided, StepRunner runner, CurrentEntry entry)
+{
+    /// <summary>Executes the steps of this group whose arguments are known, as far as they can be taken back.</summary>
+    public void Execute(Composite composite)
+    {
+        while (composite.Run.TryNext(composite.Self, out var step))
+        {
+            var known = step.Decided ?? (executor.CanBeTentative(step.Invocation) ? undecided.TryExecute(composite, step) : null);
+            if (known is not { } result)
+            {
+                return;
+            }
+
+            composite.Settle(step.Index, result, entry.Slot);
+        }
+
+        if (composite.Run.IsUndoable)
+        {
+            composite.Votes[composite.Self] = composite.FindOwnVote();
+        }
+    }
+
+    /// <summary>The proposal of this group, with the results that other groups need.</summary>
+    public Proposed MakeProposal(Composite composite, bool isFree)
+    {
+        var results = new List<(int Step, StepResult Result)>();
+        foreach (var (step, result, _) in composite.Results.Values)
+        {
+            for (var group = 0; group < composite.Call.Destinations.Count; group++)
+            {
+                if (group != composite.Self && composite.Run.IsNeededBy(step, group))
+                {
+                    results.Add((step, result));
+                    break;
+                }
+            }
+        }
+
+        return new Proposed(composite.Command, composite.Timestamp.Clock, Math.Max(0, composite.Command.ExpiresAtMs - entry.TimeMs), isFree)
+        {
+            Results = results,
+            Vote = composite.Run.IsUndoable ? composite.Votes[composite.Self] : null,
+        };
+    }
+
+    /// <summary>The timestamp is final: keeps the results that are in their place, and takes the other steps of this group back.</summary>
+    public void Settle(VoteRound round, Composite composite, Timestamp final)
+    {
+        if (!IsInPlace(round.GetProposal(composite.Self)!, final))
+        {
+            // A step that could not be taken back is not executed again.
+            TakeBack(composite).ForEach(step => runner.Settle(composite, step, StepRunner.UndoFailed));
+        }
+        else if (!composite.Run.IsUndoable)
+        {
+            undecided.Keep(composite);
+        }
+
+        for (var group = 0; group < composite.Call.Destinations.Count; group++)
+        {
+            if (group == composite.Self || round.GetProposal(group) is not { } proposal || !IsInPlace(proposal, final))
+            {
+                continue;
+            }
+
+            foreach (var (step, result) in proposal.Results)
+            {
+                Invariant.Require(step < composite.Run.StepCount && composite.Run.GetGroup(step) == group, "M7");
+                if (composite.Run.IsNeededBy(step, composite.Self))
+                {
+                    composite.Settle(step, result, entry.Slot);
+                }
+            }
+
+            if (proposal.Vote is { } vote)
+            {
+                Invariant.Require(composite.Run.IsUndoable && composite.HasFirstPhase(group), "M7");
+                composite.Votes[group] = vote;
+            }
+        }
+    }
+
+    /// <summary>Takes back this group's tentative steps, and returns those that failed. Results of other groups stay.</summary>
+    public List<int> TakeBack(Composite composite)
+    {
+        if (!composite.IsTentative)
+        {
+            return [];
+        }
+
+        var failed = undecided.TakeBack(composite);
+        foreach (var settled in composite.OwnResults.ToArray())
+        {
+            composite.Results.Remove(settled.Step);
+        }
+
+        steps.Restart(composite);
+        if (composite.Run.IsUndoable)
+        {
+            composite.Votes[composite.Self] = null;
+        }
+
+        return failed;
+    }
+
+    /// <summary>Whether a group's proposal, and the results in it, are in their final place.</summary>
+    private static bool IsInPlace(Proposed proposal, Timestamp final) => proposal.IsFree && proposal.Clock == final.Clock;
+}

@@ -1,0 +1,204 @@
+using Csmr.Replication.Keys;
+using Csmr.Replication.Machine;
+using Csmr.Replication.Ports;
+
+namespace Csmr.Replication.Multicast;
+
+/// <summary>
+/// The open rounds of votes: they decide which operations take place, and their final timestamps (steps 1 and 2 in
+/// <c>docs/inside/multicast.md</c>).
+/// </summary>
+internal sealed class VoteRounds(
+    GroupId self, LogicalClock clock, ExecutionOrder order, OpenRequests requests, Channels channels,
+    MoveGuard moves, StepExecutor steps, TentativeSteps tentative, CurrentEntry entry)
+{
+    private readonly Dictionary<(RequestId Id, ulong Content), VoteRound> _rounds = [];
+
+    public int Count => _rounds.Count;
+
+    /// <summary>
+    /// Finds out why no round can begin about the operation of a gateway; null if one can. A voided round must be closed first, because
+    /// its missing votes could not be told from those of a new round.
+    /// </summary>
+    public CommandReply? FindRejection(RequestId id, ulong content, MulticastCall call, ICompositeRun run) =>
+        _rounds.TryGetValue((id, content), out var voided)
+            ? voided.IsMoved ? MovedKeys.RetrySoon : CommandReply.Of(CommandReplyKind.Expired)
+            : moves.FindRejection(call, run, call.IndexOf(self));
+
+    /// <summary>Begins a round about the operation of a gateway.</summary>
+    public Composite Begin(in Command command, ulong content, MulticastCall call, ICompositeRun run)
+    {
+        var round = new VoteRound(call.Destinations, content);
+        _rounds.Add((command.Id, content), round);
+        var composite = Propose(command, call, run, round);
+        Close(round, command.Id);
+        return composite;
+    }
+
+    /// <summary>Another group's vote about an operation has arrived. If this group has not voted yet, it does so now.</summary>
+    public void TakeVote(GroupId from, ChannelMessage vote)
+    {
+        var (content, destinations) = vote is Proposed proposed
+            ? (OpenRequests.GetContent(proposed.Command), proposed.Call.Destinations)
+            : (((Voided)vote).Content, ((Voided)vote).Destinations);
+        Invariant.Require(destinations.Contains(from) && destinations.Contains(self), "M1");
+        if (_rounds.TryGetValue((vote.Id, content), out var round) && round.HasVoteOf(from))
+        {
+            round.Early.Enqueue((from, vote));
+            return;
+        }
+
+        if (round is null)
+        {
+            _rounds.Add((vote.Id, content), round = new VoteRound(destinations, content));
+            AnswerVote(round, vote);
+        }
+
+        round.SetVote(from, vote);
+        if (vote is Voided voided)
+        {
+            Void(round, voided);
+        }
+
+        Close(round, vote.Id);
+    }
+
+    public void Snapshot(WireWriter writer)
+    {
+        writer.VarUInt((uint)_rounds.Count);
+        foreach (var (key, round) in _rounds.OrderBy(static pair => GetPlace(pair.Key.Id, pair.Key.Content)))
+        {
+            key.Id.Write(writer);
+            round.Snapshot(writer);
+        }
+    }
+
+    public void Restore(ref WireReader reader)
+    {
+        (SessionId, long, int, ulong)? last = null;
+        for (var left = reader.Count(31); left > 0; left--)
+        {
+            var id = RequestId.Read(ref reader);
+            var round = VoteRound.Read(ref reader, id, self, FindOpen);
+            var place = GetPlace(id, round.Content);
+            SnapshotRules.Require(last is null || last.Value.CompareTo(place) < 0, "the rounds are not in order");
+            _rounds.Add((id, round.Content), round);
+            last = place;
+        }
+    }
+
+    private static (SessionId, long, int, ulong) GetPlace(RequestId id, ulong content) => (id.Session, id.Sequence, id.Step, content);
+
+    private Composite? FindOpen(RequestId id, ulong content) =>
+        requests.FindOpen(id) is Composite composite && OpenRequests.GetContent(composite.Command) == content ? composite : null;
+
+    /// <summary>Votes after the first vote of another group: this group takes part, or voids the operation.</summary>
+    private void AnswerVote(VoteRound round, ChannelMessage vote)
+    {
+        if (vote is not Proposed proposed)
+        {
+            SendVote(round, vote);
+            return;
+        }
+
+        var command = proposed.Command;
+        var objection = CommandReplyKind.IdReused;
+        if (steps.Read(command) is var (call, run))
+        {
+            var known = requests.FindObjection(command);
+            if (known is null && moves.FindRejection(call, run, call.IndexOf(self)) is null)
+            {
+                var expiresAtMs = Math.Max(command.ExpiresAtMs, entry.TimeMs + proposed.RemainingMs);
+                Propose(command with { ExpiresAtMs = expiresAtMs }, call, run, round);
+                return;
+            }
+
+            objection = known ?? CommandReplyKind.Moved;
+        }
+
+        var voided = new Voided(command.Id, round.Destinations, round.Content, command.Request, objection, proposed.RemainingMs);
+        Void(round, voided);
+        SendVote(round, voided);
+    }
+
+    /// <summary>Adds an operation to the order: proposes a timestamp, holds its footprint and passes the operation on.</summary>
+    private Composite Propose(in Command command, MulticastCall call, ICompositeRun run, VoteRound round)
+    {
+        var position = call.IndexOf(self);
+        var footprint = steps.GetFootprint(run, position);
+
+        // Only if the gateway suggests a clock: logs of format versions without suggested clocks have to replay as before.
+        var isFree = command.SuggestedClock > 0 && !order.Conflicts(footprint);
+        var composite = round.Composite = new Composite
+        {
+            Command = command,
+            Call = call,
+            SinceMs = entry.TimeMs,
+            Self = position,
+            Run = run,
+            Footprint = footprint,
+            Timestamp = clock.Next(command.SuggestedClock, entry.TimeMs),
+            IsFinal = false,
+        };
+        moves.Add(composite);
+        requests.Add(composite);
+        order.Add(composite);
+        if (isFree && command.AllowsTentative && clock.Now == command.SuggestedClock && call.Destinations.Count > 1
+            && !footprint.IsEverything)
+        {
+            tentative.Execute(composite);
+        }
+
+        SendVote(round, tentative.MakeProposal(composite, isFree));
+        return composite;
+    }
+
+    /// <summary>A group cannot take part, so no group executes the operation. Its footprint is released.</summary>
+    private void Void(VoteRound round, Voided voided)
+    {
+        if (round.Composite is { } composite)
+        {
+            tentative.TakeBack(composite);
+            order.Void(composite);
+            moves.Remove(composite);
+        }
+
+        requests.Void(voided, wasInOrder: round.Composite is not null);
+        round.Composite = null;
+    }
+
+    private void SendVote(VoteRound round, ChannelMessage vote)
+    {
+        round.SetVote(self, vote);
+        channels.SendToOthers(round.Destinations, vote);
+    }
+
+    /// <summary>Closes a round if all votes have arrived. An operation that no group has voided gets its final timestamp.</summary>
+    private void Close(VoteRound round, RequestId id)
+    {
+        if (!round.IsClosed)
+        {
+            return;
+        }
+
+        _rounds.Remove((id, round.Content));
+        if (round.Composite is { } composite)
+        {
+            var final = round.Final;
+            clock.AdvanceTo(final);
+            round.TakeCleared(composite.Cleared, final);
+            tentative.Settle(round, composite, final);
+            order.Finalize(composite, final);
+        }
+        else if (requests.Level >= Levels.ExecutesTentatively)
+        {
+            // M7: a later try of the operation gets a larger clock in every group, so its tentative answers do not match those of this try.
+            clock.AdvanceTo(round.LargestClock);
+        }
+
+        while (round.Early.TryDequeue(out var early))
+        {
+            TakeVote(early.From, early.Vote);
+        }
+    }
+}
