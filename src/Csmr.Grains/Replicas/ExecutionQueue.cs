@@ -117,7 +117,7 @@ internal sealed class ExecutionQueue(
         }
     }
 
-    /// <summary>Sends no further batches, because another replica of the group takes over the replica grain.</summary>
+    /// <summary>Sends no further batches. Another replica of the group may take over the replica grain.</summary>
     public void Stop() => _isStopped = true;
 
     /// <summary>Sends the next batch, unless one is in flight.</summary>

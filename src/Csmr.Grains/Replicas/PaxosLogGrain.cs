@@ -2,9 +2,8 @@ using System.Security.Cryptography;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas.Membership;
-using Csmr.Grains.Replicas.Snapshots;
+using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
-using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
 using Orleans.Concurrency;
@@ -14,72 +13,49 @@ using Orleans.Placement;
 namespace Csmr.Grains.Replicas;
 
 /// <summary>
-/// Drives the <see cref="PaxosNode"/> of one replica. Each turn decodes a message, runs a step of the node, and gives its effects to the
-/// <see cref="EffectRunner"/>. The grain is reentrant, because state changes only in these synchronous steps.
+/// The address of a group at one silo. It starts, replaces and stops the <see cref="RunningReplica"/> there, and passes calls to it.
+/// The grain is reentrant, because state changes only in synchronous steps. Safety does not depend on the clock.
 /// </summary>
-/// <param name="local">The replicas of this silo.</param>
-/// <param name="silos">The addresses of the silos.</param>
-/// <param name="groups">The connections to the other groups.</param>
-/// <param name="ticker">The silo's timer.</param>
-/// <param name="clock">The time for entries. Safety does not depend on it.</param>
-/// <param name="levels">The levels that the silos have agreed to.</param>
-/// <param name="formation">Logs which nodes new groups wait for.</param>
 [GrainType(ReplicaKey.LogGrainType), Pinned, GrainDirectory(PinnedDirectory.Name), Reentrant, KeepAlive, Immovable]
-internal sealed partial class PaxosLogGrain(LocalReplicas local, SiloMap silos, GroupClient groups, Ticker ticker, TimeProvider clock, AgreedLevels levels, FormationMonitor formation)
-    : SiloOnlyGrain, IPaxosLogGrain
+internal sealed class PaxosLogGrain(
+    LocalReplicas local, SiloMap silos, GroupClient groups, Ticker ticker, TimeProvider clock, AgreedLevels levels,
+    FormationMonitor monitor) : SiloOnlyGrain, IPaxosLogGrain
 {
-    /// <summary>The ticks over which the first elections of a silo's groups are spread, at least. Elections at the same time disturb each other.</summary>
+    // Elections at the same time disturb each other. So the first ones of a silo's groups are spread, and each group adds to that time.
     private const int FirstElectionTicksMin = 8;
+    private const int ElectionMsPerGroup = 6;
 
-    /// <summary>The milliseconds that each group adds to that time.</summary>
-    private const int ElectionMs = 6;
+    private static readonly TimeSpan RemovalLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FirstWriteLimit = TimeSpan.FromSeconds(2);
+    private static readonly Task<GroupReply> NotLeader = Task.FromResult(GroupReply.NotLeader(null));
 
-    private readonly PendingReplies _pending = new();
     private GroupPlan _group = null!;
-    private ReplicaPlan? _planned;
-    private IReplicaGrain? _executor;
-    private ExecutionQueue? _execution;
+    private ReplicaFormation _formation = null!;
 
-    // Null before the journal has been read, and after the replica has stopped.
-    private PaxosNode? _node;
-    private EffectRunner? _runner;
-    private PeerLinks? _peers;
-    private OutboxSender? _outboxes;
-    private DueSender? _due;
-    private SnapshotScheduler? _snapshots;
-    private MemberChanges? _members;
-    private LevelRaiser? _levelRaiser;
-    private LeaderCheck? _leaderCheck;
-    private LeaderPlacement? _placement;
+    // The last replica that was started here. It may have stopped.
+    private RunningReplica? _replica;
     private Action? _tick;
-
-    /// <summary>Whether this silo has no replica of the group. It may get one.</summary>
-    private bool _isAbsent;
-
-    /// <summary>Whether this silo is a member of the group, but has lost its disk.</summary>
-    private bool _isLost;
-
-    /// <summary>Whether the disk has no data of the group, and this silo asks the others whether the group exists.</summary>
-    private bool _isNew;
     private string? _stopped;
-    private bool _isServing;
-    private bool _isFormed;
 
-    /// <inheritdoc/>
+    private RunningReplica? Running => _replica is { IsStopped: false } ? _replica : null;
+
+    // The replicas on the first node by name stand first. So the leaders are together from the start, and LeaderPlacement moves none.
+    private int FirstElectionTicks => Math.Max(FirstElectionTicksMin, local.Groups.Count * ElectionMsPerGroup / local.Options.TickMs);
+
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        (_group, _planned) = local.ClaimLog(this.GetPrimaryKeyString());
-        _pending.Group = _group.Id.Name;
+        (_group, var planned) = local.ClaimLog(this.GetPrimaryKeyString());
+        _formation = new ReplicaFormation(_group, planned, local, monitor, GrainFactory, clock);
 
         // Calls do not wait while the replica reads a long journal: it answers that it does not lead.
         _ = StartAsync();
         return Task.CompletedTask;
     }
 
-    /// <inheritdoc/>
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
-        Stop();
+        _stopped ??= "its silo is stopping";
+        _replica?.Stop();
         if (_tick is not null)
         {
             ticker.Remove(_tick);
@@ -88,70 +64,88 @@ internal sealed partial class PaxosLogGrain(LocalReplicas local, SiloMap silos, 
         return Task.CompletedTask;
     }
 
-    /// <inheritdoc/>
-    public Task<GroupReply> ProposeAsync(byte[] batch) =>
-        _execution?.KeptBytes >= local.Options.KeptBytesMax && !ReplicatedMachine.IsChannelBatch(batch)
-            ? AdmissionControl.ProposeAsync(batch, AwaitAsync, ProposeNowAsync, TimeSpan.FromMilliseconds(local.Options.RepetitionPatienceMs))
-            : ProposeNowAsync(batch);
+    public Task<GroupReply> ProposeAsync(byte[] batch) => Running?.ProposeAsync(batch) ?? NotLeader;
 
-    /// <inheritdoc/>
-    public Task<GroupReply> ReadAsync(byte[] batch) =>
-        SubmitAsync(batch, static (node, token, _, _) => node.Read(token));
+    public Task<GroupReply> ReadAsync(byte[] batch) => Running?.ReadAsync(batch) ?? NotLeader;
 
-    /// <inheritdoc/>
+    public Task<GroupReply> ReadStaleAsync(byte[] batch, int ageMsMax) => Running?.ReadStaleAsync(batch, ageMsMax) ?? NotLeader;
+
+    public Task<GroupReply> AwaitAsync(byte[] ids) => Running?.AwaitAsync(ids) ?? NotLeader;
+
+    public Task<GroupReply> WatchAsync(byte[] watch) => Running?.WatchAsync(watch, null, CancellationToken.None) ?? NotLeader;
+
+    public Task<GroupReply> AwaitTurnAsync(byte[] watch, long waitedMs, CancellationToken gone) =>
+        Running?.WatchAsync(watch, waitedMs, gone) ?? NotLeader;
+
     public Task DeliverAsync(int from, string node, byte[] message)
     {
-        if (_node is null)
-        {
-            return Task.CompletedTask;
-        }
-
-        try
-        {
-            if (_peers!.Accept(from, node))
-            {
-                _node.Receive(new ReplicaId(from), MessageCodec.Read(message));
-                _runner!.Run();
-            }
-        }
-        catch (WireFormatException)
-        {
-            GrainMeter.MessagesMalformed.Add();
-        }
-        catch (Exception cause)
-        {
-            Fail(cause);
-        }
-
+        Running?.Deliver(from, node, message);
         return Task.CompletedTask;
     }
 
-    private Task<GroupReply> ProposeNowAsync(byte[] batch) => SubmitAsync(batch, static (node, token, batch, now) => node.Propose(token, batch, now));
-
-    private Task<GroupReply> SubmitAsync(byte[] batch, Action<PaxosNode, long, byte[], HostTime> step)
+    public async Task<ReplicaStatus> StatusAsync(bool withDigest)
     {
-        if (_node is null)
+        var status = Running is { } replica ? await replica.DescribeAsync(withDigest) : null;
+        status ??= new ReplicaStatus { Role = _formation.GetRole(isStopped: _stopped is not null), Stopped = _stopped };
+        return status with { AwaitedNodes = _formation.MissingNodes };
+    }
+
+    public Task<MovedEntry[]> ListMovedAsync() => _replica?.ListMovedAsync() ?? Task.FromResult<MovedEntry[]>([]);
+
+    public Task<bool> HandOverAsync(string? to) => Running?.HandOverAsync(to) ?? Task.FromResult(to is null);
+
+    public Task PinLeaderAsync(string leader)
+    {
+        _replica?.PinLeader(leader);
+        return Task.CompletedTask;
+    }
+
+    public Task<ChangeReply> ChangeAsync(MemberChange change) =>
+        Running?.ChangeAsync(change) ?? Task.FromResult(new ChangeReply(ChangeOutcome.NotLeader));
+
+    public Task<CutPart> ReadCutAsync(string id, long part) => LongWork.RunAsync(() => local.Cuts.Read(_group.Id, id, part));
+
+    public Task<string?> DigestCutAsync(string id) => LongWork.RunAsync(() => local.Cuts.Digest(_group.Id, id));
+
+    public Task HoldCutAsync(string id, bool isWanted)
+    {
+        local.Cuts.Hold(_group.Id, id, isWanted);
+        return Task.CompletedTask;
+    }
+
+    public async Task<string?> JoinAsync(int id, bool isWitness, byte[] ticket)
+    {
+        // A silo that has just started reads its journal first, or asks the others whether the group exists.
+        var begun = clock.GetTimestamp();
+        await clock.PollWhileAsync(() => Running is null && !_formation.IsAbsent && _stopped is null, RemovalLimit);
+        if (Running?.Node.Options is { } own && own.Self.Ordinal == id)
         {
-            return Task.FromResult(GroupReply.NotLeader(null));
+            var kind = own.IsWitness ? "a witness" : "a replica that executes";
+            return own.IsWitness == isWitness ? null
+                : $"node {local.Silo} has replica {own.Self} of an addition that failed: add {kind} again";
         }
 
-        if (_pending.Bytes + batch.Length > local.Options.OpenBytesMax)
+        await clock.PollWhileAsync(() => Running is { IsInGroup: true }, RemovalLimit - clock.GetElapsedTime(begun));
+        if (Running is { IsInGroup: true } known)
         {
-            return Task.FromResult(GroupReply.Overloaded);
+            return $"node {local.Silo} still has replica {known.Node.Options.Self} of the group ({known.RoleName}), "
+                + "which has not heard yet that it was removed: try again";
         }
 
-        var answer = _pending.AddAsync(batch, out var token, CallTrace.StartBatch(_pending.Group));
-        try
+        if (Running is null && !_formation.IsAbsent)
         {
-            step(_node, token, batch, Now());
-            _runner!.Run();
-        }
-        catch (Exception cause)
-        {
-            Fail(cause);
+            var reason = _stopped is null ? " yet: try again" : $": {_stopped}";
+            return $"node {local.Silo} has a replica of the group that does not run{reason}";
         }
 
-        return answer;
+        // The new replica keeps the entries that a removed one has accepted. It cannot keep the state, since one of them may be a witness.
+        var accepted = Running?.Node.GetCompactedRecords() ?? [];
+        _formation.Join();
+        await (_replica?.DiscardAsync() ?? Task.CompletedTask);
+        await RunAsync(new ReplicaId(id), isWitness, accepted, JoinTicket.Read(ticket));
+        await clock.PollWhileAsync(() => Running?.Node.Status.Role is NodeRole.Forming, FirstWriteLimit);
+        return Running is { Node.Status.Role: not NodeRole.Forming } ? null
+            : $"node {local.Silo} could not write: {_stopped ?? "its disk is slow; try again"}";
     }
 
     private async Task StartAsync()
@@ -166,7 +160,7 @@ internal sealed partial class PaxosLogGrain(LocalReplicas local, SiloMap silos, 
             }
             else
             {
-                await FormAsync();
+                await _formation.FormAsync(planned => RunAsync(planned.Id, planned.IsWitness, [], ticket: null));
             }
         }
         catch (Exception cause)
@@ -175,47 +169,14 @@ internal sealed partial class PaxosLogGrain(LocalReplicas local, SiloMap silos, 
         }
     }
 
-    /// <summary>Creates and starts the replica of this silo.</summary>
     private async Task RunAsync(ReplicaId self, bool isWitness, IReadOnlyList<JournalRecord> records, JoinTicket? ticket)
     {
         try
         {
-            var journal = local.GetJournal(_group);
-            var node = await LongWork.RunAsync(() => new PaxosNode(MakeOptions(self, FindSnapshot()) with { IsWitness = isWitness, JoinTicket = ticket }, records));
-            node.Executed(isWitness ? new Slot(long.MaxValue) : Slot.None);
-            _executor = isWitness ? null : GrainFactory.GetGrain<IReplicaGrain>(this.GetPrimaryKeyString());
-            _outboxes = new OutboxSender(_executor!, groups, batch => _ = ProposeNowAsync(batch), clock);
-            _execution = new ExecutionQueue(_executor!, _pending, OnExecuted, Fail) { ReadTimeMs = () => node.GetTimeMs(Now()) };
-            _due = new DueSender(
-                nowMs => _executor!.PackDueAsync(nowMs),
-                (command, retention, limit) => groups.SendOnceAsync(_group.Id, command, retention, limit),
-                () => _isServing && ReferenceEquals(node, _node) && node.TimeMs >= _execution.DueAtMs ? node.TimeMs : null,
-                clock);
-            _peers = new PeerLinks(node, _group.Id, local.Silo, silos, GrainFactory, clock);
-            _snapshots = new SnapshotScheduler(node, _group, local, _executor, () => _execution.AppliedUpTo, StepOwn, clock);
-            var transfer = new SnapshotTransfer(_group, local, _peers, StepOwn, _snapshots.Request);
-            _runner = new EffectRunner(node, _group.Id, journal, _peers, _execution, transfer, _pending, Fail);
-            _leaderCheck = new LeaderCheck(_peers, GetHeartbeatLimit(), replica => StepOwn(node => node.Suspect(replica)));
-            _placement = new LeaderPlacement(_group.Id, node, local.Leaders, _peers, successor => _ = HandOverAsync(successor, PlacementLimit));
-            _members = new MemberChanges(node, _group, GrainFactory, _pending, StepOwn, Now);
-            _levelRaiser = new LevelRaiser(node, _group, levels, _pending, StepOwn, Now);
-            _node = node;
-            _tick ??= ticker.AddTurns(Tick);
-
-            void OnExecuted(IReadOnlyList<(GroupId To, long Oldest, long Newest)> outgoing)
-            {
-                node.Executed(new Slot(_execution!.AppliedUpTo));
-                _outboxes.Update(outgoing);
-            }
-
-            // Work of an earlier replica in this silo must not reach this one.
-            void StepOwn(Action<PaxosNode> step)
-            {
-                if (ReferenceEquals(node, _node))
-                {
-                    Step(step);
-                }
-            }
+            var node = await LongWork.RunAsync(() => new PaxosNode(MakeOptions(self, isWitness, ticket), records));
+            var executor = GrainFactory.GetGrain<IReplicaGrain>(this.GetPrimaryKeyString());
+            _replica = new RunningReplica(node, executor, _group, _formation, local, silos, groups, levels, GrainFactory, clock, Fail);
+            _tick ??= ticker.AddTurns(() => Running?.Tick());
         }
         catch (Exception cause)
         {
@@ -223,80 +184,39 @@ internal sealed partial class PaxosLogGrain(LocalReplicas local, SiloMap silos, 
         }
     }
 
-    private void Tick()
-    {
-        Step(node =>
-        {
-            node.Tick(Now());
-            _snapshots!.Tick();
-        });
-        Step(node =>
-        {
-            ReportLeadership(node.Status);
-            if (!_isFormed)
-            {
-                CheckFormation(node);
-            }
-
-            _leaderCheck!.Tick(node.Status);
-            _placement!.Tick(node.Status);
-            _outboxes!.Tick(_isServing);
-            _execution!.Tick();
-            _due!.Tick();
-            _members!.Tick();
-            _levelRaiser!.Tick();
-            local.Cuts.Expire();
-        });
-    }
-
-    /// <summary>Runs a step of the node and performs its effects, unless the replica has stopped.</summary>
-    private void Step(Action<PaxosNode> step)
-    {
-        if (_node is not null)
-        {
-            try
-            {
-                step(_node);
-                _runner!.Run();
-            }
-            catch (Exception cause)
-            {
-                Fail(cause);
-            }
-        }
-    }
-
-    /// <summary>Reports if this replica has begun or ceased to serve as leader.</summary>
-    private void ReportLeadership(in NodeStatus status)
-    {
-        if (status.IsServing != _isServing)
-        {
-            _isServing = status.IsServing;
-            local.ReportLeadership(_group.Id, status.Promised.ToString(), _isServing);
-        }
-    }
-
-    /// <summary>Stops this replica until the process restarts: its journal has failed, or an invariant is broken. The others go on.</summary>
+    /// <summary>Stops this replica until the process restarts: its journal has failed, or an invariant is broken. Others go on.</summary>
     private void Fail(Exception cause)
     {
         var isFirst = _stopped is null;
         _stopped ??= cause.Message;
-        Stop();
+        _replica?.Stop();
         if (isFirst)
         {
             local.ReportStop(_group.Id, cause);
         }
     }
 
-    private void Stop()
+    private NodeOptions MakeOptions(ReplicaId self, bool isWitness, JoinTicket? ticket) => new()
     {
-        _stopped ??= "its silo is stopping";
-        _node = null;
-        _runner?.Stop();
-        _placement?.End();
-        _members?.End();
-        _pending.AbandonAll();
-    }
+        Cluster = local.Options.Cluster,
+        Group = _group.Id,
+        Self = self,
+        IsWitness = isWitness,
+        JoinTicket = ticket,
+        Members = [.. _group.Replicas.Select(static replica => new Member(replica.Id, replica.IsWitness, IsLearner: false, replica.Node))],
+        Incarnation = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)),
+        Seed = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)),
+        HeartbeatTicks = local.Options.HeartbeatTicks,
+        ElectionTicksMin = local.Options.ElectionTicksMin,
+        ElectionTicksMax = local.Options.ElectionTicksMax,
+        ResendTicks = local.Options.ResendTicks,
+        FirstElectionTicksMax = FirstElectionTicks,
+        FirstElectionDelayTicks =
+            FirstElectionTicks * _group.Replicas.Count(one => !one.IsWitness && string.CompareOrdinal(one.Node, local.Silo) < 0),
+        NewestMachineVersion = _group.Machine.Definition is { IsPartOfPlatform: false } machine ? machine.Version : int.MaxValue,
+        RetainedBytesMax = Math.Min(local.Options.RetainedLogBytes, local.Options.RetainedLogsBytes / local.Groups.Count),
+        Snapshot = FindSnapshot() is { } newest ? local.GetSnapshots(_group).ReadStart(newest) : null,
+    };
 
     private StoredSnapshot? FindSnapshot()
     {
@@ -308,43 +228,4 @@ internal sealed partial class PaxosLogGrain(LocalReplicas local, SiloMap silos, 
 
         return found;
     }
-
-    private NodeOptions MakeOptions(ReplicaId self, StoredSnapshot? snapshot) => new()
-    {
-        Cluster = local.Options.Cluster,
-        Group = _group.Id,
-        Self = self,
-        Members = [.. _group.Replicas.Select(static replica => new Member(replica.Id, replica.IsWitness, IsLearner: false, replica.Node))],
-        Incarnation = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)),
-        Seed = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)),
-        HeartbeatTicks = local.Options.HeartbeatTicks,
-        ElectionTicksMin = local.Options.ElectionTicksMin,
-        ElectionTicksMax = local.Options.ElectionTicksMax,
-        ResendTicks = local.Options.ResendTicks,
-        FirstElectionTicksMax = FirstElectionTicks,
-        FirstElectionDelayTicks = FirstElectionTicks * _group.Replicas.Count(replica => !replica.IsWitness && string.CompareOrdinal(replica.Node, local.Silo) < 0),
-        NewestMachineVersion = _group.Machine.Definition is { IsPartOfPlatform: false } machine ? machine.Version : int.MaxValue,
-        RetainedBytesMax = Math.Min(local.Options.RetainedLogBytes, local.Options.RetainedLogsBytes / local.Groups.Count),
-        Snapshot = snapshot is { } newest ? local.GetSnapshots(_group).ReadStart(newest) : null,
-    };
-
-    // The replicas on the first node by name stand for election first. So the leaders are together from the start, and LeaderPlacement moves none.
-    private int FirstElectionTicks => Math.Max(FirstElectionTicksMin, local.Groups.Count * ElectionMs / local.Options.TickMs);
-
-    // A heartbeat may be late by two ticks.
-    private TimeSpan GetHeartbeatLimit() => TimeSpan.FromMilliseconds((local.Options.HeartbeatTicks + 2) * local.Options.TickMs);
-
-    private HostTime Now() => new(clock.GetUtcNow().ToUnixTimeMilliseconds(), (long)clock.GetElapsedTime(0).TotalMilliseconds);
-
-    private static string GetRoleName(NodeRole role) => role switch
-    {
-        NodeRole.Forming => "forming",
-        NodeRole.Follower => "follower",
-        NodeRole.PreCandidate => "pre-candidate",
-        NodeRole.Candidate => "candidate",
-        NodeRole.Leader => "leader",
-        NodeRole.Learner => "learner",
-        NodeRole.Removed => "removed",
-        _ => "outcast",
-    };
 }

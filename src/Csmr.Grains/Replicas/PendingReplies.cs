@@ -11,7 +11,7 @@ internal sealed class PendingReplies
     private long _lastToken;
 
     /// <summary>The group's name, for the metrics.</summary>
-    public string Group { get; set; } = "";
+    public string Group { get; init; } = "";
 
     /// <summary>The size of all batches without a reply.</summary>
     public long Bytes { get; private set; }

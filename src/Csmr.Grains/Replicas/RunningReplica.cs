@@ -1,0 +1,383 @@
+using Csmr.Composition.Plans;
+using Csmr.Grains.Groups;
+using Csmr.Grains.Replicas.Membership;
+using Csmr.Grains.Replicas.Snapshots;
+using Csmr.Grains.Routing;
+using Csmr.Grains.Silos;
+using Csmr.Replication.Machine;
+using Csmr.Replication.Paxos;
+
+namespace Csmr.Grains.Replicas;
+
+/// <summary>
+/// Drives the <see cref="PaxosNode"/> of one replica: each call runs a step of the node, and gives its effects to the
+/// <see cref="EffectRunner"/>. Work that ends after <see cref="Stop"/> has no effect. Used within the log grain's turns only.
+/// </summary>
+internal sealed class RunningReplica
+{
+    private static readonly TimeSpan HandOverLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PlacementLimit = TimeSpan.FromMilliseconds(200);
+
+    // An executor that replays a long log answers late. The status must not wait for it.
+    private static readonly TimeSpan ExecutorLimit = TimeSpan.FromSeconds(3);
+
+    // A witness never calls it.
+    private readonly IReplicaGrain _executor;
+    private readonly GroupPlan _group;
+    private readonly ReplicaFormation _formation;
+    private readonly LocalReplicas _local;
+    private readonly TimeProvider _clock;
+    private readonly Action<Exception> _fail;
+    private readonly PendingReplies _pending;
+    private readonly OutboxSender _outboxes;
+    private readonly ExecutionQueue _execution;
+    private readonly DueSender _due;
+    private readonly PeerLinks _peers;
+    private readonly SnapshotScheduler _snapshots;
+    private readonly EffectRunner _runner;
+    private readonly LeaderCheck _leaderCheck;
+    private readonly LeaderPlacement _placement;
+    private readonly MemberChanges _members;
+    private readonly LevelRaiser _levelRaiser;
+    private bool _isServing;
+
+    public RunningReplica(
+        PaxosNode node, IReplicaGrain executor, GroupPlan group, ReplicaFormation formation, LocalReplicas local,
+        SiloMap silos, GroupClient groups, AgreedLevels levels, IGrainFactory grains, TimeProvider clock, Action<Exception> fail)
+    {
+        (Node, _executor, _group, _formation, _local, _clock, _fail) = (node, executor, group, formation, local, clock, fail);
+        node.Executed(IsWitness ? new Slot(long.MaxValue) : Slot.None);
+        _pending = new PendingReplies { Group = group.Id.Name };
+        _outboxes = new OutboxSender(executor, groups, batch => _ = ProposeNowAsync(batch), clock);
+        _execution = new ExecutionQueue(executor, _pending, OnExecuted, fail) { ReadTimeMs = () => node.GetTimeMs(Now()) };
+        _due = new DueSender(
+            executor.PackDueAsync,
+            (command, retention, limit) => groups.SendOnceAsync(group.Id, command, retention, limit),
+            () => _isServing && !IsStopped && node.TimeMs >= _execution.DueAtMs ? node.TimeMs : null,
+            clock);
+        _peers = new PeerLinks(node, group.Id, local.Silo, silos, grains, clock);
+        _snapshots = new SnapshotScheduler(node, group, local, IsWitness ? null : executor, () => _execution.AppliedUpTo, Step, clock);
+        var transfer = new SnapshotTransfer(group, local, _peers, Step, _snapshots.Request);
+        _runner = new EffectRunner(node, group.Id, local.GetJournal(group), _peers, _execution, transfer, _pending, fail);
+
+        // A heartbeat may be late by two ticks.
+        var heartbeatLimit = TimeSpan.FromMilliseconds((local.Options.HeartbeatTicks + 2) * local.Options.TickMs);
+        _leaderCheck = new LeaderCheck(_peers, heartbeatLimit, replica => Step(node => node.Suspect(replica)));
+        _placement = new LeaderPlacement(group.Id, node, local.Leaders, _peers, successor => _ = HandOverAsync(successor, PlacementLimit));
+        _members = new MemberChanges(node, group, grains, _pending, Step, Now);
+        _levelRaiser = new LevelRaiser(node, group, levels, _pending, Step, Now);
+    }
+
+    public PaxosNode Node { get; }
+
+    public bool IsStopped { get; private set; }
+
+    /// <summary>
+    /// Whether the replica is a member, as far as it knows. A removed replica learns of its removal when it asks for votes. A replica that
+    /// waits for the formation of its group does not count: the request for a new one comes from the formed group.
+    /// </summary>
+    public bool IsInGroup => Node.Status.Role switch
+    {
+        NodeRole.Removed or NodeRole.DiskLost => false,
+        NodeRole.Forming => Node.Options.JoinTicket is not null,
+        _ => Node.Configuration.Find(Node.Options.Self) is not null,
+    };
+
+    public string RoleName => Node.Status.Role switch
+    {
+        NodeRole.Forming => "forming",
+        NodeRole.Follower => "follower",
+        NodeRole.PreCandidate => "pre-candidate",
+        NodeRole.Candidate => "candidate",
+        NodeRole.Leader => "leader",
+        NodeRole.Learner => "learner",
+        NodeRole.Removed => "removed",
+        _ => "outcast",
+    };
+
+    private bool IsWitness => Node.Options.IsWitness;
+
+    private bool AnswersFromState => !IsStopped && !IsWitness && !_local.IsStopping;
+
+    public Task<GroupReply> ProposeAsync(byte[] batch) =>
+        _execution.KeptBytes >= _local.Options.KeptBytesMax && !ReplicatedMachine.IsChannelBatch(batch)
+            ? AdmissionControl.ProposeAsync(
+                batch, AwaitAsync, ProposeNowAsync, TimeSpan.FromMilliseconds(_local.Options.RepetitionPatienceMs))
+            : ProposeNowAsync(batch);
+
+    public Task<GroupReply> ReadAsync(byte[] batch) => SubmitAsync(batch, static (node, token, _, _) => node.Read(token));
+
+    public void Deliver(int from, string node, byte[] message)
+    {
+        try
+        {
+            if (_peers.Accept(from, node))
+            {
+                Node.Receive(new ReplicaId(from), MessageCodec.Read(message));
+                _runner.Run();
+            }
+        }
+        catch (WireFormatException)
+        {
+            GrainMeter.MessagesMalformed.Add();
+        }
+        catch (Exception cause)
+        {
+            _fail(cause);
+        }
+    }
+
+    public async Task<GroupReply> ReadStaleAsync(byte[] batch, int ageMsMax)
+    {
+        if (!AnswersFromState)
+        {
+            return GroupReply.NotLeader(null);
+        }
+
+        if (Node.AgeMs(Now()) is not { } ageMs || ageMs > ageMsMax)
+        {
+            return GroupReply.TooOld;
+        }
+
+        if (_pending.Bytes + batch.Length > _local.Options.OpenBytesMax)
+        {
+            return GroupReply.Overloaded;
+        }
+
+        var answer = _pending.AddAsync(batch, out var token, CallTrace.StartBatch(_pending.Group));
+        _execution.AddReads([token]);
+        _execution.SendNext();
+        return await answer with { AgeMs = ageMs };
+    }
+
+    // Each replica that has executed a request knows its reply.
+    public Task<GroupReply> AwaitAsync(byte[] ids) => AskExecutorAsync(token => _execution.AddAwait(new PendingRead(token, ids)), out _);
+
+    public async Task<GroupReply> WatchAsync(byte[] watch, long? waitedMs, CancellationToken gone)
+    {
+        var notice = AskExecutorAsync(token => _execution.AddWatch(new PendingWatch(token, watch, waitedMs)), out var token);
+        try
+        {
+            return await notice.WaitAsync(TimeSpan.FromMilliseconds(FootprintWatches.LifetimeMs), _clock, gone);
+        }
+        catch (Exception exception) when (exception is TimeoutException or OperationCanceledException)
+        {
+            _pending.Complete(token, GroupReply.Answered([], 0));
+            _execution.CancelWatch(token);
+            return await notice;
+        }
+    }
+
+    public async Task<MovedEntry[]> ListMovedAsync() => IsWitness ? [] : [.. (await _executor.PendingAsync(0)).Moved];
+
+    /// <summary>Describes the replica; null if it has stopped meanwhile.</summary>
+    public async Task<ReplicaStatus?> DescribeAsync(bool withDigest)
+    {
+        // A digest takes as long as writing the whole state. So it is computed outside of the turns of both grains.
+        var view = withDigest && !IsWitness ? await CaptureInTimeAsync() : null;
+        var digest = view is null ? null : (await LongWork.RunAsync(view.Digest)).ToString("x16");
+        var pending = view is null ? null : await _executor.PendingAsync(Node.TimeMs);
+        var (status, configuration, snapshot) = (Node.Status, Node.Configuration, _local.GetSnapshots(_group).Find(_group.Id));
+        return IsStopped ? null : new ReplicaStatus
+        {
+            Role = RoleName,
+            Replica = Node.Options.Self.Ordinal,
+            Configuration = configuration.Number,
+            Members =
+                [.. configuration.Members.Select(static one => new MemberEntry(one.Id.Ordinal, one.Node, one.IsWitness, one.IsLearner))],
+            Level = configuration.Level,
+            MachineVersion = configuration.MachineVersion,
+            TimeMs = Node.TimeMs,
+            Leader = _runner.FindLeaderNode(),
+            IsServing = status.IsServing,
+            IsLeaving = _local.IsLeaving || _local.IsStopping,
+            Promised = status.Promised.ToString(),
+            LastSlot = status.Last.Number,
+            ChosenUpTo = status.ChosenUpTo.Number,
+            AppliedUpTo = view?.Slot.Number ?? _execution.AppliedUpTo,
+            Digest = digest,
+            Pending = pending,
+            SnapshotSlot = snapshot?.Slot.Number ?? 0,
+            SnapshotBytes = snapshot?.FileBytes ?? 0,
+            JournalBytes = _local.GetJournal(_group).HeldBytes(_group.Id),
+        };
+    }
+
+    public Task<bool> HandOverAsync(string? to)
+    {
+        var successor = Node.Configuration.Members.FirstOrDefault(one => one is { IsWitness: false, IsLearner: false } && one.Node == to);
+        return to is null || successor is not null ? HandOverAsync(successor?.Id, HandOverLimit) : Task.FromResult(false);
+    }
+
+    public void PinLeader(string leader)
+    {
+        _placement.Pin(leader);
+        if (leader == _local.Silo)
+        {
+            _peers.Broadcast(peer => _ = peer.PinLeaderAsync(leader));
+        }
+    }
+
+    public async Task<ChangeReply> ChangeAsync(MemberChange change)
+    {
+        if (change.Removed == Node.Options.Self.Ordinal)
+        {
+            // A leader cannot remove itself: the next leader does it.
+            await HandOverAsync(to: null);
+        }
+
+        var reply = await _members.ChangeAsync(change);
+        return reply.Outcome == ChangeOutcome.NotLeader ? reply with { Leader = _runner.FindLeaderNode() } : reply;
+    }
+
+    public void Tick()
+    {
+        Step(node =>
+        {
+            node.Tick(Now());
+            _snapshots.Tick();
+        });
+        Step(node =>
+        {
+            if (node.Status.IsServing != _isServing)
+            {
+                _isServing = node.Status.IsServing;
+                _local.ReportLeadership(_group.Id, node.Status.Promised.ToString(), _isServing);
+            }
+
+            _formation.Tick(node, _peers);
+            _leaderCheck.Tick(node.Status);
+            _placement.Tick(node.Status);
+            _outboxes.Tick(_isServing);
+            _execution.Tick();
+            _due.Tick();
+            _members.Tick();
+            _levelRaiser.Tick();
+            _local.Cuts.Expire();
+        });
+    }
+
+    public void Stop()
+    {
+        IsStopped = true;
+        _runner.Stop();
+        _execution.Stop();
+        _placement.End();
+        _members.End();
+        _pending.AbandonAll();
+    }
+
+    /// <summary>Stops the replica and empties its state, because another replica of the group starts in this silo.</summary>
+    public Task DiscardAsync()
+    {
+        Stop();
+        return IsWitness ? Task.CompletedTask : _executor.ResetAsync();
+    }
+
+    private Task<GroupReply> ProposeNowAsync(byte[] batch) =>
+        SubmitAsync(batch, static (node, token, batch, now) => node.Propose(token, batch, now));
+
+    private Task<GroupReply> SubmitAsync(byte[] batch, Action<PaxosNode, long, byte[], HostTime> step)
+    {
+        if (IsStopped || _pending.Bytes + batch.Length > _local.Options.OpenBytesMax)
+        {
+            return Task.FromResult(IsStopped ? GroupReply.NotLeader(null) : GroupReply.Overloaded);
+        }
+
+        var answer = _pending.AddAsync(batch, out var token, CallTrace.StartBatch(_pending.Group));
+        try
+        {
+            step(Node, token, batch, Now());
+            _runner.Run();
+        }
+        catch (Exception cause)
+        {
+            _fail(cause);
+        }
+
+        return answer;
+    }
+
+    private void Step(Action<PaxosNode> step)
+    {
+        try
+        {
+            if (!IsStopped)
+            {
+                step(Node);
+                _runner.Run();
+            }
+        }
+        catch (Exception cause)
+        {
+            _fail(cause);
+        }
+    }
+
+    private void OnExecuted(IReadOnlyList<(GroupId To, long Oldest, long Newest)> outgoing)
+    {
+        Node.Executed(new Slot(_execution.AppliedUpTo));
+        _outboxes.Update(outgoing);
+    }
+
+    private Task<GroupReply> AskExecutorAsync(Action<long> add, out long token)
+    {
+        token = 0;
+        if (!AnswersFromState)
+        {
+            return Task.FromResult(GroupReply.NotLeader(null));
+        }
+
+        // The request's bytes are released before its reply, so they do not count.
+        var answer = _pending.AddAsync([], out token, isMeasured: false);
+        add(token);
+        _execution.SendNext();
+        return answer;
+    }
+
+    private async Task<MachineView?> CaptureInTimeAsync()
+    {
+        var capture = _executor.CaptureAsync();
+        capture.Ignore();
+        try
+        {
+            return (await capture.WaitAsync(ExecutorLimit, _clock)).View;
+        }
+        catch (TimeoutException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<bool> HandOverAsync(ReplicaId? successor, TimeSpan limit)
+    {
+        var isKept = false;
+        await _clock.PollWhileAsync(TryHandOver, limit);
+        if (_local.IsStopping)
+        {
+            Step(static node => node.SaveChosenSlot());
+
+            // The grain ends when all calls have a reply. The callers repeat them at another replica.
+            _pending.AbandonAll();
+        }
+        else
+        {
+            Step(node => isKept = node.CancelHandOver());
+        }
+
+        return !isKept;
+
+        bool TryHandOver()
+        {
+            var isLeading = !IsStopped && Node.Status.Role == NodeRole.Leader;
+            if (isLeading)
+            {
+                Step(node => node.HandOver(successor));
+            }
+
+            return isLeading;
+        }
+    }
+
+    private HostTime Now() => new(_clock.GetUtcNow().ToUnixTimeMilliseconds(), (long)_clock.GetElapsedTime(0).TotalMilliseconds);
+}
