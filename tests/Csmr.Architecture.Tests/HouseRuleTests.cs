@@ -1,6 +1,8 @@
 using System.Text.RegularExpressions;
 using Csmr.Harness;
 using Csmr.TestKit.Checking;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Csmr.Architecture.Tests;
 
@@ -8,9 +10,17 @@ namespace Csmr.Architecture.Tests;
 public sealed partial class HouseRuleTests
 {
     private const int FileLinesMax = 400;
+    private const int TypeLinesMax = 500;
 
     // Path relative to the root, and why one long file is easier to read than several.
     private static readonly Dictionary<string, string> LongFiles = new(StringComparer.Ordinal);
+
+    // Why a type may be longer.
+    private static readonly Dictionary<string, string> LongTypes = new(StringComparer.Ordinal)
+    {
+        ["Csmr.Replication.Paxos.PaxosNode"] = "the Paxos core: its steps share one state, and its invariants are about all of it",
+        ["Csmr.Replication.Paxos.Leadership"] = "the Paxos core, as above",
+    };
 
     public static TheoryData<string> Rooms => [.. ProjectFiles.Projects("src")];
 
@@ -21,6 +31,25 @@ public sealed partial class HouseRuleTests
             .Select(file => (file, lines: File.ReadLines(Repository.At(file)).Count()))
             .Where(entry => entry.lines > FileLinesMax)
             .Select(entry => $"{entry.file}: {entry.lines} lines"));
+
+    /// <summary>Partial files share all fields, so they count together. An exception goes when its type is short enough.</summary>
+    [Fact]
+    public void Types_OfSrc_AreAtMost500LinesLong()
+    {
+        var tooLong = ProjectFiles.Sources("src")
+            .SelectMany(static file => CSharpSyntaxTree.ParseText(File.ReadAllText(Repository.At(file))).GetRoot().DescendantNodes())
+            .OfType<TypeDeclarationSyntax>()
+            .Where(static type => type.Parent is BaseNamespaceDeclarationSyntax)
+            .AggregateBy(
+                static type => $"{((BaseNamespaceDeclarationSyntax)type.Parent!).Name}.{type.Identifier}",
+                0,
+                static (lines, part) => lines + part.GetText().Lines.Count - 1,
+                StringComparer.Ordinal)
+            .Where(static type => type.Value > TypeLinesMax)
+            .ToDictionary(StringComparer.Ordinal);
+        Offenders.None(tooLong.ExceptBy(LongTypes.Keys, static type => type.Key).Select(static type => $"{type.Key}: {type.Value} lines"));
+        Offenders.None(LongTypes.Keys.Except(tooLong.Keys).Select(static type => $"{type} needs no exception"));
+    }
 
     [Fact]
     public void LongFiles_EveryException_StillExists() =>

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas.Membership;
+using Csmr.Grains.Replicas.Snapshots;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
 using Csmr.Replication.Paxos;

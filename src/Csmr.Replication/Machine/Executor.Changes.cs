@@ -31,9 +31,7 @@ internal sealed partial class Executor
         {
             return Outcome.Done(Value.OfJson(changes.Read(query, key => ReadFinalKeys(key, undecided)).Pack()));
         }
-#pragma warning disable CA1031 // Whatever a user's machine throws must not stop the replica.
         catch (Exception exception) when (exception is not InvariantBrokenException)
-#pragma warning restore CA1031
         {
             return Fail(nameof(IFollowableStore.ReadFrom), exception);
         }
@@ -47,7 +45,7 @@ internal sealed partial class Executor
         {
             if (Read(invocation, out var originalGroup) is not null && originalGroup == self)
             {
-                PutBack(copy, saved);
+                _images.PutBack(copy, saved);
             }
         }
 

@@ -10,18 +10,11 @@ internal sealed partial class Executor
         : Locations.IsEmpty ? Ask(own, static machine => machine.DueAtMs, long.MaxValue)
         : ListTimed().Min(timed => Ask(timed.Machine, static machine => machine.DueAtMs, long.MaxValue));
 
-    /// <summary>Packs the updates that are due.</summary>
-    /// <param name="nowMs">The group's time.</param>
-    /// <param name="countMax">The most updates of one machine.</param>
-    /// <returns>The packed invocations.</returns>
+    /// <summary>Packs the updates that are due, at most <paramref name="countMax"/> of each machine.</summary>
     public byte[][] PackDue(long nowMs, int countMax) => _machine is not ITimedStateMachine ? [] :
         [.. ListTimed().SelectMany(timed => Ask(timed.Machine, machine => machine.FindDue(nowMs).Take(countMax).Select(due => Pack(due, timed.OriginalGroup)).ToArray(), []))];
 
     /// <summary>Whether a read would get another answer at the present time than at the time of the last entry (E2, <see cref="IAgingStateMachine"/>).</summary>
-    /// <param name="packed">The packed invocation.</param>
-    /// <param name="last">The last entry.</param>
-    /// <param name="nowMs">The group's time.</param>
-    /// <returns>Whether it would.</returns>
     public bool IsOutdated(ReadOnlyMemory<byte> packed, in ApplyContext last, long nowMs)
     {
         if (nowMs <= last.TimeMs || Read(packed, out var originalGroup) is not { Operation.Access: OperationAccess.Read } read || IsGroupOperation(read)
@@ -54,9 +47,7 @@ internal sealed partial class Executor
         {
             return question(machine);
         }
-#pragma warning disable CA1031 // Whatever a user's machine throws must not stop the replica.
         catch (Exception exception)
-#pragma warning restore CA1031
         {
             Failed?.Invoke(nameof(ITimedStateMachine.FindDue), exception);
             return otherwise;

@@ -33,14 +33,12 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
 
     public WriteHistory Writes { get; } = new();
 
-    /// <summary>The keys that this group has.</summary>
     public KeyLocations Locations { get; } = new(self, factory.Create, retentionMs);
 
     /// <summary>Whether a restore has replaced the machine's state since the last call.</summary>
     public bool TakeStateReplaced()
     {
-        var isReplaced = _isStateReplaced;
-        _isStateReplaced = false;
+        (var isReplaced, _isStateReplaced) = (_isStateReplaced, false);
         return isReplaced;
     }
 
@@ -85,18 +83,21 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
                     ? invocation.Operation.AnswerAsOf(Apply(machine, invocation, context), factory.Version)
                 : Outcome.Refused(TransferOperations.KeysMoved, $"Keys of group '{originalGroup}' live in other groups now, and '{invocation.Operation.Name}' is not about one of them alone.");
         }
-#pragma warning disable CA1031 // Whatever a user's machine throws must not stop the group.
-        catch (Exception exception) when (exception is not InvariantBrokenException && (isRead || (exception is not OutOfMemoryException && !IsMissingAssembly(exception))))
-#pragma warning restore CA1031
+        catch (Exception exception) when (isRead ? exception is not InvariantBrokenException : IsAtEveryReplica(exception))
         {
             return Fail(invocation.Operation.Name, exception);
         }
     }
 
-    private Outcome Fail(string operation, Exception exception)
+    private void NoteFault(string operation, Exception exception)
     {
         Faults++;
         Failed?.Invoke(operation, exception);
+    }
+
+    private Outcome Fail(string operation, Exception exception)
+    {
+        NoteFault(operation, exception);
         return Outcome.Fault(
             "machine-failed", $"Operation '{operation}' of machine '{factory.Definition.Name}' failed: {exception.GetType().Name}.");
     }
@@ -113,19 +114,17 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
                 : TransferOperations.IsMove(invocation.Operation.Name) ? Locations.GetRangeFootprint(new GroupId(invocation[0].AsString()), invocation[1].AsString(), ToText(invocation[2]))
                 : StateTransfer.GetFootprint(invocation);
         }
-#pragma warning disable CA1031 // As above: met by every replica alike.
-        catch (Exception exception) when (exception is not (InvariantBrokenException or OutOfMemoryException) && !IsMissingAssembly(exception))
-#pragma warning restore CA1031
+        catch (Exception exception) when (IsAtEveryReplica(exception))
         {
-            Faults++;
-            Failed?.Invoke(invocation.Operation.Name, exception);
+            NoteFault(invocation.Operation.Name, exception);
             return Footprint.Everything;
         }
     }
 
-    /// <summary>Whether this group has the key of an invocation, with the epoch that the invocation names (P1).</summary>
-    /// <param name="range">Its location, if another group has it; null if this group does not know.</param>
-    /// <returns>Whether it does; true if the invocation is not about a single key. Then <see cref="Execute"/> refuses it if keys were moved away.</returns>
+    /// <summary>
+    /// Whether this group has the key of an invocation, with the epoch that the invocation names (P1). If not, the range is its location,
+    /// or null if that is unknown. True without a single key: then <see cref="Execute"/> refuses it if keys were moved away.
+    /// </summary>
     public bool ServesKeyOf(ReadOnlyMemory<byte> packed, out GroupId originalGroup, out KeyRangeLocation? range)
     {
         (originalGroup, range) = (self, null);
@@ -154,7 +153,6 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     }
 
     /// <summary>V1: the group has reached another level, and its machine may have another version.</summary>
-    /// <param name="before">The previous version.</param>
     public void Raise(int before)
     {
         _lastRead = default;
@@ -175,12 +173,9 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
             {
                 machine.Raise(factory.Version);
             }
-#pragma warning disable CA1031 // As above: met by every replica alike.
-            catch (Exception exception) when (exception is not (InvariantBrokenException or OutOfMemoryException) && !IsMissingAssembly(exception))
-#pragma warning restore CA1031
+            catch (Exception exception) when (IsAtEveryReplica(exception))
             {
-                Faults++;
-                Failed?.Invoke(nameof(IStateMachine.Raise), exception);
+                NoteFault(nameof(IStateMachine.Raise), exception);
             }
         }
     }
@@ -204,13 +199,14 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
             Locations.Restore(ref reader, hasLocations);
             _machine.Restore(snapshot[reader.Position..]);
         }
-#pragma warning disable CA1031 // A user's machine may throw anything. Its state cannot be restored from these bytes.
         catch (Exception exception) when (exception is not WireFormatException)
-#pragma warning restore CA1031
         {
             throw new WireFormatException($"machine '{factory.Definition.Name}' does not take its snapshot: {exception.GetType().Name}: {exception.Message}");
         }
     }
+
+    private bool IsAtEveryReplica(Exception exception) =>
+        exception is not (InvariantBrokenException or OutOfMemoryException) && !IsMissingAssembly(exception);
 
     /// <summary>Whether an exception may occur at this replica alone, because it lacks an assembly that others have.</summary>
     private bool IsMissingAssembly(Exception exception) =>
@@ -244,7 +240,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         : Locations.IsEmpty || GetKey(invocation) is not null || Locations.HasAllOwnKeys ? _machine
         : null;
 
-    /// <summary>Gets the single key of an invocation; null if there are several or none.</summary>
+    // Null if the invocation has several keys, or none.
     private static string? GetKey(Invocation invocation) =>
         invocation.Operation.KeyParameters is [var only] && invocation[only] is { IsNull: false } key ? key.ToString() : null;
 

@@ -16,7 +16,7 @@ internal sealed class StepRunner(StepExecutor steps, UndecidedSteps undecided, C
 
     private static readonly StepResult TooMuchToSave = StepResult.Of(Outcome.Refused(
         "step.too-much-to-save",
-        $"The operation would change more state of one group than can be taken back: {Executor.ImageBytesMax} bytes. "
+        $"The operation would change more state of one group than can be taken back: {MachineImages.BytesMax} bytes. "
         + "Change less in one operation."));
 
     /// <summary>Runs the steps as far as they can run now. Returns whether all steps of this group have ended.</summary>

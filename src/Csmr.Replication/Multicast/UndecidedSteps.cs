@@ -15,7 +15,7 @@ internal sealed class UndecidedSteps(Executor executor, StepExecutor steps, Curr
     public StepResult? TryExecute(Composite composite, in CompositeStep step)
     {
         var image = executor.Save(step.Invocation, entry.GetContext(composite.Command));
-        if (image?.Length + composite.ImageBytes > Executor.ImageBytesMax)
+        if (image?.Length + composite.ImageBytes > MachineImages.BytesMax)
         {
             return null;
         }

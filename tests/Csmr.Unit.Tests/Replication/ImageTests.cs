@@ -24,8 +24,8 @@ public sealed class ImageTests
         }
 
         var before = machine.Snapshot();
-        Assert.True(machine.Save(Call(_kv, "delete-all", Value.Of("k")), Context)!.Value.Length > Executor.ImageBytesMax);
-        Assert.True(machine.Save(Call(_kv, "delete-all", Value.Of("k1")), Context)!.Value.Length < Executor.ImageBytesMax);
+        Assert.True(machine.Save(Call(_kv, "delete-all", Value.Of("k")), Context)!.Value.Length > MachineImages.BytesMax);
+        Assert.True(machine.Save(Call(_kv, "delete-all", Value.Of("k1")), Context)!.Value.Length < MachineImages.BytesMax);
         Assert.Equal(before, machine.Snapshot());
         Assert.Equal(0, machine.Faults);
     }
@@ -34,7 +34,7 @@ public sealed class ImageTests
     public void Save_OfWhatCannotBeTakenBack_IsNoImage()
     {
         var type = new RecordLogMachineType();
-        Assert.True(Make(type, Levels.Newest).Save(Call(type, "truncate", Value.Of(1)), Context)!.Value.Length > Executor.ImageBytesMax);
+        Assert.True(Make(type, Levels.Newest).Save(Call(type, "truncate", Value.Of(1)), Context)!.Value.Length > MachineImages.BytesMax);
     }
 
     [Fact]
