@@ -52,7 +52,7 @@ internal sealed class WaitingCalls(GroupClient groups, GatewayOptions options, T
     {
         if (!TryTakePlace())
         {
-            return CallReplies.TooManyWait(options.PatientCallsMax).ToInvocationReply();
+            return CallReplies.TooManyWait(options.ChangeWaitsMax).ToInvocationReply();
         }
 
         try
@@ -68,7 +68,7 @@ internal sealed class WaitingCalls(GroupClient groups, GatewayOptions options, T
     /// <summary>Takes the place of a call that waits, unless too many wait already.</summary>
     public bool TryTakePlace()
     {
-        if (Interlocked.Increment(ref _count) <= options.PatientCallsMax)
+        if (Interlocked.Increment(ref _count) <= options.ChangeWaitsMax)
         {
             return true;
         }

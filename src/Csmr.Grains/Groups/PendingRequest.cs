@@ -57,14 +57,14 @@ internal sealed class PendingRequest(in Command command, ResultRetention retenti
 
     /// <summary>Gives the command its expiry when it is first sent. Each later try has the same.</summary>
     /// <param name="nowMs">The group's time.</param>
-    /// <param name="isCrowded">Whether the group holds very many results.</param>
+    /// <param name="hasManyResults">Whether the group holds very many results.</param>
     /// <returns>The command.</returns>
-    public Command Stamp(long nowMs, bool isCrowded)
+    public Command Stamp(long nowMs, bool hasManyResults)
     {
         if (!_isStamped)
         {
             _isStamped = true;
-            _command = _command with { ExpiresAtMs = nowMs + (isCrowded ? retention.CrowdedMs : retention.Ms) };
+            _command = _command with { ExpiresAtMs = nowMs + (hasManyResults ? retention.CrowdedMs : retention.Ms) };
         }
 
         return _command;

@@ -55,7 +55,7 @@ internal sealed partial class RequestQueue
                 for (var i = 0; i < replies.Length; i++)
                 {
                     locations.Learn(replies[i]);
-                    if (replies[i].Kind == CommandReplyKind.Unheard)
+                    if (replies[i].Kind == CommandReplyKind.SendAgain)
                     {
                         AddAgain(requests[i]);
                     }

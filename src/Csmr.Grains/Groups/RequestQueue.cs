@@ -44,7 +44,7 @@ internal sealed partial class RequestQueue(
     private readonly Stack<SentBatch> _free = [];
     private long _waitingBytes;
     private long _sentAt;
-    private volatile bool _isCrowded;
+    private volatile bool _hasManyResults;
     private bool _isStarting;
 
     /// <summary>Takes a request.</summary>
@@ -261,7 +261,7 @@ internal sealed partial class RequestQueue(
                 if (!isRead)
                 {
                     time.Learn(reply.TimeMs);
-                    _isCrowded = reply.IsCrowded;
+                    _hasManyResults = reply.HasManyResults;
                 }
 
                 Take(requests, leader, CommandBatch.ReadReplies(reply.Replies, requests.Count));
@@ -305,7 +305,7 @@ internal sealed partial class RequestQueue(
                 (awaited ??= []).Add(request);
                 request.Tentative?.Replies.GiveUp();
             }
-            else if (replies[i].Kind == CommandReplyKind.Unheard)
+            else if (replies[i].Kind == CommandReplyKind.SendAgain)
             {
                 request.MarkReturned(isCertain: isRead);
             }
@@ -352,7 +352,7 @@ internal sealed partial class RequestQueue(
         {
             batch.Commands.Clear();
             var nowMs = time.NowMs;
-            batch.Requests.ForEach(request => batch.Commands.Add(request.Stamp(nowMs, _isCrowded)));
+            batch.Requests.ForEach(request => batch.Commands.Add(request.Stamp(nowMs, _hasManyResults)));
             CommandBatch.Write(batch.Commands, batch.Writer);
         }
 

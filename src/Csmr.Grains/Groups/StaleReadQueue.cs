@@ -61,7 +61,7 @@ internal sealed class StaleReadQueue(string node, IPaxosLogGrain replica, Gatewa
             var (replies, ageMs) = IsResting ? default : await AskAsync(batch);
             for (var i = 0; i < batch.Count; i++)
             {
-                if (replies?[i].Kind == CommandReplyKind.Unheard)
+                if (replies?[i].Kind == CommandReplyKind.SendAgain)
                 {
                     // Its answer had no room beside the others. The first read always has room, so this ends.
                     lock (_lock)

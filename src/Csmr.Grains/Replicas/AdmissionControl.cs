@@ -62,9 +62,9 @@ internal static class AdmissionControl
             // A long message may lack the replies behind its last answer.
             var replies = CommandBatch.ReadReplies(reply.Replies, ids.Length);
             var known = reply.Replies.Length > ReplicatedMachine.AnswerBytesMax
-                ? Array.FindLastIndex(replies, static one => one.Kind != CommandReplyKind.Unheard)
+                ? Array.FindLastIndex(replies, static one => one.Kind != CommandReplyKind.SendAgain)
                 : replies.Length;
-            return [.. ids.Take(known).Where((_, i) => replies[i].Kind == CommandReplyKind.Unheard)];
+            return [.. ids.Take(known).Where((_, i) => replies[i].Kind == CommandReplyKind.SendAgain)];
         }
         catch (TimeoutException)
         {

@@ -174,7 +174,7 @@ internal sealed class ExecutionQueue(
             (AppliedUpTo, KeptBytes, DueAtMs, _hasWaitingWriters) = (result.AppliedUpTo, result.KeptBytes, result.DueAtMs, result.HasWaitingWriters);
             foreach (var (token, replies) in result.Answers)
             {
-                pending.Complete(token, GroupReply.Answered(replies, result.TimeMs, result.IsCrowded));
+                pending.Complete(token, GroupReply.Answered(replies, result.TimeMs, result.HasManyResults));
             }
 
             outgoing(result.Outgoing);

@@ -117,7 +117,7 @@ internal sealed class ExecutionResult
 
     /// <summary>Whether the group holds very many results of calls.</summary>
     [Id(2)]
-    public bool IsCrowded { get; set; }
+    public bool HasManyResults { get; set; }
 
     /// <summary>The memory of the long answers that are kept for repetitions, in bytes.</summary>
     [Id(3)]

@@ -92,7 +92,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         _machine.ListOutgoing(result.Outgoing);
         result.AppliedUpTo = _machine.AppliedUpTo.Number;
         (result.TimeMs, result.DueAtMs) = (_machine.TimeMs, _machine.FindDueTime());
-        result.IsCrowded = _machine.IsCrowded;
+        result.HasManyResults = _machine.HasManyResults;
         result.KeptBytes = _machine.KeptBytes;
         result.HasWaitingWriters = _watches.HasWaitingWriters;
         return result;

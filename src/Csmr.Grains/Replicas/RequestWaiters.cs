@@ -95,7 +95,7 @@ internal sealed class RequestWaiters
         foreach (var id in waiter.Ids)
         {
             var reply = _writer.Length > ReplicatedMachine.AnswerBytesMax ? null : _machine.FindAwaited(id);
-            CommandBatch.WriteReply(reply ?? new CommandReply(CommandReplyKind.Unheard, Slot.None, null), _writer);
+            CommandBatch.WriteReply(reply ?? new CommandReply(CommandReplyKind.SendAgain, Slot.None, null), _writer);
         }
 
         answers.Add((waiter.Token, _writer.ToArray()));

@@ -141,7 +141,7 @@ public enum CommandReplyKind : byte
     /// For a status query: the group knows nothing of the request. For a command or a read: the message had no room for the answer.
     /// The request has to be sent again.
     /// </summary>
-    Unheard = 8,
+    SendAgain = 8,
 
     /// <summary>
     /// Another group has the key, or the key was moved since the caller learned its location: <see cref="CommandReply.Moved"/> has the location, and this try will never be executed.

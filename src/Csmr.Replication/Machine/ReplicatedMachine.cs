@@ -26,7 +26,7 @@ public sealed class ReplicatedMachine
 
     private readonly MachineFactory _factory;
     private readonly Executor _executor;
-    private static readonly CommandReply Unheard = new(CommandReplyKind.Unheard, Slot.None, null);
+    private static readonly CommandReply SendAgain = new(CommandReplyKind.SendAgain, Slot.None, null);
 
     private readonly SessionLimits _limits;
     private readonly GroupId _group;
@@ -59,7 +59,7 @@ public sealed class ReplicatedMachine
     public long TimeMs { get; private set; }
 
     /// <summary>Whether so many results are held (<see cref="SessionLimits.ResultsManyAt"/>) that those of further requests should expire sooner.</summary>
-    public bool IsCrowded => _sessions.IsCrowded;
+    public bool HasManyResults => _sessions.HasManyResults;
 
     /// <summary>The memory that long answers take which are kept for repetitions, in bytes.</summary>
     public long KeptBytes => _sessions.LongBytes;
@@ -155,7 +155,7 @@ public sealed class ReplicatedMachine
         {
             if (_writer.Length > AnswerBytesMax)
             {
-                CommandBatch.WriteReply(Unheard, _writer);
+                CommandBatch.WriteReply(SendAgain, _writer);
                 continue;
             }
 
@@ -306,7 +306,7 @@ public sealed class ReplicatedMachine
             var reply = _multicast.Submit(command);
             if (isAwaited)
             {
-                CommandBatch.WriteReply(_writer.Length > AnswerBytesMax ? Unheard : reply, _writer);
+                CommandBatch.WriteReply(_writer.Length > AnswerBytesMax ? SendAgain : reply, _writer);
             }
         }
     }

@@ -28,7 +28,7 @@ internal sealed class SessionTable(SessionLimits limits)
     public int Level { get; set; } = Levels.First;
 
     /// <summary>Whether very many results are kept, or very long ones.</summary>
-    public bool IsCrowded => _results >= limits.ResultsManyAt || LongBytes >= limits.LongBytesManyAt;
+    public bool HasManyResults => _results >= limits.ResultsManyAt || LongBytes >= limits.LongBytesManyAt;
 
     /// <summary>The memory that long answers take, in bytes.</summary>
     public long LongBytes { get; private set; }

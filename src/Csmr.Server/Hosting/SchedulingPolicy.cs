@@ -32,7 +32,8 @@ internal sealed partial class SchedulingPolicy
     /// <param name="role">The process's role. Replicas gain nothing.</param>
     public static void Watch(ServerRole role)
     {
-        if (role == ServerRole.Gateway && OperatingSystem.IsLinux() && IsCrowded(ThreadAffinity.GetProcessors(0).Length) && GetPolicy(0) == UsualPolicy)
+        if (role == ServerRole.Gateway && OperatingSystem.IsLinux()
+            && HasFewProcessors(ThreadAffinity.GetProcessors(0).Length) && GetPolicy(0) == UsualPolicy)
         {
             new Thread(new SchedulingPolicy().Run) { IsBackground = true, Name = "csmr-wake-ups" }.Start();
         }
@@ -43,7 +44,7 @@ internal sealed partial class SchedulingPolicy
     /// </summary>
     /// <param name="processors">The number of processors that the process may run on.</param>
     /// <returns>Whether they do.</returns>
-    internal static bool IsCrowded(int processors) => processors is > 0 and <= ThreadPoolSize.ProcessorsMax;
+    internal static bool HasFewProcessors(int processors) => processors is > 0 and <= ThreadPoolSize.ProcessorsMax;
 
     /// <summary>Checks the load.</summary>
     /// <param name="finished">The number of work items that have ended so far.</param>

@@ -334,7 +334,7 @@ internal sealed partial class SiloNode : IAsyncDisposable
             options.ArgumentsBytesMax = Math.Max(options.ArgumentsBytesMax, Settings.Rest.BodyBytesMax);
 
             // Waiting calls leave half of the places to other calls.
-            options.PatientCallsMax = Settings.Rest.RequestsAtOnceMax / 2;
+            options.ChangeWaitsMax = Settings.Rest.RequestsAtOnceMax / 2;
         });
         if (Settings.HasOrleansDashboard)
         {

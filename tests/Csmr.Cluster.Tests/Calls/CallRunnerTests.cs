@@ -33,7 +33,7 @@ public sealed class CallRunnerTests : IDisposable
     private readonly CallRunner _runner;
     private readonly List<Command> _commands = [];
     private Queue<CommandReplyKind> _kinds = new();
-    private bool _isCrowded;
+    private bool _hasManyResults;
     private bool _isReadOrdered;
     private bool _isSilent;
 
@@ -96,9 +96,9 @@ public sealed class CallRunnerTests : IDisposable
 
     /// <summary>Another gateway may have waited for a leader since before, for as long as any caller may ask for.</summary>
     [Fact]
-    public async Task Result_OfACallWithAKey_OutlivesTheLongestTry_AlsoWhereAGroupIsCrowded()
+    public async Task Result_OfACallWithAKey_OutlivesTheLongestTry_AlsoWhereAGroupHasManyResults()
     {
-        _isCrowded = true;
+        _hasManyResults = true;
         await InvokeAsync("put", Put, "first");
         await InvokeAsync("put", Put, "second", timeoutMs: 1_000);
         Assert.InRange(_commands[1].ExpiresAtMs - TimeMs, new GatewayOptions().CallTimeoutMsMax + 1, new GatewayOptions().RetentionMs / 2);
@@ -160,7 +160,7 @@ public sealed class CallRunnerTests : IDisposable
     [Fact]
     public async Task AtomicCall_IsRefusedAfterATryOfUnknownOutcome_IsUnknown()
     {
-        _kinds = new([CommandReplyKind.Unheard, .. Enumerable.Repeat(CommandReplyKind.SessionsFull, 10_000)]);
+        _kinds = new([CommandReplyKind.SendAgain, .. Enumerable.Repeat(CommandReplyKind.SessionsFull, 10_000)]);
         var reply = await InvokeAsync("record-atomic", """{"key": "a", "value": 1}""", key: "key", timeoutMs: 1_000);
         Assert.Equal(Certainty.Unknown, reply.Certainty);
     }
@@ -242,7 +242,7 @@ public sealed class CallRunnerTests : IDisposable
         var writer = new WireWriter();
         var isAnswered = kind is CommandReplyKind.Executed or CommandReplyKind.Replayed;
         CommandBatch.WriteReply(new CommandReply(kind, new Slot(1), isAnswered ? Outcome.Done(Value.Of(true), Value.Of(1)) : null), writer);
-        return Task.FromResult(GroupReply.Answered(writer.ToArray(), TimeMs, _isCrowded));
+        return Task.FromResult(GroupReply.Answered(writer.ToArray(), TimeMs, _hasManyResults));
     }
 
     // The interfaces have some twenty methods, of which a gateway needs three.

@@ -23,7 +23,7 @@ public sealed class GatewayTimeTests : IDisposable
         expose: [api]
         changes: [store]
         """,
-        new GatewayOptions { PatientCallsMax = 1 });
+        new GatewayOptions { ChangeWaitsMax = 1 });
 
     private ClockedGateway.WatchedClock Clock => _gateway.Clock;
 
@@ -67,10 +67,10 @@ public sealed class GatewayTimeTests : IDisposable
     [Fact]
     public async Task Write_WhoseAnswerIsLost_IsSentAgainAfterTheTimeOfATry_AndExecutedOnce()
     {
-        _gateway["store"].IsUnheard = true;
+        _gateway["store"].IsSendAgain = true;
         var adding = _gateway.CallAsync("add", """{"key": "a", "amount": 5}""");
         await Clock.UntilTimerAsync(TryMs);
-        _gateway["store"].IsUnheard = false;
+        _gateway["store"].IsSendAgain = false;
         Clock.Advance(TryMs);
         var added = await adding;
         Assert.Equal((5, 2), (Read(added).GetProperty("result").GetInt32(), _gateway["store"].Batches));
@@ -81,7 +81,7 @@ public sealed class GatewayTimeTests : IDisposable
     [InlineData("get", A, CallStatus.Unavailable, Certainty.NotDone)]
     public async Task Call_WithoutAnAnswer_EndsAtItsDeadline(string operation, string arguments, CallStatus status, Certainty certainty)
     {
-        _gateway["store"].IsUnheard = true;
+        _gateway["store"].IsSendAgain = true;
         var call = _gateway.CallAsync(operation, arguments, timeoutMs: 1_000);
         await Clock.UntilTimerAsync(TryMs);
         Clock.Advance(1_000);
@@ -101,7 +101,7 @@ public sealed class GatewayTimeTests : IDisposable
     public async Task Follower_OfAGatewayThatIsCutOff_HearsItBeforeItsWaitIsOver()
     {
         var following = await FollowAsync(waitSeconds: 50);
-        _gateway["store"].IsUnheard = true;
+        _gateway["store"].IsSendAgain = true;
         var begun = Clock.GetTimestamp();
         _ = _gateway.CallAsync("put", """{"key": "a", "value": 7}""");
         await Until.TrueAsync(

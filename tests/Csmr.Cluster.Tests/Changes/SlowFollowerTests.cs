@@ -64,7 +64,8 @@ public sealed class SlowFollowerTests
     public async Task Stream_KeepsItsPlace_AndEndsWhenItsGatewayIsCutOff()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(
-            SamplePlan.OfText(Manifest), static silo => silo.Services.Configure<GatewayOptions>(static options => options.PatientCallsMax = 1));
+            SamplePlan.OfText(Manifest),
+            static silo => silo.Services.Configure<GatewayOptions>(static options => options.ChangeWaitsMax = 1));
         await using var host = await RestHost.OverAsync(cluster);
         await using var stream = await EventStream.OpenAsync(host.Http, "?after=&lastEventId=");
         await stream.ExpectAsync("reset start", "synced");

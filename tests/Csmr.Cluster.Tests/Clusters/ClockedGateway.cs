@@ -79,7 +79,7 @@ internal sealed class ClockedGateway : IDisposable
         private int _watches;
 
         /// <summary>Whether its answers to commands and reads are lost.</summary>
-        public bool IsUnheard { get; set; }
+        public bool IsSendAgain { get; set; }
 
         public int Batches => Volatile.Read(ref _batches);
 
@@ -116,9 +116,9 @@ internal sealed class ClockedGateway : IDisposable
             lock (_lock)
             {
                 group.Advance(NowMs);
-                var (reply, isUnheard) = (GroupReply.Answered(execute(), NowMs), IsUnheard);
+                var (reply, isSendAgain) = (GroupReply.Answered(execute(), NowMs), IsSendAgain);
                 _batches++;
-                return isUnheard ? new TaskCompletionSource<GroupReply>().Task : Task.FromResult(reply);
+                return isSendAgain ? new TaskCompletionSource<GroupReply>().Task : Task.FromResult(reply);
             }
         }
     }

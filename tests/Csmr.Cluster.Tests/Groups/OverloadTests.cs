@@ -92,7 +92,7 @@ public sealed class OverloadTests
             writer.ToArray(),
             ids => AnsweredAsync(CommandBatch.ReadIds(ids), id => id.Session == known
                 ? new CommandReply(CommandReplyKind.Replayed, Slot.None, Outcome.Done(Value.Of(new string('v', ReplicatedMachine.AnswerBytesMax + 1))))
-                : new CommandReply(CommandReplyKind.Unheard, Slot.None, null)),
+                : new CommandReply(CommandReplyKind.SendAgain, Slot.None, null)),
             batch => AnsweredAsync(CommandBatch.Read(batch).Select(static command => command.Id), static _ => new CommandReply(CommandReplyKind.Executed, new Slot(1), Outcome.Done(Value.Of(1)))),
             Patience);
         Assert.Equal(
@@ -120,7 +120,8 @@ public sealed class OverloadTests
         Command Of(SessionId id, long sequence, long acknowledgedBelow = 0, bool isComposite = false) =>
             new(new RequestId(id, sequence), 1000, acknowledgedBelow, id == session, new byte[] { 1 }, isComposite);
 
-        Task<GroupReply> AskAsync(byte[] ids) => AnsweredAsync(CommandBatch.ReadIds(ids), id => new CommandReply(id.Session == known ? CommandReplyKind.Replayed : CommandReplyKind.Unheard, Slot.None, Outcome.Done(Value.Of(1))));
+        Task<GroupReply> AskAsync(byte[] ids) => AnsweredAsync(CommandBatch.ReadIds(ids), id => new CommandReply(
+            id.Session == known ? CommandReplyKind.Replayed : CommandReplyKind.SendAgain, Slot.None, Outcome.Done(Value.Of(1))));
 
         Task<GroupReply> ProposeAsync(byte[] batch) => AnsweredAsync(CommandBatch.Read(batch).Select(static command => command.Id), static id => new CommandReply(CommandReplyKind.Executed, new Slot(id.Sequence), Outcome.Done(Value.Of(1))));
     }

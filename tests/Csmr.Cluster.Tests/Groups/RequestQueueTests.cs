@@ -95,9 +95,9 @@ public sealed class RequestQueueTests
     {
         var leader = new SilentLeader();
         var queue = QueueTo(leader, new BatchScheduler(), isRead: false);
-        foreach (var isCrowded in new[] { false, true, true, false, false })
+        foreach (var hasManyResults in new[] { false, true, true, false, false })
         {
-            leader.IsCrowded = isCrowded;
+            leader.HasManyResults = hasManyResults;
             await queue.AddAsync(NewRequest(new ResultRetention(Ms: 3_000_000, CrowdedMs: 2_000)));
         }
 
@@ -109,7 +109,7 @@ public sealed class RequestQueueTests
     [Fact]
     public async Task Answer_HadNoRoom_IsAskedForAgain()
     {
-        var leader = new SilentLeader { IsUnheardFirst = true };
+        var leader = new SilentLeader { AsksAgainFirst = true };
         var request = NewRequest(new ResultRetention(1000, 1000));
         var result = await QueueTo(leader, new BatchScheduler(), isRead: false).AddAsync(request).WaitAsync(Limit, TestContext.Current.CancellationToken);
         Assert.Equal((GroupResultKind.Answered, true), (result.Kind, request.MayHaveRun));
@@ -180,10 +180,10 @@ public sealed class RequestQueueTests
 
         public int Reads => Volatile.Read(ref _reads);
 
-        public bool IsCrowded { get; set; }
+        public bool HasManyResults { get; set; }
 
         /// <summary>Whether the first command's answer has no room.</summary>
-        public bool IsUnheardFirst { get; init; }
+        public bool AsksAgainFirst { get; init; }
 
         public List<long> ExpiriesMs { get; } = [];
 
@@ -201,11 +201,11 @@ public sealed class RequestQueueTests
             foreach (var command in CommandBatch.Read(batch))
             {
                 ExpiriesMs.Add(command.ExpiresAtMs);
-                var kind = IsUnheardFirst && ExpiriesMs.Count == 1 ? CommandReplyKind.Unheard : CommandReplyKind.Executed;
+                var kind = AsksAgainFirst && ExpiriesMs.Count == 1 ? CommandReplyKind.SendAgain : CommandReplyKind.Executed;
                 CommandBatch.WriteReply(new CommandReply(kind, new Slot(1), Outcome.Done(Value.Of(1))), writer);
             }
 
-            return Task.FromResult(GroupReply.Answered(writer.ToArray(), TimeMs, IsCrowded));
+            return Task.FromResult(GroupReply.Answered(writer.ToArray(), TimeMs, HasManyResults));
         }
     }
 }

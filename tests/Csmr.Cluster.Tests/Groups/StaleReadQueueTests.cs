@@ -36,7 +36,7 @@ public sealed class StaleReadQueueTests
         Task<GroupResult?>[] others = [line.ReadAsync([2], 1_000), line.ReadAsync([3], 1_000)];
         replica.Answer(CommandReplyKind.Executed);
         await Until.TrueAsync(() => replica.Asked.Count == 2, "it is asked for those that have gathered");
-        replica.Answer(CommandReplyKind.Executed, CommandReplyKind.Unheard);
+        replica.Answer(CommandReplyKind.Executed, CommandReplyKind.SendAgain);
         await Until.TrueAsync(() => replica.Asked.Count == 3, "it is asked again for the one that had no room");
         replica.Answer(CommandReplyKind.Executed);
 

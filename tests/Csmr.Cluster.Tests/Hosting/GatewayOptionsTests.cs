@@ -21,6 +21,10 @@ public sealed class GatewayOptionsTests
         { "ExpiryMarginMs", "ExpiryMargin" },
     };
 
+    [Fact]
+    public void PatientCallsMax_OfEarlierReleases_SetsChangeWaitsMax() =>
+        Assert.Equal(7, new GatewayOptions { PatientCallsMax = 7 }.ChangeWaitsMax);
+
     [Theory]
     [MemberData(nameof(Names))]
     public void Milliseconds_AreTheSameTime(string milliseconds, string time)

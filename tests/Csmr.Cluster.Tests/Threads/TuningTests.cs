@@ -12,7 +12,8 @@ public sealed class TuningTests
     [InlineData(1, true)]
     [InlineData(2, true)]
     [InlineData(16, false)]
-    public void Gateway_IsCrowded_WhereItMayRunOnAtMostTwoProcessors(int processors, bool isCrowded) => Assert.Equal(isCrowded, SchedulingPolicy.IsCrowded(processors));
+    public void Gateway_HasFewProcessors_WhereItMayRunOnAtMostTwoProcessors(int processors, bool hasFew) =>
+        Assert.Equal(hasFew, SchedulingPolicy.HasFewProcessors(processors));
 
     [Theory]
     [InlineData(Toggle.On)]

@@ -40,7 +40,7 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
         var release = ReleasedFiles.Of(commit);
         var replay = Replay(release, seeds: 200);
 
-        // All that the released machines can do and refuse, and all that groups do with each other. (Unheard takes 2 MiB of answers.)
+        // All that the released machines can do and refuse, and all that groups do with each other. (SendAgain takes 2 MiB of answers.)
         Assert.Empty(replay.Reached.Missing(
         [
             .. replay.Plan.Operations.Select(static operation => $"call {operation.Name}"),
@@ -48,7 +48,8 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
                 .SelectMany(machine => machine.AsOf(machine.VersionAt(release.Level, MachineDefinition.FirstVersion)).Operations)
                 .SelectMany(static operation => operation.Refusals).Select(static refusal => refusal.Code).Except(TooLargeToReach)
                 .Select(static code => $"Refused {code}"),
-            .. Enum.GetNames<CommandReplyKind>().Except([nameof(CommandReplyKind.Unheard), nameof(CommandReplyKind.Tentative)]).Select(static kind => $"reply {kind}"),
+            .. Enum.GetNames<CommandReplyKind>().Except([nameof(CommandReplyKind.SendAgain), nameof(CommandReplyKind.Tentative)])
+                .Select(static kind => $"reply {kind}"),
             "cut", "restored", "moved", "members changed", "damaged", "Refused keys-moved", "Refused restore.not-staged", "Refused restore.bad-state", "Refused step.overflow", "Fault bad-invocation",
             .. release.Level > Levels.First ? OfLevel7 : [],
         ]));

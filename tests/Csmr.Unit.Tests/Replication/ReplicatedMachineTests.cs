@@ -182,7 +182,7 @@ public sealed class ReplicatedMachineTests
         var kinds = CommandBatch.ReadReplies(answer, 30).Select(static reply => reply.Kind).ToArray();
         Assert.InRange(answer.Length, ReplicatedMachine.AnswerBytesMax, ReplicatedMachine.AnswerBytesMax + (2 * Bytes));
         Assert.Equal(3, kinds.TakeWhile(static kind => kind == CommandReplyKind.Executed).Count());
-        Assert.All(kinds[3..], static kind => Assert.Equal(CommandReplyKind.Unheard, kind));
+        Assert.All(kinds[3..], static kind => Assert.Equal(CommandReplyKind.SendAgain, kind));
     }
 
     /// <summary>As <see cref="Read_LongAnswers_SomeAreToBeAskedForAgain"/>, of commands: they are executed, so a repetition is answered and does nothing.</summary>
@@ -199,7 +199,7 @@ public sealed class ReplicatedMachineTests
         CommandBatch.Write(commands, writer);
         var replies = new List<byte[]>();
         machine.Apply(new Slot(2), new Entry(1, [writer.ToArray()]), replies);
-        Assert.Equal(CommandReplyKind.Unheard, CommandBatch.ReadReplies(replies[0], commands.Length)[^1].Kind);
+        Assert.Equal(CommandReplyKind.SendAgain, CommandBatch.ReadReplies(replies[0], commands.Length)[^1].Kind);
 
         replies.Clear();
         machine.Apply(new Slot(3), new Entry(1, [Batch(commands[^1])]), replies);

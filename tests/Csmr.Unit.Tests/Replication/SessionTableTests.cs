@@ -73,10 +73,10 @@ public sealed class SessionTableTests
         table.Keep(Of(session: 1, sequence: 1, expiresAtMs: 1000), new Slot(1), answer);
         table.Keep(Of(session: 1, sequence: 1, expiresAtMs: 1000), new Slot(1), answer);
         table.Keep(Of(session: 1, sequence: 2, expiresAtMs: 1000), new Slot(2), answer);
-        Assert.Equal((2L * Bytes, false), (table.LongBytes, table.IsCrowded));
+        Assert.Equal((2L * Bytes, false), (table.LongBytes, table.HasManyResults));
         table.Keep(Of(session: 2, sequence: 1, expiresAtMs: 2000), new Slot(3), answer);
         table.Keep(Of(session: 3, sequence: 1, expiresAtMs: 2000), new Slot(4), Outcome.Done(Value.Of(1)));
-        Assert.Equal((3L * Bytes, true), (table.LongBytes, table.IsCrowded));
+        Assert.Equal((3L * Bytes, true), (table.LongBytes, table.HasManyResults));
         table = Restored(table);
         Assert.Equal(3L * Bytes, table.LongBytes);
 
@@ -89,18 +89,18 @@ public sealed class SessionTableTests
     }
 
     [Fact]
-    public void Keep_VeryManyResults_IsCrowdedUntilTheyExpire()
+    public void Keep_VeryManyResults_ReportsThemUntilTheyExpire()
     {
         var table = new SessionTable(Limits with { ResultsManyAt = 3 });
         for (var session = 1; session <= 3; session++)
         {
-            Assert.False(table.IsCrowded);
+            Assert.False(table.HasManyResults);
             table.Keep(Of(session, sequence: 1, expiresAtMs: 1000 + session), new Slot(session), Outcome.Done(Value.Of(1)));
         }
 
-        Assert.True(table.IsCrowded);
+        Assert.True(table.HasManyResults);
         table.Expire(1001);
-        Assert.False(table.IsCrowded);
+        Assert.False(table.HasManyResults);
     }
 
     private static Command Random(Random random, long timeMs)

@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace Csmr.Grains.Hosting;
 
-/// <content>The times in milliseconds, under the names that programs and configuration files of the first release use.</content>
+/// <content>The names that programs and configuration files of earlier releases use.</content>
 public sealed partial class GatewayOptions
 {
     /// <summary><see cref="CallTimeout"/> in milliseconds.</summary>
@@ -91,5 +91,13 @@ public sealed partial class GatewayOptions
     {
         get => (long)ExpiryMargin.TotalMilliseconds;
         set => ExpiryMargin = TimeSpan.FromMilliseconds(value);
+    }
+
+    /// <summary>The same as <see cref="ChangeWaitsMax"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public int PatientCallsMax
+    {
+        get => ChangeWaitsMax;
+        set => ChangeWaitsMax = value;
     }
 }

@@ -70,7 +70,7 @@ public sealed partial class GatewayOptions
     public int WaitingMax { get; set; } = 16_384;
 
     /// <summary>The most calls that wait for a change. Further ones are refused as overload.</summary>
-    public int PatientCallsMax { get; set; } = 2048;
+    public int ChangeWaitsMax { get; set; } = 2048;
 
     /// <summary>The most bytes of calls that wait for one group.</summary>
     public long WaitingBytesMax { get; set; } = 64 << 20;
@@ -111,7 +111,7 @@ internal sealed class GatewayOptionsValidator : IValidateOptions<GatewayOptions>
         checks.Require(options.BatchCommandsMax >= 1, "BatchCommandsMax must be at least 1");
         checks.Require(options.FlightsMax is >= 1 and <= 64, "FlightsMax must be between 1 and 64");
         checks.Require(options.WaitingMax >= 1, "WaitingMax must be at least 1");
-        checks.Require(options.PatientCallsMax >= 0, "PatientCallsMax must not be negative");
+        checks.Require(options.ChangeWaitsMax >= 0, "ChangeWaitsMax must not be negative");
         checks.Require(options.WaitingBytesMax >= 1 << 20, "WaitingBytesMax must be at least 1 MiB");
         return checks.Result;
     }
