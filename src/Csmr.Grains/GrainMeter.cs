@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Csmr.Client;
 
@@ -47,7 +46,6 @@ public static class GrainMeter
         new(Meter, "csmr.group.leader_changes", "{change}", "Times that a replica of this process became the leader", "group");
 
     /// <summary>Callers may use an operation: its series begins at 0.</summary>
-    /// <param name="operation">The operation.</param>
     internal static void ExpectCalls(string operation) => Array.ForEach(Failures, failure => NotServed.Expect(operation, Outcomes[(int)failure]));
 
     internal static void NoteCall(string operation, CallStatus status, TimeSpan duration)
@@ -66,8 +64,6 @@ public static class GrainMeter
     }
 
     /// <summary>A batch is answered by the leader.</summary>
-    /// <param name="group">Its group.</param>
-    /// <param name="start">When it came: a time stamp of <see cref="Stopwatch"/>.</param>
-    internal static void NoteBatch(string group, long start) =>
-        BatchDuration.Record(Stopwatch.GetElapsedTime(start).TotalSeconds, new KeyValuePair<string, object?>("group", group));
+    internal static void NoteBatch(string group, TimeSpan duration) =>
+        BatchDuration.Record(duration.TotalSeconds, new KeyValuePair<string, object?>("group", group));
 }

@@ -12,12 +12,6 @@ using Orleans.Runtime;
 namespace Csmr.Grains.Administration;
 
 /// <summary>The state of the groups as this silo knows it; see <see cref="IClusterView"/>.</summary>
-/// <param name="plan">The plan.</param>
-/// <param name="self">This silo.</param>
-/// <param name="membership">The members of the cluster.</param>
-/// <param name="grains">Makes references.</param>
-/// <param name="options">The timing.</param>
-/// <param name="clock">The time.</param>
 internal sealed class ClusterView(
     Plan plan,
     ILocalSiloDetails self,
@@ -124,9 +118,10 @@ internal sealed class ClusterView(
 
         // A replica whose digest takes too long is still there.
         var whole = withDigest
-            ? (await LeaderFinder.AskAsync(grain, DigestTimeout, TimeProvider.System, withDigest: true, cancellationToken)).Status
+            ? (await LeaderFinder.AskAsync(grain, DigestTimeout, clock, withDigest: true, cancellationToken)).Status
             : null;
-        return whole ?? (await LeaderFinder.AskAsync(grain, 2 * options.Value.ProbeTimeout, TimeProvider.System, withDigest: false, cancellationToken)).Status;
+        return whole
+            ?? (await LeaderFinder.AskAsync(grain, 2 * options.Value.ProbeTimeout, clock, withDigest: false, cancellationToken)).Status;
     }
 }
 
@@ -137,11 +132,7 @@ internal sealed class ClusterView(
 /// <param name="view">Gets the result.</param>
 /// <param name="upgrade">Tells whether a new cluster is still being raised.</param>
 /// <param name="events">Gets the leaders and the silos.</param>
-/// <param name="membership">The members of the cluster.</param>
 /// <param name="local">The replicas of this silo, if it has some.</param>
-/// <param name="grains">Makes references.</param>
-/// <param name="options">The timing.</param>
-/// <param name="clock">The time.</param>
 internal sealed class ClusterWatch(
     GroupClient groups, ClusterView view, ClusterUpgrade upgrade, ClusterEvents events, IClusterMembershipService membership,
     IEnumerable<LocalReplicas> local, IGrainFactory grains, IOptions<GatewayOptions> options, TimeProvider clock) : BackgroundService

@@ -31,7 +31,7 @@ internal sealed class ReplicaWatch(LocalReplicas local, GroupClient groups, IGra
         {
             var chosen = _chosen[group.Id].Note(groups[group.Id].Leaders.Known?.ChosenUpTo);
             var (status, _) = await LeaderFinder.AskAsync(
-                grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(local.Silo, group.Id)), Patience, TimeProvider.System);
+                grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(local.Silo, group.Id)), Patience, clock);
             var reason = ExplainAbsence(status, chosen, group.Durability);
             ReplicaGauges.Note(local.Silo, group.Id.Name, status, chosen, isAbsent: reason is not null);
             return (group.Id, Reason: reason);

@@ -68,12 +68,12 @@ public static class CsmrSiloBuilderExtensions
         AddQuietLogs(silo);
         var services = silo.Services;
         services.TryAddSingleton(plan);
-        services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton(ProtocolVersion.OfThisProgram);
         services.TryAddSingleton<ISiloLevel, SiloLevelInMemory>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, NameCheck>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, Handshake>());
-        services.AddOptions<SiloConnectionOptions>().PostConfigure(static connections => connections.ConfigureGatewayInboundConnection(static clients => clients.Use(RefusedClients.WaitForAnswer)));
+        services.AddOptions<SiloConnectionOptions>().PostConfigure<TimeProvider>(static (connections, clock) =>
+            connections.ConfigureGatewayInboundConnection(clients => clients.Use(next => RefusedClients.WaitForAnswer(next, clock))));
         services.TryAddSingleton<ClientDrain>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, ClientDrain>(static provider => provider.GetRequiredService<ClientDrain>()));
         services.AddOptions<GatewayOptions>().Configure(options => configure?.Invoke(options)).ValidateOnStart();
@@ -125,6 +125,7 @@ public static class CsmrSiloBuilderExtensions
 
         services.AddKeyedSingleton<TimeProvider, SteadyClock>(TimeProviderNames.Membership);
         services.AddKeyedSingleton<TimeProvider, SteadyClock>(TimeProviderNames.SystemTimers);
+        services.TryAddSingleton(TimeProvider.System);
         services.AddSingleton<SiloMap>();
         services.AddSingleton<SiloConnections>();
         services.AddOptions<SiloConnectionOptions>().Configure<SiloConnections>(static (options, connections) =>

@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Csmr.Calls;
 using Csmr.Grains.Hosting.Compatibility;
 using Csmr.Grains.Silos;
 using Microsoft.Extensions.Logging;
@@ -12,16 +12,13 @@ namespace Csmr.Grains.Hosting;
 /// has crashed or cannot be reached, and this silo replaces it. If it still runs, <see cref="NameWatcher"/> stops it. A silo with an empty disk
 /// waits until the cluster has declared the other one dead, because it would replace a slow replica by one that cannot vote. A silo with data replaces one without.
 /// </summary>
-/// <param name="membership">The members of the cluster.</param>
-/// <param name="self">This silo.</param>
-/// <param name="grains">Creates references to grains.</param>
 /// <param name="options">Tell whether the disk is empty.</param>
-/// <param name="logger">The log.</param>
 internal sealed partial class NameCheck(
     IClusterMembershipService membership,
     ILocalSiloDetails self,
     IGrainFactory grains,
     IOptions<NameCheckOptions> options,
+    TimeProvider clock,
     ILogger<NameCheck> logger) : ILifecycleParticipant<ISiloLifecycle>
 {
     /// <summary>The time for one answer. A busy silo, for example just after a start, may need seconds.</summary>
@@ -36,14 +33,12 @@ internal sealed partial class NameCheck(
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Registers the check after the first read of the membership table, and before the other silos see this one.</summary>
-    /// <param name="lifecycle">The silo's life cycle.</param>
     public void Participate(ISiloLifecycle lifecycle) =>
         lifecycle.Subscribe(nameof(NameCheck), ServiceLifecycleStage.AfterRuntimeGrainServices - 1, StartAsync);
 
     private async Task StartAsync(CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(LeaveLimit);
+        var limit = Deadline.After(LeaveLimit, clock);
         for (var isFirst = true; await FindAsync(cancellationToken) is { } other; isFirst = false)
         {
             if (isFirst)
@@ -51,14 +46,14 @@ internal sealed partial class NameCheck(
                 LogWaits(self.Name, other.SiloAddress);
             }
 
-            if (limit.IsCancellationRequested)
+            if (limit.IsOver)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 throw new IncompatibleSiloException(
                     $"Silo {self.Name} runs already, at {other.SiloAddress.Endpoint}. Give this silo a name of its own, or stop the other one first.");
             }
 
-            await Task.Delay(Pause, cancellationToken);
+            await Task.Delay(Pause, clock, cancellationToken);
         }
     }
 
@@ -90,15 +85,15 @@ internal sealed partial class NameCheck(
     private async Task<bool> AnswersBeforeDeathAsync(SiloAddress silo, CancellationToken cancellationToken)
     {
         LogWaitsForDeath(self.Name, silo);
-        var started = Stopwatch.GetTimestamp();
-        while (membership.CurrentSnapshot.GetSiloStatus(silo) == SiloStatus.Active && Stopwatch.GetElapsedTime(started) < EmptyDiskLimit)
+        var limit = Deadline.After(EmptyDiskLimit, clock);
+        while (membership.CurrentSnapshot.GetSiloStatus(silo) == SiloStatus.Active && !limit.IsOver)
         {
             if (await AskAsync(silo, cancellationToken) is not null)
             {
                 return true;
             }
 
-            await Task.Delay(Pause, cancellationToken);
+            await Task.Delay(Pause, clock, cancellationToken);
             await membership.Refresh(cancellationToken: cancellationToken);
         }
 
@@ -109,7 +104,7 @@ internal sealed partial class NameCheck(
     {
         try
         {
-            return await grains.GetGrain<ISiloGrain>(ReplicaKey.OfSilo(silo)).HelloAsync().WaitAsync(AnswerLimit, cancellationToken);
+            return await grains.GetGrain<ISiloGrain>(ReplicaKey.OfSilo(silo)).HelloAsync().WaitAsync(AnswerLimit, clock, cancellationToken);
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)
         {

@@ -10,9 +10,7 @@ internal static class RefusedClients
     private static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(1);
 
     /// <summary>Wraps the handler of connections from clients.</summary>
-    /// <param name="next">The handler.</param>
-    /// <returns>The wrapped handler.</returns>
-    public static ConnectionDelegate WaitForAnswer(ConnectionDelegate next) => async context =>
+    public static ConnectionDelegate WaitForAnswer(ConnectionDelegate next, TimeProvider clock) => async context =>
     {
         try
         {
@@ -21,7 +19,7 @@ internal static class RefusedClients
         catch (InvalidOperationException)
         {
             // The client closes the connection when it has read the name.
-            await Task.Delay(AnswerMax, context.ConnectionClosed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(AnswerMax, clock, context.ConnectionClosed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
     };

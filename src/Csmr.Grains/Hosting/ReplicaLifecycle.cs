@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas;
@@ -9,11 +9,8 @@ using Orleans.Runtime;
 namespace Csmr.Grains.Hosting;
 
 /// <summary>Starts the replicas of this silo when it has joined the cluster, and hands over their leaderships before it stops.</summary>
-/// <param name="local">The replicas of this silo.</param>
-/// <param name="grains">Creates references to grains.</param>
-/// <param name="logger">The log.</param>
-internal sealed partial class ReplicaLifecycle(LocalReplicas local, IGrainFactory grains, ILogger<ReplicaLifecycle> logger)
-    : ILifecycleParticipant<ISiloLifecycle>
+internal sealed partial class ReplicaLifecycle(
+    LocalReplicas local, IGrainFactory grains, TimeProvider clock, ILogger<ReplicaLifecycle> logger) : ILifecycleParticipant<ISiloLifecycle>
 {
     private static readonly TimeSpan AttemptPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ActivationLimit = TimeSpan.FromMinutes(2);
@@ -36,7 +33,8 @@ internal sealed partial class ReplicaLifecycle(LocalReplicas local, IGrainFactor
         local.IsStopping = true;
         try
         {
-            await Task.WhenAll(local.Groups.Select(group => GetGrain(group).HandOverAsync(to: null))).WaitAsync(HandOverTimeout, cancellationToken);
+            await Task.WhenAll(local.Groups.Select(group => GetGrain(group).HandOverAsync(to: null)))
+                .WaitAsync(HandOverTimeout, clock, cancellationToken);
         }
         catch (Exception cause)
         {
@@ -46,7 +44,7 @@ internal sealed partial class ReplicaLifecycle(LocalReplicas local, IGrainFactor
 
     private async Task ActivateAsync(GroupPlan group, CancellationToken cancellationToken)
     {
-        var begun = Stopwatch.GetTimestamp();
+        var limit = Deadline.After(ActivationLimit, clock);
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -55,10 +53,10 @@ internal sealed partial class ReplicaLifecycle(LocalReplicas local, IGrainFactor
                 await GetGrain(group).StatusAsync(withDigest: false);
                 return;
             }
-            catch (Exception cause) when (cause is ReplicaUnavailableException or TimeoutException && Stopwatch.GetElapsedTime(begun) < ActivationLimit)
+            catch (Exception cause) when (cause is ReplicaUnavailableException or TimeoutException && !limit.IsOver)
             {
                 // The membership snapshot does not contain this silo yet, or the machine was paused.
-                await Task.Delay(AttemptPause, cancellationToken);
+                await Task.Delay(AttemptPause, clock, cancellationToken);
             }
         }
     }

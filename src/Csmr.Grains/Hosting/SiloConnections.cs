@@ -11,8 +11,7 @@ namespace Csmr.Grains.Hosting;
 /// (docs/inside/performance.md). So when a silo joins, the silo with the greater address closes its connection. Messages on it are lost, as with any broken
 /// connection. Thread-safe.
 /// </summary>
-/// <param name="self">This silo.</param>
-internal sealed class SiloConnections(ILocalSiloDetails self)
+internal sealed class SiloConnections(ILocalSiloDetails self, TimeProvider clock)
 {
     // Orleans may still put messages on a connection that was just closed.
     private static readonly TimeSpan ClosingPause = TimeSpan.FromMilliseconds(100);
@@ -102,7 +101,7 @@ internal sealed class SiloConnections(ILocalSiloDetails self)
         if (self.SiloAddress.CompareTo(other) > 0 && _opened.TryRemove(Normalize(other.Endpoint), out var own))
         {
             own.Abort(new ConnectionAbortedException("the other silo has opened one too"));
-            await Task.Delay(ClosingPause);
+            await Task.Delay(ClosingPause, clock);
         }
     }
 

@@ -16,12 +16,7 @@ namespace Csmr.Grains.Hosting;
 /// </summary>
 /// <param name="ports">The host's part: it has the history of the disk.</param>
 /// <param name="options">Tell whether the operator accepts an older copy.</param>
-/// <param name="self">This silo.</param>
-/// <param name="membership">The members of the cluster.</param>
 /// <param name="silos">Takes the silos that have answered.</param>
-/// <param name="grains">Creates references to grains.</param>
-/// <param name="lifetime">Stops the host.</param>
-/// <param name="logger">The log.</param>
 internal sealed partial class StaleDiskCheck(
     ReplicaPorts ports,
     IOptions<ReplicaOptions> options,
@@ -30,6 +25,7 @@ internal sealed partial class StaleDiskCheck(
     SiloMap silos,
     IGrainFactory grains,
     IHostApplicationLifetime lifetime,
+    TimeProvider clock,
     ILogger<StaleDiskCheck> logger) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(1);
@@ -58,7 +54,7 @@ internal sealed partial class StaleDiskCheck(
     private async Task StartAsync(IDiskHistory disk)
     {
         var first = membership.CurrentSnapshot.Members.Values.Where(IsOther).Select(member => AskAsync(disk, member.SiloAddress)).ToArray();
-        await Task.WhenAny(Task.WhenAll(first), Task.Delay(AnswerLimit));
+        await Task.WhenAny(Task.WhenAll(first), Task.Delay(AnswerLimit, clock));
         foreach (var answer in first)
         {
             if (!answer.IsCompleted)
@@ -95,7 +91,7 @@ internal sealed partial class StaleDiskCheck(
 
     private async Task RenewAsync(IDiskHistory disk)
     {
-        using var timer = new PeriodicTimer(RenewalPause);
+        using var timer = new PeriodicTimer(RenewalPause, clock);
         try
         {
             while (await timer.WaitForNextTickAsync(_stopping.Token))
@@ -143,7 +139,7 @@ internal sealed partial class StaleDiskCheck(
         {
             if (await HelloAsync(silo) is not { } hello)
             {
-                await Task.Delay(AttemptPause);
+                await Task.Delay(AttemptPause, clock);
                 continue;
             }
 
@@ -180,7 +176,7 @@ internal sealed partial class StaleDiskCheck(
     {
         try
         {
-            return await grains.GetGrain<ISiloGrain>(ReplicaKey.OfSilo(silo)).HelloAsync().WaitAsync(AnswerLimit);
+            return await grains.GetGrain<ISiloGrain>(ReplicaKey.OfSilo(silo)).HelloAsync().WaitAsync(AnswerLimit, clock);
         }
         catch (Exception)
         {

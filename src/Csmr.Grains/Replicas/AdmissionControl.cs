@@ -16,15 +16,15 @@ internal static class AdmissionControl
     private static readonly CommandReply Full = new(CommandReplyKind.SessionsFull, Slot.None, null);
 
     /// <summary>Proposes the admitted commands of a batch.</summary>
-    /// <param name="batch">A packed batch of commands.</param>
     /// <param name="findReplies">Finds the replies to earlier requests; see <see cref="IPaxosLogGrain.AwaitAsync"/>.</param>
-    /// <param name="propose">Proposes a batch.</param>
     /// <param name="patience">The time limit of <paramref name="findReplies"/>. After it, all commands are proposed, since each may be a repetition.</param>
-    /// <returns>The reply to the whole batch.</returns>
-    public static async Task<GroupReply> ProposeAsync(byte[] batch, Func<byte[], Task<GroupReply>> findReplies, Func<byte[], Task<GroupReply>> propose, TimeSpan patience)
+    public static async Task<GroupReply> ProposeAsync(
+        byte[] batch, Func<byte[], Task<GroupReply>> findReplies, Func<byte[], Task<GroupReply>> propose,
+        TimeSpan patience, TimeProvider clock)
     {
         var commands = CommandBatch.Read(batch);
-        var isNew = await FindNewAsync([.. commands.Where(static command => !IsAlwaysAdmitted(command)).Select(static command => command.Id)], findReplies, patience);
+        RequestId[] ids = [.. commands.Where(static command => !IsAlwaysAdmitted(command)).Select(static command => command.Id)];
+        var isNew = await FindNewAsync(ids, asked => findReplies(asked).WaitAsync(patience, clock));
         Command[] admitted = [.. commands.Where(command => !isNew.Contains(command.Id))];
         var writer = new WireWriter(batch.Length);
         CommandBatch.Write(admitted, writer);
@@ -44,7 +44,7 @@ internal static class AdmissionControl
         return reply with { Replies = writer.ToArray() };
     }
 
-    private static async Task<HashSet<RequestId>> FindNewAsync(RequestId[] ids, Func<byte[], Task<GroupReply>> findReplies, TimeSpan patience)
+    private static async Task<HashSet<RequestId>> FindNewAsync(RequestId[] ids, Func<byte[], Task<GroupReply>> findReplies)
     {
         if (ids.Length == 0)
         {
@@ -53,7 +53,7 @@ internal static class AdmissionControl
 
         try
         {
-            var reply = await findReplies(CommandBatch.PackIds(ids)).WaitAsync(patience);
+            var reply = await findReplies(CommandBatch.PackIds(ids));
             if (reply.Kind != GroupReplyKind.Answered)
             {
                 return [];

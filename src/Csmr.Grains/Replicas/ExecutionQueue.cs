@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Replication.Paxos;
 
@@ -7,17 +8,16 @@ namespace Csmr.Grains.Replicas;
 /// Sends chosen entries and ready reads to the replica grain, in order. One batch is in flight at a time, while the next one gathers. Used within the log
 /// grain's turns only.
 /// </summary>
-/// <param name="replica">The replica grain.</param>
-/// <param name="pending">The replies that are still to be sent.</param>
 /// <param name="outgoing">Takes the numbers of the messages in the outboxes, after each batch.</param>
 /// <param name="fail">Called if a batch fails: the replica stops.</param>
 internal sealed class ExecutionQueue(
-    IReplicaGrain replica, PendingReplies pending, Action<IReadOnlyList<(GroupId To, long Oldest, long Newest)>> outgoing, Action<Exception> fail)
+    IReplicaGrain replica, PendingReplies pending, Action<IReadOnlyList<(GroupId To, long Oldest, long Newest)>> outgoing,
+    Action<Exception> fail, TimeProvider clock)
 {
     private const int DeliveriesPerBatchMax = 256;
 
     // Leases expire without a write.
-    private const int RecheckEveryMs = 1_000;
+    private static readonly TimeSpan RecheckPause = TimeSpan.FromSeconds(1);
 
     private readonly Queue<Delivery> _deliveries = new();
     private readonly Queue<(PendingRead Read, long After)> _reads = new();
@@ -27,7 +27,7 @@ internal sealed class ExecutionQueue(
     private (Slot Slot, long After)? _restore;
     private long _added;
     private long _taken;
-    private long _recheckedAtMs;
+    private Deadline _nextRecheck;
     private bool _hasWaitingWriters;
     private bool _isRecheckDue;
     private bool _isSending;
@@ -36,7 +36,6 @@ internal sealed class ExecutionQueue(
     /// <summary>Reads the group's time, for reads of what may have ended.</summary>
     public Func<long> ReadTimeMs { get; init; } = static () => 0;
 
-    /// <summary>The last applied slot.</summary>
     public long AppliedUpTo { get; private set; }
 
     /// <summary>The memory of the long answers that are kept for repetitions, in bytes.</summary>
@@ -46,7 +45,6 @@ internal sealed class ExecutionQueue(
     public long DueAtMs { get; private set; } = long.MaxValue;
 
     /// <summary>Queues a snapshot that replaces the state, behind all entries in the queue.</summary>
-    /// <param name="slot">Its slot.</param>
     public void Restore(Slot slot)
     {
         if (_restore is not null)
@@ -77,7 +75,6 @@ internal sealed class ExecutionQueue(
     }
 
     /// <summary>Queues reads behind all entries in the queue.</summary>
-    /// <param name="tokens">Their tokens.</param>
     public void AddReads(List<long> tokens)
     {
         foreach (var token in tokens)
@@ -90,15 +87,10 @@ internal sealed class ExecutionQueue(
     }
 
     /// <summary>Queues a question about the state of requests.</summary>
-    /// <param name="wait">The question.</param>
     public void AddAwait(in PendingRead wait) => _awaits.Add(wait);
 
-    /// <summary>Queues a watch.</summary>
-    /// <param name="watch">The watch.</param>
     public void AddWatch(in PendingWatch watch) => _watches.Add(watch);
 
-    /// <summary>Cancels a watch.</summary>
-    /// <param name="token">Its token.</param>
     public void CancelWatch(long token)
     {
         if (_watches.RemoveAll(watch => watch.Token == token) == 0)
@@ -110,9 +102,9 @@ internal sealed class ExecutionQueue(
     /// <summary>Each second, has the first writer of each queue of watches notified (<see cref="FairWatchQueues"/>).</summary>
     public void Tick()
     {
-        if (_hasWaitingWriters && Environment.TickCount64 - _recheckedAtMs >= RecheckEveryMs)
+        if (_hasWaitingWriters && _nextRecheck.IsOver)
         {
-            (_recheckedAtMs, _isRecheckDue) = (Environment.TickCount64, true);
+            (_nextRecheck, _isRecheckDue) = (Deadline.After(RecheckPause, clock), true);
             SendNext();
         }
     }

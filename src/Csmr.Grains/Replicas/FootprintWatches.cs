@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
 
@@ -8,10 +9,10 @@ namespace Csmr.Grains.Replicas;
 /// one calls again after a while. If several callers want to change the same state, such as a lock, a write notifies the one that has waited longest
 /// (<see cref="FairWatchQueues"/>). Watches are no replicated state, so nothing here may stop a replica. Used within the replica grain's turns only.
 /// </summary>
-internal sealed class FootprintWatches(ReplicatedMachine machine)
+internal sealed class FootprintWatches(ReplicatedMachine machine, TimeProvider clock)
 {
-    /// <summary>The lifetime of a watch, in milliseconds. A caller that still waits then sends a new one.</summary>
-    public const int LifetimeMs = 10_000;
+    /// <summary>A caller that still waits after this time sends a new watch.</summary>
+    public static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(10);
 
     // These two have all watches that a write may notify: of each queue only the first one.
     private readonly Dictionary<string, List<StateWatch>> _byKey = new(StringComparer.Ordinal);
@@ -21,7 +22,7 @@ internal sealed class FootprintWatches(ReplicatedMachine machine)
     private readonly Queue<StateWatch> _oldestFirst = new();
     private readonly List<StateWatch> _notified = [];
     private ReplicatedMachine _machine = machine;
-    private long _lastAddedAtMs;
+    private Deadline _newestEnd;
 
     /// <summary>Whether a caller waits to change state.</summary>
     public bool HasWaitingWriters => !_queues.IsEmpty;
@@ -32,7 +33,7 @@ internal sealed class FootprintWatches(ReplicatedMachine machine)
     /// </summary>
     public void Add(in PendingWatch packed, List<(long Token, byte[] Replies)> notices)
     {
-        _lastAddedAtMs = Environment.TickCount64;
+        _newestEnd = Deadline.After(Lifetime, clock);
         RemoveExpired();
         _machine.Writes.Watch();
         if (Read(packed, out var slot) is not { } watch)
@@ -87,7 +88,7 @@ internal sealed class FootprintWatches(ReplicatedMachine machine)
             }
         }
 
-        if (Environment.TickCount64 - _lastAddedAtMs > LifetimeMs)
+        if (_newestEnd.IsOver)
         {
             // All watches have expired: the machine records no writes until the next one comes.
             Clear();
@@ -120,7 +121,8 @@ internal sealed class FootprintWatches(ReplicatedMachine machine)
         {
             var reader = new WireReader(packed.Call);
             slot = reader.VarInt();
-            return new StateWatch(packed.Token, _machine.GetFootprint(packed.Call.AsMemory(reader.Position)), _lastAddedAtMs, packed.WaitedMs);
+            var touched = _machine.GetFootprint(packed.Call.AsMemory(reader.Position));
+            return new StateWatch(packed.Token, touched, (long)clock.GetElapsedTime(0).TotalMilliseconds, packed.WaitedMs, _newestEnd);
         }
         catch (WireFormatException)
         {
@@ -167,7 +169,7 @@ internal sealed class FootprintWatches(ReplicatedMachine machine)
     // The log grain has sent their replies.
     private void RemoveExpired()
     {
-        while (_oldestFirst.TryPeek(out var oldest) && (oldest.IsDone || _lastAddedAtMs - oldest.SinceMs > LifetimeMs))
+        while (_oldestFirst.TryPeek(out var oldest) && (oldest.IsDone || oldest.End.IsOver))
         {
             _oldestFirst.Dequeue();
             Remove(oldest);

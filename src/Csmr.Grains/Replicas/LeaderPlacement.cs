@@ -7,12 +7,9 @@ namespace Csmr.Grains.Replicas;
 /// flushes, instead of all nodes (docs/inside/performance.md). A leader transfers its leadership if it finds, twice in a row, that another node leads most
 /// of these groups. It does not if an operator has pinned it. Used within the log grain's turns only.
 /// </summary>
-/// <param name="group">The group.</param>
-/// <param name="node">Its replica here.</param>
-/// <param name="leaders">The leaders of the groups of this silo.</param>
-/// <param name="peers">The other replicas.</param>
 /// <param name="handOver">Transfers the leadership to another replica.</param>
-internal sealed class LeaderPlacement(GroupId group, PaxosNode node, LeaderTable leaders, PeerLinks peers, Action<ReplicaId> handOver)
+internal sealed class LeaderPlacement(
+    GroupId group, PaxosNode node, LeaderTable leaders, PeerLinks peers, Action<ReplicaId> handOver, TimeProvider clock)
 {
     /// <summary>Ticks between two checks: one second by default.</summary>
     private const int CheckTicks = 40;
@@ -33,7 +30,6 @@ internal sealed class LeaderPlacement(GroupId group, PaxosNode node, LeaderTable
     private bool IsPinned => _leader is not null && string.Equals(_leader, _pinned, StringComparison.Ordinal);
 
     /// <summary>Pins the leadership to a node until that node loses it. A pinned leader attracts no other leaders.</summary>
-    /// <param name="leader">The node.</param>
     public void Pin(string leader)
     {
         _pinned = leader;
@@ -44,7 +40,6 @@ internal sealed class LeaderPlacement(GroupId group, PaxosNode node, LeaderTable
     public void End() => leaders.Remove(group);
 
     /// <summary>Notes the group's leader. If it is this replica, checks from time to time whether another node should lead.</summary>
-    /// <param name="status">The node's state.</param>
     public void Tick(in NodeStatus status)
     {
         NoteLeader(status);
@@ -64,7 +59,7 @@ internal sealed class LeaderPlacement(GroupId group, PaxosNode node, LeaderTable
         var (before, preferred) = (_preferred, _preferred = leaders.FindPreferredLeader(_nodes));
         if (preferred is not null && string.Equals(preferred, before, StringComparison.Ordinal)
             && node.Configuration.Members.FirstOrDefault(member => MayLead(member) && string.Equals(member.Node, preferred, StringComparison.Ordinal)) is { } member
-            && member.Id != node.Options.Self && peers.GetSilence(member.Id) <= SilenceMax && leaders.TryStartMove(Environment.TickCount64))
+            && member.Id != node.Options.Self && peers.GetSilence(member.Id) <= SilenceMax && leaders.TryStartMove(clock))
         {
             _ticksToCheck = TransferTicks;
             handOver(member.Id);

@@ -1,18 +1,19 @@
+using Csmr.Calls;
+
 namespace Csmr.Grains.Replicas;
 
 /// <summary>The leaders of the groups of this silo, as its replicas know them. <see cref="LeaderPlacement"/> brings them together. Thread-safe.</summary>
 internal sealed class LeaderTable
 {
     /// <summary>Milliseconds between two leaders that leave this silo. Each one interrupts the calls of its group for a moment.</summary>
-    private const int MovePauseMs = 250;
+    private static readonly TimeSpan MovePause = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<GroupId, Entry> _entries = [];
     private readonly Dictionary<Entry, int> _counts = [];
-    private long _movedAtMs = long.MinValue / 2;
+    private Deadline _nextMove;
 
     /// <summary>Sets the leader of a group.</summary>
-    /// <param name="group">The group.</param>
     /// <param name="nodes">The nodes that may lead the group, in order, as one text.</param>
     /// <param name="leader">The node that leads it.</param>
     public void Set(GroupId group, string nodes, string leader)
@@ -26,7 +27,6 @@ internal sealed class LeaderTable
     }
 
     /// <summary>Removes a group, because its leader is unknown or pinned.</summary>
-    /// <param name="group">The group.</param>
     public void Remove(GroupId group)
     {
         lock (_lock)
@@ -57,18 +57,17 @@ internal sealed class LeaderTable
     }
 
     /// <summary>Allows one leader at a time to leave this silo. On a busy machine, many elections at the same time disturb each other.</summary>
-    /// <param name="nowMs">The time, in milliseconds from any moment on.</param>
     /// <returns>Whether a leader may leave now.</returns>
-    public bool TryStartMove(long nowMs)
+    public bool TryStartMove(TimeProvider clock)
     {
         lock (_lock)
         {
-            if (nowMs - _movedAtMs < MovePauseMs)
+            if (!_nextMove.IsOver)
             {
                 return false;
             }
 
-            _movedAtMs = nowMs;
+            _nextMove = Deadline.After(MovePause, clock);
             return true;
         }
     }

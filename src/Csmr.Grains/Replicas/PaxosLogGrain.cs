@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas.Membership;
@@ -117,8 +118,8 @@ internal sealed class PaxosLogGrain(
     public async Task<string?> JoinAsync(int id, bool isWitness, byte[] ticket)
     {
         // A silo that has just started reads its journal first, or asks the others whether the group exists.
-        var begun = clock.GetTimestamp();
-        await clock.PollWhileAsync(() => Running is null && !_formation.IsAbsent && _stopped is null, RemovalLimit);
+        var end = Deadline.After(RemovalLimit, clock);
+        await clock.PollWhileAsync(() => Running is null && !_formation.IsAbsent && _stopped is null, end.Left);
         if (Running?.Node.Options is { } own && own.Self.Ordinal == id)
         {
             var kind = own.IsWitness ? "a witness" : "a replica that executes";
@@ -126,7 +127,7 @@ internal sealed class PaxosLogGrain(
                 : $"node {local.Silo} has replica {own.Self} of an addition that failed: add {kind} again";
         }
 
-        await clock.PollWhileAsync(() => Running is { IsInGroup: true }, RemovalLimit - clock.GetElapsedTime(begun));
+        await clock.PollWhileAsync(() => Running is { IsInGroup: true }, end.Left);
         if (Running is { IsInGroup: true } known)
         {
             return $"node {local.Silo} still has replica {known.Node.Options.Self} of the group ({known.RoleName}), "

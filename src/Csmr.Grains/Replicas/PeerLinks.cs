@@ -116,7 +116,7 @@ internal sealed class PeerLinks
     /// <param name="limit">The time limit for an answer.</param>
     /// <returns>Whether the connection was refused. False if the peer has answered, or the time is over.</returns>
     public async Task<bool> IsGoneAsync(ReplicaId id, TimeSpan limit) =>
-        FindPeer(id) is { } peer && (await LeaderFinder.AskAsync(peer.Grain, limit, TimeProvider.System)).IsRefused;
+        FindPeer(id) is { } peer && (await LeaderFinder.AskAsync(peer.Grain, limit, _clock)).IsRefused;
 
     private Peer? FindPeer(ReplicaId id)
     {

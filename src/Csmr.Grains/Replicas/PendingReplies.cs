@@ -5,13 +5,12 @@ using Csmr.Replication.Paxos;
 namespace Csmr.Grains.Replicas;
 
 /// <summary>The replies that this replica still has to send, by the tokens of their batches. Used within the log grain's turns only.</summary>
-internal sealed class PendingReplies
+internal sealed class PendingReplies(string group, TimeProvider clock)
 {
     private readonly Dictionary<long, PendingReply> _pending = [];
     private long _lastToken;
 
-    /// <summary>The group's name, for the metrics.</summary>
-    public string Group { get; init; } = "";
+    public string Group => group;
 
     /// <summary>The size of all batches without a reply.</summary>
     public long Bytes { get; private set; }
@@ -25,7 +24,7 @@ internal sealed class PendingReplies
     public Task<GroupReply> AddAsync(byte[] batch, out long token, Activity? span = null, bool isMeasured = true)
     {
         token = ++_lastToken;
-        var pending = new PendingReply(batch, span, isMeasured);
+        var pending = new PendingReply(batch, span, isMeasured ? clock.GetTimestamp() : null);
         _pending.Add(token, pending);
         Bytes += batch.Length;
         return pending.Task;
@@ -50,9 +49,9 @@ internal sealed class PendingReplies
         if (_pending.Remove(token, out var pending))
         {
             Bytes -= pending.Batch.Length;
-            if (reply.Kind == GroupReplyKind.Answered && pending.IsMeasured)
+            if (reply.Kind == GroupReplyKind.Answered && pending.StartedAt is { } startedAt)
             {
-                GrainMeter.NoteBatch(Group, pending.StartedAt);
+                GrainMeter.NoteBatch(group, clock.GetElapsedTime(startedAt));
             }
 
             pending.Span?.SetTag("csmr.answer", reply.Kind.ToString()).Stop();
@@ -79,14 +78,14 @@ internal sealed class PendingReplies
         }
     }
 
-    private sealed class PendingReply(byte[] batch, Activity? span, bool isMeasured) : TaskCompletionSource<GroupReply>(TaskCreationOptions.RunContinuationsAsynchronously)
+    private sealed class PendingReply(byte[] batch, Activity? span, long? startedAt)
+        : TaskCompletionSource<GroupReply>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public byte[] Batch { get; } = batch;
 
         public Activity? Span { get; } = span;
 
-        public bool IsMeasured => isMeasured;
-
-        public long StartedAt { get; } = Stopwatch.GetTimestamp();
+        /// <summary>A timestamp; null if the duration is not measured.</summary>
+        public long? StartedAt => startedAt;
     }
 }

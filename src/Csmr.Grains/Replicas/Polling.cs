@@ -1,3 +1,5 @@
+using Csmr.Calls;
+
 namespace Csmr.Grains.Replicas;
 
 internal static class Polling
@@ -6,7 +8,8 @@ internal static class Polling
 
     public static async Task PollWhileAsync(this TimeProvider clock, Func<bool> condition, TimeSpan limit)
     {
-        for (var begun = clock.GetTimestamp(); clock.GetElapsedTime(begun) < limit && condition();)
+        var end = Deadline.After(limit, clock);
+        while (!end.IsOver && condition())
         {
             await Task.Delay(Pause, clock);
         }

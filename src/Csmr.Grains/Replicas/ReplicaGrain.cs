@@ -12,7 +12,8 @@ namespace Csmr.Grains.Replicas;
 
 /// <summary>Owns the state of one replica, and executes the chosen entries in slot order. It is a grain of its own, so that long executions do not delay the log grain.</summary>
 [GrainType(ReplicaKey.ReplicaGrainType), Pinned, GrainDirectory(PinnedDirectory.Name), KeepAlive, Immovable]
-internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage language, ILogger<ReplicaGrain> logger) : SiloOnlyGrain, IReplicaGrain
+internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage language, TimeProvider clock, ILogger<ReplicaGrain> logger)
+    : SiloOnlyGrain, IReplicaGrain
 {
     private const int ChannelBytesMax = 256 << 10;
     private const int PendingListedMax = 100;
@@ -147,7 +148,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
     private void Begin()
     {
         _machine = NewMachine();
-        (_waiters, _watches) = (new RequestWaiters(_machine), new FootprintWatches(_machine));
+        (_waiters, _watches) = (new RequestWaiters(_machine, clock), new FootprintWatches(_machine, clock));
     }
 
     private ReplicatedMachine NewMachine()

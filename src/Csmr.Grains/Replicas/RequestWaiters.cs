@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Grains.Replicas;
@@ -6,27 +7,21 @@ namespace Csmr.Grains.Replicas;
 /// The gateways that wait for the replies to requests, which in turn wait for an atomic call. Waiters are no replicated state: a gateway without an answer asks
 /// again, here or at another replica. Used within the replica grain's turns only.
 /// </summary>
-internal sealed class RequestWaiters
+internal sealed class RequestWaiters(ReplicatedMachine machine, TimeProvider clock)
 {
     // No gateway waits for longer.
-    private const long LifetimeMs = 10_000;
+    private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<RequestId, List<Waiter>> _byId = [];
     private readonly Queue<Waiter> _oldestFirst = new();
     private readonly WireWriter _writer = new(256);
-    private ReplicatedMachine _machine;
-
-    /// <summary>Creates it.</summary>
-    /// <param name="machine">The replica's state.</param>
-    public RequestWaiters(ReplicatedMachine machine) => _machine = machine;
+    private ReplicatedMachine _machine = machine;
 
     /// <summary>Adds a question. Answers it at once if one of its requests has a reply.</summary>
-    /// <param name="wait">The question.</param>
-    /// <param name="answers">Takes the answers.</param>
     public void Add(in PendingRead wait, List<(long Token, byte[] Replies)> answers)
     {
         AnswerExpired(answers);
-        var waiter = new Waiter(wait.Token, ReadIds(wait.Batch), Environment.TickCount64);
+        var waiter = new Waiter(wait.Token, ReadIds(wait.Batch), Deadline.After(Lifetime, clock));
         if (waiter.Ids.Length == 0 || HasNews(waiter))
         {
             Answer(waiter, answers);
@@ -46,8 +41,6 @@ internal sealed class RequestWaiters
     }
 
     /// <summary>Takes the state of a snapshot. Answers all questions about requests that have a reply there, or are unknown.</summary>
-    /// <param name="restored">The replica's new state.</param>
-    /// <param name="answers">Takes the answers.</param>
     public void Restore(ReplicatedMachine restored, List<(long Token, byte[] Replies)> answers)
     {
         _machine = restored;
@@ -58,7 +51,6 @@ internal sealed class RequestWaiters
     }
 
     /// <summary>Answers the questions about requests that the last entry has released.</summary>
-    /// <param name="answers">Takes the answers.</param>
     public void Release(List<(long Token, byte[] Replies)> answers)
     {
         foreach (var (id, _) in _machine.Released)
@@ -95,7 +87,7 @@ internal sealed class RequestWaiters
         foreach (var id in waiter.Ids)
         {
             var reply = _writer.Length > ReplicatedMachine.AnswerBytesMax ? null : _machine.FindAwaited(id);
-            CommandBatch.WriteReply(reply ?? new CommandReply(CommandReplyKind.SendAgain, Slot.None, null), _writer);
+            CommandBatch.WriteReply(reply ?? CommandReply.Of(CommandReplyKind.SendAgain), _writer);
         }
 
         answers.Add((waiter.Token, _writer.ToArray()));
@@ -104,7 +96,7 @@ internal sealed class RequestWaiters
     // The gateway has given up. Without an answer, the question would stay in memory until this replica stops.
     private void AnswerExpired(List<(long Token, byte[] Replies)> answers)
     {
-        while (_oldestFirst.TryPeek(out var oldest) && (oldest.IsRemoved || Environment.TickCount64 - oldest.SinceMs > LifetimeMs))
+        while (_oldestFirst.TryPeek(out var oldest) && (oldest.IsRemoved || oldest.End.IsOver))
         {
             _oldestFirst.Dequeue();
             if (!oldest.IsRemoved)
@@ -126,7 +118,7 @@ internal sealed class RequestWaiters
         }
     }
 
-    private sealed record Waiter(long Token, RequestId[] Ids, long SinceMs)
+    private sealed record Waiter(long Token, RequestId[] Ids, Deadline End)
     {
         public bool IsRemoved { get; set; }
     }

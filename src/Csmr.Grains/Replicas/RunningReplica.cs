@@ -47,9 +47,9 @@ internal sealed class RunningReplica
     {
         (Node, _executor, _group, _formation, _local, _clock, _fail) = (node, executor, group, formation, local, clock, fail);
         node.Executed(IsWitness ? new Slot(long.MaxValue) : Slot.None);
-        _pending = new PendingReplies { Group = group.Id.Name };
+        _pending = new PendingReplies(group.Id.Name, clock);
         _outboxes = new OutboxSender(executor, groups, batch => _ = ProposeNowAsync(batch), clock);
-        _execution = new ExecutionQueue(executor, _pending, OnExecuted, fail) { ReadTimeMs = () => node.GetTimeMs(Now()) };
+        _execution = new ExecutionQueue(executor, _pending, OnExecuted, fail, clock) { ReadTimeMs = () => node.GetTimeMs(Now()) };
         _due = new DueSender(
             executor.PackDueAsync,
             (command, retention, limit) => groups.SendOnceAsync(group.Id, command, retention, limit),
@@ -63,7 +63,7 @@ internal sealed class RunningReplica
         // A heartbeat may be late by two ticks.
         var heartbeatLimit = TimeSpan.FromMilliseconds((local.Options.HeartbeatTicks + 2) * local.Options.TickMs);
         _leaderCheck = new LeaderCheck(_peers, heartbeatLimit, replica => Step(node => node.Suspect(replica)));
-        _placement = new LeaderPlacement(group.Id, node, local.Leaders, _peers, successor => _ = HandOverAsync(successor, PlacementLimit));
+        _placement = new LeaderPlacement(group.Id, node, local.Leaders, _peers, next => _ = HandOverAsync(next, PlacementLimit), clock);
         _members = new MemberChanges(node, group, grains, _pending, Step, Now);
         _levelRaiser = new LevelRaiser(node, group, levels, _pending, Step, Now);
     }
@@ -102,7 +102,7 @@ internal sealed class RunningReplica
     public Task<GroupReply> ProposeAsync(byte[] batch) =>
         _execution.KeptBytes >= _local.Options.KeptBytesMax && !ReplicatedMachine.IsChannelBatch(batch)
             ? AdmissionControl.ProposeAsync(
-                batch, AwaitAsync, ProposeNowAsync, TimeSpan.FromMilliseconds(_local.Options.RepetitionPatienceMs))
+                batch, AwaitAsync, ProposeNowAsync, TimeSpan.FromMilliseconds(_local.Options.RepetitionPatienceMs), _clock)
             : ProposeNowAsync(batch);
 
     public Task<GroupReply> ReadAsync(byte[] batch) => SubmitAsync(batch, static (node, token, _, _) => node.Read(token));
@@ -158,7 +158,7 @@ internal sealed class RunningReplica
         var notice = AskExecutorAsync(token => _execution.AddWatch(new PendingWatch(token, watch, waitedMs)), out var token);
         try
         {
-            return await notice.WaitAsync(TimeSpan.FromMilliseconds(FootprintWatches.LifetimeMs), _clock, gone);
+            return await notice.WaitAsync(FootprintWatches.Lifetime, _clock, gone);
         }
         catch (Exception exception) when (exception is TimeoutException or OperationCanceledException)
         {

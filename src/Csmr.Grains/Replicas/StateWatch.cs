@@ -1,12 +1,13 @@
+using Csmr.Calls;
 using Csmr.Replication.Changes;
 
 namespace Csmr.Grains.Replicas;
 
 /// <summary>The wish of a caller to be notified when the state that its call has touched is written (<see cref="FootprintWatches"/>).</summary>
 /// <param name="touched">The footprint of the call.</param>
-/// <param name="sinceMs">The time when the watch came (<see cref="Environment.TickCount64"/>).</param>
-/// <param name="waitedMs">The time that the caller had waited by then, if it wants to change the state; null if it only wants to read it.</param>
-internal sealed class StateWatch(long token, Footprint touched, long sinceMs, long? waitedMs)
+/// <param name="nowMs">The monotonic time when the watch came.</param>
+/// <param name="waitedMs">The time that the caller had waited by then, if it wants to change the state; else null.</param>
+internal sealed class StateWatch(long token, Footprint touched, long nowMs, long? waitedMs, Deadline end)
 {
     // The call counts as a read here: other reads do not concern it.
     private readonly Footprint _read = touched.IsEverything ? touched : Footprint.Of([.. touched.Items.ToArray().Select(static item => item with { IsWrite = false })]);
@@ -14,8 +15,7 @@ internal sealed class StateWatch(long token, Footprint touched, long sinceMs, lo
     /// <summary>The token of its reply.</summary>
     public long Token => token;
 
-    /// <summary>The time when it came, in milliseconds (<see cref="Environment.TickCount64"/>).</summary>
-    public long SinceMs => sinceMs;
+    public Deadline End => end;
 
     /// <summary>Whether its caller was notified or has gone.</summary>
     public bool IsDone { get; set; }
@@ -39,5 +39,5 @@ internal sealed class StateWatch(long token, Footprint touched, long sinceMs, lo
     /// <summary>Tells whether the caller has waited longer than that of another watch.</summary>
     public bool IsAheadOf(StateWatch other) => BegunAtMs < other.BegunAtMs;
 
-    private long BegunAtMs => sinceMs - (waitedMs ?? 0);
+    private long BegunAtMs => nowMs - (waitedMs ?? 0);
 }

@@ -7,8 +7,7 @@ namespace Csmr.Grains.Silos;
 
 /// <summary>The levels that the other silos have agreed to, for the leaders of this silo. A silo never goes back to a lower level, so this silo asks only those that are behind it.</summary>
 /// <param name="own">The level that this silo has agreed to.</param>
-/// <param name="grains">Creates references to grains.</param>
-internal sealed class AgreedLevels(ISiloLevel own, IGrainFactory grains)
+internal sealed class AgreedLevels(ISiloLevel own, IGrainFactory grains, TimeProvider clock)
 {
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(2);
 
@@ -16,15 +15,10 @@ internal sealed class AgreedLevels(ISiloLevel own, IGrainFactory grains)
     private readonly ConcurrentDictionary<string, Task> _asked = new(StringComparer.Ordinal);
 
     /// <summary>Tells whether a group is behind the level of this silo.</summary>
-    /// <param name="current">The group's configuration.</param>
-    /// <param name="machine">The group's state machine.</param>
-    /// <returns>Whether it is.</returns>
     public bool IsBehind(GroupConfiguration current, MachineDefinition machine) =>
         own.Current is var agreed && (agreed.Level > current.Level || (!machine.IsPartOfPlatform && agreed.GetMachineVersion(machine.Name) > current.MachineVersion));
 
     /// <summary>Computes the next configuration of a group, from the levels of its members' silos.</summary>
-    /// <param name="current">The group's configuration.</param>
-    /// <param name="group">The group.</param>
     /// <returns>The configuration; null if the group cannot be raised now.</returns>
     public async Task<GroupConfiguration?> ComputeNextAsync(GroupConfiguration current, GroupPlan group)
     {
@@ -41,7 +35,7 @@ internal sealed class AgreedLevels(ISiloLevel own, IGrainFactory grains)
     private async Task AskOnceAsync(string node)
     {
         await Task.Yield();
-        if (await HelloAsync(grains, node, AnswerLimit) is { } hello)
+        if (await HelloAsync(grains, node, AnswerLimit, clock) is { } hello)
         {
             _known[node] = hello.Agreed?.ToLevel() ?? SiloLevel.First;
         }
@@ -50,15 +44,13 @@ internal sealed class AgreedLevels(ISiloLevel own, IGrainFactory grains)
     }
 
     /// <summary>Asks a silo for its versions, groups and disk.</summary>
-    /// <param name="grains">Creates references to grains.</param>
     /// <param name="silo">Its name or address.</param>
-    /// <param name="limit">The time limit.</param>
     /// <returns>The answer; null if there is none.</returns>
-    public static async Task<SiloHello?> HelloAsync(IGrainFactory grains, string silo, TimeSpan limit)
+    public static async Task<SiloHello?> HelloAsync(IGrainFactory grains, string silo, TimeSpan limit, TimeProvider clock)
     {
         try
         {
-            return await grains.GetGrain<ISiloGrain>(ReplicaKey.OfSilo(silo)).HelloAsync().WaitAsync(limit);
+            return await grains.GetGrain<ISiloGrain>(ReplicaKey.OfSilo(silo)).HelloAsync().WaitAsync(limit, clock);
         }
         catch (Exception)
         {

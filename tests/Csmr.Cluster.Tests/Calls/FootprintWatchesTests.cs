@@ -4,6 +4,7 @@ using Csmr.Grains.Replicas;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Services;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Csmr.Cluster.Tests.Calls;
 
@@ -16,10 +17,11 @@ public sealed class FootprintWatchesTests
 
     private readonly List<(long Token, byte[] Replies)> _notices = [];
     private readonly ReplicatedMachine _machine = NewMachine("kv");
+    private readonly FakeTimeProvider _clock = new();
     private readonly FootprintWatches _watches;
     private long _requests;
 
-    public FootprintWatchesTests() => _watches = new FootprintWatches(_machine);
+    public FootprintWatchesTests() => _watches = new FootprintWatches(_machine, _clock);
 
     /// <summary>Each write notifies all callers that watch the state, also if the watch came after the write.</summary>
     [Theory]
@@ -93,7 +95,7 @@ public sealed class FootprintWatchesTests
     public void Update_ThatOnlyReads_NotifiesNoCaller()
     {
         var machine = NewMachine("queue");
-        var watches = new FootprintWatches(machine);
+        var watches = new FootprintWatches(machine, _clock);
         watches.Add(new PendingWatch(1, WatchRequest.Pack(0, Pack("take", [Value.Of("q"), Value.Null])), null), _notices);
         Apply(machine, watches, ("enqueue", [Value.Of("other"), Value.OfJson("1"u8.ToArray()), Value.Null, Value.Null]));
         Apply(machine, watches, ("stats", [Value.Of("q")]));
@@ -132,7 +134,7 @@ public sealed class FootprintWatchesTests
     public void Update_ThatTakesAll_NotifiesOnlyReaders()
     {
         var machine = NewMachine("lock");
-        var watches = new FootprintWatches(machine);
+        var watches = new FootprintWatches(machine, _clock);
         var acquire = Pack("acquire", [Value.Of("l"), Value.Of("zoe"), Value.Null]);
         watches.Add(new PendingWatch(1, WatchRequest.Pack(0, acquire), 0), _notices);
         watches.Add(new PendingWatch(2, WatchRequest.Pack(0, Pack("query", [Value.Of("l")])), null), _notices);
@@ -171,6 +173,29 @@ public sealed class FootprintWatchesTests
         Put("b");
         AssertNotified(3);
         Assert.False(_watches.HasWaitingWriters);
+    }
+
+    [Fact]
+    public void FirstOfAQueue_WhoseWatchHasExpired_IsFollowedByTheNext()
+    {
+        Await(1, "b", waitedMs: 1_000_000);
+        _clock.Advance(FootprintWatches.Lifetime);
+        Await(2, "b", waitedMs: 0);
+        Put("b");
+        AssertNotified(2);
+    }
+
+    [Fact]
+    public void Replica_AfterTheLastWatchHasExpired_RecordsNoWrites()
+    {
+        Watch(1, "a");
+        _clock.Advance(FootprintWatches.Lifetime - TimeSpan.FromMilliseconds(1));
+        Put("b");
+        Assert.True(_machine.Writes.IsWatched);
+        _clock.Advance(TimeSpan.FromMilliseconds(1));
+        Put("b");
+        Put("b");
+        Assert.Equal(0, _machine.Writes.LastEntry.Length);
     }
 
     /// <summary>A lease expires without a write.</summary>

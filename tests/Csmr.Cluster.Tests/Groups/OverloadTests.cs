@@ -94,7 +94,7 @@ public sealed class OverloadTests
                 ? new CommandReply(CommandReplyKind.Replayed, Slot.None, Outcome.Done(Value.Of(new string('v', ReplicatedMachine.AnswerBytesMax + 1))))
                 : new CommandReply(CommandReplyKind.SendAgain, Slot.None, null)),
             batch => AnsweredAsync(CommandBatch.Read(batch).Select(static command => command.Id), static _ => new CommandReply(CommandReplyKind.Executed, new Slot(1), Outcome.Done(Value.Of(1)))),
-            Patience);
+            Patience, TimeProvider.System);
         Assert.Equal(
             [CommandReplyKind.SessionsFull, CommandReplyKind.Executed, CommandReplyKind.Executed],
             CommandBatch.ReadReplies(reply.Replies, commands.Length).Select(static answer => answer.Kind));
@@ -110,7 +110,7 @@ public sealed class OverloadTests
         Command[] commands = [Of(key, 1), Of(silo, 7), Of(known, 1), Of(session, 20, acknowledgedBelow: 15), Of(session, 40, acknowledgedBelow: 15), Of(key, 2, isComposite: true)];
         var writer = new WireWriter();
         CommandBatch.Write(commands, writer);
-        var reply = await AdmissionControl.ProposeAsync(writer.ToArray(), AskAsync, ProposeAsync, Patience);
+        var reply = await AdmissionControl.ProposeAsync(writer.ToArray(), AskAsync, ProposeAsync, Patience, TimeProvider.System);
 
         var kinds = CommandBatch.ReadReplies(reply.Replies, commands.Length).Select(static answer => (answer.Kind, answer.Slot.Number));
         Assert.Equal(

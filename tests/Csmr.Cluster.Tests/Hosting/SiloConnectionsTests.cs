@@ -31,7 +31,7 @@ public sealed class SiloConnectionsTests
     public async Task OtherSiloHasOpenedOneToo_OwnIsClosed_OnlyIfTheAnswerComesWhileJoining(bool isInTime)
     {
         SiloAddress[] places = [.. Enumerable.Range(1, 2).Select(static port => SiloAddress.New(IPAddress.Loopback, port, 1)).Order()];
-        var connections = new SiloConnections(new Self(places[1]));
+        var connections = new SiloConnections(new Self(places[1]), TimeProvider.System);
         var end = new TaskCompletionSource();
         var connection = connections.Track(_ => end.Task)(new DefaultConnectionContext { RemoteEndPoint = places[0].Endpoint });
         Assert.True(connections.HasOpened(places[0]));

@@ -6,6 +6,7 @@ using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
 using Csmr.Replication.Ports;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Csmr.Cluster.Tests.Members;
 
@@ -58,7 +59,12 @@ public sealed class LeaderPlacementTests
     public void TryStartMove_AllowsOneLeaderAtATime()
     {
         var leaders = new LeaderTable();
-        Assert.Equal([true, false, false, true], new[] { 1_000L, 1_001, 1_249, 1_250 }.Select(leaders.TryStartMove));
+        var clock = new FakeTimeProvider();
+        foreach (var (laterMs, isAllowed) in new[] { (1_000, true), (1, false), (248, false), (1, true) })
+        {
+            clock.Advance(TimeSpan.FromMilliseconds(laterMs));
+            Assert.Equal(isAllowed, leaders.TryStartMove(clock));
+        }
     }
 
     /// <summary>Ticks and heartbeats of very many groups would take the processors that their elections need.</summary>

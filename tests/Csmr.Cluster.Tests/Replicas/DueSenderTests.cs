@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Csmr.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Csmr.Cluster.Tests.Replicas;
 
@@ -13,6 +14,7 @@ public sealed class DueSenderTests
     public async Task Update_ThatIsBlocked_HoldsUpNoOther_AndIsNotSentAgain()
     {
         var (sent, blocked) = (new ConcurrentQueue<byte>(), new TaskCompletionSource<GroupResult>());
+        var clock = new FakeTimeProvider();
         var sender = new DueSender(
             _ => Task.FromResult<byte[][]>(sent.IsEmpty ? [[1]] : [[1], [2]]),
             (command, _, _) =>
@@ -21,8 +23,10 @@ public sealed class DueSenderTests
                 return command.Invocation.Span[0] == 1 ? blocked.Task : Task.FromResult(new GroupResult(GroupResultKind.Answered) { Outcome = Outcome.Done(Value.Of(true)) });
             },
             () => sent.Count < 2 ? 1 : null,
-            TimeProvider.System);
+            clock);
         sender.Tick();
+        await Until.TrueAsync(() => !sent.IsEmpty, "the first update is sent");
+        clock.Advance(TimeSpan.FromSeconds(1));
         await Until.TrueAsync(() => sent.Count >= 2, "the second update is sent");
         Assert.Equal(new byte[] { 1, 2 }, sent.ToArray());
     }

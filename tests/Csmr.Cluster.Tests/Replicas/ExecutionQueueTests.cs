@@ -13,9 +13,9 @@ public sealed class ExecutionQueueTests
     public async Task Restore_WhileAnotherOneWaits_TakesItsPlaceWithAllThatIsQueued()
     {
         var executor = new HeldExecutor();
-        var pending = new PendingReplies();
+        var pending = new PendingReplies("g", TimeProvider.System);
         var waiting = pending.AddAsync([], out var token);
-        var queue = new ExecutionQueue(executor, pending, static _ => { }, static cause => throw cause);
+        var queue = new ExecutionQueue(executor, pending, static _ => { }, static cause => throw cause, TimeProvider.System);
         queue.Add([Of(1)]);
         queue.SendNext();
         queue.Add([Of(2)]);
@@ -34,9 +34,9 @@ public sealed class ExecutionQueueTests
     public void Read_WhileASnapshotWaits_ReadsWhatIsInIt()
     {
         var executor = new HeldExecutor();
-        var pending = new PendingReplies();
+        var pending = new PendingReplies("g", TimeProvider.System);
         _ = pending.AddAsync([], out var token);
-        var queue = new ExecutionQueue(executor, pending, static _ => { }, static cause => throw cause);
+        var queue = new ExecutionQueue(executor, pending, static _ => { }, static cause => throw cause, TimeProvider.System);
         queue.Add([Of(1)]);
         queue.SendNext();
         queue.Add([Of(2)]);

@@ -9,23 +9,21 @@ using Csmr.Replication.Ports;
 namespace Csmr.Grains.Administration.Checkpoints;
 
 /// <summary>Restores checkpoints. It first brings the states to their groups, part by part, unseen by clients. Then one composite operation puts all in place (R2).</summary>
-/// <param name="calls">Sends operations.</param>
-/// <param name="store">Has the checkpoint.</param>
-internal sealed class CheckpointRestorer(TransferClient calls, ICheckpointStore store)
+internal sealed class CheckpointRestorer(TransferClient calls, ICheckpointStore store, TimeProvider clock)
 {
     private const int RaiseTries = 20;
     private static readonly TimeSpan RaisePause = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Restores a checkpoint that was verified.</summary>
     /// <param name="job">Is told about the progress.</param>
-    /// <param name="checkpoint">The checkpoint.</param>
     /// <param name="plan">Says to which groups the states go.</param>
     /// <param name="key">Makes a repetition the same request; null for none.</param>
-    /// <returns>Completes when it is done.</returns>
     public async Task RestoreAsync(Job job, StoredCheckpoint checkpoint, RestorePlan plan, string? key)
     {
         var restore = MakeSession(key, checkpoint);
-        var targets = plan.Targets.ToDictionary(static group => group.Id, group => new Target(calls, group, restore.ToString(), VersionFor(group, checkpoint.Head!, plan)));
+        var targets = plan.Targets.ToDictionary(
+            static group => group.Id,
+            group => new Target(calls, clock, group, restore.ToString(), VersionFor(group, checkpoint.Head!, plan)));
         try
         {
             await Task.WhenAll(targets.Values.Select(static target => target.StageAsync()));
@@ -63,7 +61,6 @@ internal sealed class CheckpointRestorer(TransferClient calls, ICheckpointStore 
 
     /// <summary>Reads a checkpoint from its beginning to its end.</summary>
     /// <param name="job">Is told about the progress.</param>
-    /// <param name="checkpoint">The checkpoint.</param>
     public void Verify(Job job, StoredCheckpoint checkpoint)
     {
         job.Begin("verify", checkpoint.Totals.Sum(static total => total.Bytes));
@@ -122,7 +119,7 @@ internal sealed class CheckpointRestorer(TransferClient calls, ICheckpointStore 
     private static SessionId MakeSession(byte[] hash) => new(BitConverter.ToUInt64(hash, 0), BitConverter.ToUInt64(hash, 8));
 
     /// <summary>A group that gets another state. Parts are sent one after the other, while the next one is filled.</summary>
-    private sealed class Target(TransferClient calls, GroupPlan group, string id, int version)
+    private sealed class Target(TransferClient calls, TimeProvider clock, GroupPlan group, string id, int version)
     {
         private readonly SessionId _session = new GatewaySession().Id;
         private readonly WireWriter _part = new(StateCut.PartBytes + 1024);
@@ -156,7 +153,7 @@ internal sealed class CheckpointRestorer(TransferClient calls, ICheckpointStore 
                 }
 
                 // A new cluster is raised in its first moments.
-                await Task.Delay(RaisePause);
+                await Task.Delay(RaisePause, clock);
             }
         }
 

@@ -92,7 +92,7 @@ internal sealed class CheckpointService : ICheckpoints
             var (store, checkpoint) = Require(id);
             return _jobs.Start(new JobStatus { Kind = "verify", Checkpoint = id }, job =>
             {
-                new CheckpointRestorer(_calls, store).Verify(job, checkpoint);
+                new CheckpointRestorer(_calls, store, _clock).Verify(job, checkpoint);
                 return Task.CompletedTask;
             });
         }
@@ -115,7 +115,7 @@ internal sealed class CheckpointService : ICheckpoints
                 new JobStatus { Kind = "restore", Checkpoint = id, SavedAs = savedAs },
                 async job =>
                 {
-                    var restorer = new CheckpointRestorer(_calls, store);
+                    var restorer = new CheckpointRestorer(_calls, store, _clock);
                     restorer.Verify(job, checkpoint);
                     await (savedAs is null ? Task.CompletedTask : SaveAsync(job, store, savedAs, plan));
                     await restorer.RestoreAsync(job, checkpoint, plan, key);

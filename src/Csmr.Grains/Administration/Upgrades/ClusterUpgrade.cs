@@ -89,7 +89,7 @@ internal sealed class ClusterUpgrade(
         .Select(static member => member.Name)
         .Distinct(StringComparer.Ordinal)
         .Order(StringComparer.Ordinal)
-        .Select(async name => new AskedSilo(name, await AgreedLevels.HelloAsync(grains, name, AnswerLimit))));
+        .Select(async name => new AskedSilo(name, await AgreedLevels.HelloAsync(grains, name, AnswerLimit, clock))));
 
     /// <summary>The newest levels that any silo knows. All silos have to know them before the cluster is raised.</summary>
     /// <param name="silos">The silos.</param>

@@ -98,7 +98,7 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
                 var page = mayLag ? _feeds[group].Read(query) : null;
                 if (page is null)
                 {
-                    hasTurn = hasTurn || await turns.WaitAsync(deadline.Left, cancellationToken);
+                    hasTurn = hasTurn || await TakeTurnAsync(turns, deadline, cancellationToken);
                     var result = hasTurn ? await groups.AskAsync(group, query.Pack(), deadline, cancellationToken) : GroupResult.NotExecuted(NotExecutedReason.Unavailable);
                     if (result.Outcome is not { IsDone: true } answer)
                     {
@@ -120,5 +120,19 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
                 turns.Release();
             }
         }
+    }
+
+    private async Task<bool> TakeTurnAsync(SemaphoreSlim turns, Deadline deadline, CancellationToken cancellationToken)
+    {
+        using var over = new CancellationTokenSource(deadline.Left, clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(over.Token, cancellationToken);
+        var turn = turns.WaitAsync(either.Token);
+        await turn.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        if (turn.IsCanceled)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+
+        return turn.IsCompletedSuccessfully;
     }
 }

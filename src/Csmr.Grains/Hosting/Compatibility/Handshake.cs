@@ -13,17 +13,9 @@ namespace Csmr.Grains.Hosting.Compatibility;
 /// moment, the one that becomes active later finds the other. A silo that does not answer soon may have crashed. This silo starts without its answer, and
 /// goes on asking.
 /// </summary>
-/// <param name="plan">The running plan.</param>
 /// <param name="version">The levels at which this program can work.</param>
 /// <param name="level">The level that this silo has agreed to.</param>
-/// <param name="self">This silo.</param>
-/// <param name="membership">The members of the cluster.</param>
-/// <param name="silos">The addresses of the silos.</param>
 /// <param name="connections">Leaves one connection to each silo.</param>
-/// <param name="grains">Creates references to grains.</param>
-/// <param name="options">The time limit for answers.</param>
-/// <param name="lifetime">Stops the host.</param>
-/// <param name="logger">The log.</param>
 internal sealed partial class Handshake(
     Plan plan,
     ProtocolVersion version,
@@ -35,6 +27,7 @@ internal sealed partial class Handshake(
     IGrainFactory grains,
     IOptions<GatewayOptions> options,
     IHostApplicationLifetime lifetime,
+    TimeProvider clock,
     ILogger<Handshake> logger) : ILifecycleParticipant<ISiloLifecycle>
 {
     private static readonly TimeSpan AttemptPause = TimeSpan.FromMilliseconds(500);
@@ -48,7 +41,7 @@ internal sealed partial class Handshake(
     private async Task StartAsync(CancellationToken cancellationToken)
     {
         var asked = Others().Select(AskAsync).ToArray();
-        await Task.WhenAny(Task.WhenAll(asked), Task.Delay(options.Value.HandshakeTimeout, cancellationToken));
+        await Task.WhenAny(Task.WhenAll(asked), Task.Delay(options.Value.HandshakeTimeout, clock, cancellationToken));
         _isJoined = true;
         foreach (var answer in asked)
         {
@@ -104,7 +97,7 @@ internal sealed partial class Handshake(
             catch (Exception)
             {
                 // The silo cannot be reached now. This one asks again until the other one answers or leaves the cluster.
-                await Task.Delay(AttemptPause);
+                await Task.Delay(AttemptPause, clock);
             }
         }
 

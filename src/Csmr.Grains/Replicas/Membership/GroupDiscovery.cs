@@ -39,7 +39,7 @@ internal static class GroupDiscovery
         while (!local.IsStopping)
         {
             var answers = await Task.WhenAll(
-                replicas.Select(static async other => (await LeaderFinder.AskAsync(other, AnswerLimit, TimeProvider.System)).Status));
+                replicas.Select(async other => (await LeaderFinder.AskAsync(other, AnswerLimit, clock)).Status));
             if (answers.Where(static answer => answer is { Role: "leader" or "follower" or "candidate" or "pre-candidate" or "learner" }).MaxBy(static member => member!.Configuration) is { } member)
             {
                 awaits([]);
