@@ -68,7 +68,7 @@ internal sealed partial class Executor
     public bool PutBack(ReadOnlyMemory<byte> packed, ReadOnlyMemory<byte> image)
     {
         var invocation = Read(packed, out var originalGroup);
-        _lastRead = default;
+        _reader.Forget();
         if (invocation is null || FindMachine(invocation, originalGroup) is not { } machine)
         {
             return false;

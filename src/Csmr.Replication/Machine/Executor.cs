@@ -13,10 +13,8 @@ namespace Csmr.Replication.Machine;
 internal sealed partial class Executor(MachineFactory factory, GroupId self, long retentionMs)
 {
     private readonly StateTransfer _transfer = new(factory);
+    private readonly InvocationReader _reader = new(factory, self);
     private IStateMachine _machine = factory.Create();
-
-    // The last invocation that was read. The footprint of a command is computed just before its execution, so each would be read twice.
-    private (ReadOnlyMemory<byte> Packed, Invocation? Invocation, GroupId OriginalGroup) _lastRead;
     private bool _isStateReplaced;
 
     /// <summary>The number of invocations that met a defect of the state machine.</summary>
@@ -49,7 +47,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     public Outcome Execute(ReadOnlyMemory<byte> packed, in ApplyContext context, bool isRead)
     {
         var invocation = Read(packed, out var originalGroup);
-        _lastRead = default;
+        _reader.Forget();
         if (invocation is null || (isRead && invocation.Operation.Access != OperationAccess.Read))
         {
             return Outcome.Fault("bad-invocation", $"Machine '{factory.Definition.Name}' cannot execute this: the operation or its arguments are unknown to it.");
@@ -155,7 +153,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     /// <summary>V1: the group has reached another level, and its machine may have another version.</summary>
     public void Raise(int before)
     {
-        _lastRead = default;
+        _reader.Forget();
         if (factory.Version == before)
         {
             return;
@@ -193,7 +191,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     {
         try
         {
-            _lastRead = default;
+            _reader.Forget();
             _machine = factory.Create();
             _transfer.Restore(ref reader);
             Locations.Restore(ref reader, hasLocations);
@@ -244,36 +242,5 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     private static string? GetKey(Invocation invocation) =>
         invocation.Operation.KeyParameters is [var only] && invocation[only] is { IsNull: false } key ? key.ToString() : null;
 
-    private Invocation? Read(ReadOnlyMemory<byte> packed, out GroupId originalGroup)
-    {
-        if (!packed.IsEmpty && packed.Equals(_lastRead.Packed))
-        {
-            originalGroup = _lastRead.OriginalGroup;
-            return _lastRead.Invocation;
-        }
-
-        originalGroup = MovedKeyCall.TryRead(packed, out var call) ? call.OriginalGroup : self;
-        var invocation = Read(call.OriginalGroup == default ? packed : call.Invocation);
-        _lastRead = (packed, invocation, originalGroup);
-        return invocation;
-    }
-
-    private Invocation? Read(ReadOnlyMemory<byte> packed)
-    {
-        var reader = new WireReader(packed);
-        try
-        {
-            if (Invocation.Read(ref reader, factory.Definition, factory.Version) is { } invocation)
-            {
-                return invocation;
-            }
-
-            reader = new WireReader(packed);
-            return Invocation.Read(ref reader, TransferOperations.Definition, TransferOperations.Definition.VersionAt(factory.Level, 0));
-        }
-        catch (WireFormatException)
-        {
-            return null;
-        }
-    }
+    private Invocation? Read(ReadOnlyMemory<byte> packed, out GroupId originalGroup) => _reader.Read(packed, out originalGroup);
 }

@@ -1,0 +1,45 @@
+using Csmr.Replication.Keys;
+
+namespace Csmr.Replication.Machine;
+
+/// <summary>Reads packed invocations of a group's machine and of <see cref="TransferOperations"/>, at the group's version.</summary>
+internal sealed class InvocationReader(MachineFactory factory, GroupId self)
+{
+    // The footprint of a command is computed just before its execution, so each would be read twice.
+    private (ReadOnlyMemory<byte> Packed, Invocation? Invocation, GroupId OriginalGroup) _lastRead;
+
+    public void Forget() => _lastRead = default;
+
+    public Invocation? Read(ReadOnlyMemory<byte> packed, out GroupId originalGroup)
+    {
+        if (!packed.IsEmpty && packed.Equals(_lastRead.Packed))
+        {
+            originalGroup = _lastRead.OriginalGroup;
+            return _lastRead.Invocation;
+        }
+
+        originalGroup = MovedKeyCall.TryRead(packed, out var call) ? call.OriginalGroup : self;
+        var invocation = Read(call.OriginalGroup == default ? packed : call.Invocation);
+        _lastRead = (packed, invocation, originalGroup);
+        return invocation;
+    }
+
+    private Invocation? Read(ReadOnlyMemory<byte> packed)
+    {
+        var reader = new WireReader(packed);
+        try
+        {
+            if (Invocation.Read(ref reader, factory.Definition, factory.Version) is { } invocation)
+            {
+                return invocation;
+            }
+
+            reader = new WireReader(packed);
+            return Invocation.Read(ref reader, TransferOperations.Definition, TransferOperations.Definition.VersionAt(factory.Level, 0));
+        }
+        catch (WireFormatException)
+        {
+            return null;
+        }
+    }
+}
