@@ -20,6 +20,8 @@ public sealed partial class HouseRuleTests
     {
         ["Csmr.Replication.Paxos.PaxosNode"] = "the Paxos core: its steps share one state, and its invariants are about all of it",
         ["Csmr.Replication.Paxos.Leadership"] = "the Paxos core, as above",
+        ["Csmr.Services.KeyValue.KvOperations"] = "a static table of operations: its entries share no state",
+        ["Csmr.Services.Queues.QueueOperations"] = "a static table of operations, as above",
     };
 
     public static TheoryData<string> Rooms => [.. ProjectFiles.Projects("src")];
