@@ -94,7 +94,7 @@ public sealed class GatewayTimeTests : IDisposable
     {
         var following = await FollowAsync(waitSeconds: 20);
         Clock.Advance(20_000);
-        Assert.Empty(Read(await following).GetProperty("events").EnumerateArray());
+        Assert.Empty(Read(await following).GetProperty("result").EnumerateArray());
     }
 
     [Fact]
@@ -124,7 +124,7 @@ public sealed class GatewayTimeTests : IDisposable
     private async Task<Task<InvocationReply>> FollowAsync(int waitSeconds)
     {
         var page = Read(await _gateway.CallAsync("$changes", """{"store": "store"}"""));
-        var after = page.GetProperty("events").EnumerateArray().Last().GetProperty("id").GetString();
+        var after = page.GetProperty("result").EnumerateArray().Last().GetProperty("id").GetString();
         var following = _gateway.CallAsync("$changes", $$"""{"store": "store", "after": "{{after}}", "waitSeconds": {{waitSeconds}}}""");
         await Until.TrueAsync(() => _gateway["store"].Watches > 0, "the gateway has its copy of the changes");
 

@@ -88,7 +88,7 @@ internal sealed class ClockedGateway : IDisposable
         private long NowMs => clock.GetUtcNow().ToUnixTimeMilliseconds();
 
         public override Task<ReplicaStatus> StatusAsync(bool withDigest) =>
-            Task.FromResult(new ReplicaStatus { Role = "leader", IsServing = true, Level = Levels.Newest, TimeMs = NowMs });
+            Task.FromResult(new ReplicaStatus { Replica = 0, Role = "leader", IsServing = true, Level = Levels.Newest, TimeMs = NowMs });
 
         public override Task<GroupReply> ProposeAsync(byte[] batch) => AnswerAsync(() =>
         {
