@@ -19,7 +19,7 @@ internal sealed class AtomicMulticast : IOrderedActions
     private readonly MoveGuard _moves;
     private readonly StepExecutor _steps;
     private readonly UndecidedSteps _undecided;
-    private readonly StepRunner _runner;
+    private readonly OwnSteps _runner;
     private readonly TentativeSteps _tentative;
     private readonly VoteRounds _rounds;
 
@@ -31,7 +31,7 @@ internal sealed class AtomicMulticast : IOrderedActions
         _moves = new MoveGuard(executor, _order, _entry);
         _steps = new StepExecutor(self, executor, sessions, language, _moves, _entry);
         _undecided = new UndecidedSteps(executor, _steps, _entry);
-        _runner = new StepRunner(_steps, _undecided, Channels, _entry);
+        _runner = new OwnSteps(_steps, _undecided, Channels, _entry);
         _tentative = new TentativeSteps(executor, _steps, _undecided, _runner, _entry);
         _rounds = new VoteRounds(self, _clock, _order, Requests, Channels, _moves, _steps, _tentative, _entry);
     }

@@ -8,7 +8,7 @@ namespace Csmr.Replication.Multicast;
 /// the results with the proposal. If all groups propose the same clock, that clock is final, so the steps were executed in their place
 /// in the order. Else each group takes its steps back and executes them in their turn.
 /// </summary>
-internal sealed class TentativeSteps(Executor executor, StepExecutor steps, UndecidedSteps undecided, StepRunner runner, CurrentEntry entry)
+internal sealed class TentativeSteps(Executor executor, StepExecutor steps, UndecidedSteps undecided, OwnSteps runner, CurrentEntry entry)
 {
     /// <summary>Executes the steps of this group whose arguments are known, as far as they can be taken back.</summary>
     public void Execute(Composite composite)
@@ -59,7 +59,7 @@ internal sealed class TentativeSteps(Executor executor, StepExecutor steps, Unde
         if (!IsInPlace(round.GetProposal(composite.Self)!, final))
         {
             // A step that could not be taken back is not executed again.
-            TakeBack(composite).ForEach(step => runner.Settle(composite, step, StepRunner.UndoFailed));
+            TakeBack(composite).ForEach(step => runner.Settle(composite, step, OwnSteps.UndoFailed));
         }
         else if (!composite.Run.IsUndoable)
         {

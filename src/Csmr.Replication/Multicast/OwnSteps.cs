@@ -9,7 +9,7 @@ namespace Csmr.Replication.Multicast;
 /// to all others, and each computes the verdict from all votes. The operation counts as executed only after that, so commands and reads
 /// that conflict with it wait for the verdict.
 /// </remarks>
-internal sealed class StepRunner(StepExecutor steps, UndecidedSteps undecided, Channels channels, CurrentEntry entry)
+internal sealed class OwnSteps(StepExecutor steps, UndecidedSteps undecided, Channels channels, CurrentEntry entry)
 {
     public static readonly StepResult UndoFailed =
         StepResult.Of(Outcome.Fault("undo-failed", "The state machine could not take the step back."));
