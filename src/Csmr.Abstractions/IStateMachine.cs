@@ -99,7 +99,11 @@ public interface IStateMachineType
 /// The caller's session, or <see cref="SessionId.None"/> if the caller has none. A read (<see cref="OperationAccess.Read"/>) does not know its
 /// caller: an operation that depends on the caller must be an update.
 /// </param>
-public readonly record struct ApplyContext(Slot Slot, long TimeMs, SessionId Session);
+public readonly record struct ApplyContext(Slot Slot, long TimeMs, SessionId Session)
+{
+    /// <summary>For a step of an atomic operation: the time of its first step at this group (E3); else 0.</summary>
+    internal long StepsAtMs { get; init; }
+}
 
 /// <summary>A state that was written into memory.</summary>
 internal sealed class WrittenState(WireWriter state) : IStateView

@@ -22,6 +22,10 @@ internal sealed class OrderSnapshot(GroupId self, Executor executor, StepExecuto
         }
 
         order.Snapshot(writer);
+        foreach (var composite in ListTimed(order, level))
+        {
+            writer.VarInt(composite.StepsAtMs);
+        }
     }
 
     public void Read(ExecutionOrder order, ref WireReader reader, int level)
@@ -35,7 +39,14 @@ internal sealed class OrderSnapshot(GroupId self, Executor executor, StepExecuto
         order.Restore(ref reader, ReadOperation);
         SnapshotRules.Require(
             level < Levels.KeepsFootprints || count == order.All.Count, "there are more footprints than operations, or fewer");
+        foreach (var composite in ListTimed(order, level))
+        {
+            composite.StepsAtMs = reader.VarInt();
+        }
     }
+
+    private static IEnumerable<Composite> ListTimed(ExecutionOrder order, int level) =>
+        level >= Levels.KeysEndOnTime ? order.All.OfType<Composite>() : [];
 
     private OrderedOperation ReadOperation(ref WireReader reader)
     {

@@ -95,6 +95,9 @@ internal sealed class Composite : OrderedOperation
     /// <summary>The group's time when the operation arrived.</summary>
     public required long SinceMs { get; init; }
 
+    /// <summary>E3: the group's time at the first step that was executed here; 0 before it, and below its level.</summary>
+    public long StepsAtMs { get; set; }
+
     /// <summary>This group's position among the destinations.</summary>
     public required int Self { get; init; }
 

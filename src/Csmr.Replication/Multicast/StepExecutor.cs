@@ -34,7 +34,7 @@ internal sealed class StepExecutor(
     /// <summary>Gives an operation a new run that knows just the results that the operation has.</summary>
     public void Restart(Composite composite)
     {
-        composite.Run = language!.Start(composite.Call.Program);
+        (composite.Run, composite.StepsAtMs) = (language!.Start(composite.Call.Program), 0);
         foreach (var (step, result, _) in composite.Results.Values)
         {
             composite.Run.Settle(step, result);
@@ -53,7 +53,12 @@ internal sealed class StepExecutor(
 
         if (executor.ServesKeyOf(step.Invocation, out var originalGroup, out _))
         {
-            return Execute(composite.Command, step.Invocation, moves.Contains(composite));
+            if (composite.StepsAtMs == 0 && sessions.Level >= Levels.KeysEndOnTime)
+            {
+                composite.StepsAtMs = entry.TimeMs;
+            }
+
+            return Execute(composite.Command, step.Invocation, moves.Contains(composite), composite.StepsAtMs);
         }
 
         // P2: the key was unknown when the group agreed to take part only if it depends on an earlier step.
@@ -62,14 +67,14 @@ internal sealed class StepExecutor(
             TransferOperations.KeysMoved, $"The key hangs on an earlier step, and lives in another group than '{originalGroup}' now.");
     }
 
-    public Outcome Execute(in Command command, ReadOnlyMemory<byte> invocation, bool isMove = false)
+    public Outcome Execute(in Command command, ReadOnlyMemory<byte> invocation, bool isMove = false, long stepsAtMs = 0)
     {
         if (!isMove && MoveGuard.IsMoveStep(invocation))
         {
             return MoveOutsideOperation;
         }
 
-        var outcome = executor.Execute(invocation, entry.GetContext(command), isRead: false);
+        var outcome = executor.Execute(invocation, entry.GetContext(command) with { StepsAtMs = stepsAtMs }, isRead: false);
         if (executor.TakeStateReplaced())
         {
             sessions.OnStateReplaced(entry.Slot, command.Id);

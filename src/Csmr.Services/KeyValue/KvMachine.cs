@@ -22,7 +22,9 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
 
     public long ValueBytesMax => valueBytesMax;
 
-    public Outcome Apply(Invocation invocation, in ApplyContext context) => KvOperations.Table.Apply(this, invocation, context);
+    // E3. The store keeps no time of its own, so an earlier one does it no harm.
+    public Outcome Apply(Invocation invocation, in ApplyContext context) =>
+        KvOperations.Table.Apply(this, invocation, context.StepsAtMs > 0 ? context with { TimeMs = context.StepsAtMs } : context);
 
     public Footprint FootprintOf(Invocation invocation) => KvOperations.Table.FootprintOf(invocation);
 
