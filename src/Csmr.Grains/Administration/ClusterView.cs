@@ -30,27 +30,23 @@ internal sealed class ClusterView(
     private volatile bool _isReady;
     private volatile bool _takesCalls;
 
-    /// <inheritdoc/>
     public bool IsReady
     {
         get => _isReady;
         private set => _isReady = value;
     }
 
-    /// <inheritdoc/>
     public bool TakesCalls
     {
         get => _takesCalls;
         private set => _takesCalls = value;
     }
 
-    /// <inheritdoc/>
     public LocalReplicaStatus? LocalReplicas { get; internal set; }
 
     /// <summary>Whether the start is over: the silo was ready once, or has waited long enough.</summary>
     internal bool HasStarted { get; private set; }
 
-    /// <inheritdoc/>
     public async Task<ClusterStatus> GetStatusAsync(CancellationToken cancellationToken = default)
     {
         var groups = await Task.WhenAll(plan.Groups.Select(group => AskAsync(group, withDigest: false, cancellationToken)));
@@ -62,7 +58,6 @@ internal sealed class ClusterView(
         return new ClusterStatus(self.Name, IsReady, [.. silos], groups);
     }
 
-    /// <inheritdoc/>
     public async Task<GroupStatus?> GetGroupAsync(GroupId group, CancellationToken cancellationToken = default) =>
         plan.Group(group) is { } found ? await AskAsync(found, withDigest: true, cancellationToken) : null;
 
@@ -86,7 +81,6 @@ internal sealed class ClusterView(
         }
     }
 
-    /// <summary>Notes that this silo stops.</summary>
     internal void Stop() => IsReady = TakesCalls = false;
 
     private async Task<GroupStatus> AskAsync(GroupPlan group, bool withDigest, CancellationToken cancellationToken)
@@ -128,7 +122,6 @@ internal sealed class ClusterView(
 /// <summary>
 /// Checks the leaders in the background, so that a call finds a known leader, and readiness is the read of a field.
 /// </summary>
-/// <param name="groups">The ways to the groups.</param>
 /// <param name="view">Gets the result.</param>
 /// <param name="upgrade">Tells whether a new cluster is still being raised.</param>
 /// <param name="events">Gets the leaders and the silos.</param>
@@ -143,7 +136,6 @@ internal sealed class ClusterWatch(
     // A check asks replicas of all groups. With very many groups, checks would take the processors that elections need.
     private static readonly TimeSpan PeriodOfGroup = TimeSpan.FromMilliseconds(4);
 
-    /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         view.ExpectCalls();
@@ -173,7 +165,6 @@ internal sealed class ClusterWatch(
         }
     }
 
-    /// <inheritdoc/>
     public override Task StopAsync(CancellationToken cancellationToken)
     {
         view.Stop();

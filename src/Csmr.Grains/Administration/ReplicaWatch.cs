@@ -10,9 +10,7 @@ namespace Csmr.Grains.Administration;
 /// Checks whether the replicas of this silo take part in their groups. An operator, or Kubernetes, that restarts silos one after the other must not restart the next one while a
 /// replica of this one is catching up.
 /// </summary>
-/// <param name="local">The replicas.</param>
 /// <param name="groups">Knows their leaders.</param>
-/// <param name="grains">Makes references.</param>
 /// <param name="clock">Tells how old the answer of a leader is.</param>
 internal sealed class ReplicaWatch(LocalReplicas local, GroupClient groups, IGrainFactory grains, TimeProvider clock)
 {
@@ -23,8 +21,6 @@ internal sealed class ReplicaWatch(LocalReplicas local, GroupClient groups, IGra
     /// <summary>The result before the first check.</summary>
     public LocalReplicaStatus Unknown { get; } = new(local.Groups.ToDictionary(static group => group.Id, static _ => "starting"));
 
-    /// <summary>Checks the replicas.</summary>
-    /// <returns>The result.</returns>
     public async Task<LocalReplicaStatus> LookAsync()
     {
         var looks = await Task.WhenAll(local.Groups.Select(async group =>
@@ -64,7 +60,6 @@ internal sealed class ReplicaWatch(LocalReplicas local, GroupClient groups, IGra
 /// The chosen slots that the leaders of one group knew some time ago. A follower hears of a chosen slot with the leader's next message, and a large entry takes longer. Compared with
 /// the slots that the leader knows now, the follower would be behind whenever a client writes.
 /// </summary>
-/// <param name="clock">The time.</param>
 internal sealed class ChosenBefore(TimeProvider clock)
 {
     /// <summary>A replica that takes part knows by now the slots that its leader knew so long ago.</summary>

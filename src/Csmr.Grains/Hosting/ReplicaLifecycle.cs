@@ -16,7 +16,6 @@ internal sealed partial class ReplicaLifecycle(
     private static readonly TimeSpan ActivationLimit = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan HandOverTimeout = TimeSpan.FromSeconds(4);
 
-    /// <inheritdoc/>
     public void Participate(ISiloLifecycle lifecycle) =>
         lifecycle.Subscribe(nameof(ReplicaLifecycle), ServiceLifecycleStage.Active + 1, StartAsync, StopAsync);
 

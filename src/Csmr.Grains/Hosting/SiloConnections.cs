@@ -20,8 +20,6 @@ internal sealed class SiloConnections(ILocalSiloDetails self, TimeProvider clock
     private readonly ConcurrentDictionary<IPEndPoint, ConnectionContext> _opened = new();
 
     /// <summary>Wraps the handler of outbound connections, to record which ones are open.</summary>
-    /// <param name="next">The handler.</param>
-    /// <returns>The wrapped handler.</returns>
     public ConnectionDelegate Track(ConnectionDelegate next) => async context =>
     {
         if (context.RemoteEndPoint is not IPEndPoint endpoint)
@@ -44,13 +42,9 @@ internal sealed class SiloConnections(ILocalSiloDetails self, TimeProvider clock
     };
 
     /// <summary>Tells whether this silo has opened a connection to another one.</summary>
-    /// <param name="other">The other silo.</param>
-    /// <returns>Whether it has.</returns>
     public bool HasOpened(SiloAddress other) => _opened.ContainsKey(Normalize(other.Endpoint));
 
     /// <summary>Leaves one connection to another silo.</summary>
-    /// <param name="other">The other silo.</param>
-    /// <param name="address">Its address.</param>
     /// <param name="isJoining">Whether this silo is still joining. Afterwards both connections may carry calls, and none is closed.</param>
     /// <returns>Completes when one connection is left, or the other silo does not answer.</returns>
     public async Task KeepOneAsync(ISiloGrain other, SiloAddress address, Func<bool> isJoining)
@@ -68,7 +62,6 @@ internal sealed class SiloConnections(ILocalSiloDetails self, TimeProvider clock
     }
 
     /// <summary>Answers another silo, which asks whether this one has opened a connection to it.</summary>
-    /// <param name="asker">The other silo.</param>
     /// <param name="hasOpened">Whether the other silo has opened a connection to this one.</param>
     /// <returns>Whether this silo had a connection of its own. It may have closed that one, if there were two.</returns>
     public async Task<bool> AnswerAsync(SiloAddress asker, bool hasOpened)

@@ -37,7 +37,6 @@ internal sealed partial class StaleDiskCheck(
     private readonly ConcurrentDictionary<SiloAddress, bool> _asked = new();
     private readonly CancellationTokenSource _stopping = new();
 
-    /// <inheritdoc/>
     public void Participate(ISiloLifecycle lifecycle)
     {
         if (ports.Disk?.Invoke() is { } disk)
@@ -47,7 +46,6 @@ internal sealed partial class StaleDiskCheck(
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _stopping.Dispose();
 
     // If the active silos answer soon, an older copy makes the start fail. Later answers stop the silo.

@@ -12,7 +12,6 @@ namespace Csmr.Grains.Replicas;
 internal interface IReplicaGrain : IGrainWithStringKey
 {
     /// <summary>Applies chosen entries in order, then answers reads.</summary>
-    /// <param name="work">The entries and reads.</param>
     /// <returns>The answers to the batches that have a token.</returns>
     [Alias("Execute"), ResponseTimeout("01:00:00")]
     Task<ExecutionResult> ExecuteAsync(ExecutionWork work);
@@ -23,15 +22,11 @@ internal interface IReplicaGrain : IGrainWithStringKey
     Task ResetAsync();
 
     /// <summary>Packs messages from the outbox to another group.</summary>
-    /// <param name="to">The group.</param>
     /// <param name="after">The number of the last message that the group has acknowledged.</param>
-    /// <returns>The proposal for the other group's log.</returns>
     [Alias("PackOutgoing"), ResponseTimeout("00:05:00")]
     Task<byte[]> PackOutgoingAsync(string to, long after);
 
     /// <summary>Packs the first updates that are due without a call (<see cref="ITimedStateMachine"/>).</summary>
-    /// <param name="nowMs">The group's time.</param>
-    /// <returns>The packed invocations.</returns>
     [Alias("PackDue"), ResponseTimeout("00:05:00")]
     Task<byte[][]> PackDueAsync(long nowMs);
 
@@ -85,12 +80,9 @@ internal sealed class ExecutionWork
 }
 
 /// <summary>A batch of reads, or of ids of requests.</summary>
-/// <param name="Token">Its token.</param>
-/// <param name="Batch">The packed batch.</param>
 internal readonly record struct PendingRead(long Token, byte[] Batch);
 
 /// <summary>A watch.</summary>
-/// <param name="Token">Its token.</param>
 /// <param name="Call">The call and its slot; see <see cref="WatchRequest.Pack"/>.</param>
 /// <param name="WaitedMs">The time that the caller has waited, if it wants to change the state that the call has touched; null if it only wants to read it.</param>
 internal readonly record struct PendingWatch(long Token, byte[] Call, long? WaitedMs);
@@ -107,7 +99,6 @@ internal sealed class ExecutionResult
     [field: NonSerialized]
     public List<(GroupId To, long Oldest, long Newest)> Outgoing { get; } = [];
 
-    /// <summary>The last applied slot.</summary>
     [Id(0)]
     public long AppliedUpTo { get; set; }
 
@@ -140,7 +131,6 @@ internal sealed class CapturedState
     [field: NonSerialized]
     public MachineView? View { get; init; }
 
-    /// <summary>The reason of the failure.</summary>
     [Id(0)]
     public string? Failure { get; init; }
 }

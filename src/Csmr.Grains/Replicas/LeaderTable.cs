@@ -15,7 +15,6 @@ internal sealed class LeaderTable
 
     /// <summary>Sets the leader of a group.</summary>
     /// <param name="nodes">The nodes that may lead the group, in order, as one text.</param>
-    /// <param name="leader">The node that leads it.</param>
     public void Set(GroupId group, string nodes, string leader)
     {
         lock (_lock)
@@ -57,7 +56,6 @@ internal sealed class LeaderTable
     }
 
     /// <summary>Allows one leader at a time to leave this silo. On a busy machine, many elections at the same time disturb each other.</summary>
-    /// <returns>Whether a leader may leave now.</returns>
     public bool TryStartMove(TimeProvider clock)
     {
         lock (_lock)

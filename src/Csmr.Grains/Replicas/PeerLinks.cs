@@ -23,25 +23,16 @@ internal sealed class PeerLinks
     private Message? _lastMessage;
     private byte[] _lastPacked = [];
 
-    /// <summary>Creates them.</summary>
-    /// <param name="node">The node, which knows the members.</param>
-    /// <param name="group">The group.</param>
-    /// <param name="silo">This silo.</param>
-    /// <param name="silos">The addresses of the silos.</param>
-    /// <param name="grains">Creates references to grains.</param>
-    /// <param name="clock">The time.</param>
     public PeerLinks(PaxosNode node, GroupId group, string silo, SiloMap silos, IGrainFactory grains, TimeProvider clock)
     {
         (_node, _group, _silo, _silos, _grains, _clock) = (node, group, silo, silos, grains, clock);
     }
 
     /// <summary>Finds the node of a replica.</summary>
-    /// <param name="id">The replica.</param>
     /// <returns>The node's name; null if neither the configuration nor a message has named it.</returns>
     public string? FindNode(ReplicaId id) => id == _node.Options.Self ? _silo : _node.Configuration.Find(id)?.Node ?? _peers.GetValueOrDefault(id)?.Node;
 
     /// <summary>Sends a message, if the receiver's silo takes calls.</summary>
-    /// <param name="envelope">The message.</param>
     public void Send(in Envelope envelope)
     {
         if (FindPeer(envelope.To) is not { } peer || !_silos.MaySendTo(peer.Node))
@@ -72,8 +63,6 @@ internal sealed class PeerLinks
     /// <summary>
     /// Checks the sender of a message. After an addition that failed, two nodes may have a replica with the same id. Only the votes of the member count.
     /// </summary>
-    /// <param name="from">The sender's ordinal.</param>
-    /// <param name="node">The sender's node.</param>
     /// <returns>Whether the node may take the message.</returns>
     public bool Accept(int from, string node)
     {
@@ -94,7 +83,6 @@ internal sealed class PeerLinks
     }
 
     /// <summary>Calls all other replicas of the group, one-way.</summary>
-    /// <param name="call">Calls one of them.</param>
     public void Broadcast(Action<IPaxosLogGrain> call)
     {
         foreach (var member in _node.Configuration.Members)
@@ -107,13 +95,10 @@ internal sealed class PeerLinks
     }
 
     /// <summary>Gets the time since the last message of a peer.</summary>
-    /// <param name="id">The peer.</param>
     /// <returns>The time; zero for an unknown replica.</returns>
     public TimeSpan GetSilence(ReplicaId id) => FindPeer(id) is { } peer ? _clock.GetElapsedTime(peer.HeardAt) : TimeSpan.Zero;
 
     /// <summary>Tests whether a peer's process has ended.</summary>
-    /// <param name="id">The peer.</param>
-    /// <param name="limit">The time limit for an answer.</param>
     /// <returns>Whether the connection was refused. False if the peer has answered, or the time is over.</returns>
     public async Task<bool> IsGoneAsync(ReplicaId id, TimeSpan limit) =>
         FindPeer(id) is { } peer && (await LeaderFinder.AskAsync(peer.Grain, limit, _clock)).IsRefused;

@@ -16,11 +16,8 @@ internal sealed class PendingReplies(string group, TimeProvider clock)
     public long Bytes { get; private set; }
 
     /// <summary>Adds a batch.</summary>
-    /// <param name="batch">The packed batch.</param>
-    /// <param name="token">Its token.</param>
     /// <param name="span">Its span, which ends with the reply.</param>
     /// <param name="isMeasured">Whether the metrics include the time until the reply. They do not if the batch only waits for other calls.</param>
-    /// <returns>Completes with the reply.</returns>
     public Task<GroupReply> AddAsync(byte[] batch, out long token, Activity? span = null, bool isMeasured = true)
     {
         token = ++_lastToken;
@@ -31,19 +28,15 @@ internal sealed class PendingReplies(string group, TimeProvider clock)
     }
 
     /// <summary>Finds a batch.</summary>
-    /// <param name="token">Its token.</param>
     /// <returns>The batch; null if it has its reply.</returns>
     public byte[]? FindBatch(long token) => _pending.GetValueOrDefault(token)?.Batch;
 
     /// <summary>Finds the trace of the first traced batch.</summary>
-    /// <param name="tokens">The tokens of some batches.</param>
     /// <returns>Its trace; the default value if none is traced.</returns>
     public ActivityContext FindTrace(IEnumerable<long> tokens) =>
         tokens.Select(token => _pending.GetValueOrDefault(token)?.Span?.Context ?? default).FirstOrDefault(static trace => trace != default);
 
     /// <summary>Sends a reply, unless the batch has one.</summary>
-    /// <param name="token">The batch's token.</param>
-    /// <param name="reply">The reply.</param>
     public void Complete(long token, GroupReply reply)
     {
         if (_pending.Remove(token, out var pending))
@@ -60,7 +53,6 @@ internal sealed class PendingReplies(string group, TimeProvider clock)
     }
 
     /// <summary>Tells the sender that the node has given up a batch.</summary>
-    /// <param name="givenUp">The batch and the reason.</param>
     /// <param name="leader">The node that leads, if known.</param>
     public void Complete(in GivenUp givenUp, string? leader) => Complete(givenUp.Token, givenUp.Reason switch
     {

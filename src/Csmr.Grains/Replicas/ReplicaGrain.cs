@@ -26,7 +26,6 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
     private GroupPlan _group = null!;
     private MachineFaults _faults = null!;
 
-    /// <inheritdoc/>
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
         _group = local.ClaimExecution(this.GetPrimaryKeyString());
@@ -35,7 +34,6 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         return Task.CompletedTask;
     }
 
-    /// <inheritdoc/>
     public async Task<ExecutionResult> ExecuteAsync(ExecutionWork work)
     {
         var result = new ExecutionResult();
@@ -99,20 +97,16 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         return result;
     }
 
-    /// <inheritdoc/>
     public Task ResetAsync()
     {
         Begin();
         return Task.CompletedTask;
     }
 
-    /// <inheritdoc/>
     public Task<byte[]> PackOutgoingAsync(string to, long after) => Task.FromResult(_machine.PackOutgoing(new GroupId(to), after, ChannelBytesMax));
 
-    /// <inheritdoc/>
     public Task<byte[][]> PackDueAsync(long nowMs) => Task.FromResult(_machine.PackDue(nowMs, DueAtOnceMax));
 
-    /// <inheritdoc/>
     public Task<PendingStatus> PendingAsync(long nowMs)
     {
         var pending = _machine.Pending.ToArray();
@@ -131,7 +125,6 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         });
     }
 
-    /// <inheritdoc/>
     public Task<CapturedState> CaptureAsync()
     {
         try

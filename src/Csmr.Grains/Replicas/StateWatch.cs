@@ -4,7 +4,6 @@ using Csmr.Replication.Changes;
 namespace Csmr.Grains.Replicas;
 
 /// <summary>The wish of a caller to be notified when the state that its call has touched is written (<see cref="FootprintWatches"/>).</summary>
-/// <param name="touched">The footprint of the call.</param>
 /// <param name="nowMs">The monotonic time when the watch came.</param>
 /// <param name="waitedMs">The time that the caller had waited by then, if it wants to change the state; else null.</param>
 internal sealed class StateWatch(long token, Footprint touched, long nowMs, long? waitedMs, Deadline end)
@@ -12,7 +11,6 @@ internal sealed class StateWatch(long token, Footprint touched, long nowMs, long
     // The call counts as a read here: other reads do not concern it.
     private readonly Footprint _read = touched.IsEverything ? touched : Footprint.Of([.. touched.Items.ToArray().Select(static item => item with { IsWrite = false })]);
 
-    /// <summary>The token of its reply.</summary>
     public long Token => token;
 
     public Deadline End => end;

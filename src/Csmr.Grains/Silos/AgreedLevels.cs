@@ -6,7 +6,6 @@ using Csmr.Replication.Ports;
 namespace Csmr.Grains.Silos;
 
 /// <summary>The levels that the other silos have agreed to, for the leaders of this silo. A silo never goes back to a lower level, so this silo asks only those that are behind it.</summary>
-/// <param name="own">The level that this silo has agreed to.</param>
 internal sealed class AgreedLevels(ISiloLevel own, IGrainFactory grains, TimeProvider clock)
 {
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(2);

@@ -4,12 +4,10 @@ namespace Csmr.Replication.Changes;
 
 /// <summary>Asks a group for its next changes, and then for its next keys. It is sent as a linearizable read.</summary>
 /// <param name="After">The position of the follower; null for the present one.</param>
-/// <param name="Prefix">The prefix of the followed keys.</param>
 /// <param name="MissingFrom">The follower has only the keys before this one; null if it has all.</param>
 /// <param name="Limit">The most changes and keys in the answer. The answer ends earlier if it has as many KiB.</param>
 public readonly record struct ChangeQuery(ChangePosition? After, string Prefix, string? MissingFrom, int Limit)
 {
-    /// <summary>The largest limit.</summary>
     public const int LimitMax = 1000;
 
     /// <summary>A watch names its keys by an invocation. Every group knows this one, and its footprint is the whole state.</summary>

@@ -30,10 +30,8 @@ public sealed class Follower
         _subject = BinaryPrimitives.ReadUInt32LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"{string.Join(' ', groups)}\n{prefix}")));
     }
 
-    /// <summary>The prefix of the followed keys.</summary>
     public string Prefix { get; }
 
-    /// <summary>Whether there are events to send.</summary>
     public bool HasEvents { get; private set; }
 
     /// <summary>Goes on after the id of a client's last event, or begins anew if that is empty; null if the text is no id.</summary>

@@ -45,8 +45,6 @@ public readonly record struct Command(
     /// Computes the fingerprint that is kept at a level. From <see cref="Levels.MembersInAnyOrder"/> on, its upper half is the same whatever the order of members, and its lower half as before: gateways
     /// tell that of calls whose keys were moved, and results are kept with it from before the raise.
     /// </summary>
-    /// <param name="level">The group's level.</param>
-    /// <returns>The fingerprint.</returns>
     internal ulong GetFingerprint(int level)
     {
         // Without an idempotency key or a client session, only the gateway repeats a request, with the same bytes.
@@ -55,15 +53,9 @@ public readonly record struct Command(
     }
 
     /// <summary>Whether two fingerprints belong to one request. They only reveal callers' mistakes, so one equal half is enough.</summary>
-    /// <param name="one">One.</param>
-    /// <param name="other">The other one.</param>
-    /// <param name="level">The group's level.</param>
-    /// <returns>Whether they are.</returns>
     internal static bool AreSame(ulong one, ulong other, int level) =>
         one == other || (level >= Levels.MembersInAnyOrder && ((uint)one == (uint)other || one >> 32 == other >> 32));
 
-    /// <summary>Writes the command.</summary>
-    /// <param name="writer">The destination.</param>
     public void Write(WireWriter writer)
     {
         Id.Write(writer);
@@ -79,8 +71,6 @@ public readonly record struct Command(
     }
 
     /// <summary>Reads the output of <see cref="Write"/>; the invocation is a slice of the bytes.</summary>
-    /// <param name="reader">The source.</param>
-    /// <returns>The command.</returns>
     /// <exception cref="WireFormatException">The bytes are no command.</exception>
     public static Command Read(ref WireReader reader)
     {

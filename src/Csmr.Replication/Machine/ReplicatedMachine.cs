@@ -46,7 +46,6 @@ public sealed class ReplicatedMachine
         (_sessions, _multicast) = CreateState();
     }
 
-    /// <summary>The last applied slot.</summary>
     public Slot AppliedUpTo { get; private set; }
 
     /// <summary>The group's level after the applied slots (<see cref="Levels"/>).</summary>
@@ -352,8 +351,6 @@ public sealed class ReplicatedMachine
 }
 
 /// <summary>A composite operation that is not exposed yet, as seen by one of its groups.</summary>
-/// <param name="Id">The request.</param>
-/// <param name="Destinations">Its groups.</param>
 /// <param name="SinceMs">The group's time when the operation arrived.</param>
 /// <param name="IsFinal">Whether all groups have proposed timestamps.</param>
 /// <param name="IsExecuted">Whether this group's steps are done.</param>

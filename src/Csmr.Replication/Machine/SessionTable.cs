@@ -37,7 +37,6 @@ internal sealed class SessionTable(SessionLimits limits)
     /// Looks the sessions of the next commands up in advance, so that the processor loads many of them into its caches at once, before <see cref="IsNew"/>
     /// needs them.
     /// </summary>
-    /// <param name="commands">The commands.</param>
     public void Prefetch(ReadOnlySpan<Command> commands)
     {
         var last = SessionId.None;
@@ -53,8 +52,6 @@ internal sealed class SessionTable(SessionLimits limits)
     }
 
     /// <summary>Decides whether a command is new.</summary>
-    /// <param name="command">The command.</param>
-    /// <param name="timeMs">The entry time.</param>
     /// <param name="reply">The answer, unless it is to be executed.</param>
     /// <returns>Whether it is to be executed (and then <see cref="Keep(in Command, Slot, Outcome)"/> called).</returns>
     public bool IsNew(in Command command, long timeMs, out CommandReply reply)
@@ -93,7 +90,6 @@ internal sealed class SessionTable(SessionLimits limits)
     }
 
     /// <summary>Finds the kept result of a request, even if it has expired.</summary>
-    /// <param name="id">The request.</param>
     /// <returns>The answer and the fingerprint of the content; null if nothing is kept.</returns>
     public (CommandReply Reply, ulong Fingerprint)? Find(RequestId id) =>
         TryGet(id.Session, out var session) && session.Results.TryGet((id.Sequence, id.Step), out var kept)
@@ -101,24 +97,18 @@ internal sealed class SessionTable(SessionLimits limits)
             : null;
 
     /// <summary>Finds the kept answer of a request as it was given, even if a restore has superseded it.</summary>
-    /// <param name="id">The request.</param>
     /// <returns>The answer; null if nothing is kept.</returns>
     public CommandReply? FindFirstAnswer(RequestId id) =>
         TryGet(id.Session, out var session) && session.Results.TryGet((id.Sequence, id.Step), out var kept) ? kept.Reply : null;
 
     /// <summary>Whether the caller has acknowledged the answer to a request.</summary>
-    /// <param name="id">The request.</param>
-    /// <returns>Whether it has.</returns>
     public bool IsAcknowledged(RequestId id) => TryGet(id.Session, out var session) && id.Sequence < session.AcknowledgedBelow;
 
     /// <summary>R3: a restore has replaced the state that all earlier answers are about.</summary>
-    /// <param name="at">The entry.</param>
     /// <param name="by">The request that did so.</param>
     public void OnStateReplaced(Slot at, RequestId by) => _lastRestore = new LastRestore(at, by);
 
     /// <summary>R3: a request has got its answer. The answer may be kept later, when it is released.</summary>
-    /// <param name="id">The request.</param>
-    /// <param name="slot">The entry.</param>
     public void OnExecuted(RequestId id, Slot slot) => _lastRestore.OnExecuted(id, slot, Level);
 
     /// <summary>Keeps the result of a command that was executed, and drops those that its session has acknowledged.</summary>
@@ -126,8 +116,6 @@ internal sealed class SessionTable(SessionLimits limits)
         Keep(command, command.GetFingerprint(Level), new CommandReply(CommandReplyKind.Replayed, slot, outcome));
 
     /// <summary>Keeps an answer under a request's id, and drops those that its session has acknowledged.</summary>
-    /// <param name="command">The request.</param>
-    /// <param name="fingerprint">The fingerprint of its content.</param>
     /// <param name="reply">The answer to a repetition.</param>
     public void Keep(in Command command, ulong fingerprint, in CommandReply reply)
     {
@@ -158,7 +146,6 @@ internal sealed class SessionTable(SessionLimits limits)
     }
 
     /// <summary>Drops the sessions whose time is over.</summary>
-    /// <param name="timeMs">The entry time.</param>
     public void Expire(long timeMs)
     {
         _results -= _singles.Expire(timeMs);
@@ -179,7 +166,6 @@ internal sealed class SessionTable(SessionLimits limits)
     }
 
     /// <summary>Captures the table without a copy. After that, a session is copied before its first change.</summary>
-    /// <param name="level">The group's level.</param>
     public SessionsView Capture(int level)
     {
         _owner = new object();

@@ -28,7 +28,6 @@ internal abstract record ChannelMessage(RequestId Id)
         ProposedWithResults = 8,
     }
 
-    /// <summary>Packs a message.</summary>
     public byte[] Pack()
     {
         var writer = WireWriter.Begin();
@@ -157,7 +156,6 @@ internal abstract record ChannelMessage(RequestId Id)
 /// </param>
 internal sealed record Proposed(Command Command, long Clock, long RemainingMs, bool IsFree) : ChannelMessage(Command.Id)
 {
-    /// <summary>The operation's call.</summary>
     public MulticastCall Call { get; } = MulticastCall.Read(Command.Invocation);
 
     /// <summary>The results of the sender's tentative steps that other groups need, by step (M7). They count if the proposal becomes final.</summary>
@@ -199,7 +197,6 @@ internal sealed record Proposed(Command Command, long Clock, long RemainingMs, b
 }
 
 /// <summary>The sender cannot take part, so no group executes the operation.</summary>
-/// <param name="Content">The fingerprint of its content.</param>
 /// <param name="Request">The fingerprint of the request: see <see cref="Command.Request"/>.</param>
 /// <param name="RemainingMs">How long the receiver has to remember the void.</param>
 internal sealed record Voided(RequestId Id, IReadOnlyList<GroupId> Destinations, ulong Content, ulong Request, CommandReplyKind Reason, long RemainingMs)

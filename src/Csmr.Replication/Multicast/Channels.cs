@@ -12,7 +12,6 @@ internal sealed class Channels(GroupId self)
 
     private readonly SortedDictionary<string, Channel> _peers = new(StringComparer.Ordinal);
 
-    /// <summary>The bytes in all outboxes.</summary>
     public long OutboxBytes { get; private set; }
 
     /// <summary>Whether a proposal holds messages of a channel (else it holds commands).</summary>
@@ -195,7 +194,6 @@ internal sealed class Channels(GroupId self)
         public long Received { get; set; } = received;
 
         /// <summary>Removes acknowledged messages from the outbox.</summary>
-        /// <returns>The removed bytes.</returns>
         public long Trim(long upTo)
         {
             Invariant.Require(upTo <= Trimmed + Outbox.Count, "M1");

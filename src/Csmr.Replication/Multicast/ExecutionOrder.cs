@@ -78,7 +78,6 @@ internal sealed class ExecutionOrder(IOrderedActions actions)
     }
 
     /// <summary>Finds the unexposed composite operations that an operation follows, and links them.</summary>
-    /// <param name="operation">The operation, which is about to be executed.</param>
     public void Follow(Footprint footprint, OrderedOperation operation)
     {
         _holds.FindConflicts(footprint, _conflicts);

@@ -15,7 +15,6 @@ internal sealed class CheckpointRestorer(TransferClient calls, ICheckpointStore 
     private static readonly TimeSpan RaisePause = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Restores a checkpoint that was verified.</summary>
-    /// <param name="job">Is told about the progress.</param>
     /// <param name="plan">Says to which groups the states go.</param>
     /// <param name="key">Makes a repetition the same request; null for none.</param>
     public async Task RestoreAsync(Job job, StoredCheckpoint checkpoint, RestorePlan plan, string? key)
@@ -60,7 +59,6 @@ internal sealed class CheckpointRestorer(TransferClient calls, ICheckpointStore 
     }
 
     /// <summary>Reads a checkpoint from its beginning to its end.</summary>
-    /// <param name="job">Is told about the progress.</param>
     public void Verify(Job job, StoredCheckpoint checkpoint)
     {
         job.Begin("verify", checkpoint.Totals.Sum(static total => total.Bytes));

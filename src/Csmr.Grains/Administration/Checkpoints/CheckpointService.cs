@@ -27,14 +27,8 @@ internal sealed class CheckpointService : ICheckpoints
     private readonly Lock _deleting = new();
 
     /// <summary>Makes it.</summary>
-    /// <param name="plan">The plan.</param>
-    /// <param name="groups">The way to the groups.</param>
-    /// <param name="silos">Where the silos are.</param>
-    /// <param name="grains">Makes references.</param>
     /// <param name="services">Has the store, if this silo keeps checkpoints.</param>
-    /// <param name="jobs">The jobs of this silo.</param>
     /// <param name="options">How long checkpoints are kept.</param>
-    /// <param name="clock">The time.</param>
     public CheckpointService(
         Plan plan, GroupClient groups, SiloMap silos, IGrainFactory grains, IServiceProvider services, JobList jobs, IOptions<CheckpointOptions> options, TimeProvider clock)
     {
@@ -44,13 +38,10 @@ internal sealed class CheckpointService : ICheckpoints
         _cuts = new CutReader(plan, groups, silos, grains, clock);
     }
 
-    /// <inheritdoc/>
     public ICheckpointStore? Store { get; }
 
-    /// <inheritdoc/>
     public IReadOnlyList<JobStatus> Jobs => _jobs.All;
 
-    /// <inheritdoc/>
     public JobStatus Create(string? id, IReadOnlyList<string>? services)
     {
         var store = RequireStore();
@@ -84,7 +75,6 @@ internal sealed class CheckpointService : ICheckpoints
         });
     }
 
-    /// <inheritdoc/>
     public JobStatus Verify(string id)
     {
         lock (_deleting)
@@ -98,7 +88,6 @@ internal sealed class CheckpointService : ICheckpoints
         }
     }
 
-    /// <inheritdoc/>
     public JobStatus Restore(string id, IReadOnlyDictionary<string, string>? services, string? key) => Restore(id, services, key, savesFirst: false);
 
     /// <summary>Begins a restore; see <see cref="ICheckpoints.Restore"/> and <see cref="IClusterCheckpoints.SaveAndRestoreAsync"/>.</summary>
@@ -130,7 +119,6 @@ internal sealed class CheckpointService : ICheckpoints
     }
 
     /// <summary>Deletes a checkpoint.</summary>
-    /// <param name="id">The checkpoint.</param>
     /// <returns>Whether it was there.</returns>
     /// <exception cref="JobRefusedException">A restore uses it.</exception>
     public bool Delete(string id)

@@ -9,13 +9,7 @@ using Orleans.Runtime;
 namespace Csmr.Grains.Administration.Upgrades;
 
 /// <summary>Asks the silos for their levels, and has them agree; see <see cref="IClusterUpgrade"/>. Then the leaders raise their groups (<see cref="AgreedLevels"/>).</summary>
-/// <param name="plan">The plan.</param>
-/// <param name="callers">The way to the groups.</param>
-/// <param name="membership">The members of the cluster.</param>
-/// <param name="view">Knows the groups.</param>
 /// <param name="digests">Compares the replicas of a group.</param>
-/// <param name="grains">Makes references.</param>
-/// <param name="clock">The time.</param>
 internal sealed class ClusterUpgrade(
     Plan plan, GroupClient callers, IClusterMembershipService membership, IClusterView view, GroupDigests digests, IGrainFactory grains, TimeProvider clock) : IClusterUpgrade
 {
@@ -25,13 +19,10 @@ internal sealed class ClusterUpgrade(
 
     private readonly OfferedPlan _offered = new(plan, callers);
 
-    /// <inheritdoc/>
     public Plan Offered => _offered.Now.Plan;
 
-    /// <inheritdoc/>
     public async Task<UpgradeStatus> GetStatusAsync(CancellationToken cancellationToken = default) => MakeStatus(await AskAsync(), await view.GetStatusAsync(cancellationToken));
 
-    /// <inheritdoc/>
     public async Task<UpgradeStatus> FinishAsync(CancellationToken cancellationToken = default)
     {
         var silos = await AskAsync();
@@ -77,7 +68,6 @@ internal sealed class ClusterUpgrade(
     /// Whether this is a new cluster whose groups do not have the newest level yet. It is not ready then: a server that restarts now is not
     /// new any more, and the cluster would wait for the end of an upgrade.
     /// </summary>
-    /// <returns>Whether it is.</returns>
     internal async Task<bool> IsNewAndBehindAsync() =>
         callers.All.Any(static group => group.Leaders.Level < Levels.Newest)
         && Array.TrueForAll(await AskAsync(), static silo => silo.Hello is null or { IsNew: true, Protocol: >= Levels.Newest });
@@ -92,8 +82,6 @@ internal sealed class ClusterUpgrade(
         .Select(async name => new AskedSilo(name, await AgreedLevels.HelloAsync(grains, name, AnswerLimit, clock))));
 
     /// <summary>The newest levels that any silo knows. All silos have to know them before the cluster is raised.</summary>
-    /// <param name="silos">The silos.</param>
-    /// <returns>The levels.</returns>
     internal static Agreement Newest(IReadOnlyCollection<AskedSilo> silos)
     {
         var machines = new Dictionary<string, int>(StringComparer.Ordinal);
@@ -186,7 +174,6 @@ internal sealed class ClusterUpgrade(
     }
 
     /// <summary>A silo with its answer.</summary>
-    /// <param name="Name">Its name.</param>
     /// <param name="Hello">The answer; null if it does not answer.</param>
     internal sealed record AskedSilo(string Name, SiloHello? Hello);
 }

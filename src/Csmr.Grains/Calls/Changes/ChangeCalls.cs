@@ -8,10 +8,7 @@ using Csmr.Replication.Changes;
 namespace Csmr.Grains.Calls.Changes;
 
 /// <summary>Answers a client's request for the next changes of a store, and waits if there are none. Thread-safe.</summary>
-/// <param name="plan">The plan.</param>
-/// <param name="groups">The way to the groups.</param>
 /// <param name="levels">Knows whether the groups answer such requests.</param>
-/// <param name="clock">Drives the pauses.</param>
 internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck levels, TimeProvider clock)
 {
     // The answer must reach the client within the call's time.

@@ -8,9 +8,6 @@ namespace Csmr.Grains.Calls.Changes;
 /// This silo's copy of the latest changes of one group. While clients wait for changes, the silo reads them from the leader once for all of them. A change wakes only the clients whose
 /// prefix it has. Thread-safe.
 /// </summary>
-/// <param name="group">The group.</param>
-/// <param name="groups">The way to it.</param>
-/// <param name="clock">Drives the pauses.</param>
 internal sealed class GroupFeed(GroupId group, GroupClient groups, TimeProvider clock)
 {
     private static readonly TimeSpan ReadLimit = TimeSpan.FromSeconds(5);
@@ -176,7 +173,6 @@ internal sealed class GroupFeed(GroupId group, GroupClient groups, TimeProvider 
 }
 
 /// <summary>The wait of all clients with one prefix for its next change. Used under the lock of its feed.</summary>
-/// <param name="prefix">The prefix.</param>
 /// <param name="since">The position of the feed when the wait began; null if it had none.</param>
 internal sealed class PrefixWait(string prefix, ChangePosition? since) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
 {

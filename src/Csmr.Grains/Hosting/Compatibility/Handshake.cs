@@ -14,7 +14,6 @@ namespace Csmr.Grains.Hosting.Compatibility;
 /// goes on asking.
 /// </summary>
 /// <param name="version">The levels at which this program can work.</param>
-/// <param name="level">The level that this silo has agreed to.</param>
 /// <param name="connections">Leaves one connection to each silo.</param>
 internal sealed partial class Handshake(
     Plan plan,
@@ -35,7 +34,6 @@ internal sealed partial class Handshake(
     // From then on, this silo takes calls.
     private volatile bool _isJoined;
 
-    /// <inheritdoc/>
     public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(Handshake), ServiceLifecycleStage.Active, StartAsync);
 
     private async Task StartAsync(CancellationToken cancellationToken)

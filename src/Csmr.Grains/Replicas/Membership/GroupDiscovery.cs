@@ -21,11 +21,7 @@ internal static class GroupDiscovery
     /// Asks all nodes of the manifest until one knows the group, or all have answered that they do not. A group in memory begins anew if all its replicas have
     /// restarted. So it needs the answers of its own nodes only.
     /// </summary>
-    /// <param name="group">The group.</param>
     /// <param name="known">The members that the last call has found; empty for the first call.</param>
-    /// <param name="local">The replicas of this silo.</param>
-    /// <param name="grains">Creates references to grains.</param>
-    /// <param name="clock">The time.</param>
     /// <param name="awaits">Takes the nodes without an answer, after each round of questions.</param>
     /// <returns>The members in the newest configuration that a node has; null if the group does not exist; empty if this silo stops before it knows.</returns>
     public static async Task<IReadOnlyList<MemberEntry>?> FindAsync(
