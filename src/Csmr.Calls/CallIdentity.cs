@@ -84,7 +84,7 @@ internal static class CallIdentity
     }
 
     // Two pairs of caller and key must not give one text, so the text has the caller's length.
-    private static SessionId ComputeSession(string? caller, string key)
+    public static SessionId ComputeSession(string? caller, string key)
     {
         var writer = WireWriter.Begin();
         if (caller is null)

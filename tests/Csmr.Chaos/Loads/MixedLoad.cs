@@ -1,10 +1,9 @@
 using System.Collections.Concurrent;
+using Csmr.Calls;
 using Csmr.Chaos.Clusters;
 using Csmr.Chaos.Composite;
 using Csmr.Chaos.Histories;
 using Csmr.Client;
-using Csmr.Grains.Calls;
-using Csmr.Grains.Hosting;
 using Csmr.Harness;
 using Csmr.Harness.Clusters;
 
@@ -159,11 +158,6 @@ public sealed class MixedLoad : IAsyncDisposable
 public static class RequestIds
 {
     /// <summary>The id of a call with an idempotency key.</summary>
-    public static string OfKey(string key)
-    {
-        var request = new InvocationRequest { Operation = "", Arguments = [], IdempotencyKey = key };
-        var flaw = CallIdentity.TryMake(request, caller: null, new GatewayOptions(), out var identity);
-        HarnessException.Require(flaw is null, () => $"the key '{key}' is no good: {flaw}");
-        return identity.Text;
-    }
+    public static string OfKey(string key) =>
+        new RequestIdentity { Session = CallIdentity.ComputeSession(caller: null, key), Sequence = 1 }.Text;
 }
