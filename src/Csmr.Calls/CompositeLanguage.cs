@@ -23,8 +23,6 @@ public sealed class CompositeLanguage : ICompositeLanguage
     };
 
     /// <summary>Makes an invocation that touches the same state as a step. Only the arguments that name state are known.</summary>
-    /// <param name="run">The run.</param>
-    /// <param name="step">The step.</param>
     /// <returns>The packed invocation; null if it is not known before earlier steps have ended.</returns>
     internal static byte[]? PackPreview(ProgramRun run, int step) =>
         run.Preview(step) is { } arguments ? Pack(run.Program.Steps[step], arguments) : null;

@@ -21,8 +21,6 @@ internal sealed class GatewaySession
         ((ulong)Mark << 32) | BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)), BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
 
     /// <summary>Whether a session is a silo's own.</summary>
-    /// <param name="session">The session.</param>
-    /// <returns>Whether it is.</returns>
     public static bool IsOne(SessionId session) => session.High >> 32 == Mark;
 
     /// <summary>Begins a call: gives its identity the next number of this session.</summary>

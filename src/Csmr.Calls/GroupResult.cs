@@ -94,14 +94,11 @@ internal readonly record struct GroupResult(GroupResultKind Kind)
     };
 
     /// <summary>A request that was not executed.</summary>
-    /// <param name="reason">Why.</param>
-    /// <returns>The result.</returns>
     public static GroupResult NotExecuted(NotExecutedReason reason) => new(GroupResultKind.NotExecuted) { Reason = reason };
 
     /// <summary>The result that a replica's reply means.</summary>
     /// <param name="reply">The reply.</param>
     /// <param name="timeMs">The group's time, which counts if the request has expired.</param>
-    /// <returns>The result.</returns>
     public static GroupResult Of(in CommandReply reply, long timeMs = 0) => reply.Kind switch
     {
         CommandReplyKind.Executed or CommandReplyKind.Replayed => new GroupResult(GroupResultKind.Answered)

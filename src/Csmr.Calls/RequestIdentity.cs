@@ -25,7 +25,6 @@ internal readonly record struct RequestIdentity(
     /// <summary>Makes the command of one step.</summary>
     /// <param name="step">The step's position.</param>
     /// <param name="invocation">The packed invocation.</param>
-    /// <returns>The command.</returns>
     public Command ToCommand(int step, byte[] invocation) =>
         new(new RequestId(Session, Sequence, FirstStep + step), ExpiresAtMs, AcknowledgedBelow, IsCallerSession, invocation);
 }

@@ -5,8 +5,6 @@ using Csmr.Replication.Keys;
 namespace Csmr.Calls;
 
 /// <summary>The keys of the steps of a composite call.</summary>
-/// <param name="plan">The operation.</param>
-/// <param name="call">The call.</param>
 internal sealed class StepKeys(OperationPlan plan, CompositeCall call)
 {
     /// <summary>The key of each step that is about one key.</summary>
@@ -30,7 +28,6 @@ internal sealed class StepKeys(OperationPlan plan, CompositeCall call)
 
     /// <summary>The group that a step is sent to, and the one that the plan leads it to.</summary>
     /// <param name="step">The step's position in the program.</param>
-    /// <returns>The groups.</returns>
     public KeyLocation FindLocation(int step) => call.Program.Steps[step].Location ?? KeyLocation.ForUnmoved(call.Destinations[call.Program.Steps[step].Group]);
 
     private (GroupId OriginalGroup, string? Key) FindKey(int step)

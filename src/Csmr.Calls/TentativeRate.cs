@@ -18,8 +18,6 @@ internal sealed class TentativeRate
     private readonly ConcurrentDictionary<string, Rate> _rates = new(StringComparer.Ordinal);
 
     /// <summary>Whether the next call of an operation may be executed tentatively.</summary>
-    /// <param name="operation">The operation.</param>
-    /// <returns>Whether it may.</returns>
     public bool Allows(string operation)
     {
         var rate = _rates.GetOrAdd(operation, static _ => new Rate());

@@ -13,7 +13,6 @@ internal static class RestReply
     /// <summary>Reads an HTTP answer.</summary>
     /// <param name="response">The answer.</param>
     /// <param name="isExplained">Whether the answer contains the steps.</param>
-    /// <returns>The reply.</returns>
     public static async Task<Attempt> ReadAsync(HttpResponseMessage response, bool isExplained)
     {
         var body = await response.Content.ReadAsByteArrayAsync().ConfigureAwait(false);

@@ -49,7 +49,6 @@ public static class CallTrace
     }
 
     /// <summary>A batch at the leader, until it is answered.</summary>
-    /// <param name="group">The group.</param>
     internal static Activity? StartBatch(string group)
     {
         if (!Source.HasListeners() || RequestContext.Get(ParentKey) is not string sent || !ActivityContext.TryParse(sent, null, isRemote: true, out var parent))

@@ -43,7 +43,6 @@ internal sealed class OperationCaller(Screen screen, CallSettings settings)
     /// <param name="operation">The operation.</param>
     /// <param name="values">The JSON text of each argument.</param>
     /// <param name="cancellation">Cancels the wait.</param>
-    /// <returns>The answer.</returns>
     public Task<GatewayAnswer> CallAsync(CallableOperation operation, IReadOnlyDictionary<string, string> values, CancellationToken cancellation) => SendAsync(
         new GatewayRequest(HttpMethod.Post, operation.Path) { Json = WriteObject(values), IsRead = operation.IsRead },
         settings.IsWaiting ? Nothing : null,
@@ -55,7 +54,6 @@ internal sealed class OperationCaller(Screen screen, CallSettings settings)
     /// <param name="waitWhile">The tag of the answer that the caller does not want; null if the call does not wait.</param>
     /// <param name="isUnwanted">Whether to call again because of the answer.</param>
     /// <param name="cancellation">Cancels the wait.</param>
-    /// <returns>The answer.</returns>
     public async Task<GatewayAnswer> SendAsync(GatewayRequest request, string? waitWhile, Func<JsonElement, bool> isUnwanted, CancellationToken cancellation)
     {
         var key = settings.Key ?? (request.IsRead ? null : Guid.NewGuid().ToString());

@@ -15,7 +15,6 @@ internal sealed class ClientWaits(IGrainFactory clients, TimeProvider clock)
     /// <summary>Makes a call that waits, until its client does not want it any more.</summary>
     /// <param name="request">The call.</param>
     /// <param name="invoker">Executes it.</param>
-    /// <returns>The answer.</returns>
     public async Task<InvocationReply> RunAsync(InvocationRequest request, IInvoker invoker)
     {
         var (key, enough) = ((request.Caller!, request.Wait), new CancellationTokenSource());
@@ -47,7 +46,6 @@ internal sealed class ClientWaits(IGrainFactory clients, TimeProvider clock)
     }
 
     /// <summary>Asks a client whether it still waits. A client that was killed does not answer.</summary>
-    /// <param name="request">The call.</param>
     /// <returns>Whether it does; true if the caller cannot be asked.</returns>
     public async Task<bool> IsOpenAsync(InvocationRequest request)
     {

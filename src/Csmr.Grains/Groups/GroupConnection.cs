@@ -57,7 +57,6 @@ internal sealed class GroupConnection
         Add(_reads, new PendingRequest(new Command { Invocation = invocation }, default, deadline, cancellationToken));
 
     /// <summary>Brings messages of another group's outbox into this group's log. It tries once; the sender repeats it.</summary>
-    /// <param name="batch">The packed batch.</param>
     /// <returns>The number of the last message that the group has received; null if no leader said so.</returns>
     public async Task<long?> DeliverAsync(byte[] batch)
     {

@@ -19,7 +19,6 @@ internal interface IPaxosLogGrain : IGrainWithStringKey
     Task<GroupReply> ProposeAsync([Immutable] byte[] batch);
 
     /// <summary>Answers a packed batch of reads, linearizably, if this replica leads.</summary>
-    /// <param name="batch">The batch.</param>
     /// <returns>The packed replies, or why there are none.</returns>
     [Alias("Read"), ResponseTimeout("00:00:10")]
     Task<GroupReply> ReadAsync([Immutable] byte[] batch);
@@ -64,7 +63,6 @@ internal interface IPaxosLogGrain : IGrainWithStringKey
 
     /// <summary>Tells the replica's status.</summary>
     /// <param name="withDigest">Whether to compute a digest of the state, which costs as much as a snapshot.</param>
-    /// <returns>The status.</returns>
     [Alias("Status"), ResponseTimeout("00:00:10")]
     Task<ReplicaStatus> StatusAsync(bool withDigest);
 
@@ -94,8 +92,6 @@ internal interface IPaxosLogGrain : IGrainWithStringKey
     Task<string?> JoinAsync(int id, bool isWitness, [Immutable] byte[] ticket);
 
     /// <summary>Changes the members of the group, if this replica leads.</summary>
-    /// <param name="change">The change.</param>
-    /// <returns>The result.</returns>
     [Alias("Change"), ResponseTimeout("00:00:30")]
     Task<ChangeReply> ChangeAsync(MemberChange change);
 
@@ -175,12 +171,10 @@ internal sealed record GroupReply(
     /// <param name="replies">The packed replies.</param>
     /// <param name="timeMs">The group's time.</param>
     /// <param name="hasManyResults">Whether it holds very many results.</param>
-    /// <returns>The answer.</returns>
     public static GroupReply Answered(byte[] replies, long timeMs, bool hasManyResults = false) =>
         new(GroupReplyKind.Answered, replies, TimeMs: timeMs, HasManyResults: hasManyResults);
 
     /// <summary>This replica does not lead.</summary>
     /// <param name="leader">The node that leads, if known.</param>
-    /// <returns>The answer.</returns>
     public static GroupReply NotLeader(string? leader) => new(GroupReplyKind.NotLeader, [], leader);
 }

@@ -68,7 +68,6 @@ internal sealed class LeaderFinder
     public ValueTask<KnownLeader?> FindAsync(TimeSpan patience) => _known is { } known ? new(known) : new(SearchAsync(patience));
 
     /// <summary>A leader has lost its leadership, or its process is gone.</summary>
-    /// <param name="leader">The leader.</param>
     public void Lose(KnownLeader leader)
     {
         Rest(leader, next: null);

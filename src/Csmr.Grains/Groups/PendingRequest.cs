@@ -51,14 +51,11 @@ internal sealed class PendingRequest(in Command command, ResultRetention retenti
     public bool IsAwaited { get; set; }
 
     /// <summary>Whether its time is over, or its caller gone.</summary>
-    /// <param name="now">The time.</param>
-    /// <returns>Whether it is.</returns>
     public bool IsOver(long now) => deadline.IsOverAt(now) || abandoned.IsCancellationRequested;
 
     /// <summary>Gives the command its expiry when it is first sent. Each later try has the same.</summary>
     /// <param name="nowMs">The group's time.</param>
     /// <param name="hasManyResults">Whether the group holds very many results.</param>
-    /// <returns>The command.</returns>
     public Command Stamp(long nowMs, bool hasManyResults)
     {
         if (!_isStamped)

@@ -48,7 +48,6 @@ internal sealed partial class RequestQueue(
     private bool _isStarting;
 
     /// <summary>Takes a request.</summary>
-    /// <param name="request">The request.</param>
     /// <returns>Completes with the result, at the latest soon after the request's deadline, or after its caller has gone.</returns>
     public Task<GroupResult> AddAsync(PendingRequest request)
     {
@@ -74,7 +73,6 @@ internal sealed partial class RequestQueue(
     }
 
     /// <summary>Gives up requests whose time is over or whose callers are gone, and checks a leader that is silent.</summary>
-    /// <param name="now">The time.</param>
     public void Sweep(long now)
     {
         var isSilent = false;

@@ -3,7 +3,6 @@ using Csmr.Replication.Machine;
 namespace Csmr.Grains.Groups;
 
 /// <summary>One batch on its way to a leader, with the buffers that packing it needs.</summary>
-/// <param name="queue">Its queue.</param>
 internal sealed class SentBatch(RequestQueue queue)
 {
     private int _awaited;

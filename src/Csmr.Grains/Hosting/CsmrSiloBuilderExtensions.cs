@@ -36,7 +36,6 @@ public static class CsmrSiloBuilderExtensions
     /// <param name="silo">The silo's builder.</param>
     /// <param name="ports">The plan, the journals and the snapshots.</param>
     /// <param name="configure">Changes the options.</param>
-    /// <returns>The builder.</returns>
     public static ISiloBuilder AddCsmrReplicas(this ISiloBuilder silo, ReplicaPorts ports, Action<ReplicaOptions>? configure = null)
     {
         silo.AddCsmrGateway(ports.Plan);
@@ -58,10 +57,6 @@ public static class CsmrSiloBuilderExtensions
     }
 
     /// <summary>Lets the silo take calls of the plan's operations. Registers an <see cref="IInvoker"/>, an <see cref="IClusterView"/> and an <see cref="IClusterAdmin"/>.</summary>
-    /// <param name="silo">The silo's builder.</param>
-    /// <param name="plan">The running plan.</param>
-    /// <param name="configure">Changes the options.</param>
-    /// <returns>The builder.</returns>
     public static ISiloBuilder AddCsmrGateway(this ISiloBuilder silo, Plan plan, Action<GatewayOptions>? configure = null)
     {
         AddPinning(silo);
@@ -106,9 +101,6 @@ public static class CsmrSiloBuilderExtensions
     }
 
     /// <summary>Changes how fast Orleans notices dead silos.</summary>
-    /// <param name="silo">The silo's builder.</param>
-    /// <param name="configure">Changes the options.</param>
-    /// <returns>The builder.</returns>
     public static ISiloBuilder ConfigureCsmrMembership(this ISiloBuilder silo, Action<MembershipTuning> configure)
     {
         silo.Services.Configure(configure);

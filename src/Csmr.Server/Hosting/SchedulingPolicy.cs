@@ -43,7 +43,6 @@ internal sealed partial class SchedulingPolicy
     /// Whether threads take processors from each other. A container's limit does not matter here: it limits the processor time, and the threads may still run on all processors.
     /// </summary>
     /// <param name="processors">The number of processors that the process may run on.</param>
-    /// <returns>Whether they do.</returns>
     internal static bool HasFewProcessors(int processors) => processors is > 0 and <= ThreadPoolSize.ProcessorsMax;
 
     /// <summary>Checks the load.</summary>
@@ -57,7 +56,6 @@ internal sealed partial class SchedulingPolicy
     }
 
     /// <summary>Sets the policy of all threads in this process. New threads inherit the policy.</summary>
-    /// <param name="policy">The policy.</param>
     /// <returns>Whether the system allows it.</returns>
     internal static bool TrySetPolicy(int policy)
     {

@@ -98,7 +98,6 @@ internal sealed partial class SiloNode : IAsyncDisposable
 
     /// <summary>Opens the journal and builds the host. Nothing runs yet.</summary>
     /// <param name="settings">The silo's settings.</param>
-    /// <returns>The silo.</returns>
     public static SiloNode Open(SiloSettings settings) => new(settings);
 
     /// <summary>Starts the silo: it joins the cluster and activates its replicas.</summary>

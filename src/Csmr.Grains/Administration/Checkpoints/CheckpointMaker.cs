@@ -131,7 +131,5 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
     private static RequestId ParseRequest(string cut) => new(SessionId.TryParse(cut, out var session) ? session : default, 1, 0);
 
     /// <summary>Whether the states of a group come as items.</summary>
-    /// <param name="group">The group.</param>
-    /// <returns>Whether they do.</returns>
     public static bool IsItemized(GroupPlan group) => group.Machine.Create(group.Settings) is IItemizedStateMachine;
 }

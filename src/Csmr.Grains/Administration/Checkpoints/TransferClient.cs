@@ -21,7 +21,6 @@ internal sealed class TransferClient(GroupClient groups)
     /// <param name="group">The group.</param>
     /// <param name="id">The request, the same in every try.</param>
     /// <param name="invocation">The packed invocation.</param>
-    /// <returns>The outcome.</returns>
     /// <exception cref="NotDoneException">The group has refused it, or has not answered in time.</exception>
     public async Task<Outcome> ExecuteAsync(GroupId group, RequestId id, byte[] invocation)
     {
