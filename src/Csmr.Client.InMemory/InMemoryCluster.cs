@@ -166,8 +166,8 @@ public sealed class InMemoryCluster : ICsmrCaller, IHealthCaller
             throw planned.Failure;
         }
 
-        var reply = _gateway.Execute(request, ref tries, out var mayHaveWritten);
-        if (mayHaveWritten)
+        var reply = _gateway.Execute(request, ref tries, out var hasWritten);
+        if (hasWritten)
         {
             var changed = _changed;
             _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

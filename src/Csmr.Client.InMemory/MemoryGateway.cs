@@ -26,10 +26,10 @@ internal sealed class MemoryGateway
     /// <summary>Executes a call, or the next try of a call that waits.</summary>
     /// <param name="request">The call.</param>
     /// <param name="tries">How many of its tries have got the unwanted answer.</param>
-    /// <param name="mayHaveWritten">Whether other calls may get another answer now.</param>
-    public CallReply Execute(in CallRequest request, ref int tries, out bool mayHaveWritten)
+    /// <param name="hasWritten">Whether waiting calls are woken, as a replica would wake them.</param>
+    public CallReply Execute(in CallRequest request, ref int tries, out bool hasWritten)
     {
-        mayHaveWritten = false;
+        hasWritten = false;
         _groups.Advance();
         if (request.Operation == ChangeRequest.OperationName)
         {
@@ -53,7 +53,8 @@ internal sealed class MemoryGateway
         }
         while (reply.IsUnwanted && call.Try!.IsReplayed);
 
-        mayHaveWritten = call.HasEffects && !reply.IsUnwanted;
+        hasWritten = call.Run.Trace.Zip(operation.Steps)
+            .Any(static step => step.First is { State: StepState.Done, Outcome: { } answer } && step.Second.Operation.HasChanged(answer));
         return reply;
     }
 

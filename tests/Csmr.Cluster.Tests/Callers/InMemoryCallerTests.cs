@@ -1,5 +1,7 @@
+using Csmr.Calls;
 using Csmr.Client;
 using Csmr.Client.InMemory;
+using Csmr.Cluster.Tests.Gateway;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -23,6 +25,16 @@ public sealed class InMemoryCallerTests() : CallerContract("memory")
         await Assert.ThrowsAsync<CsmrOutcomeUnknownException>(() => store.PutAsync("a", 1, cancellationToken: Stop));
         await Assert.ThrowsAsync<CsmrUnavailableException>(() => store.PutAsync("a", 2, cancellationToken: Stop));
         Assert.Equal(1, (await store.GetAsync("a", cancellationToken: Stop))!.As<int>());
+    }
+
+    /// <summary>A replica wakes no waiting call then, so a test must not either.</summary>
+    [Fact]
+    public void Update_ThatSaysItHasChangedNothing_WakesNoWaitingCall()
+    {
+        var (gateway, tries) = (new MemoryGateway(SamplePlan.OfText(Manifest), TimeProvider.System), 0);
+        gateway.Execute(new CallRequest("acquire", """{"key": "door", "owner": "first"}"""u8.ToArray()), ref tries, out var byFirst);
+        gateway.Execute(new CallRequest("acquire", """{"key": "door", "owner": "second"}"""u8.ToArray()), ref tries, out var bySecond);
+        Assert.Equal((true, false), (byFirst, bySecond));
     }
 
     [Fact]
