@@ -29,7 +29,7 @@ internal sealed record CallableOperation(OperationAnswer Described)
     /// <summary>
     /// Whether an answer says no: the key does not exist, another client holds the lock, the queue has no job. The declared type decides, because a key may hold the value false.
     /// </summary>
-    public bool IsNo(JsonElement answer) => answer.GetProperty("result").ValueKind switch
+    public bool IsNo(JsonElement answer) => Described.ChangesIfNo != true && answer.GetProperty("result").ValueKind switch
     {
         JsonValueKind.Null => ResultType.Length > 0,
         JsonValueKind.False => ResultType == "bool",

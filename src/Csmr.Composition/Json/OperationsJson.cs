@@ -16,12 +16,18 @@ public static class OperationsJson
         operation.Summary,
         operation.Access == OperationAccess.Read ? "read" : "update",
         operation is { RemovedReason: null, ChangesNothing: true },
+        operation.Steps is [var only] && ChangesIfNo(only.Operation) ? true : null,
         operation.Consistency == Consistency.Atomic ? "atomic" : "independent",
         operation.RemovedReason,
         [.. operation.Parameters.Select(Describe)],
         [.. operation.Fields.Select(static (field, index) => Describe(index == 0 ? field with { Name = OutcomeJson.ResultName } : field))],
         [.. operation.Refusals.Select(static refusal => new DeclaredRefusal(refusal.Code, refusal.Summary))],
         [.. operation.Steps.Select(Describe)]);
+
+    private static bool ChangesIfNo(OperationDefinition operation) =>
+        operation.Fields is [{ Type.Carrier: ValueKind.Bool } or { IsNullable: true }, ..]
+        && operation.HasChanged(Outcome.Done(
+            [.. operation.Fields.Select(static field => field.Type.Carrier == ValueKind.Bool ? Value.Of(false) : Value.Null)]));
 
     private static DeclaredStep Describe(StepPlan step) => new(
         step.Id, step.Service, step.Operation.OfferedName, step.When is not null, [.. step.Router.Groups.Select(static id => id.Name)]);

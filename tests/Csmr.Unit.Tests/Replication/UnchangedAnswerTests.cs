@@ -1,8 +1,15 @@
 using System.Buffers;
+using System.Text.Json;
 using Csmr.Calls;
+using Csmr.Cli.Calls;
 using Csmr.Client;
+using Csmr.Composition.Compiling;
+using Csmr.Composition.Json;
+using Csmr.Composition.Manifests;
+using Csmr.Composition.Status;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
+using Csmr.Services;
 
 namespace Csmr.Unit.Tests.Replication;
 
@@ -37,6 +44,20 @@ public sealed class UnchangedAnswerTests
         attempt.NoteUpdate(new Switch().Definition.Find(operation)!, answer);
 
         Assert.Equal(isRepeated, attempt.IsUnwanted(null!, answer, body));
+    }
+
+    /// <summary>The exit code 1 of <c>csmr call</c> promises that nothing is changed.</summary>
+    [Theory]
+    [InlineData("toggle", false)]
+    [InlineData("toggle-that-says-nothing", true)]
+    public void False_IsANoForTheCommandLine_OnlyIfNothingHasChanged(string operation, bool isNo)
+    {
+        const string Manifest =
+            "{apiVersion: csmr/v2, kind: Composition, metadata: {name: s}, services: {s: {machine: switch}}, expose: [s]}";
+        var plan = ManifestCompiler.Compile(ManifestSource.FromText("s.yaml", Manifest), ShippedMachines.Catalog.With(new Switch())).Plan!;
+        var described = StatusJson.Read<OperationsAnswer>(JsonElement.Parse(OperationsJson.Describe(plan))).Operations;
+        var callable = new CallableOperation(described.Single(one => one.Name == operation));
+        Assert.Equal(isNo, callable.IsNo(JsonElement.Parse("""{"result":false}""")));
     }
 
     /// <summary>A switch that is on at first. Each operation turns it over, and answers its new value.</summary>
