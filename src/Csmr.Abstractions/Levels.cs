@@ -115,6 +115,9 @@ public static class Levels
     /// <summary>The built-in machines of manifests with <c>apiVersion: csmr/v3</c>. They replace operations that did a part of their job without a refusal, or that showed a part of a list.</summary>
     public const int ThirdManifestVersion = 8;
 
+    /// <summary>Exposed services can have operations of the same name. No replica answers differently for it.</summary>
+    public const int ServicesShareNames = 8;
+
     /// <summary>A call that is executed behind a restore, in the same log entry, keeps its answer for repetitions.</summary>
     public const int RestoreSplitsEntry = 8;
 }

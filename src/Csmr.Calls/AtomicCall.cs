@@ -66,7 +66,7 @@ internal sealed class AtomicCall(Call call, IGroups groups, ClockSuggestions clo
 
     private CompositeRequest BuildRequest()
     {
-        var (sent, identity, name) = (Run.Call, call.Identity, call.Plan.Name);
+        var (sent, identity, name) = (Run.Call, call.Identity, call.Plan.UniqueName);
 
         // The request has the same fingerprint wherever its keys are, and whether or not a refusal takes back its steps.
         var requested = identity.IsRepeatable ? Run.RequestedCall : Run.CallOfOriginalGroups;
@@ -86,7 +86,7 @@ internal sealed class AtomicCall(Call call, IGroups groups, ClockSuggestions clo
         PlannedKey[] keys = sent.HasMovedKeys && identity.IsRepeatable ? [.. new StepKeys(call.Plan, sent).Keys] : [];
         return _request = new CompositeRequest(sent.Destinations, command, identity.Retention, keys)
         {
-            Tried = command.AllowsTentative ? isFinal => rate.Note(call.Plan.Name, isFinal) : null,
+            Tried = command.AllowsTentative ? isFinal => rate.Note(name, isFinal) : null,
         };
     }
 

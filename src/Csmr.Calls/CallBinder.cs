@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
 using Csmr.Composition.Compiling;
 using Csmr.Composition.Json;
@@ -9,8 +8,7 @@ namespace Csmr.Calls;
 /// <summary>Makes a <see cref="Call"/> of a request, or says why the request is refused. Thread-safe.</summary>
 internal sealed class CallBinder(Plan plan, IKeyLocations? locations, CallLimits limits, TimeProvider clock)
 {
-    private readonly FrozenDictionary<string, OperationPlan> _operations =
-        plan.Operations.ToFrozenDictionary(static operation => operation.Name, StringComparer.Ordinal);
+    private readonly OperationIndex _operations = new(plan);
 
     private readonly TransactionCompiler? _transactions = plan.AllowsTransactions ? new TransactionCompiler(plan) : null;
 
@@ -20,7 +18,8 @@ internal sealed class CallBinder(Plan plan, IKeyLocations? locations, CallLimits
         (operation, refusal) = (null, default);
         if (_transactions is null || request is not { Operation: TransactionCompiler.OperationName, Service: null })
         {
-            if (_operations.TryGetValue(request.Operation, out operation) && (request.Service ?? operation.Service) == operation.Service)
+            operation = _operations.Find(request.Operation, request.Service);
+            if (operation is not null)
             {
                 return true;
             }
@@ -52,7 +51,7 @@ internal sealed class CallBinder(Plan plan, IKeyLocations? locations, CallLimits
         (call, refusal) = (null, default);
         if (operation.RemovedReason is { } reason)
         {
-            refusal = CallReplies.RemovedOperation(operation.Name, reason);
+            refusal = CallReplies.RemovedOperation(operation.UniqueName, reason);
         }
         else if (json.Length > limits.ArgumentsBytesMax)
         {
@@ -68,7 +67,7 @@ internal sealed class CallBinder(Plan plan, IKeyLocations? locations, CallLimits
         }
         else if (request.AgeMsMax != 0 && operation.Access == OperationAccess.Update)
         {
-            refusal = CallReplies.UpdateWithAge(operation.Name);
+            refusal = CallReplies.UpdateWithAge(operation.UniqueName);
         }
         else if (request is { AgeMsMax: not 0, WaitWhile: not null })
         {

@@ -14,8 +14,11 @@ internal static class CallReplies
     private const int RetrySoonMs = 200;
     private const int RetryLaterMs = 1_000;
 
-    public static CallReply UnknownOperation(Plan plan, string? service, string operation) =>
-        NotDone(CallStatus.UnknownOperation, "unknown-operation", UnknownOperations.Explain(plan, service, operation));
+    public static CallReply UnknownOperation(Plan plan, string? service, string operation)
+    {
+        var (code, message) = UnknownOperations.Explain(plan, service, operation);
+        return NotDone(CallStatus.UnknownOperation, code, message);
+    }
 
     public static CallReply RemovedOperation(string operation, string reason) =>
         NotDone(CallStatus.RemovedOperation, "removed-operation", $"Operation '{operation}' was removed: {reason}");

@@ -29,7 +29,7 @@ public static class CallTrace
     internal static Activity? StartCall(OperationPlan plan, string? caller) => !IsOn ? null
         : (ActivityContext.TryParse(caller, null, isRemote: true, out var parent)
             ? Source.StartActivity("csmr.call", ActivityKind.Server, parent)
-            : Source.StartActivity("csmr.call"))?.SetTag("csmr.operation", plan.Name);
+            : Source.StartActivity("csmr.call"))?.SetTag("csmr.operation", plan.UniqueName);
 
     /// <summary>One try of a batch at a leader. The next message to a grain takes the trace along.</summary>
     /// <param name="group">The group.</param>

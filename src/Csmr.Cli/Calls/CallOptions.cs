@@ -10,7 +10,10 @@ internal sealed class CallOptions
     public Option<string> Url { get; } = GatewayAddress.Option();
 
     /// <summary>The exposed service.</summary>
-    public Option<string?> Service { get; } = TypedArguments.RequireName(new Option<string?>("--service") { Description = "The exposed service that must have the operation." });
+    public Option<string?> Service { get; } = TypedArguments.RequireName(new Option<string?>("--service")
+    {
+        Description = "The exposed service. You need it if several services have an operation of the name.",
+    });
 
     /// <summary>The idempotency key.</summary>
     public Option<string?> Key { get; } = RequestKey.Option("An idempotency key. If you repeat the command with the same key, it is executed only once, and you get the first answer.");

@@ -10,6 +10,9 @@ internal sealed record CallableOperation(OperationAnswer Described)
 
     public string Service => Described.Service;
 
+    /// <summary>The shortest name that is unique in the cluster.</summary>
+    public string UniqueName => Described.NeedsService == true ? $"{Service}.{Name}" : Name;
+
     public string Summary => Described.Summary;
 
     public bool IsRead => Described.ChangesNothing == true;

@@ -17,20 +17,44 @@ internal sealed record OperationCatalog(IReadOnlyList<CallableOperation> Operati
     }
 
     /// <summary>Finds an operation.</summary>
+    /// <param name="typed">Its typed name, or <c>service.operation</c>.</param>
     /// <param name="typedService">The typed name of its service; null if none is given.</param>
     /// <param name="problem">The error message; empty if there is none.</param>
     /// <returns>The operation; null if there is none.</returns>
     public CallableOperation? Find(string typed, string? typedService, out string problem)
     {
         var (name, service) = (TypedArguments.NormaliseName(typed), typedService is null ? null : TypedArguments.NormaliseName(typedService));
-        var found = Operations.FirstOrDefault(operation => operation.Name == name);
-        var services = Operations.Select(static operation => operation.Service).Distinct(StringComparer.Ordinal);
-        var offered = Operations.Where(operation => !operation.IsRemoved && (service is null || operation.Service == service)).Select(static operation => operation.Name);
-        problem = service is not null && !services.Contains(service, StringComparer.Ordinal) ? $"the cluster has no service '{service}'; {Suggestion.Among(service, "there are", services)}"
-            : found is null ? $"the cluster has no operation '{name}'; {Suggestion.Among(name, "there are", offered)}. 'csmr operations' explains them."
-            : found.IsRemoved ? $"the cluster no longer offers the operation '{name}': {found.Described.Removed}"
-            : service is not null && found.Service != service ? $"service '{service}' has no operation '{name}'; service '{found.Service}' has it"
+        if (name.Split('.') is [var prefix, var own] && (service ?? prefix) == prefix)
+        {
+            (service, name) = (prefix, own);
+        }
+
+        var found = Operations.FirstOrDefault(one => service is null ? one.UniqueName == name : one.Name == name && one.Service == service);
+        problem = found is null ? Explain(name, service)
+            : found.IsRemoved ? $"the cluster no longer offers the operation '{found.UniqueName}': {found.Described.Removed}"
             : "";
         return problem.Length == 0 ? found : null;
+    }
+
+    private string Explain(string name, string? service)
+    {
+        var services = Operations.Select(static operation => operation.Service).Distinct(StringComparer.Ordinal);
+        if (service is not null && !services.Contains(service, StringComparer.Ordinal))
+        {
+            return $"the cluster has no service '{service}'; {Suggestion.Among(service, "there are", services)}";
+        }
+
+        var offered = Operations.Where(static operation => !operation.IsRemoved);
+        string[] owners = [.. offered.Where(operation => operation.Name == name).Select(static operation => operation.Service)];
+        var names = offered.Where(operation => service is null || operation.Service == service).Select(static operation => operation.Name);
+        return owners switch
+        {
+            [] => $"the cluster has no operation '{name}'; {Suggestion.Among(name, "there are", names.Distinct(StringComparer.Ordinal))}. "
+                + "'csmr operations' explains them.",
+            _ when service is null => $"several services have an operation '{name}': {string.Join(", ", owners)}. "
+                + $"Name the service: --service {owners[0]}, or {owners[0]}.{name} in place of {name}",
+            [var owner] => $"service '{service}' has no operation '{name}'; service '{owner}' has it",
+            _ => $"service '{service}' has no operation '{name}'; these services have it: {string.Join(", ", owners)}",
+        };
     }
 }

@@ -13,8 +13,8 @@ internal sealed partial class OperationCompletions
 
     /// <summary>The names of the operations.</summary>
     public IEnumerable<CompletionItem> Names => _operations
-        .Where(static operation => Name().IsMatch(operation.Name))
-        .Select(static operation => new CompletionItem(operation.Name, detail: operation.Summary));
+        .Where(static operation => Name().IsMatch(operation.UniqueName))
+        .Select(static operation => new CompletionItem(operation.UniqueName, detail: operation.Summary));
 
     /// <summary>Loads the operations of a cluster. There are none if its gateway does not answer at once.</summary>
     public async Task LoadAsync(string url, CancellationToken cancellation)
@@ -26,12 +26,12 @@ internal sealed partial class OperationCompletions
 
     /// <summary>Returns the names of the arguments, each with an equals sign.</summary>
     public IEnumerable<CompletionItem> Arguments(string? operation) => _operations
-        .Where(offered => offered.Name == TypedArguments.NormaliseName(operation ?? ""))
+        .Where(offered => offered.UniqueName == TypedArguments.NormaliseName(operation ?? ""))
         .SelectMany(static offered => offered.Arguments)
         .Where(static argument => Name().IsMatch(argument.Name))
         .Select(static argument => new CompletionItem($"{argument.Name}=", detail: argument.Declared.Summary));
 
     // Shells may expand other characters.
-    [GeneratedRegex("^[A-Za-z][A-Za-z0-9-]*$", RegexOptions.None, 1000)]
+    [GeneratedRegex("^[A-Za-z][A-Za-z0-9.-]*$", RegexOptions.None, 1000)]
     private static partial Regex Name();
 }

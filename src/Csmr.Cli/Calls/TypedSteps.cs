@@ -63,11 +63,16 @@ internal sealed class TypedSteps(OperationCatalog catalog, TypedValues values, b
 
         if (values.ReadAll(operation.Arguments, arguments, out var read) is { } wrong)
         {
-            return $"step {_steps.Count + 1} ({operation.Name}): {wrong}";
+            return $"step {_steps.Count + 1} ({operation.UniqueName}): {wrong}";
         }
 
-        var number = _steps.Count(earlier => Equals(earlier["call"], operation.Name)) + 1;
-        var id = number == 1 ? operation.Name : string.Create(CultureInfo.InvariantCulture, $"{operation.Name}-{number}");
+        var stem = operation.UniqueName.Replace('.', '-');
+        var id = stem;
+        for (var number = 2; _steps.Exists(earlier => Equals(earlier["id"], id)); number++)
+        {
+            id = string.Create(CultureInfo.InvariantCulture, $"{stem}-{number}");
+        }
+
         var with = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var (argument, json) in read)
         {
@@ -76,7 +81,7 @@ internal sealed class TypedSteps(OperationCatalog catalog, TypedValues values, b
             with.Add(argument, $"$in.{id}-{argument}");
         }
 
-        var call = new Dictionary<string, object>(StringComparer.Ordinal) { ["id"] = id, ["call"] = operation.Name, ["with"] = with };
+        var call = new Dictionary<string, object>(StringComparer.Ordinal) { ["id"] = id, ["call"] = operation.UniqueName, ["with"] = with };
         if (operation is { ResultType: "bool", Described.ChangesIfNo: not true })
         {
             // Without any condition, csmr/v3 refuses a cas or an acquire that answers false.

@@ -50,11 +50,13 @@ internal static class ExplainCommand
             return ExitCode.Good;
         }
 
-        var operation = plan.Operations.FirstOrDefault(operation => operation.Name == name);
+        var operation = new OperationIndex(plan).Find(name);
         if (operation is null)
         {
-            var known = Suggestion.Among(name, "it has", plan.Operations.Select(static operation => operation.Name));
-            return screen.Refuse($"'{path}' has no operation '{name}'; {known}");
+            var known = Suggestion.Among(name, "it has", plan.Operations.Select(static operation => operation.UniqueName));
+            return screen.Refuse(UnknownOperations.FindServices(plan, name) is [var first, _, ..] services
+                ? $"several services have an operation '{name}': {string.Join(", ", services)}. Name the service: {first}.{name}"
+                : $"'{path}' has no operation '{name}'; {known}");
         }
 
         if (arguments.Length == 0 || operation.RemovedReason is not null)

@@ -83,7 +83,8 @@ internal static class KeyCommands
     {
         var names = given.ToArray();
         return names.Except(operation.Arguments.Select(static argument => argument.Name)).Any() || operation.Arguments.Any(argument => !argument.IsOptional && !names.Contains(argument.Name))
-            ? $"the operation of this cluster is {operation.Signature}. Call it with: csmr call {operation.Name} {string.Join(' ', operation.Arguments.Where(static argument => !argument.IsOptional).Select(static argument => $"{argument.Name}=…"))}"
+            ? $"the operation of this cluster is {operation.Signature}. Call it with: csmr call {operation.UniqueName} "
+                + string.Join(' ', operation.Arguments.Where(static one => !one.IsOptional).Select(static one => $"{one.Name}=…"))
             : null;
     }
 

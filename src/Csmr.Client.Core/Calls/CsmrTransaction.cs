@@ -12,6 +12,7 @@ public sealed class CsmrTransaction
     public const string NotMet = "step.not-met";
 
     private const string Operation = "$transaction";
+    private const string SharedName = "CSMR1102";
 
     private readonly ICsmrCaller _caller;
     private readonly List<Dictionary<string, object>> _steps = [];
@@ -22,7 +23,7 @@ public sealed class CsmrTransaction
 
     /// <summary>Adds a call.</summary>
     /// <param name="id">The step's name in expressions and in the result: lower-case letters, digits and hyphens.</param>
-    /// <param name="operation">The operation's name.</param>
+    /// <param name="operation">The operation's name. If several exposed services have it: <c>service.operation</c>.</param>
     /// <param name="arguments">The named arguments, as for <see cref="ICsmrCaller.InvokeAsync"/>; null if there are none.</param>
     /// <param name="require">The condition that must be true when the step has ended: <c>"$a.ok"</c>, or an object such as <c>new { equals = … }</c>. Null for none.</param>
     /// <param name="when">The condition for the step. If it is not true, the step is skipped. Null for none.</param>
@@ -60,6 +61,22 @@ public sealed class CsmrTransaction
 
         _steps.Add(step);
         return this;
+    }
+
+    /// <summary>
+    /// Executes steps of one service. They name it only if the gateway asks for that, because older manifests refuse such names.
+    /// </summary>
+    internal async Task<CallResult> RunInAsync(string? service, CallOptions options, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await RunAsync(options, cancellationToken).ConfigureAwait(false);
+        }
+        catch (CsmrInvalidCallException invalid) when (invalid.Code == SharedName && service is not null)
+        {
+            _steps.ForEach(step => step["call"] = $"{service}.{step["call"]}");
+            return await RunAsync(options, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Adds a value for conditions, which refer to it as <c>$in.name</c>.</summary>

@@ -22,7 +22,9 @@ internal sealed class KnownCluster(ICallTransport transport, TimeProvider time)
 
     /// <summary>Whether a call only reads. Such a call changed nothing, even if its answer is lost. For an operation with several steps, the description decides.</summary>
     public bool IsRead(ClientCall call) =>
-        Volatile.Read(ref _known) is { } known && known.Reads.TryGetValue(call.Operation, out var isRead) ? isRead : call.Options.OnlyReads;
+        Volatile.Read(ref _known) is { } known && known.Reads.TryGetValue(known.GetName(call), out var isRead)
+            ? isRead
+            : call.Options.OnlyReads;
 
     /// <summary>Loads the description in the background, once for each connection, because the composition may change while the cluster is down.</summary>
     public void Learn()
@@ -53,17 +55,28 @@ internal sealed class KnownCluster(ICallTransport transport, TimeProvider time)
         {
             using var description = JsonDocument.Parse(await transport.DescribeAsync().ConfigureAwait(false));
             var reads = new Dictionary<string, bool>(StringComparer.Ordinal);
+            var shared = new HashSet<string>(StringComparer.Ordinal);
             foreach (var operation in description.RootElement.GetProperty("operations").EnumerateArray())
             {
+                var name = operation.GetProperty("name").GetString()!;
+                var fullName = operation.TryGetProperty("service", out var service) ? $"{service.GetString()}.{name}" : name;
+                if (IsTrue(operation, "needsService"))
+                {
+                    shared.Add(name);
+                    name = fullName;
+                }
+
                 // Some updates change nothing: they are updates only because their answer depends on the time. Clusters that do not send 'changesNothing' leave this to the caller.
                 var isRead = operation.GetProperty("access").GetString() == "read" || IsTrue(operation, "changesNothing");
                 if (isRead || operation.GetProperty("steps").GetArrayLength() > 1)
                 {
-                    reads[operation.GetProperty("name").GetString()!] = isRead;
+                    reads[name] = reads[fullName] = isRead;
                 }
             }
 
-            Volatile.Write(ref _known, new Description(reads.ToFrozenDictionary(StringComparer.Ordinal), IsTrue(description.RootElement, "numberedKeys"), time.GetTimestamp()));
+            var takesNumbers = IsTrue(description.RootElement, "numberedKeys");
+            Volatile.Write(
+                ref _known, new Description(reads.ToFrozenDictionary(StringComparer.Ordinal), shared, takesNumbers, time.GetTimestamp()));
         }
         catch (Exception)
         {
@@ -74,5 +87,9 @@ internal sealed class KnownCluster(ICallTransport transport, TimeProvider time)
 
     private static bool IsTrue(JsonElement json, string member) => json.TryGetProperty(member, out var value) && value.GetBoolean();
 
-    private sealed record Description(FrozenDictionary<string, bool> Reads, bool TakesNumberedKeys, long At);
+    private sealed record Description(FrozenDictionary<string, bool> Reads, HashSet<string> SharedNames, bool TakesNumberedKeys, long At)
+    {
+        public string GetName(ClientCall call) =>
+            call.Options.Service is { } service && SharedNames.Contains(call.Operation) ? $"{service}.{call.Operation}" : call.Operation;
+    }
 }

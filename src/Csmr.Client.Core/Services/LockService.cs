@@ -38,7 +38,8 @@ internal sealed class LockService(ServiceCaller caller) : ILockService
         given = owner is null && given.IdempotencyKey is null && !caller.IsSession ? given with { OnLateAnswer = late => ReleaseLateAsync(keys, late) } : given;
         try
         {
-            return ParseGrants(await transaction.RunAsync(given, cancellationToken).ConfigureAwait(false), keys.Count);
+            var service = options?.Service ?? caller.Service;
+            return ParseGrants(await transaction.RunInAsync(service, given, cancellationToken).ConfigureAwait(false), keys.Count);
         }
         catch (CsmrRefusedException refusal) when (refusal.Code == CsmrTransaction.NotMet)
         {

@@ -8,6 +8,8 @@ namespace Csmr.Client;
 /// <param name="names">The names of the machine's operations in the composition, if they differ.</param>
 internal sealed class ServiceCaller(ICsmrCaller caller, string? service, IReadOnlyDictionary<string, string>? names)
 {
+    public string? Service => service;
+
     /// <summary>Whether a session sends the calls.</summary>
     public bool IsSession => Owner?.IsSession == true;
 

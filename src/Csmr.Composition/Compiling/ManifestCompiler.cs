@@ -125,40 +125,6 @@ public static class ManifestCompiler
             context.EnsureBuilt(node);
         }
 
-        return Expose(exposed, context.Findings);
-    }
-
-    /// <summary>Returns the operations that clients can call: those of all exposed services, sorted by name.</summary>
-    private static IReadOnlyList<OperationPlan> Expose(IReadOnlyList<(Located<string> Name, CompiledService? Service)> exposed, FindingList findings)
-    {
-        var visible = new SortedDictionary<string, OperationPlan>(StringComparer.Ordinal);
-        var seen = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var (name, service) in exposed)
-        {
-            if (!seen.Add(name.Value))
-            {
-                findings.Add(FindingCodes.DefinedTwice, name.Position, $"'{name.Value}' is exposed twice", "list it once");
-                continue;
-            }
-
-            foreach (var operation in service?.Operations ?? [])
-            {
-                var present = visible.GetValueOrDefault(operation.Name);
-                if (SharedNames.Choose(present, operation, name.Position, findings) is { } chosen)
-                {
-                    visible[operation.Name] = chosen;
-                }
-                else
-                {
-                    findings.Add(
-                        FindingCodes.NameClash,
-                        name.Position,
-                        $"operation '{operation.Name}' of '{name.Value}' has the same name as one of '{present!.Service}'",
-                        "expose one composition that adds both and renames one of the operations");
-                }
-            }
-        }
-
-        return [.. visible.Values];
+        return ExposedOperations.Collect(exposed, context);
     }
 }

@@ -31,7 +31,7 @@ public sealed class TransactionCompiler
     private const int DepthMax = 80;
 
     private readonly Plan _plan;
-    private readonly Dictionary<string, OperationPlan> _operations;
+    private readonly OperationIndex _operations;
     private readonly CompiledService[] _services;
 
     /// <summary>Creates a compiler.</summary>
@@ -40,7 +40,7 @@ public sealed class TransactionCompiler
     {
         ArgumentNullException.ThrowIfNull(plan);
         _plan = plan;
-        _operations = plan.Operations.ToDictionary(static operation => operation.Name, StringComparer.Ordinal);
+        _operations = new OperationIndex(plan);
         _services = [.. plan.Operations.GroupBy(static operation => operation.Service).Select(static offered =>
         {
             var service = new CompiledService(offered.Key) { Title = $"service '{offered.Key}'" };
@@ -88,7 +88,7 @@ public sealed class TransactionCompiler
         using var steps = JsonDocument.Parse(members[0].AsJson().ToArray());
         return [.. steps.RootElement.EnumerateArray()
             .Select(static step => step.ValueKind == JsonValueKind.Object && step.TryGetProperty("call", out var call) && call.ValueKind == JsonValueKind.String ? call.GetString()! : "")
-            .Select(name => _operations.GetValueOrDefault(name))
+            .Select(name => _operations.Find(name))
             .OfType<OperationPlan>()
             .Distinct()];
     }
@@ -161,7 +161,8 @@ public sealed class TransactionCompiler
 
         var result = returned is null ? AnswerOfSteps(nodes, scope) : new ExpressionCompiler(scope, findings).Value(returned);
         var isStrict = _plan.ApiVersion.IsStrict;
-        if (result is null || findings.HasError || !UnusedValues.Check(values, nodes.Select(node => (node, _operations[node.Operation.Value])), isStrict, findings))
+        var called = nodes.Select(node => (node, GetCallee(node)));
+        if (result is null || findings.HasError || !UnusedValues.Check(values, called, isStrict, findings))
         {
             return null;
         }
@@ -180,6 +181,8 @@ public sealed class TransactionCompiler
             : null;
     }
 
+    private OperationPlan GetCallee(StepNode node) => _operations.Find(node.Operation.Value, node.Service.Value)!;
+
     /// <summary>Compiles the steps into the scope.</summary>
     /// <returns>For each compiled step, the node that it was made for; null if there is an error.</returns>
     private List<StepNode>? CompileSteps(IReadOnlyList<StepNode> nodes, CompilationContext context, StepScope scope, FindingList findings)
@@ -195,7 +198,7 @@ public sealed class TransactionCompiler
             }
 
             var before = scope.Steps.Count;
-            if (!compiler.Compile(node) || !CheckKeys(node, _operations[node.Operation.Value], scope.Steps.Skip(before), findings))
+            if (!compiler.Compile(node) || !CheckKeys(node, GetCallee(node), scope.Steps.Skip(before), findings))
             {
                 return null;
             }

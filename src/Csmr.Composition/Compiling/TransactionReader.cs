@@ -11,9 +11,9 @@ namespace Csmr.Composition.Compiling;
 /// Reads the steps of a transaction as those of a manifest. The file name of a finding's position is the place in the JSON text, such as <c>steps[1].with.key</c>, and
 /// its line counts the values before it.
 /// </summary>
-/// <param name="operations">The exposed operations by their names.</param>
+/// <param name="operations">The exposed operations.</param>
 /// <param name="findings">Receives the errors.</param>
-internal sealed partial class TransactionReader(IReadOnlyDictionary<string, OperationPlan> operations, FindingList findings)
+internal sealed partial class TransactionReader(OperationIndex operations, FindingList findings)
 {
     // Data belong under 'in', where each value is one constant.
     private const int ValuesMax = 10_000;
@@ -98,26 +98,46 @@ internal sealed partial class TransactionReader(IReadOnlyDictionary<string, Oper
             step.Wrong(FindingCodes.BadName, id.Position, $"a step cannot have the id '{id.Value}'", "'$in' means the values under 'in'");
         }
 
-        if (call is not null && !operations.ContainsKey(call.Value))
+        var callee = call is null ? null : FindCallee(step, call);
+        var node = callee is null || step.IsBroken ? null : new StepNode
         {
-            step.Wrong(
-                FindingCodes.UnknownOperation,
-                call.Position,
-                $"the composition has no operation '{Suggestion.Shown(call.Value)}'",
-                Suggestion.Among(call.Value, "it has", operations.Values.Where(static known => known.RemovedReason is null).Select(static known => known.Name)));
-        }
-
-        var node = call is null || step.IsBroken ? null : new StepNode
-        {
-            Id = id ?? call,
-            Service = new Located<string>(operations[call.Value].Service, call.Position),
-            Operation = call,
+            Id = id ?? call! with { Value = callee.Name },
+            Service = call! with { Value = callee.Service },
+            Operation = call with { Value = callee.Name },
             With = step.Map("with"),
             When = step.Node("when"),
             Require = step.Node("require"),
             OnRefusal = step.Choice("onRefusal", OperationReader.RefusalRules),
         };
         return step.IsBroken ? null : node;
+    }
+
+    private OperationPlan? FindCallee(MapReader step, Located<string> call)
+    {
+        if (operations.Find(call.Value) is { } callee)
+        {
+            return callee;
+        }
+
+        if (UnknownOperations.FindServices(operations.Plan, call.Value) is [var first, _, ..] services)
+        {
+            step.Wrong(
+                FindingCodes.NameClash,
+                call.Position,
+                $"several services have an operation '{call.Value}': {string.Join(", ", services)}",
+                $"name the service: '{first}.{call.Value}'");
+        }
+        else
+        {
+            var names = operations.Plan.Operations.Where(static one => one.RemovedReason is null).Select(static one => one.UniqueName);
+            step.Wrong(
+                FindingCodes.UnknownOperation,
+                call.Position,
+                $"the composition has no operation '{Suggestion.Shown(call.Value)}'",
+                Suggestion.Among(call.Value, "it has", names));
+        }
+
+        return null;
     }
 
     private YamlNode Convert(JsonElement value, string place)

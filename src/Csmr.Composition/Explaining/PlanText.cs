@@ -89,7 +89,7 @@ public sealed class PlanText(Plan plan)
     {
         var text = new StringBuilder();
         var given = operation.Parameters.Zip(arguments).Where(static pair => !pair.Second.IsNull).Select(static pair => $"{pair.First.Name}={pair.Second}");
-        Line(text, 0, $"{operation.Name} {string.Join(' ', given)}".TrimEnd());
+        Line(text, 0, $"{operation.UniqueName} {string.Join(' ', given)}".TrimEnd());
         var call = CompositeCall.Of(operation, arguments);
         var isWhole = operation.Parameters.Zip(arguments).All(static pair => pair.First.IsOptional || !pair.Second.IsNull);
         var awaited = Awaited(operation);
@@ -214,7 +214,7 @@ public sealed class PlanText(Plan plan)
     {
         var parameters = operation.Parameters.Select(static parameter => $"{parameter.Name}{(parameter.IsOptional ? "?" : "")}: {parameter.Type}");
         var fields = operation.Fields.Select(static field => $"{field.Name}: {field.Type}{(field.IsNullable ? "?" : "")}");
-        return $"{operation.Name}({string.Join(", ", parameters)}) → {string.Join(", ", fields)}";
+        return $"{operation.UniqueName}({string.Join(", ", parameters)}) → {string.Join(", ", fields)}";
     }
 
     private static string Kind(OperationPlan operation)

@@ -13,6 +13,7 @@ public static class OperationsJson
     private static OperationAnswer Describe(OperationPlan operation) => new(
         operation.Name,
         operation.Service,
+        operation.NeedsService ? true : null,
         operation.Summary,
         operation.Access == OperationAccess.Read ? "read" : "update",
         operation is { RemovedReason: null, ChangesNothing: true },

@@ -30,6 +30,16 @@ public sealed record ApiVersion(string Name, int Level)
     /// </summary>
     public bool IsStrict { get; init; }
 
+    /// <summary>Returns the oldest version that has a feature.</summary>
+    /// <param name="feature">A constant of <see cref="Levels"/>.</param>
+    /// <returns>The version.</returns>
+    public static ApiVersion FirstWith(int feature) => All.First(version => version.Has(feature));
+
+    /// <summary>Whether this version has a feature.</summary>
+    /// <param name="feature">A constant of <see cref="Levels"/>.</param>
+    /// <returns>Whether it has.</returns>
+    public bool Has(int feature) => Level >= feature;
+
     /// <summary>Finds a version by its name. Letter case and surrounding blanks are ignored.</summary>
     /// <param name="text">The name.</param>
     /// <returns>The version; null if it is unknown.</returns>

@@ -43,7 +43,7 @@ public sealed record Plan
     /// <summary>The groups, sorted by name.</summary>
     public required IReadOnlyList<GroupPlan> Groups { get; init; }
 
-    /// <summary>The operations that clients can call, including removed ones, sorted by name.</summary>
+    /// <summary>The operations that clients can call, including removed ones, sorted by name and service.</summary>
     public required IReadOnlyList<OperationPlan> Operations { get; init; }
 
     /// <summary>Whether clients may send operations of their own making (<c>POST /v1/transactions</c>). Since <c>csmr/v2</c>, unless the manifest says <c>transactions: false</c>.</summary>
@@ -148,8 +148,20 @@ public sealed record ReplicaPlan(ReplicaId Id, string Node, bool IsWitness);
 /// <summary>An operation that clients can call.</summary>
 public sealed record OperationPlan
 {
-    /// <summary>The name, unique in the plan.</summary>
+    /// <summary>The name, unique in its service.</summary>
     public required string Name { get; init; }
+
+    /// <summary>Whether a caller must name the service, because another exposed service has an operation of this name.</summary>
+    public bool NeedsService { get; init; }
+
+    /// <summary>The service and the name: <c>stock.get</c>.</summary>
+    public string FullName => $"{Service}.{Name}";
+
+    /// <summary>The shortest name that is unique in the plan.</summary>
+    public string UniqueName => NeedsService ? FullName : Name;
+
+    /// <summary>Its path in the OpenAPI document.</summary>
+    public string Route => NeedsService ? $"/v1/services/{Service}/{Name}" : $"/v1/{Name}";
 
     /// <summary>The level at which a built-in machine gained this name, if the manifest has not asked for the operation; otherwise 0. Of two operations with one name, the older one keeps it.</summary>
     public int NameSince { get; init; }

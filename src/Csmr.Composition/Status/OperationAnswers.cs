@@ -14,6 +14,8 @@ public sealed record OperationsAnswer(
 public sealed record OperationAnswer(
     [property: Description("Its name."), JsonRequired] string Name,
     [property: Description("The exposed service that offers it."), JsonRequired] string Service,
+    [property: Description("True if a call must name the service, because another one has an operation of this name; else missing.")]
+    bool? NeedsService,
     [property: Description("A short description."), JsonRequired] string Summary,
     [property: Description("`read` or `update`.")] string Access,
     [property: Description("Whether the operation changes nothing that other callers can see. Some updates only read, because their "

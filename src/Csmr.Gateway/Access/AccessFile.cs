@@ -164,8 +164,9 @@ internal sealed class AccessFile
         {
             string[] grants = [.. PartialEntries.GetTexts(entry.Value, "call")], named = [.. PartialEntries.GetTexts(entry.Value, "administer")];
             operations.UnionWith(_plan.Operations
-                .Where(operation => before.Operations.Contains(operation.Name) && grants.Any(grant => grant == operation.Name || grant == $"{operation.Service}.{operation.Name}" || grant == $"{operation.Service}.*"))
-                .Select(static operation => operation.Name));
+                .Where(operation => before.Operations.Contains(operation.UniqueName)
+                    && grants.Any(grant => grant == operation.Name || grant == operation.FullName || grant == $"{operation.Service}.*"))
+                .Select(static operation => operation.UniqueName));
             allowed.UnionWith(before.Areas.Where(area => Array.Exists(named, name => PartialEntries.IsMeant(name, area))));
         }
 
@@ -176,7 +177,7 @@ internal sealed class AccessFile
     private IEnumerable<string> FindOperations(MapReader reader, Located<string> grant)
     {
         var parts = grant.Value.Split('.');
-        var ofService = _plan.Operations.Where(operation => operation.Service == parts[0]).Select(static operation => operation.Name).ToArray();
+        var ofService = _plan.Operations.Where(operation => operation.Service == parts[0]).ToArray();
         if (parts.Length != 2)
         {
             reader.Wrong(FindingCodes.BadExpression, grant.Position, $"'{Suggestion.Shown(grant.Value)}' is no grant", "write service.operation, or service.* for all of a service");
@@ -189,17 +190,17 @@ internal sealed class AccessFile
                 $"the composition exposes no service '{Suggestion.Shown(parts[0])}'",
                 Suggestion.Among(parts[0], "it exposes", _plan.Operations.Select(static operation => operation.Service)));
         }
-        else if (parts[1] != "*" && !ofService.Contains(parts[1]))
+        else if (parts[1] != "*" && !ofService.Any(operation => operation.Name == parts[1]))
         {
             _findings.Add(
                 NoOperation,
                 grant.Position,
                 $"service '{parts[0]}' has no operation '{Suggestion.Shown(parts[1])}'",
-                Suggestion.Among(parts[1], "it has", ofService));
+                Suggestion.Among(parts[1], "it has", ofService.Select(static operation => operation.Name)));
         }
         else
         {
-            return parts[1] == "*" ? ofService : [parts[1]];
+            return ofService.Where(operation => parts[1] == "*" || parts[1] == operation.Name).Select(static one => one.UniqueName);
         }
 
         return [];

@@ -55,7 +55,7 @@ internal sealed class AccessMiddleware(RequestDelegate next, AccessControl? cont
             return new Problem(ProblemTypes.Unauthenticated, identity.Reason) { Outcome = Certainty.NotDone };
         }
 
-        var isAllowed = operation is not null ? principal.MayCall(operation.Name)
+        var isAllowed = operation is not null ? principal.MayCall(operation)
             : access.Need == RoutePermission.Principal || principal.MayAdminister(access.Area) || (access.Or is { } other && principal.MayAdminister(other));
         return isAllowed ? null : CreateRefusal(principal, DescribePermission(operation, access));
     }
@@ -64,7 +64,8 @@ internal sealed class AccessMiddleware(RequestDelegate next, AccessControl? cont
     /// <returns>Whether it was refused; false if the caller may call all operations, or if there is no access file.</returns>
     public static async Task<bool> TryRefuseAsync(HttpContext context, IEnumerable<OperationPlan> called, AuditLog? audit)
     {
-        if (context.Features.Get<CallerIdentity>()?.Principal is not { } principal || called.FirstOrDefault(operation => !principal.MayCall(operation.Name)) is not { } missing)
+        if (context.Features.Get<CallerIdentity>()?.Principal is not { } principal
+            || called.FirstOrDefault(operation => !principal.MayCall(operation)) is not { } missing)
         {
             return false;
         }
@@ -78,7 +79,7 @@ internal sealed class AccessMiddleware(RequestDelegate next, AccessControl? cont
         new(ProblemTypes.Forbidden, $"'{principal.Name}' has no role that allows {needed}.") { Outcome = Certainty.NotDone };
 
     private static string DescribePermission(OperationPlan? operation, RouteAccess access) =>
-        operation is not null ? $"call {operation.Service}.{operation.Name}"
+        operation is not null ? $"call {operation.FullName}"
         : access.Need == RoutePermission.Administration ? $"administer {access.Area}{(access.Or is { } or ? $" or {or}" : "")}"
         : "to be known";
 

@@ -1,8 +1,10 @@
+using Csmr.Composition.Plans;
+
 namespace Csmr.Gateway.Access;
 
 /// <summary>A set of permissions.</summary>
 /// <param name="Name">The role's name.</param>
-/// <param name="Operations">The names of the operations that it may call.</param>
+/// <param name="Operations">The operations that it may call, by <see cref="OperationPlan.UniqueName"/>.</param>
 /// <param name="Areas">The areas of administration, or <see cref="AdministrationArea.Everything"/>.</param>
 internal sealed record Role(string Name, IReadOnlySet<string> Operations, IReadOnlySet<string> Areas);
 
@@ -17,7 +19,7 @@ internal sealed record Principal(string Name, IReadOnlyList<Role> Roles)
     /// <summary>A unique id for idempotency keys and limits. The prefix is needed because a token's subject may equal the name of another principal.</summary>
     public string Id => IsBySubject ? $"subject {Name}" : $"name {Name}";
 
-    public bool MayCall(string operation) => Roles.Any(role => role.Operations.Contains(operation));
+    public bool MayCall(OperationPlan operation) => Roles.Any(role => role.Operations.Contains(operation.UniqueName));
 
     public bool MayAdminister(string area) =>
         Roles.Any(role => role.Areas.Contains(area) || role.Areas.Contains(AdministrationArea.Everything));

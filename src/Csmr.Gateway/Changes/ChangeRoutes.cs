@@ -44,7 +44,8 @@ internal sealed class ChangeRoutes(Plan plan, IInvoker invoker, IClusterView vie
 
     /// <summary>Returns the operations of which the caller would need one; none if it may follow the store, or if the request is invalid anyway.</summary>
     private IReadOnlyList<OperationPlan> FindMissing(Principal? principal, byte[] arguments) =>
-        principal is not null && ChangeRequest.TryRead(plan, arguments, out var request, out _) && !request.Store.Readers.Any(get => principal.MayCall(get.Name)) ? request.Store.Readers : [];
+        principal is not null && ChangeRequest.TryRead(plan, arguments, out var request, out _)
+        && !request.Store.Readers.Any(principal.MayCall) ? request.Store.Readers : [];
 
     private async Task StreamAsync(HttpContext context)
     {

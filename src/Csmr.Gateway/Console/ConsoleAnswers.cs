@@ -70,13 +70,13 @@ internal static class ConsoleAnswers
 
     public static CallerAnswer Caller(Plan plan, Principal? principal, bool hasAccessControl)
     {
-        var allowed = plan.Operations.Where(operation => operation.RemovedReason is null && principal?.MayCall(operation.Name) != false);
+        var allowed = plan.Operations.Where(operation => operation.RemovedReason is null && principal?.MayCall(operation) != false);
         return new CallerAnswer(
             principal?.Name,
             hasAccessControl,
             AdministrationArea.All.Where(area => principal?.MayAdminister(area) != false),
-            allowed.Select(static operation => operation.Name),
-            allowed.Where(IsDirect).Select(static operation => operation.Name),
+            allowed.Select(static operation => operation.UniqueName),
+            allowed.Where(IsDirect).Select(static operation => operation.UniqueName),
             plan.AllowsTransactions);
     }
 

@@ -16,7 +16,7 @@ namespace Csmr.Gateway.Invocations;
 /// <param name="invoker">Executes calls.</param>
 /// <param name="options">The limits.</param>
 /// <param name="operation">The operation.</param>
-/// <param name="service">The exposed service, if the path contains it.</param>
+/// <param name="service">The exposed service; null if the name of the operation is enough.</param>
 /// <param name="log">Logs calls that failed.</param>
 internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions options, OperationPlan operation, string? service, ILogger<InvocationEndpoint> log)
 {
@@ -159,7 +159,7 @@ internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions o
         if (problem.Type.Status >= 500 && log.IsEnabled(LogLevel.Information))
         {
             var groups = (problem.Steps ?? []).Select(static step => step.Group).Where(static group => group.Length > 0).Distinct(StringComparer.Ordinal);
-            LogNotServed(operation.Name, problem.RequestId ?? "", problem.Type.Slug, string.Join(", ", groups), problem.Detail);
+            LogNotServed(operation.UniqueName, problem.RequestId ?? "", problem.Type.Slug, string.Join(", ", groups), problem.Detail);
         }
     }
 

@@ -22,15 +22,21 @@ internal sealed class OperationEndpoints(Plan plan, RestOptions options, IInvoke
 
     public override IReadOnlyList<Endpoint> Endpoints { get; } =
     [
-        .. plan.Operations.SelectMany(operation => Make(operation, options, invoker, log)),
+        .. plan.Operations.SelectMany(operation => Make(plan, operation, options, invoker, log)),
         .. plan.AllowsTransactions ? [MakeTransactions(plan, options, invoker, log, audit)] : Array.Empty<Endpoint>(),
     ];
 
     public override IChangeToken GetChangeToken() => _changes;
 
-    private static IEnumerable<Endpoint> Make(OperationPlan operation, RestOptions options, IInvoker invoker, ILogger<InvocationEndpoint> log)
+    private static IEnumerable<Endpoint> Make(
+        Plan plan, OperationPlan operation, RestOptions options, IInvoker invoker, ILogger<InvocationEndpoint> log)
     {
-        yield return Make($"/v1/{operation.Name}", operation, Handler(operation, null, options, invoker, log));
+        foreach (var name in OperationIndex.GetNames(plan, operation))
+        {
+            var service = operation.NeedsService ? operation.Service : null;
+            yield return Make($"/v1/{name}", operation, Handler(operation, service, options, invoker, log));
+        }
+
         yield return Make($"/v1/services/{operation.Service}/{operation.Name}", operation, Handler(operation, operation.Service, options, invoker, log));
     }
 
@@ -47,7 +53,7 @@ internal sealed class OperationEndpoints(Plan plan, RestOptions options, IInvoke
 
     private static RequestDelegate Handler(OperationPlan operation, string? service, RestOptions options, IInvoker invoker, ILogger<InvocationEndpoint> log) =>
         operation.RemovedReason is { } reason
-            ? new RemovedEndpoint(operation.Name, reason).HandleAsync
+            ? new RemovedEndpoint(operation.UniqueName, reason).HandleAsync
             : new InvocationEndpoint(invoker, options, operation, service, log).HandleAsync;
 
     private static Endpoint Make(string path, object metadata, RequestDelegate handler, int order = 0)

@@ -13,25 +13,41 @@ internal static class OperationPaths
 {
     public static void AddTo(OpenApiDocument document, Plan plan)
     {
+        var taken = plan.Operations.Where(static one => !one.NeedsService).Select(static one => ToTypeName(one.Name)).ToHashSet();
         foreach (var operation in plan.Operations)
         {
-            document.Paths.Add($"/v1/{operation.Name}", new OpenApiPathItem
+            var id = operation.NeedsService ? TakeId(operation, taken) : operation.Name;
+            document.Paths.Add(operation.Route, new OpenApiPathItem
             {
                 Operations = new Dictionary<HttpMethod, OpenApiOperation>
                 {
-                    [HttpMethod.Post] = operation.RemovedReason is null ? Offered(document, operation) : Removed(document, operation),
+                    [HttpMethod.Post] = operation.RemovedReason is null
+                        ? Offered(document, operation, id)
+                        : Removed(document, operation, id),
                 },
             });
         }
     }
 
-    private static OpenApiOperation Offered(OpenApiDocument document, OperationPlan operation)
+    /// <summary>Makes an id such as <c>stock-get</c>. It gets a number if generators would confuse it with another operation.</summary>
+    private static string TakeId(OperationPlan operation, HashSet<string> taken)
     {
-        var name = ToTypeName(operation.Name);
+        var id = $"{operation.Service}-{operation.Name}";
+        for (var number = 2; !taken.Add(ToTypeName(id)); number++)
+        {
+            id = string.Create(CultureInfo.InvariantCulture, $"{operation.Service}-{operation.Name}-{number}");
+        }
+
+        return id;
+    }
+
+    private static OpenApiOperation Offered(OpenApiDocument document, OperationPlan operation, string id)
+    {
+        var name = ToTypeName(id);
         var isRead = operation.Access == OperationAccess.Read;
         var schemas = document.Components!.Schemas!;
-        schemas[$"{name}Arguments"] = Schemas.ForArguments(operation.Name, operation.Parameters);
-        schemas[$"{name}Answer"] = SharedParts.WithSteps(document, Schemas.ForAnswer(operation.Name, operation.Fields));
+        schemas[$"{name}Arguments"] = Schemas.ForArguments(operation.UniqueName, operation.Parameters);
+        schemas[$"{name}Answer"] = SharedParts.WithSteps(document, Schemas.ForAnswer(operation.UniqueName, operation.Fields));
         var responses = new SortedDictionary<string, IOpenApiResponse>(StringComparer.Ordinal)
         {
             ["200"] = new OpenApiResponse
@@ -49,38 +65,38 @@ internal static class OperationPaths
 
         return new OpenApiOperation
         {
-            OperationId = operation.Name,
+            OperationId = id,
             Tags = new HashSet<OpenApiTagReference> { new(operation.Service, document) },
             Summary = operation.Summary,
             Description = Describe(operation),
             Parameters = SharedParts.CallParameterReferences(document, isRead),
-            RequestBody = CreateBody(document, operation),
+            RequestBody = CreateBody(document, operation, name),
             Responses = Ordered(responses),
         };
     }
 
-    private static OpenApiRequestBody CreateBody(OpenApiDocument document, OperationPlan operation)
+    private static OpenApiRequestBody CreateBody(OpenApiDocument document, OperationPlan operation, string name)
     {
         var isRequired = operation.Parameters.Any(static parameter => !parameter.IsOptional);
         return new OpenApiRequestBody
         {
             Required = isRequired,
             Description = isRequired ? "The named arguments." : "The named arguments. The body may be empty.",
-            Content = Json(document, $"{ToTypeName(operation.Name)}Arguments", Examples.ForArguments(operation)),
+            Content = Json(document, $"{name}Arguments", Examples.ForArguments(operation)),
 
             // NSwag sorts the parameters of a method by this number. An optional body would otherwise come after all optional headers.
             Extensions = isRequired ? null : new Dictionary<string, IOpenApiExtension>(StringComparer.Ordinal) { ["x-position"] = new JsonNodeExtension(JsonValue.Create(-1)) },
         };
     }
 
-    private static OpenApiOperation Removed(OpenApiDocument document, OperationPlan operation)
+    private static OpenApiOperation Removed(OpenApiDocument document, OperationPlan operation, string id)
     {
         var responses = new OpenApiResponses();
         SharedParts.AddAccess(document, responses);
         responses["410"] = SharedParts.ProblemResponse(document, ProblemTypes.RemovedOperation);
         return new OpenApiOperation
         {
-            OperationId = operation.Name,
+            OperationId = id,
             Tags = new HashSet<OpenApiTagReference> { new(operation.Service, document) },
             Summary = $"Removed: {operation.RemovedReason}",
             Description = "The composition no longer offers this operation. Every call gets status 410 with the reason.",
@@ -136,7 +152,11 @@ internal static class OperationPaths
             text.Append(CultureInfo.InvariantCulture, $" Executed in {DescribeGroups(operation.Steps[0])}.");
         }
 
-        text.Append(CultureInfo.InvariantCulture, $"\n\nAlso available as `POST /v1/services/{operation.Service}/{operation.Name}`.");
+        if (!operation.NeedsService)
+        {
+            text.Append(CultureInfo.InvariantCulture, $"\n\nAlso available as `POST /v1/services/{operation.Service}/{operation.Name}`.");
+        }
+
         return text.ToString();
     }
 

@@ -28,7 +28,7 @@ internal static class StatusPaths
         replicas.Description = "The query string contains the operation's arguments, such as `?key=apple`. If it contains all arguments that routing depends on, "
         + "the answer is the replication set of that call, R(x, a). Otherwise it is the set of all calls of the operation, R(x).";
         var routed = RoutedOperation(plan);
-        replicas.Parameters = [PathParameter("operation", "The operation.", routed?.Name ?? "put"), ArgumentParameter(routed)];
+        replicas.Parameters = [PathParameter("operation", "The operation.", routed?.UniqueName ?? "put"), ArgumentParameter(routed)];
         Add(document, "/v1/operations/{operation}/replicas", replicas);
         Add(document, "/v1/cluster", Get(document, ClusterTag, "showCluster", "Shows the composition, the silos and the groups.", "Cluster"));
         Add(document, "/v1/groups", Get(document, ClusterTag, "listGroups", "Shows every group with its replicas.", "Groups"));

@@ -29,7 +29,7 @@ internal static class TransactionPath
         var called = Array.Find(offered, static operation => operation.Access == OperationAccess.Update && ReferenceEquals(operation.Fields[0].Type, ValueType.Bool)) ?? offered[0];
         var entry = TransactionCompiler.Entry;
         var schemas = document.Components!.Schemas!;
-        schemas[Step] = CreateStep();
+        schemas[Step] = CreateStep(plan);
         schemas[Request] = CreateRequest(document);
         schemas[Answer] = SharedParts.WithSteps(document, Schemas.ForAnswer("transactions", entry.Fields));
         var responses = new SortedDictionary<string, IOpenApiResponse>(StringComparer.Ordinal)
@@ -79,7 +79,7 @@ internal static class TransactionPath
         return schema;
     }
 
-    private static OpenApiSchema CreateStep() => new()
+    private static OpenApiSchema CreateStep(Plan plan) => new()
     {
         Type = JsonSchemaType.Object,
         Description = "A step of a transaction.",
@@ -88,7 +88,7 @@ internal static class TransactionPath
         Properties = new Dictionary<string, IOpenApiSchema>(StringComparer.Ordinal)
         {
             ["id"] = Schemas.Nullable(Text("The step's name in expressions and in the result. By default, it is the operation's name.")),
-            ["call"] = Text("The operation."),
+            ["call"] = Text(plan.ApiVersion.Has(Levels.ServicesShareNames) ? "The operation, or `service.operation`." : "The operation."),
             ["with"] = Schemas.Nullable(new OpenApiSchema
             {
                 Type = JsonSchemaType.Object,
@@ -104,7 +104,7 @@ internal static class TransactionPath
 
     private static JsonObject CreateExample(OperationPlan called)
     {
-        var step = new JsonObject { ["id"] = Id, ["call"] = called.Name, ["with"] = Examples.ForArguments(called) };
+        var step = new JsonObject { ["id"] = Id, ["call"] = called.UniqueName, ["with"] = Examples.ForArguments(called) };
         if (ReferenceEquals(called.Fields[0].Type, ValueType.Bool))
         {
             step["require"] = $"${Id}.{called.Fields[0].Name}";

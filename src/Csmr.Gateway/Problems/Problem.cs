@@ -1,4 +1,5 @@
 using Csmr.Client;
+using Csmr.Composition.Plans;
 using Csmr.Gateway.Invocations;
 
 namespace Csmr.Gateway.Problems;
@@ -69,5 +70,12 @@ internal readonly record struct Problem(ProblemType Type, string Detail)
             RetryAfterMs = reply.Status is CallStatus.Overloaded or CallStatus.Unavailable ? Math.Max(reply.RetryAfterMs, 1) : 0,
             IdempotencyKey = reply.Certainty == Certainty.Unknown ? request.IdempotencyKey : null,
         };
+    }
+
+    /// <summary>Creates the problem of a path that leads to no operation.</summary>
+    public static Problem OfUnknownOperation(Plan plan, string? service, string operation)
+    {
+        var (code, message) = UnknownOperations.Explain(plan, service, operation);
+        return new Problem(ProblemTypes.UnknownOperation, message) { Code = code };
     }
 }

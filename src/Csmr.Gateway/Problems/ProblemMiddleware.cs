@@ -77,8 +77,8 @@ internal sealed partial class ProblemMiddleware(RequestDelegate next, ServedPlan
         {
             _ when path.Contains("//", StringComparison.Ordinal) => new Problem(
                 type, $"The path '{Problem.Shown(path)}' contains two slashes in a row. Remove the slash at the end of the server's address, or add the missing name between them."),
-            ["v1", var operation] => new Problem(ProblemTypes.UnknownOperation, UnknownOperations.Explain(served.Plan, null, operation)),
-            ["v1", "services", var service, var operation] => new Problem(ProblemTypes.UnknownOperation, UnknownOperations.Explain(served.Plan, service, operation)),
+            ["v1", var operation] => Problem.OfUnknownOperation(served.Plan, null, operation),
+            ["v1", "services", var service, var operation] => Problem.OfUnknownOperation(served.Plan, service, operation),
             _ => new Problem(type, type.Meaning),
         };
     }

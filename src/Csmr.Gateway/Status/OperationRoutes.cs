@@ -11,17 +11,18 @@ internal static class OperationRoutes
 {
     public static void Map(IEndpointRouteBuilder routes, Plan plan, IInvoker invoker)
     {
+        var index = new OperationIndex(plan);
         routes.MapRead("/v1/operations", context => JsonAnswer.WriteAsync(context, invoker.Describe())).RequirePrincipal();
-        routes.MapRead("/v1/operations/{operation}/replicas", context => AnswerReplicasAsync(context, plan)).RequirePrincipal();
+        routes.MapRead("/v1/operations/{operation}/replicas", context => AnswerReplicasAsync(context, index)).RequirePrincipal();
     }
 
-    private static Task AnswerReplicasAsync(HttpContext context, Plan plan)
+    private static Task AnswerReplicasAsync(HttpContext context, OperationIndex index)
     {
         var name = RequestedNames.FromPath(context, "operation");
-        var operation = plan.Operations.FirstOrDefault(candidate => candidate.Name == name);
+        var operation = index.Find(name);
         if (operation is null)
         {
-            return ProblemWriter.WriteAsync(context, new Problem(ProblemTypes.UnknownOperation, $"The composition has no operation '{Problem.Shown(name)}'."));
+            return ProblemWriter.WriteAsync(context, Problem.OfUnknownOperation(index.Plan, service: null, name));
         }
 
         if (operation.RemovedReason is { } reason)
@@ -34,6 +35,6 @@ internal static class OperationRoutes
             return ProblemWriter.WriteAsync(context, problem);
         }
 
-        return JsonAnswer.WriteRecordAsync(context, ReplicationSets.Of(plan, operation, arguments));
+        return JsonAnswer.WriteRecordAsync(context, ReplicationSets.Of(index.Plan, operation, arguments));
     }
 }

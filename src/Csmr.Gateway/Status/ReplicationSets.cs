@@ -22,7 +22,7 @@ internal static class ReplicationSets
             .ToDictionary(static pair => pair.First.Name, static pair => pair.Second, StringComparer.Ordinal);
         var executing = groups.SelectMany(static group =>
             group.Replicas.Where(static replica => !replica.Witness).Select(replica => $"{group.Group}/{replica.Replica}@{replica.Node}"));
-        return new ReplicationSetAnswer(operation.Name, given, steps, groups, [.. executing]);
+        return new ReplicationSetAnswer(operation.UniqueName, given, steps, groups, [.. executing]);
     }
 
     private static ReachedStep Describe(StepPlan step, IReadOnlyList<GroupId> groups) =>

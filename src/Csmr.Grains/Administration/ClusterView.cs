@@ -77,7 +77,7 @@ internal sealed class ClusterView(
     {
         foreach (var operation in plan.Operations.Where(static operation => operation.RemovedReason is null))
         {
-            GrainMeter.ExpectCalls(operation.Name);
+            GrainMeter.ExpectCalls(operation.UniqueName);
         }
     }
 

@@ -121,7 +121,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
 
     private InvocationReply Report(OperationPlan operation, in CallReply reply, long begunAt, Activity? span)
     {
-        GrainMeter.NoteCall(operation.Name, reply.Status, _clock.GetElapsedTime(begunAt));
+        GrainMeter.NoteCall(operation.UniqueName, reply.Status, _clock.GetElapsedTime(begunAt));
         span?.SetTag("csmr.outcome", reply.Status.ToString()).SetTag("csmr.request_id", reply.RequestId);
 
         // By OpenTelemetry's conventions, a caller's mistake and a refusal are no errors of a server.

@@ -24,7 +24,7 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, TimeProvi
     /// <summary>Returns the refusal; null if the call may go on.</summary>
     public async ValueTask<CallReply?> RefuseAsync(Call call)
     {
-        var name = call.Plan.Name;
+        var name = call.Plan.UniqueName;
         foreach (var (id, version) in call.Run.Versions)
         {
             if (groups.Find(id) is { } group

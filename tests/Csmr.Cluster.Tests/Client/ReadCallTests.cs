@@ -41,6 +41,22 @@ public sealed class ReadCallTests : IAsyncDisposable
         }
     }
 
+    [Fact]
+    public async Task Update_WithTheNameOfAnotherServicesRead_IsOfUnknownOutcome()
+    {
+        _proxy.Description = """
+            {"operations":[
+              {"name":"look","service":"shelf","access":"read","steps":[{}]},
+              {"name":"look","service":"counted","needsService":true,"access":"update","steps":[{}]}]}
+            """;
+        await _client.InvokeAsync("look");
+        _proxy.Otherwise = static _ => throw new IOException("gone");
+
+        await Assert.ThrowsAsync<CsmrUnavailableException>(() => _client.InvokeAsync("look", null, Short with { Service = "shelf" }));
+        await Assert.ThrowsAsync<CsmrUnavailableException>(() => _client.InvokeAsync("shelf.look", null, Short));
+        await Assert.ThrowsAsync<CsmrOutcomeUnknownException>(() => _client.InvokeAsync("look", null, Short with { Service = "counted" }));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -26,7 +26,8 @@ internal sealed class FakeInvoker(Plan plan) : IInvoker
     public ValueTask<InvocationReply> InvokeAsync(InvocationRequest request, string? caller = null, CancellationToken cancellationToken = default)
     {
         Requests.Enqueue(request);
-        var operation = plan.Operations.Append(TransactionCompiler.Entry).Single(candidate => candidate.Name == request.Operation);
+        var operation = new OperationIndex(plan).Find(request.Operation, request.Service)
+            ?? new[] { TransactionCompiler.Entry, ChangeRequest.Entry }.Single(candidate => candidate.Name == request.Operation);
         if (!ArgumentBinder.TryBind(operation.Parameters, request.Arguments, out _, out var problem))
         {
             return new(new InvocationReply

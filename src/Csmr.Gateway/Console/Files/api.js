@@ -189,3 +189,8 @@ export class Poll {
     }
   }
 }
+
+/** The name of an operation of /v1/operations that is unique in the composition. /v1/me lists these names. @param {any} operation */
+export function uniqueName({ service, name, needsService }) {
+  return needsService ? `${service}.${name}` : name;
+}

@@ -1,5 +1,5 @@
 // Changes the data of one service by the operations that the composition exposes, with the caller's own rights.
-import { call } from './api.js';
+import { call, uniqueName } from './api.js';
 import { parse, write } from './json.js';
 import { tell } from './question.js';
 
@@ -11,8 +11,8 @@ export class Exposed {
 
   /** The exposed operation that passes its arguments on to one of the service's own, if the caller may call it. @param {string} own */
   find(own) {
-    return this.operations.find(({ name, steps: [first] }) =>
-      this.me.direct.includes(name) && first.operation === own && first.groups.some(group => this.service.groups.includes(group)));
+    return this.operations.filter(operation => this.me.direct.includes(uniqueName(operation))).find(({ steps: [first] }) =>
+      first.operation === own && first.groups.some(group => this.service.groups.includes(group)));
   }
 
   /** Whether a transaction can check the version of a key before this operation. @param {string} own */
@@ -32,11 +32,11 @@ export class Exposed {
    * @returns {Promise<{ version: unknown } | undefined>} the key afterwards; undefined if it had another version
    */
   async callAt(own, values, version) {
-    const get = { call: this.find('get').name, with: { key: '$in.key' } };
+    const get = { call: uniqueName(this.find('get')), with: { key: '$in.key' } };
     const given = Object.keys(values).filter(name => values[name] !== undefined);
     const steps = [
       { id: 'seen', ...get, require: { equals: ['$seen.version', version === undefined ? null : '$in.seenVersion'] } },
-      { id: 'change', call: this.find(own).name, with: Object.fromEntries(given.map(name => [name, `$in.${name}`])) },
+      { id: 'change', call: uniqueName(this.find(own)), with: Object.fromEntries(given.map(name => [name, `$in.${name}`])) },
       { id: 'now', ...get },
     ];
     try {

@@ -1,6 +1,6 @@
 // The operations: each with a form for its arguments. A call shows what each of its steps did, and where.
 import { html, live, nothing } from './lit.js';
-import { call, read } from './api.js';
+import { call, read, uniqueName } from './api.js';
 import { parse, show, showName, visible } from './json.js';
 import { Part, count, head } from './parts.js';
 import './picture.js';
@@ -50,7 +50,7 @@ class Operations extends Part {
   }
 
   get allowed() {
-    return (this.operations ?? []).filter(operation => this.me.operations.includes(operation.name));
+    return (this.operations ?? []).filter(operation => this.me.operations.includes(uniqueName(operation)));
   }
 
   render() {
@@ -63,13 +63,13 @@ class Operations extends Part {
       return head('Operations', `${this.me.name ?? 'This key'} may call no operation. A role in the access file allows it.`);
     }
 
-    const chosen = this.name ? allowed.find(operation => operation.name === this.name) : allowed[0];
+    const chosen = this.name ? allowed.find(operation => uniqueName(operation) === this.name) : allowed[0];
     if (!chosen) {
       document.title = 'Operations';
       return head('Operations', html`There is no operation “${showName(this.name)}” that you may call. <a href="#/operations">Show all operations</a>`);
     }
 
-    document.title = `${chosen.name} · operations`;
+    document.title = `${uniqueName(chosen)} · operations`;
     return html`${head('Operations', 'Calls here are real calls. They change data like those of any other client.')}
       <csmr-picture .composition=${this.composition} .operation=${chosen} .reached=${this.call?.operation === chosen ? this.call.steps?.map(step => step.group) : undefined}></csmr-picture>
       <div class="panel split">
@@ -83,17 +83,17 @@ class Operations extends Part {
   }
 
   #list(allowed, chosen) {
-    const found = allowed.filter(operation => operation.name.toLowerCase().includes(this.filter.trim().toLowerCase()));
+    const found = allowed.filter(operation => uniqueName(operation).toLowerCase().includes(this.filter.trim().toLowerCase()));
     const services = [...new Set(found.map(operation => operation.service))];
     return found.length ? services.map(service => html`<h2>${service}</h2><ul>${found.filter(operation => operation.service === service).map(operation => html`
-      <li><a href="#/operations/${encodeURIComponent(operation.name)}" aria-current=${operation === chosen ? 'true' : nothing}>${operation.name}</a></li>`)}</ul>`)
+      <li><a href="#/operations/${encodeURIComponent(uniqueName(operation))}" aria-current=${operation === chosen ? 'true' : nothing}>${operation.name}</a></li>`)}</ul>`)
       : html`<p class="quiet">No operation has “${this.filter}” in its name.</p>`;
   }
 
   #form(operation) {
     const groups = [...new Set(operation.steps.flatMap(step => step.groups))];
     return html`<form @submit=${event => { event.preventDefault(); this.#run(operation); }}>
-      <h2 class="code">${operation.name}</h2>
+      <h2 class="code">${uniqueName(operation)}</h2>
       <p>${operation.summary}</p>
       ${operation.arguments.map(argument => this.#field(operation, argument))}
       ${this.fault ? html`<p class="bad" role="alert">${this.fault}</p>` : nothing}
@@ -103,7 +103,7 @@ class Operations extends Part {
   }
 
   #field(operation, argument) {
-    const id = `${operation.name}.${argument.name}`;
+    const id = `${uniqueName(operation)}.${argument.name}`;
     const set = event => this.values.set(id, event.target.value);
     const value = this.values.get(id) ?? '';
     return html`<label class="field"><span><b>${argument.name}</b> ${argument.type}${argument.optional ? ', optional' : ''}</span>
@@ -116,7 +116,7 @@ class Operations extends Part {
   // A text may be empty: an argument that must be there is sent, also as "".
   #body(operation) {
     const given = operation.arguments
-      .map(argument => [argument, this.values.get(`${operation.name}.${argument.name}`) ?? ''])
+      .map(argument => [argument, this.values.get(`${uniqueName(operation)}.${argument.name}`) ?? ''])
       .filter(([argument, text]) => text !== '' || (!argument.optional && argument.type === 'string'));
     const missing = operation.arguments.find(argument => !argument.optional && !given.some(([other]) => other === argument));
     if (missing) {

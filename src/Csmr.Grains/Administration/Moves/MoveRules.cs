@@ -84,7 +84,8 @@ internal static class MoveRules
         {
             if (operation.Steps.FirstOrDefault(step => step.Router.Groups.Contains(home.Id) && !IsAboutOneKey(step)) is { } step)
             {
-                return $"operation '{operation.Name}' calls {step.Service}.{step.Operation.Name}, which is not about one key that is known when the call begins: "
+                return $"operation '{operation.UniqueName}' calls {step.Service}.{step.Operation.Name}, "
+                    + "which is not about one key that is known when the call begins: "
                     + "it would miss what is elsewhere. Leave it out of the composition first";
             }
         }

@@ -1,8 +1,4 @@
-# CSMR1102 at 10:13
-# CSMR1102 at 10:13
-# CSMR1102 at 10:13
-# CSMR1102 at 10:13
-# CSMR1102 at 10:13
+# CSMR1102 at 6:13
 apiVersion: csmr/v1
 kind: Composition
 metadata: {name: bad}
