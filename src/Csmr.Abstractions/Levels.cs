@@ -118,6 +118,18 @@ public static class Levels
     /// <summary>Exposed services can have operations of the same name. No replica answers differently for it.</summary>
     public const int ServicesShareNames = 8;
 
+    /// <summary>A step can give its refusal a code, and messages name the refused step. No replica answers differently for it.</summary>
+    public const int StepsNameRefusals = 8;
+
+    /// <summary>A program can read any member of a JSON value, and checks the types of such values when a step runs.</summary>
+    public const int StepsReadMembers = 8;
+
+    /// <summary>A program can multiply integers.</summary>
+    public const int StepsMultiply = 8;
+
+    /// <summary>A program marks the steps of users' machines. If such a step throws, the other steps are taken back.</summary>
+    public const int FaultsTakeStepsBack = 8;
+
     /// <summary>A call that is executed behind a restore, in the same log entry, keeps its answer for repetitions.</summary>
     public const int RestoreSplitsEntry = 8;
 }

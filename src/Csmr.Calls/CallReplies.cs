@@ -153,7 +153,7 @@ internal static class CallReplies
     private static CallReply Failed(Call call, Outcome outcome) => new(
         outcome.Kind == OutcomeKind.Refused ? CallStatus.Refused : CallStatus.Fault,
         call.HasEffects || outcome.Code == ProgramRun.UndoFailed ? Certainty.Done : Certainty.NotDone,
-        outcome.Code,
+        NamedRefusals.GetCode(call.Run.Ending, outcome),
         StepReplies.MessageOf(call.Plan, call.Run.Ending, outcome));
 
     private static CallReply Judge(Call call, in GroupResult result, bool changesNothing)

@@ -53,6 +53,8 @@ public sealed class CompositeLanguage : ICompositeLanguage
 
         public bool IsUndoable => run.Program.IsUndoable;
 
+        public int Level => run.Program.Level;
+
         public int StepCount => run.Program.Steps.Count;
 
         public int GetGroup(int step) => run.Program.Steps[step].Group;

@@ -39,17 +39,36 @@ internal static class StepReplies
             };
             replies[count++] = call.IsExplained
                 ? Explain(call, i, trace, state)
-                : new StepReply { Step = trace.Step, Group = trace.Group?.Name ?? "", Slot = call.GetSlot(i), State = state };
+                : new StepReply
+                {
+                    Step = trace.Step,
+                    Group = trace.Group?.Name ?? "",
+                    Slot = call.GetSlot(i),
+                    State = state,
+                    Code = trace.State == StepState.Refused ? FindEndingCode(call, call.Plan.Steps[i], trace.Outcome!) : "",
+                };
         }
 
         return count == replies.Length ? replies : replies[..count];
     }
 
     /// <summary>The sentence of a refusal or fault. Groups do not know how the manifest writes the condition of a step.</summary>
-    public static string MessageOf(OperationPlan plan, StepPlan? step, Outcome failed) =>
-        step?.Require is { } condition && failed.Code == ProgramRun.NotMet
-            ? $"Step '{step.Id}' does not meet its condition {Shorten(ExpressionText.Of(condition, plan))}."
-            : failed.Message;
+    public static string MessageOf(OperationPlan plan, StepPlan? step, Outcome failed) => step switch
+    {
+        { Require: { } condition } when failed.Code == ProgramRun.NotMet =>
+            $"Step '{step.Id}' does not meet its condition {Shorten(ExpressionText.Of(condition, plan))}.",
+        null => failed.Message,
+        _ when !IsNamed(plan, step) || failed.Code is ProgramRun.InvalidArgument or ProgramRun.Overflow => failed.Message,
+        _ when failed.Kind != OutcomeKind.Refused => $"Step '{step.Id}' failed: {failed.Message}",
+        _ => $"Step '{step.Id}' was refused ({failed.Code}): {failed.Message}",
+    };
+
+    private static bool IsNamed(OperationPlan plan, StepPlan step) =>
+        step.RefuseAs is not null || (plan.Steps.Count > 1 && plan.ApiVersion.Has(Levels.StepsNameRefusals));
+
+    // Several steps can be refused. The code shows the one whose refusal is the answer.
+    private static string FindEndingCode(Call call, StepPlan step, Outcome refusal) =>
+        IsNamed(call.Plan, step) && ReferenceEquals(call.Run.Ending, step) ? NamedRefusals.GetCode(step, refusal) : "";
 
     private static StepReply Explain(Call call, int index, in StepTrace trace, string state)
     {
@@ -69,7 +88,7 @@ internal static class StepReplies
             AnsweredAfterMs = trace.Outcome is null ? 0 : call.GetAnsweredAfterMs(index),
             Call = $"{step.Service}.{step.Operation.Name}",
             Answer = answer.Finish(),
-            Code = trace.Outcome is { IsDone: false } failed ? failed.Code : "",
+            Code = trace.Outcome is { IsDone: false } failed ? NamedRefusals.GetCode(step, failed) : "",
             Detail = trace switch
             {
                 { Outcome.IsDone: false } => MessageOf(call.Plan, step, trace.Outcome!),

@@ -16,9 +16,6 @@ internal sealed class OperationCaller(Screen screen, CallSettings settings)
     /// <summary>The tag of all answers that say that there is nothing.</summary>
     public const string Nothing = "none";
 
-    // A step of a transaction does not meet its condition.
-    private const string NotMet = "step.not-met";
-
     // The longest wait that a gateway accepts.
     private static readonly TimeSpan TryLimit = TimeSpan.FromSeconds(60);
 
@@ -63,7 +60,8 @@ internal sealed class OperationCaller(Screen screen, CallSettings settings)
         {
             var answer = await TryAsync(request, key, waitWhile, GetRest(watch), cancellation);
             _wasReached |= answer.ExitCode == ExitCode.Good || answer.Status is not null;
-            if (answer.Code == "wait-while" && settings.Key is null && key is not null && unsettled is null)
+            if (answer is { Code: "wait-while", Status: HttpStatusCode.BadRequest }
+                && settings.Key is null && key is not null && unsettled is null)
             {
                 // An older gateway takes no key with a write that waits.
                 key = null;
@@ -72,7 +70,7 @@ internal sealed class OperationCaller(Screen screen, CallSettings settings)
 
             var isUnknown = answer.ExitCode == ExitCode.Unknown;
             var isUnsettled = answer.ExitCode == ExitCode.Good ? isUnwanted(answer.Json)
-                : answer.Code == NotMet ? waitWhile is not null
+                : answer.IsNotMet ? waitWhile is not null
                 : CanRepeat(answer) && !(isUnknown && key is null);
             if (!isUnsettled || cancellation.IsCancellationRequested || GetRest(watch) <= Pause)
             {
@@ -80,14 +78,14 @@ internal sealed class OperationCaller(Screen screen, CallSettings settings)
                 return cancellation.IsCancellationRequested && request.IsRead ? answer with { Problem = "" } : Complete(answer, key, unsettled);
             }
 
-            if (answer.ExitCode != ExitCode.Good && answer.Code != NotMet && !isTold && settings.Limit == Timeout.InfiniteTimeSpan)
+            if (answer.ExitCode != ExitCode.Good && !answer.IsNotMet && !isTold && settings.Limit == Timeout.InfiniteTimeSpan)
             {
                 screen.Tell($"csmr: trying again: {answer.Problem}");
             }
 
             isTold = answer.ExitCode != ExitCode.Good;
             unsettled = isUnknown ? answer : unsettled;
-            if (settings.Key is null && key is not null && (answer.ExitCode == ExitCode.Good || answer.Code == NotMet))
+            if (settings.Key is null && key is not null && (answer.ExitCode == ExitCode.Good || answer.IsNotMet))
             {
                 // The wait has changed nothing. The next one is a new request.
                 (key, unsettled) = (Guid.NewGuid().ToString(), null);

@@ -19,6 +19,9 @@ internal sealed record GatewayAnswer(int ExitCode)
     /// <summary>The stable code of a failure; empty if there is none.</summary>
     public string Code { get; init; } = "";
 
+    /// <summary>Whether a waiting call was refused only because its condition does not hold yet.</summary>
+    public bool IsNotMet { get; init; }
+
     /// <summary>The error message; empty if there is none, or if it is printed already.</summary>
     public string Problem { get; init; } = "";
 
@@ -57,6 +60,10 @@ internal sealed record GatewayAnswer(int ExitCode)
             Problem = text,
             Status = answer.StatusCode,
             Code = Gateway.Text(problem, "code"),
+
+            // A step can give this refusal another code. An older gateway does not send the header.
+            IsNotMet = Gateway.Text(problem, "code") == Client.CsmrTransaction.NotMet
+                || (answer.Headers.TryGetValues("Csmr-Unwanted", out var unwanted) && unwanted.Contains("true")),
             IsTemporary = status >= 500 || answer.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests,
         };
     }

@@ -63,6 +63,18 @@ public sealed class CsmrTransaction
         return this;
     }
 
+    /// <summary>Names the refusal of the last step, also if the step does not meet its condition. It needs <c>csmr/v3</c>.</summary>
+    /// <param name="code">The code of the exception, such as <c>out-of-stock</c>.</param>
+    /// <returns>This transaction.</returns>
+    /// <exception cref="InvalidOperationException">The transaction has no step yet.</exception>
+    public CsmrTransaction RefuseAs(string code)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(code);
+        var step = _steps.Count > 0 ? _steps[^1] : throw new InvalidOperationException("Add a step with Call first.");
+        step["refuseAs"] = code;
+        return this;
+    }
+
     /// <summary>
     /// Executes steps of one service. They name it only if the gateway asks for that, because older manifests refuse such names.
     /// </summary>

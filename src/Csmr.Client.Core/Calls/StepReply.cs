@@ -27,9 +27,14 @@ public sealed class StepReply
     /// <summary>With <see cref="CallOptions.IsExplained"/>, if the step is done: its answer, a JSON object with the member <c>result</c> and the further fields; otherwise empty.</summary>
     public byte[] Answer { get; init; } = [];
 
-    /// <summary>With <see cref="CallOptions.IsExplained"/>, if the step was refused: the stable code.</summary>
+    /// <summary>The code of its refusal: with <see cref="CallOptions.IsExplained"/>, or if it ended a call of <c>csmr/v3</c>.</summary>
     public string Code { get; init; } = "";
 
     /// <summary>With <see cref="CallOptions.IsExplained"/>, if the step is not done: the reason, for a person.</summary>
     public string Detail { get; init; } = "";
+
+    /// <summary>Describes the step for a log: <c>take: refused in stock (out-of-stock)</c>.</summary>
+    /// <returns>The text.</returns>
+    public override string ToString() =>
+        $"{Step}: {State}{(Group.Length > 0 ? $" in {Group}" : "")}{(Code.Length > 0 ? $" ({Code})" : "")}";
 }

@@ -32,7 +32,16 @@ public abstract class CsmrException : Exception
 /// <param name="code">The stable error code, such as <c>log.truncated</c>.</param>
 /// <param name="message">The reason.</param>
 public sealed class CsmrRefusedException(string code, string message)
-    : CsmrException(CallStatus.Refused, Certainty.NotDone, code, message);
+    : CsmrException(CallStatus.Refused, Certainty.NotDone, code, message)
+{
+    /// <summary>
+    /// The name of the refused step; null if the answer has no steps. Before <c>csmr/v3</c>, this is the first refused step, also if the
+    /// operation went on after it.
+    /// </summary>
+    public string? Step => Steps.Where(static step => step.State == "refused")
+        .OrderByDescending(step => step.Code == Code && Message.StartsWith(step.Detail, StringComparison.Ordinal))
+        .FirstOrDefault()?.Step;
+}
 
 /// <summary>
 /// The call is invalid: a wrong argument, an unknown or removed operation, too large, a key that was used for another call, or expired.

@@ -1,5 +1,6 @@
 using Csmr.Composition.Findings;
 using Csmr.Composition.Json;
+using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
 
@@ -14,6 +15,15 @@ internal static class ArgumentChecks
         && JsonShape.Find(parameter.Type, constant.AsJson()) is { } mismatch
             ? $"argument '{parameter.Name}' {mismatch}"
             : $"argument '{parameter.Name}' must be a {parameter.Type}, but this is a {expression.Type}";
+
+    /// <summary>Says what to do about an expression of the wrong type; empty if there is no advice.</summary>
+    public static string AdviseOnType(Expression expression, ApiVersion version) => expression switch
+    {
+        ConstantExpression { Constant.Kind: ValueKind.String } text => OperatorAdvice.Find(text.Constant.AsString()) ?? "",
+        not ConstantExpression when ReferenceEquals(expression.Type, ValueType.Json) && !version.Has(Levels.StepsReadMembers) =>
+            $"a step can check the type when it runs; {ApiVersion.FirstWith(Levels.StepsReadMembers).RemedyForOlder}",
+        _ => "",
+    };
 
     /// <summary>Checks the texts that are known before any call (<see cref="ParameterDefinition.CheckText"/>).</summary>
     /// <returns>What is wrong with the first such text; null if all are good.</returns>

@@ -25,6 +25,9 @@ internal sealed class CompilationContext(FindingList findings)
     /// <summary>The version of the manifest.</summary>
     public required ApiVersion Version { get; init; }
 
+    /// <summary>The groups of all services. They are known before any step is compiled.</summary>
+    public IReadOnlyList<GroupPlan> Groups { get; set; } = [];
+
     /// <summary>Builds a composition. The builder sets it once.</summary>
     public Func<CompositionNode, CompiledService> Build { get; set; } = static _ => throw new InvalidOperationException("No builder is set.");
 
@@ -66,6 +69,10 @@ internal sealed class CompilationContext(FindingList findings)
 
     /// <summary>See <see cref="GroupPlan.Keys"/>.</summary>
     public IReadOnlyList<string> GetKeys(GroupId group) => [.. _keys.GetValueOrDefault(group) ?? []];
+
+    /// <summary>Whether a step may call a state machine of a user.</summary>
+    public bool IsOfUser(StepPlan step) =>
+        Groups.Any(group => !group.Machine.Definition.IsPartOfPlatform && step.Router.Groups.Contains(group.Id));
 
     public bool IsUsed(string service) => _used.Contains(service);
 

@@ -50,6 +50,8 @@ internal static class ExampleAnswer
 
         public Value Overflow() => Value.Null;
 
+        public Value Mismatch(string message) => Value.Null;
+
         public Value Field(int step, int field)
         {
             var definition = plan.Steps[step].Operation.Fields[field];

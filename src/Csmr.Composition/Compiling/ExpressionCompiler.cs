@@ -118,13 +118,16 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
             return Value(operand) is { } value && Integer(value, operand.Position) ? Computed(Arithmetic.Minus, Zero, value, operand.Position) : null;
         }
 
-        if (!ManifestKeys.ValueOperators.Contains(name))
+        var operators = ManifestKeys.GetValueOperators(scope.Version);
+        if (!operators.Contains(name))
         {
+            var later = ApiVersion.All.FirstOrDefault(version => ManifestKeys.GetValueOperators(version).Contains(name));
             findings.Add(
                 FindingCodes.BadExpression,
                 entry.KeyPosition,
-                $"there is no operator '{Suggestion.Shown(entry.Key)}'",
-                Suggestion.Among(entry.Key, "there are", ManifestKeys.ValueOperators.Concat(ManifestKeys.Condition.Keys).Select(static known => $"${known}")));
+                $"there is no operator '{Suggestion.Shown(entry.Key)}'{(later is null ? "" : $" in {scope.Version.Name}")}",
+                later?.RemedyForOlder
+                ?? Suggestion.Among(entry.Key, "there are", operators.Concat(ManifestKeys.Condition.Keys).Select(static one => $"${one}")));
             return null;
         }
 
@@ -134,19 +137,19 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
             return null;
         }
 
-        return name == "first" ? First(list) : Sum(name == "plus" ? Arithmetic.Plus : Arithmetic.Minus, list);
+        return name == "first" ? First(list) : Calculate(Enum.Parse<Arithmetic>(name, ignoreCase: true), list);
     }
 
-    private Expression? Sum(Arithmetic arithmetic, YamlList list)
+    private Expression? Calculate(Arithmetic arithmetic, YamlList list)
     {
         var operands = Integers(list);
-        var sum = operands?[0];
-        for (var i = 1; i < operands?.Length && sum is not null; i++)
+        var result = operands?[0];
+        for (var i = 1; i < operands?.Length && result is not null; i++)
         {
-            sum = Computed(arithmetic, sum, operands[i], list.Position);
+            result = Computed(arithmetic, result, operands[i], list.Position);
         }
 
-        return sum;
+        return result;
     }
 
     private Expression? Computed(Arithmetic arithmetic, Expression left, Expression right, Position position)
@@ -296,7 +299,7 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
             }
 
             pieces.Add(Text(text.ToString()));
-            pieces.Add(value);
+            pieces.Add(value is MemberExpression { IsUndeclared: true } member ? WithoutQuotes(member) : value);
             text.Clear();
             from = end + 1;
         }
@@ -305,6 +308,9 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
         pieces.RemoveAll(static piece => piece is ConstantExpression { Constant: var constant } && constant == Csmr.Value.Of(""));
         return pieces is [ConstantExpression whole] ? whole : new TemplateExpression(pieces);
     }
+
+    // If the member is a text, "account/{$order.value.customer}" must not get its quotes.
+    private static FirstExpression WithoutQuotes(MemberExpression member) => new([member with { MemberType = ValueType.String }, member]);
 
     private static ConstantExpression Text(string text) => new(Csmr.Value.Of(text), ValueType.String);
 

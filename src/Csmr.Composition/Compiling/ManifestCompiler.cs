@@ -46,7 +46,7 @@ public static class ManifestCompiler
             Compositions = ShapeReader.Read(loader.Files),
             Exposed = [.. root.Expose.Select(static name => name.Value)],
             AllowsTransactions = version.Level >= Levels.SecondManifestVersion && root.Transactions != false,
-            Operations = [.. operations.Select(static operation => operation with { VersionMax = GroupVersion.FindHighest(operation), Versions = GroupVersion.ForAllCalls(operation) })],
+            Operations = [.. operations.Select(operation => operation.ExposeIn(version))],
         };
         PlanChecks.CheckReplication(plan);
         PlanChecks.WarnOfUnused(loader.Files, context, findings);
@@ -74,6 +74,7 @@ public static class ManifestCompiler
         }
 
         var groups = services.Build(root, out var nodes);
+        context.Groups = groups;
         var operations = Compose(loader.Files, root, context);
         if (!findings.HasError)
         {

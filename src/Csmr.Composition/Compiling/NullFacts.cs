@@ -34,7 +34,8 @@ internal sealed class NullFacts
         FieldExpression field => _steps[field.Step].Operation.Fields[field.Field].IsNullable || !IsExecuted(field.Step),
         ConstantExpression constant => constant.Constant.IsNull,
         JsonExpression json => MayBeNull(json.Source),
-        MemberExpression member => MayBeNull(member.Source)
+        CastExpression cast => !cast.IsRequired && MayBeNull(cast.Source),
+        MemberExpression member => member.IsUndeclared || MayBeNull(member.Source)
             || member.Source.Type.Fields.Any(field => field.Name == member.Name && field.IsNullable),
         WhenExpression guarded => !IsKnown(guarded.Condition) || MayBeNull(guarded.Then),
         FirstExpression first when first.Choices.All(IsPartition) =>

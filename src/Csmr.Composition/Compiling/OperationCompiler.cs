@@ -30,7 +30,11 @@ internal sealed class OperationCompiler(CompilationContext context, CompiledServ
         }
 
         var declared = node.Arguments?.Select(static argument => argument.Parameter) ?? inherited?.Parameters ?? [];
-        var scope = new StepScope([.. declared.OrderBy(static parameter => parameter.IsOptional)], [.. node.Steps.Select(static step => step.Id.Value)]);
+        var scope = new StepScope(
+            [.. declared.OrderBy(static parameter => parameter.IsOptional)], [.. node.Steps.Select(static step => step.Id.Value)])
+        {
+            Version = context.Version,
+        };
         var isWhole = !node.IsBroken && node.Steps.Count > 0;
         var promise = GetPromise(node);
         var steps = new StepCompiler(context, scope, promise);
@@ -114,13 +118,13 @@ internal sealed class OperationCompiler(CompilationContext context, CompiledServ
             Access = scope.Steps.Any(static step => step.Operation.Access == OperationAccess.Update) ? OperationAccess.Update : OperationAccess.Read,
             Parameters = parameters,
             Fields = answer.Fields,
-            Refusals = [.. scope.Steps.Where(static step => step.OnRefusal == RefusalRule.Stop).SelectMany(static step => step.Operation.Refusals).DistinctBy(static refusal => refusal.Code)],
+            Refusals = NamedRefusals.Declare(scope.Steps),
             Consistency = promise.Consistency,
             OnRefusal = promise.OnRefusal,
             Steps = scope.Steps,
             Return = isPlain ? null : answer.Outputs,
         };
-        return plan with { Example = ExampleAnswer.Of(plan) };
+        return FailingSteps.Mark(plan with { Example = ExampleAnswer.Of(plan) }, context);
     }
 
     private OperationPromise GetPromise(OperationNode node)

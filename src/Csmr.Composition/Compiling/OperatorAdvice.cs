@@ -23,6 +23,7 @@ internal static partial class OperatorAdvice
             (false, "!" or "not") => $"$not: {right}",
             (true, "+") => $"$plus: [{left}, {right}]",
             (true, "-") => $"$minus: [{left}, {right}]",
+            (true, "*") => $"$times: [{left}, {right}]",
             (true, "==") => $"$equals: [{left}, {right}]",
             (true, "<") => $"$less: [{left}, {right}]",
             (true, "<=") => $"$atMost: [{left}, {right}]",
@@ -33,6 +34,9 @@ internal static partial class OperatorAdvice
         return expression is null ? null : $"to compute the value, write {{{expression}}}";
     }
 
-    [GeneratedRegex($"^(?<left>{Operand})? *(?<sign>[-+!]|not|==|[<>]=?) *(?<right>{Operand})$", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 30_000)]
+    [GeneratedRegex(
+        $"^(?<left>{Operand})? *(?<sign>[-+*!]|not|==|[<>]=?) *(?<right>{Operand})$",
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
+        30_000)]
     private static partial Regex Operation();
 }

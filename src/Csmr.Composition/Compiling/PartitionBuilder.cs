@@ -42,7 +42,8 @@ internal sealed class PartitionBuilder(CompilationContext context)
             else if (HasAffinity(plans, index, name, key))
             {
                 RecordKeys(function, [.. plans.Select(GetKeyedGroups)]);
-                offered.Set(plans.All(SingleStepPlans.IsPlain) && plans.All(plan => plan.Steps[0].Operation == plans[0].Steps[0].Operation)
+                offered.Set(plans.All(SingleStepPlans.IsPlain)
+                    && plans.DistinctBy(static plan => (plan.Steps[0].Operation, plan.Steps[0].RefuseAs)).Count() == 1
                     ? Routed(offered.Name, function, index, plans)
                     : Guarded(function, index, parts, plans));
             }

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Json;
+using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 
 namespace Csmr.Composition.Compiling;
@@ -106,11 +107,14 @@ internal sealed class ReferenceCompiler(StepScope scope, FindingList findings)
             return Refusal(answer, path, position);
         }
 
+        var known = Suggestion.Among(path[1], "it has", names.Concat(answer.Fields[0].Type.Fields.Select(static member => member.Name)));
         findings.Add(
             FindingCodes.UnknownReference,
             position,
             $"step '{path[0]}' has no field '{Suggestion.Shown(path[1])}'",
-            AdviseOperator(path) ?? Suggestion.Among(path[1], "it has", names.Concat(answer.Fields[0].Type.Fields.Select(static member => member.Name))));
+            AdviseOperator(path) ?? (MayHaveMember(answer.Fields[0].Type, path[1])
+                ? $"{known}; for a member of its {names[0]}, write '${path[0]}.{names[0]}.{Suggestion.Shown(path[1])}'"
+                : known));
         return null;
     }
 
@@ -120,7 +124,9 @@ internal sealed class ReferenceCompiler(StepScope scope, FindingList findings)
         if (answer.Refusable is { } step)
         {
             var refusal = new RefusalExpression(step);
-            return path[1] == "refusal" ? refusal : new NotExpression(new EqualsExpression(refusal, ConstantExpression.Null));
+            return path[1] == "refusal"
+                ? NamedRefusals.GetExpression(scope.Steps[step], refusal)
+                : new NotExpression(new EqualsExpression(refusal, ConstantExpression.Null));
         }
 
         findings.Add(
@@ -138,12 +144,11 @@ internal sealed class ReferenceCompiler(StepScope scope, FindingList findings)
         {
             if (!TryMember(expression, name, out var member))
             {
-                var members = expression.Type.Fields.Select(static field => field.Name).ToArray();
                 findings.Add(
                     FindingCodes.UnknownReference,
                     position,
                     $"a {expression.Type} has no member '{Suggestion.Shown(name)}'",
-                    members.Length > 0 ? Suggestion.Among(name, "it has", members) : "only records have members");
+                    AdviseOperator(path) ?? AdviseOnMember(expression.Type, name));
                 return null;
             }
 
@@ -155,13 +160,24 @@ internal sealed class ReferenceCompiler(StepScope scope, FindingList findings)
 
     private static string? AdviseOperator(string[] path) => OperatorAdvice.Find($"${string.Join('.', path)}");
 
-    private static bool TryMember(Expression source, string name, [NotNullWhen(true)] out Expression? member)
+    private string AdviseOnMember(ValueType type, string name) =>
+        type.Fields.Count > 0 ? Suggestion.Among(name, "it has", type.Fields.Select(static field => field.Name))
+        : !ReferenceEquals(type, ValueType.Json) ? "only records have members"
+        : scope.Version.Has(Levels.StepsReadMembers) ? "the name of a member has letters, digits, '_' and '-'"
+        : $"a step can read a member of any JSON value; {ApiVersion.FirstWith(Levels.StepsReadMembers).RemedyForOlder}";
+
+    // With other characters, '$order.value.cents + 1' would be a member that is always missing.
+    private bool MayHaveMember(ValueType type, string name) => ReferenceEquals(type, ValueType.Json)
+        && scope.Version.Has(Levels.StepsReadMembers) && name.All(static letter => char.IsLetterOrDigit(letter) || letter is '_' or '-');
+
+    private bool TryMember(Expression source, string name, [NotNullWhen(true)] out Expression? member)
     {
         member = source switch
         {
             RecordExpression record => record.Members.FirstOrDefault(candidate => candidate.Name == name)?.Expression,
             WhenExpression { Then: RecordExpression } guarded when TryMember(guarded.Then, name, out var inner) => new WhenExpression(guarded.Condition, inner),
             _ when source.Type.Fields.FirstOrDefault(field => field.Name == name) is { } field => new MemberExpression(source, name, field.Type),
+            _ when MayHaveMember(source.Type, name) => new MemberExpression(source, name, ValueType.Json) { IsUndeclared = true },
             _ => null,
         };
         return member is not null;

@@ -28,7 +28,7 @@ internal sealed class RequirementCompiler(StepScope scope, OperationPromise prom
             return false;
         }
 
-        scope.Require(condition);
+        scope.Require(condition, isUnnamed: step is { RefuseAs: null, Require: not YamlScalar { Bool: true } });
         return true;
     }
 

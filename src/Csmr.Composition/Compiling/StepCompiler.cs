@@ -12,6 +12,7 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
 {
     private readonly FindingList _findings = context.Findings;
     private readonly ExpressionCompiler _expressions = new(scope, context.Findings);
+    private readonly ArgumentCasts _casts = new(context, scope);
     private readonly RequirementCompiler _requirements = new(scope, promise, new ExpressionCompiler(scope, context.Findings), context.Findings);
 
     /// <summary>Compiles a step and adds it to the scope. If the step calls a composite operation, that operation's steps are added.</summary>
@@ -38,7 +39,7 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
         var id = step.Id.Value;
         var inlined = StepInliner.Inline(
             callee, scope.Steps.Count, when, own => arguments[own.Index], inner => callee.Steps.Count == 1 ? id : $"{id}.{inner}", step.OnRefusal?.Value);
-        scope.Add(id, callee.Fields, inlined);
+        scope.Add(id, callee.Fields, inlined.RefuseAs(step.RefuseAs));
         return _requirements.Compile(step, callee);
     }
 
@@ -66,7 +67,8 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
 
             var id = string.Create(CultureInfo.InvariantCulture, $"{step.Id.Value}.{i + 1}");
             var inlined = StepInliner.Inline(
-                callee!, scope.Steps.Count, when, own => arguments[own.Index], inner => callee!.Steps.Count == 1 ? id : $"{id}.{inner}");
+                callee!, scope.Steps.Count, when, own => arguments[own.Index], inner => callee!.Steps.Count == 1 ? id : $"{id}.{inner}")
+                .RefuseAs(step.RefuseAs);
             scope.Add(inlined with { Steps = [.. inlined.Steps.Select(made => made with { Item = i + 1 })] });
             if (!RequireOfItem(step, callee!, inlined))
             {
@@ -256,12 +258,16 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
 
     private bool Fit(ParameterDefinition parameter, Located<Expression> argument, NullFacts facts, bool isKey, out Expression fitted)
     {
-        var (expression, position) = (argument.Value, argument.Position);
+        var (expression, position) = (_casts.Apply(parameter, argument.Value, facts), argument.Position);
         fitted = expression;
         var isNull = expression is ConstantExpression { Constant.IsNull: true };
         if (!isNull && !parameter.Type.Accepts(expression.Type))
         {
-            _findings.Add(FindingCodes.WrongType, position, ArgumentChecks.DescribeWrongType(parameter, expression));
+            _findings.Add(
+                FindingCodes.WrongType,
+                position,
+                ArgumentChecks.DescribeWrongType(parameter, expression),
+                ArgumentChecks.AdviseOnType(expression, context.Version));
             return false;
         }
 
@@ -275,13 +281,13 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
             return false;
         }
 
-        if (isKey && (!expression.IsKnownAtStart() || expression.All().Any(static part => part is ArithmeticExpression)))
+        if (isKey && (!expression.IsKnownAtStart() || expression.MayRefuse()))
         {
             _findings.Add(
                 FindingCodes.KeyNotFromClient,
                 position,
                 $"argument '{parameter.Name}' determines the called group, so it must come only from the client's arguments, without arithmetic",
-                "use '$in'");
+                expression is CastExpression ? "use an argument of type string under 'in', not a part of a JSON value" : "use '$in'");
             return false;
         }
 
@@ -352,7 +358,7 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
     private bool IsKnownList(Expression expression, int itemsMax) => expression switch
     {
         ArgumentExpression argument => scope.Parameters[argument.Index].ItemsMax is not null,
-        ListExpression list => list.Items.Count <= itemsMax && list.IsKnownAtStart() && !list.All().Any(static part => part is ArithmeticExpression),
+        ListExpression list => list.Items.Count <= itemsMax && list.IsKnownAtStart() && !list.MayRefuse(),
         _ => expression is ConstantExpression,
     };
 

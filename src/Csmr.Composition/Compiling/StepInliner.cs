@@ -5,7 +5,12 @@ namespace Csmr.Composition.Compiling;
 /// <summary>Steps that were inserted into a larger plan.</summary>
 /// <param name="Steps">The steps, with their positions in the larger plan.</param>
 /// <param name="Outputs">The answer of the inserted operation: one expression for each of its fields.</param>
-internal sealed record InlinedSteps(IReadOnlyList<StepPlan> Steps, IReadOnlyList<Expression> Outputs);
+internal sealed record InlinedSteps(IReadOnlyList<StepPlan> Steps, IReadOnlyList<Expression> Outputs)
+{
+    /// <summary>Gives the refusals of all steps a code, in the place of those that the inserted operation gives them.</summary>
+    public InlinedSteps RefuseAs(string? code) =>
+        code is null ? this : this with { Steps = [.. Steps.Select(step => step with { RefuseAs = code, HasUnnamedRequire = false })] };
+}
 
 /// <summary>Inserts the steps of one plan into another, so that a plan has no nested operations.</summary>
 internal static class StepInliner

@@ -1,4 +1,5 @@
 using Csmr.Composition.Findings;
+using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 
 namespace Csmr.Composition.Compiling;
@@ -13,6 +14,9 @@ internal sealed class StepScope(IReadOnlyList<ParameterDefinition> parameters, I
     private readonly List<PassedValue> _passed = [];
 
     public IReadOnlyList<ParameterDefinition> Parameters => parameters;
+
+    /// <summary>The version of the manifest.</summary>
+    public required ApiVersion Version { get; init; }
 
     /// <summary>The values of the arguments if a caller has sent them with its transaction; null if only a call gives them.</summary>
     public GivenValues? Given { get; init; }
@@ -50,7 +54,11 @@ internal sealed class StepScope(IReadOnlyList<ParameterDefinition> parameters, I
     public void Unname(string id) => _answers.Remove(id);
 
     /// <summary>Gives the last step a condition that must hold when it has ended, beside those that it has.</summary>
-    public void Require(Expression condition) => _steps[^1] = _steps[^1] with { Require = StepInliner.Both(_steps[^1].Require, condition) };
+    public void Require(Expression condition, bool isUnnamed) => _steps[^1] = _steps[^1] with
+    {
+        Require = StepInliner.Both(_steps[^1].Require, condition),
+        HasUnnamedRequire = _steps[^1].HasUnnamedRequire || isUnnamed,
+    };
 
     /// <summary>Records a passed value.</summary>
     public void Pass(PassedValue passed) => _passed.Add(passed);

@@ -151,9 +151,13 @@ public sealed class TransactionCompiler
             return null;
         }
 
-        var context = new CompilationContext(findings) { Version = _plan.ApiVersion };
+        var context = new CompilationContext(findings) { Version = _plan.ApiVersion, Groups = _plan.Groups };
         Array.ForEach(_services, context.Add);
-        var scope = new StepScope(values.Parameters, [.. nodes.Select(static node => node.Id.Value)]) { Given = values };
+        var scope = new StepScope(values.Parameters, [.. nodes.Select(static node => node.Id.Value)])
+        {
+            Version = _plan.ApiVersion,
+            Given = values,
+        };
         if (CompileSteps(nodes, context, scope, findings) is not { } sources)
         {
             return null;
@@ -172,13 +176,12 @@ public sealed class TransactionCompiler
             Access = scope.Steps.Any(static step => step.Operation.Access == OperationAccess.Update) ? OperationAccess.Update : OperationAccess.Read,
             Parameters = [],
             Fields = [scope.CreateField(OutcomeJson.ResultName, result)],
-            Refusals = [.. scope.Steps.Where(static step => step.OnRefusal == RefusalRule.Stop).SelectMany(static step => step.Operation.Refusals).DistinctBy(static refusal => refusal.Code)],
+            Refusals = NamedRefusals.Declare(scope.Steps),
             Steps = isStrict ? UnseenConditions.Require(scope, sources) : scope.Steps,
             Return = [result],
         };
-        return new TransactionChecks(_plan, findings).Check(operation)
-            ? operation with { VersionMax = GroupVersion.FindHighest(operation), Versions = GroupVersion.ForAllCalls(operation) }
-            : null;
+        operation = FailingSteps.Mark(operation, context);
+        return new TransactionChecks(_plan, findings).Check(operation) ? operation.ExposeIn(_plan.ApiVersion) : null;
     }
 
     private OperationPlan GetCallee(StepNode node) => _operations.Find(node.Operation.Value, node.Service.Value)!;

@@ -22,7 +22,10 @@ internal sealed partial class TransactionReader(OperationIndex operations, Findi
     private const int ResultsMax = 32;
     private const int ReturnedResultsMax = 256;
 
-    private static readonly MapKeys Keys = new("transactionStep", ["id", "call", "with", "when", "require", "onRefusal"]);
+    private static readonly MapKeys Keys = new("transactionStep", ["id", "call", "with", "when", "require", "onRefusal"])
+    {
+        ThirdVersion = ["refuseAs"],
+    };
 
     private int _values;
     private int _results;
@@ -38,7 +41,7 @@ internal sealed partial class TransactionReader(OperationIndex operations, Findi
             var place = $"steps[{read.Count}]";
             _results = 0;
             var node = Convert(step, place);
-            if (CheckSize(place, ResultsMax) && node is YamlMap map && Read(new MapReader(WithoutNulls(map), Keys, findings)) is { } whole)
+            if (CheckSize(place, ResultsMax) && node is YamlMap map && Read(Open(map)) is { } whole)
             {
                 read.Add(whole);
             }
@@ -71,9 +74,13 @@ internal sealed partial class TransactionReader(OperationIndex operations, Findi
         return CheckSize("return", ReturnedResultsMax) ? node : null;
     }
 
-    /// <summary>Leaves out members that are null. Many clients send null for each member that is not given.</summary>
-    private static YamlMap WithoutNulls(YamlMap step) =>
-        step with { Entries = [.. step.Entries.Where(static member => member.Value is not YamlScalar { IsNull: true } || !Keys.Keys.Contains(member.Key, StringComparer.Ordinal))] };
+    /// <summary>Opens a step without its members that are null. Many clients send null for each member that is not given.</summary>
+    private MapReader Open(YamlMap step)
+    {
+        var version = operations.Plan.ApiVersion;
+        var given = step.Entries.Where(member => member.Value is not YamlScalar { IsNull: true } || !Keys.In(version).Contains(member.Key));
+        return new MapReader(step with { Entries = [.. given] }, Keys, findings, version);
+    }
 
     private bool CheckSize(string place, int resultsMax)
     {
@@ -108,6 +115,7 @@ internal sealed partial class TransactionReader(OperationIndex operations, Findi
             When = step.Node("when"),
             Require = step.Node("require"),
             OnRefusal = step.Choice("onRefusal", OperationReader.RefusalRules),
+            RefuseAs = OperationReader.ReadRefuseAs(step),
         };
         return step.IsBroken ? null : node;
     }

@@ -19,17 +19,19 @@ public static class ExpressionText
             ConstantExpression { Constant.Kind: ValueKind.String } text => $"\"{text.Constant}\"",
             ConstantExpression constant => constant.Constant.ToString(),
             JsonExpression json => Text(json.Source),
+            CastExpression cast => Text(cast.Source),
             RecordExpression record => $"{{{string.Join(", ", record.Members.Select(member => $"{member.Name}: {Text(member.Expression)}"))}}}",
             ListExpression list => $"[{List(list.Items)}]",
             MemberExpression member => $"{Text(member.Source)}.{member.Name}",
             ItemExpression item => $"{Text(item.Source)}[{item.Index + 1}]",
             EachExpression each => $"[{Text(each.Results[0])}, …]",
             WhenExpression guarded => Text(guarded.Then),
-            FirstExpression first => string.Join(" | ", first.Choices.Select(Text)),
+            FirstExpression first => string.Join(" | ", first.Choices.Select(Text).Distinct()),
             NotExpression negated => $"not {Text(negated.Operand)}",
             EqualsExpression equal => $"{Text(equal.Left)} = {Text(equal.Right)}",
             ComparisonExpression comparison => $"{Text(comparison.Left)} {GetSymbol(comparison.Operator)} {Text(comparison.Right)}",
             ArithmeticExpression { Operator: Arithmetic.Minus, Left: ConstantExpression { Constant: var zero } } negative when zero == Value.Of(0) => $"-{Sum(negative.Right)}",
+            ArithmeticExpression { Operator: Arithmetic.Times } product => $"{Sum(product.Left)} * {Sum(product.Right)}",
             ArithmeticExpression arithmetic => $"{Text(arithmetic.Left)} {(arithmetic.Operator == Arithmetic.Plus ? '+' : '-')} {Sum(arithmetic.Right)}",
             TemplateExpression template => $"\"{string.Concat(template.Pieces.Select(Piece))}\"",
             AllExpression all => string.Join(" and ", all.Operands.Select(Operand)),
@@ -42,7 +44,9 @@ public static class ExpressionText
 
         string List(IEnumerable<Expression> parts) => string.Join(", ", parts.Select(Text));
 
-        string Sum(Expression part) => part is ArithmeticExpression ? $"({Text(part)})" : Text(part);
+        string Sum(Expression part) => part is ArithmeticExpression or CastExpression { Source: ArithmeticExpression }
+            ? $"({Text(part)})"
+            : Text(part);
 
         string Piece(Expression part) => part is ConstantExpression constant ? constant.Constant.ToString() : $"{{{Text(part)}}}";
 

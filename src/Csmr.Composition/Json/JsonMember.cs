@@ -26,6 +26,16 @@ internal static class JsonMember
         }
     }
 
+    /// <summary>Reads a text, an integer or a truth value; null if the JSON has another type.</summary>
+    /// <exception cref="JsonException">The bytes are not JSON.</exception>
+    /// <exception cref="InvalidOperationException">The text contains an unpaired surrogate.</exception>
+    public static Value ReadScalar(byte[] canonical, ValueType type)
+    {
+        var reader = new Utf8JsonReader(canonical);
+        reader.Read();
+        return Scalar(ref reader, type);
+    }
+
     private static Value Find(byte[] canonical, string name, ValueType type)
     {
         var reader = new Utf8JsonReader(canonical);

@@ -3,7 +3,7 @@ using Csmr.Composition.Findings;
 
 namespace Csmr.Composition.Json;
 
-/// <summary>Checks JSON values against declared lists and records.</summary>
+/// <summary>Checks JSON values against declared lists and records. Replicas store these texts up to a semicolon.</summary>
 internal static class JsonShape
 {
     /// <summary>Finds the first difference between a value and its type.</summary>

@@ -186,4 +186,7 @@ public sealed record StepNode
     public YamlNode? Require { get; init; }
 
     public Located<RefusalRule>? OnRefusal { get; init; }
+
+    /// <summary>The code that callers get if the step is refused.</summary>
+    public string? RefuseAs { get; init; }
 }

@@ -33,7 +33,11 @@ public static class ManifestKeys
     public static readonly MapKeys Argument = new(
         "argument", ["type", "of", "itemsMax", "optional", "minimum", "maximum", "bytesMin", "bytesMax", "summary", "example"]);
 
-    public static readonly MapKeys Step = new("step", ["id", "forEach", "call", "with", "when", "onRefusal"]) { SecondVersion = ["require"] };
+    public static readonly MapKeys Step = new("step", ["id", "forEach", "call", "with", "when", "onRefusal"])
+    {
+        SecondVersion = ["require"],
+        ThirdVersion = ["refuseAs"],
+    };
     public static readonly MapKeys Added = new("added", ["from", "only", "except", "rename"]);
     public static readonly MapKeys Removed = new("removed", ["from", "operations"]);
 
@@ -41,7 +45,10 @@ public static class ManifestKeys
     public static readonly MapKeys Condition = new("condition", ["not", "equals", "less", "atMost", "more", "atLeast", "all", "any"]);
 
     /// <summary>The further operators in values. There, each operator starts with <c>$</c>.</summary>
-    public static IReadOnlyList<string> ValueOperators { get; } = ["plus", "minus", "negative", "first"];
+    /// <param name="version">The version of the manifest.</param>
+    /// <returns>Their names.</returns>
+    public static IReadOnlyList<string> GetValueOperators(Manifests.ApiVersion version) =>
+        ["plus", "minus", "negative", "first", .. version.Has(Levels.StepsMultiply) ? ["times"] : Array.Empty<string>()];
 
     /// <summary>All maps, with the schema's names.</summary>
     public static IReadOnlyList<MapKeys> All { get; } =
@@ -59,9 +66,14 @@ public sealed record MapKeys(string Name, IReadOnlyList<string> Keys)
     /// <summary>The further keys since <c>csmr/v2</c>.</summary>
     public IReadOnlyList<string> SecondVersion { get; init; } = [];
 
+    /// <summary>The further keys since <c>csmr/v3</c>.</summary>
+    public IReadOnlyList<string> ThirdVersion { get; init; } = [];
+
     /// <summary>The keys in a version of the manifest.</summary>
     /// <param name="version">The version.</param>
     /// <returns>The keys.</returns>
     public IReadOnlyList<string> In(ApiVersion version) =>
-        SecondVersion.Count == 0 || version.Level < Levels.SecondManifestVersion ? Keys : [.. Keys, .. SecondVersion];
+        version.Has(Levels.ThirdManifestVersion) ? [.. Keys, .. SecondVersion, .. ThirdVersion]
+        : version.Has(Levels.SecondManifestVersion) ? [.. Keys, .. SecondVersion]
+        : Keys;
 }

@@ -243,7 +243,9 @@ public sealed class MapReader
     };
 
     private string Known(string key) =>
-        _keys.Keys.Contains(key) || _keys.SecondVersion.Contains(key) ? key : throw new ArgumentException($"The keys of '{_keys.Name}' do not have '{key}'.", nameof(key));
+        _keys.Keys.Contains(key) || _keys.SecondVersion.Contains(key) || _keys.ThirdVersion.Contains(key)
+            ? key
+            : throw new ArgumentException($"The keys of '{_keys.Name}' do not have '{key}'.", nameof(key));
 }
 
 /// <summary>The rule for names of services, compositions, operations, steps and nodes.</summary>

@@ -50,6 +50,28 @@ internal sealed class OperationReader(FindingList findings)
         return operation.Has("remove") ? Removed(name, operation) : Composite(name, operation);
     }
 
+    /// <summary>Reads the code that a step gives its refusal; null if it gives none, or if there is an error, which is reported.</summary>
+    public static string? ReadRefuseAs(MapReader step)
+    {
+        if (step.Text("refuseAs") is not { } code)
+        {
+            return null;
+        }
+
+        if (Names.IsName(code.Value.Replace('.', '-')) && !code.Value.StartsWith("step.", StringComparison.Ordinal))
+        {
+            return code.Value;
+        }
+
+        step.Wrong(
+            FindingCodes.BadName,
+            code.Position,
+            $"'{Suggestion.Shown(code.Value)}' is not a valid code of a refusal",
+            "write a code such as 'out-of-stock': at most 64 lower-case letters, digits, hyphens and dots, with a letter first. "
+            + "Codes that begin with 'step.' are reserved");
+        return null;
+    }
+
     private static OperationNode Removed(Located<string> name, MapReader operation)
     {
         foreach (var key in ManifestKeys.Operation.In(operation.Version).Where(key => key != "remove" && operation.Has(key)))
@@ -116,6 +138,7 @@ internal sealed class OperationReader(FindingList findings)
             When = step.Node("when"),
             Require = step.Node("require"),
             OnRefusal = step.Choice("onRefusal", RefusalRules),
+            RefuseAs = ReadRefuseAs(step),
         };
     }
 

@@ -10,6 +10,7 @@ public abstract record Expression
     /// <param name="scope">The available arguments and outcomes.</param>
     /// <returns>The value; null if it refers to a skipped step.</returns>
     /// <exception cref="OverflowException">A number does not fit into 64 bits.</exception>
+    /// <exception cref="MismatchException">A value does not have the type of its argument.</exception>
     public abstract Value Evaluate(IEvaluationScope scope);
 }
 
@@ -36,6 +37,12 @@ public interface IEvaluationScope
     /// <returns>The replacement.</returns>
     /// <exception cref="OverflowException">The scope has no replacement.</exception>
     Value Overflow() => throw new OverflowException();
+
+    /// <summary>Returns the replacement for a value that does not have the type of its argument.</summary>
+    /// <param name="message">What is wrong.</param>
+    /// <returns>The replacement.</returns>
+    /// <exception cref="MismatchException">The scope has no replacement.</exception>
+    Value Mismatch(string message) => throw new MismatchException(message);
 }
 
 /// <summary>Finds the group that owns the arguments of an invocation: the R(x, a) of the model.</summary>

@@ -24,6 +24,7 @@ public static class ExpressionExtensions
         ItemExpression item => [item.Source],
         EachExpression each => each.Results.Prepend(each.Source),
         JsonExpression json => [json.Source],
+        CastExpression cast => [cast.Source],
         WhenExpression guarded => [guarded.Condition, guarded.Then],
         FirstExpression first => first.Choices,
         NotExpression negated => [negated.Operand],
@@ -49,6 +50,7 @@ public static class ExpressionExtensions
         ItemExpression item => ItemExpression.Of(part(item.Source), item.Index, item.ItemType),
         EachExpression each => new EachExpression(part(each.Source), [.. each.Results.Select(part)], each.Element),
         JsonExpression json => new JsonExpression(part(json.Source)),
+        CastExpression cast => cast with { Source = part(cast.Source) },
         WhenExpression guarded => new WhenExpression(part(guarded.Condition), part(guarded.Then)),
         FirstExpression first => new FirstExpression([.. first.Choices.Select(part)]),
         NotExpression negated => new NotExpression(part(negated.Operand)),
@@ -81,6 +83,8 @@ public static class ExpressionExtensions
     /// <returns>Whether they have. For separately created lists, records and conditions, the result is always false.</returns>
     public static bool IsSameAs(this Expression expression, Expression other) => expression.Equals(other) || (expression, other) switch
     {
+        (CastExpression cast, _) => cast.Source.IsSameAs(other),
+        (_, CastExpression cast) => expression.IsSameAs(cast.Source),
         (ArithmeticExpression one, ArithmeticExpression another) => one.Operator == another.Operator && HaveSameParts(one, another),
         (MemberExpression one, MemberExpression another) => one.Name == another.Name && HaveSameParts(one, another),
         (FirstExpression, FirstExpression) or (TemplateExpression, TemplateExpression) => HaveSameParts(expression, other),
@@ -92,10 +96,11 @@ public static class ExpressionExtensions
     /// <returns>False if it depends on the outcome of a step.</returns>
     public static bool IsKnownAtStart(this Expression expression) => !expression.All().Any(static part => part is FieldExpression or RefusalExpression);
 
-    /// <summary>Whether a number in an expression may not fit 64 bits.</summary>
+    /// <summary>Whether an expression may refuse its step: a number may not fit 64 bits, or a value may not fit its cast.</summary>
     /// <param name="expression">The expression.</param>
-    /// <returns>Whether a sum or difference is in it.</returns>
-    public static bool HasArithmetic(this Expression expression) => expression.All().Any(static part => part is ArithmeticExpression);
+    /// <returns>Whether it may.</returns>
+    public static bool MayRefuse(this Expression expression) =>
+        expression.All().Any(static part => part is ArithmeticExpression or CastExpression);
 
     /// <summary>Copies an expression with other leaves.</summary>
     /// <param name="expression">The expression.</param>

@@ -156,6 +156,9 @@ public sealed record MemberExpression(Expression Source, string Name, ValueType 
     /// <inheritdoc/>
     public override ValueType Type => MemberType;
 
+    /// <summary>Whether the source is any JSON, which may lack the member: <c>$order.value.cents</c>.</summary>
+    public bool IsUndeclared { get; init; }
+
     /// <inheritdoc/>
     public override Value Evaluate(IEvaluationScope scope)
     {

@@ -46,6 +46,7 @@ public static class NothingFound
         FirstExpression first => Together(first.Choices.Select(choice => Judge(choice, plan, run))),
         WhenExpression guarded => guarded.Condition.Holds(run) ? Judge(guarded.Then, plan, run) : Word.Nothing,
         JsonExpression json => Judge(json.Source, plan, run),
+        CastExpression cast => Judge(cast.Source, plan, run),
         FieldExpression { Type.Name: not ("bool" or "list") } field =>
             run.GetTrace(field.Step).Outcome is { IsDone: true } outcome && !IsNothing(plan.Steps[field.Step].Operation, outcome) ? Word.Something : Word.Nothing,
         _ => IsEmpty(expression.Type, expression.Evaluate(run)) ? Word.Nothing : Word.Something,

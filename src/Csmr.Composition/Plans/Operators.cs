@@ -37,9 +37,15 @@ public enum Arithmetic : byte
 
     /// <summary>The difference.</summary>
     Minus = 1,
+
+    /// <summary>The product.</summary>
+    Times = 2,
 }
 
-/// <summary>The sum or difference of two integers: <c>{$plus: [$in.amount, $in.fee]}</c>. Null if an operand is not an integer. The result never wraps around.</summary>
+/// <summary>
+/// The sum, difference or product of two integers: <c>{$plus: [$in.amount, $in.fee]}</c>. Null if an operand is not an integer. The result
+/// never wraps around.
+/// </summary>
 /// <param name="Operator">The operator.</param>
 /// <param name="Left">The left operand.</param>
 /// <param name="Right">The right operand.</param>
@@ -57,8 +63,13 @@ public sealed record ArithmeticExpression(Arithmetic Operator, Expression Left, 
             return Value.Null;
         }
 
-        // 128 bits are enough for the sum and difference of any two 64-bit integers.
-        var result = Operator == Arithmetic.Plus ? (Int128)one + other : (Int128)one - other;
+        // 128 bits are enough for the sum, difference and product of any two 64-bit integers.
+        var result = Operator switch
+        {
+            Arithmetic.Plus => (Int128)one + other,
+            Arithmetic.Minus => (Int128)one - other,
+            _ => (Int128)one * other,
+        };
         return result >= long.MinValue && result <= long.MaxValue ? Value.Of((long)result) : scope.Overflow();
     }
 }

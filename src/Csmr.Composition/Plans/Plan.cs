@@ -1,4 +1,5 @@
 using Csmr.Composition.Manifests;
+using Csmr.Composition.Programs;
 
 namespace Csmr.Composition.Plans;
 
@@ -205,6 +206,12 @@ public sealed record OperationPlan
     /// <summary>The steps, in the plan's order.</summary>
     public required IReadOnlyList<StepPlan> Steps { get; init; }
 
+    /// <summary>The version of the manifest that exposes it.</summary>
+    public ApiVersion ApiVersion { get; init; } = ApiVersion.First;
+
+    /// <summary>The level that its groups need for the expressions and marks of its steps. Computed with the plan.</summary>
+    public int Level { get; init; } = Levels.First;
+
     /// <summary>The highest machine version that any call can need. Computed with the plan.</summary>
     public int VersionMax { get; init; } = MachineDefinition.FirstVersion;
 
@@ -216,6 +223,15 @@ public sealed record OperationPlan
     /// step.
     /// </summary>
     public IReadOnlyList<Expression>? Return { get; init; }
+
+    /// <summary>Returns the operation with the members that are computed when it is exposed.</summary>
+    internal OperationPlan ExposeIn(ApiVersion version) => this with
+    {
+        ApiVersion = version,
+        Level = ProgramLevels.Of(Steps),
+        VersionMax = GroupVersion.FindHighest(this),
+        Versions = GroupVersion.ForAllCalls(this),
+    };
 }
 
 /// <summary>A step: an operation of a service, executed in the group that its arguments determine.</summary>
@@ -256,6 +272,15 @@ public sealed record StepPlan
 
     /// <summary>The effect of the step's refusal on later steps.</summary>
     public RefusalRule OnRefusal { get; init; }
+
+    /// <summary>The code that callers get for the step's refusals (<see cref="NamedRefusals"/>); null if they get the step's own.</summary>
+    public string? RefuseAs { get; init; }
+
+    /// <summary>Whether <see cref="Require"/> has a condition that <see cref="RefuseAs"/> does not stand for.</summary>
+    public bool HasUnnamedRequire { get; init; }
+
+    /// <summary>Whether a fault of the step takes back the other steps (<see cref="Levels.FaultsTakeStepsBack"/>).</summary>
+    public bool MayFail { get; init; }
 
     /// <summary>The possible refusals with the settings of the reachable services. By default, all refusals of the operation.</summary>
     public IReadOnlyList<StepRefusal> Refusals

@@ -95,7 +95,17 @@ public sealed class PlanRun : IEvaluationScope
     /// <summary>
     /// The call that tells this request from others. A later manifest may take back the steps of an operation that kept them before: the request is the same, unless its steps require something.
     /// </summary>
-    public CompositeCall RequestedCall => IsUndoable && _plan.Steps.All(static step => step.Require is null) ? CompositeCall.Of(_plan with { OnRefusal = UndoRule.Keep }, _arguments) : CallOfOriginalGroups;
+    public CompositeCall RequestedCall
+    {
+        get
+        {
+            var plan = _plan.Level >= Levels.FaultsTakeStepsBack && _plan.Steps.Any(static step => step.MayFail)
+                ? _plan with { Steps = [.. _plan.Steps.Select(static step => step with { MayFail = false })] }
+                : _plan;
+            plan = IsUndoable && plan.Steps.All(static step => step.Require is null) ? plan with { OnRefusal = UndoRule.Keep } : plan;
+            return ReferenceEquals(plan, _plan) ? CallOfOriginalGroups : CompositeCall.Of(plan, _arguments);
+        }
+    }
 
     /// <summary>Whether a refusal takes back steps of this call. Its groups must have reached <see cref="Levels.TakesStepsBack"/>.</summary>
     public bool IsUndoable => _plan.TakesStepsBack && Call.Program.IsUndoable;
@@ -234,7 +244,8 @@ public sealed class PlanRun : IEvaluationScope
     public bool HasEnded(int step) => Run.GetEnd(step) is not null;
 
     /// <summary>The step whose refusal or fault is the answer; null if the run has another one.</summary>
-    public StepPlan? Ending => _run?.FindEnding() is { } step ? _plan.Steps[Call.PlanSteps[step]] : null;
+    public StepPlan? Ending => _isPlain ? _first.Outcome is { IsDone: false } ? _plan.Steps[0] : null
+        : _run?.FindEnding() is { } step ? _plan.Steps[Call.PlanSteps[step]] : null;
 
     /// <summary>Returns the answer: f(D) over the outcomes, or the refusal or fault that ended the run.</summary>
     /// <returns>The outcome, with one field for each of the plan's fields.</returns>
@@ -270,6 +281,9 @@ public sealed class PlanRun : IEvaluationScope
 
     /// <summary>At this point the steps are already executed, so a number that does not fit becomes null instead of an error.</summary>
     Value IEvaluationScope.Overflow() => Value.Null;
+
+    /// <inheritdoc/>
+    Value IEvaluationScope.Mismatch(string message) => Value.Null;
 
     // Returns the name of the step that ended the operation before this one was reached.
     private string? FindEndingStep(ProgramRun run, int step)

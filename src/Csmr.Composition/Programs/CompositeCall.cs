@@ -53,31 +53,31 @@ public sealed class CompositeCall
     }
 
     /// <summary>
-    /// Whether a step's refusal may end the operation, as far as the plan determines it. Values that only depend on the client's arguments are assumed to be
-    /// valid.
+    /// Whether a step may end the operation, as far as the plan determines it. Values that only depend on the client's arguments are
+    /// assumed to be valid.
     /// </summary>
     /// <param name="step">The step.</param>
     /// <returns>Whether it may.</returns>
-    public static bool MayEnd(StepPlan step) => step.OnRefusal == RefusalRule.Stop
+    public static bool MayEnd(StepPlan step) => step.MayFail || (step.OnRefusal == RefusalRule.Stop
         && (step.Refusals.Any(refusal => refusal.Argument < 0 || !step.Arguments[refusal.Argument].IsKnownAtStart())
-            || (step.When is not null && step.When.HasArithmetic())
+            || (step.When is not null && step.When.MayRefuse())
             || step.Arguments.Select(static (expression, index) => (expression, index)).Any(argument =>
                 !argument.expression.IsKnownAtStart()
-                && (ArgumentBounds.Has(step.Operation.Parameters[argument.index]) || argument.expression.HasArithmetic())));
+                && (ArgumentBounds.Has(step.Operation.Parameters[argument.index]) || argument.expression.MayRefuse()))));
 
     private static (ProgramStep Step, GroupId Group) Reach(StepPlan step, Expression? when, PartialEvaluation evaluation, IKeyLocations? locations)
     {
         var parameters = step.Operation.Parameters;
         var arguments = new ProgramArgument[parameters.Count];
         var known = new Value[parameters.Count];
-        var mayNotFit = when is not null && when.HasArithmetic();
+        var mayNotFit = when is not null && when.MayRefuse();
         for (var i = 0; i < arguments.Length; i++)
         {
             var expression = evaluation.Reduce(step.Arguments[i]);
             known[i] = expression is ConstantExpression constant ? constant.Constant : Value.Null;
             var fits = expression is ConstantExpression && ArgumentBounds.FindInStep(parameters[i], known[i]) is null;
             arguments[i] = new ProgramArgument(expression, fits ? null : parameters[i]);
-            mayNotFit |= !fits && (expression is ConstantExpression || ArgumentBounds.Has(parameters[i]) || expression.HasArithmetic());
+            mayNotFit |= !fits && (expression is ConstantExpression || ArgumentBounds.Has(parameters[i]) || expression.MayRefuse());
         }
 
         var written = CountToWrite(step.Operation, arguments);
@@ -95,6 +95,7 @@ public sealed class CompositeCall
             Require = step.Require is { } require && evaluation.Reduce(require) is var left && !IsTrue(left) ? left : null,
             OnRefusal = step.OnRefusal,
             MayBeRefused = mayNotFit || step.Refusals.Any(refusal => refusal.Since <= version && MayCome(refusal, arguments)),
+            MayFail = step.MayFail,
             Location = location.Epoch > 0 ? location : null,
             NamesItsState = (step.Operation.KeyParameters.Count > 0 ? keys.Select(key => arguments[key]) : arguments).All(IsConstant),
         };

@@ -40,6 +40,9 @@ public sealed class CompositeProgram
     /// <summary>Whether a refusal takes back the steps that are done. False if no step can be refused after another one has written.</summary>
     public bool IsUndoable => _isFirstPhase is not null;
 
+    /// <summary>The level that a group needs for the expressions and marks of the steps.</summary>
+    public int Level => ProgramLevels.Of(Steps);
+
     /// <summary>Returns the earlier steps whose results a step waits for (see <see cref="StepOrder"/>).</summary>
     /// <param name="step">The step.</param>
     /// <returns>Their positions, in ascending order.</returns>
@@ -91,6 +94,9 @@ public sealed record ProgramStep
     /// <summary>Whether the step may be refused, by its operation or because arguments that are not known yet may be invalid.</summary>
     public bool MayBeRefused { get; init; }
 
+    /// <summary>Whether the step's machine may throw. That ends the operation, whatever <see cref="OnRefusal"/> says.</summary>
+    public bool MayFail { get; init; }
+
     /// <summary>Whether all arguments are known that determine the state which the step uses.</summary>
     public bool NamesItsState { get; init; }
 
@@ -105,7 +111,7 @@ public sealed record ProgramStep
     /// <summary>Whether the step waits for no other step, and no step waits for its result.</summary>
     internal bool IsFree => When is null && !MayEnd && IsWhole;
 
-    private bool MayEnd => (MayBeRefused || Require is not null) && OnRefusal == RefusalRule.Stop;
+    private bool MayEnd => MayFail || ((MayBeRefused || Require is not null) && OnRefusal == RefusalRule.Stop);
 }
 
 /// <summary>An argument of a step.</summary>

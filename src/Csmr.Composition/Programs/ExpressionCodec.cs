@@ -32,6 +32,8 @@ internal sealed class ExpressionCodec(int step)
         Comparison = 13,
         Arithmetic = 14,
         Template = 15,
+        UndeclaredMember = 16,
+        Cast = 17,
     }
 
     /// <summary>Returns the type for a kind of value. Programs do not distinguish records, lists and other JSON.</summary>
@@ -73,9 +75,15 @@ internal sealed class ExpressionCodec(int step)
 
                 return;
             case MemberExpression member:
-                writer.Byte((byte)Tag.Member);
+                writer.Byte((byte)(member.IsUndeclared ? Tag.UndeclaredMember : Tag.Member));
                 writer.String(member.Name);
                 writer.Byte((byte)member.MemberType.Carrier);
+                break;
+            case CastExpression cast:
+                writer.Byte((byte)Tag.Cast);
+                TypeCodec.Write(writer, cast.Target);
+                writer.Byte(cast.IsRequired ? (byte)1 : (byte)0);
+                writer.String(cast.Subject);
                 break;
             case ComparisonExpression comparison:
                 writer.Byte((byte)Tag.Comparison);
@@ -137,6 +145,8 @@ internal sealed class ExpressionCodec(int step)
             Tag.Record => ReadRecord(ref reader, inner),
             Tag.List => new ListExpression(ReadMany(ref reader, inner), ValueType.Json),
             Tag.Member => ReadMember(ref reader, inner),
+            Tag.UndeclaredMember => ReadMember(ref reader, inner) with { IsUndeclared = true },
+            Tag.Cast => ReadCast(ref reader, inner),
             Tag.Json => new JsonExpression(Read(ref reader, inner)),
             Tag.When => new WhenExpression(Read(ref reader, inner), Read(ref reader, inner)),
             Tag.First => new FirstExpression(ReadMany(ref reader, inner, countMin: 1)),
@@ -147,7 +157,7 @@ internal sealed class ExpressionCodec(int step)
             Tag.Comparison => new ComparisonExpression(
                 (Comparison)ReadChoice(ref reader, (byte)Comparison.AtLeast), Read(ref reader, inner), Read(ref reader, inner)),
             Tag.Arithmetic => new ArithmeticExpression(
-                (Arithmetic)ReadChoice(ref reader, (byte)Arithmetic.Minus), Read(ref reader, inner), Read(ref reader, inner)),
+                (Arithmetic)ReadChoice(ref reader, (byte)Arithmetic.Times), Read(ref reader, inner), Read(ref reader, inner)),
             Tag.Template => new TemplateExpression(ReadMany(ref reader, inner)),
             _ => throw new WireFormatException($"unknown kind of expression {(byte)tag}"),
         };
@@ -190,6 +200,14 @@ internal sealed class ExpressionCodec(int step)
         var name = reader.String();
         var type = ToValueType(reader.Byte());
         return new MemberExpression(Read(ref reader, depth), name, type);
+    }
+
+    private CastExpression ReadCast(ref WireReader reader, int depth)
+    {
+        var type = TypeCodec.Read(ref reader, DepthMax);
+        var isRequired = ReadChoice(ref reader, last: 1) == 1;
+        var subject = reader.String();
+        return new CastExpression(Read(ref reader, depth), type, isRequired, subject);
     }
 
     private Expression[] ReadMany(ref WireReader reader, int depth, int countMin = 0)

@@ -127,7 +127,7 @@ internal sealed class PartialEvaluation(Value[] arguments, int[] places) : IEval
         {
             return new ConstantExpression(expression.Evaluate(this), expression.Type);
         }
-        catch (OverflowException)
+        catch (Exception cause) when (cause is OverflowException or MismatchException)
         {
             return expression; // Refused when it is executed, in the same way as an overflow in a step's result.
         }

@@ -27,10 +27,13 @@ internal static class ProgramCodec
 
         /// <summary>The original group of the key, its current group and the number of its moves follow.</summary>
         IsPlaced = 32,
-        All = IsConditional | GoesOn | MayBeRefused | NamesItsState | IsNamed | IsPlaced,
+        All = IsConditional | GoesOn | MayBeRefused | NamesItsState | IsNamed | IsPlaced | MayFail,
 
         /// <summary>The condition that the step requires follows. Only in a program that is undoable.</summary>
         IsRequired = 64,
+
+        /// <summary>Only for groups at <see cref="Levels.FaultsTakeStepsBack"/>.</summary>
+        MayFail = 128,
     }
 
     [Flags]
@@ -92,7 +95,7 @@ internal static class ProgramCodec
         writer.VarUInt((uint)step.Group);
         writer.Byte((byte)(Flag(step.When is not null, StepFlags.IsConditional) | Flag(step.OnRefusal == RefusalRule.Continue, StepFlags.GoesOn)
             | Flag(step.MayBeRefused, StepFlags.MayBeRefused) | Flag(step.NamesItsState, StepFlags.NamesItsState) | Flag(isNamed, StepFlags.IsNamed) | Flag(step.Location is not null, StepFlags.IsPlaced)
-            | Flag(step.Require is not null, StepFlags.IsRequired)));
+            | Flag(step.Require is not null, StepFlags.IsRequired) | Flag(step.MayFail, StepFlags.MayFail)));
         writer.String(step.Operation);
         if (isNamed)
         {
@@ -167,6 +170,7 @@ internal static class ProgramCodec
             Require = require,
             OnRefusal = flags.HasFlag(StepFlags.GoesOn) ? RefusalRule.Continue : RefusalRule.Stop,
             MayBeRefused = flags.HasFlag(StepFlags.MayBeRefused),
+            MayFail = flags.HasFlag(StepFlags.MayFail),
             NamesItsState = flags.HasFlag(StepFlags.NamesItsState),
             Location = place,
         };

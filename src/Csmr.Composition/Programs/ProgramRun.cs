@@ -23,6 +23,12 @@ public sealed class ProgramRun(CompositeProgram program) : IEvaluationScope
     /// <summary>The code of the refusal of a step whose result does not meet the condition that it requires.</summary>
     public const string NotMet = "step.not-met";
 
+    /// <summary>The code of the refusal of a step whose argument does not fit its parameter.</summary>
+    public const string InvalidArgument = "step.invalid-argument";
+
+    /// <summary>The code of the refusal of a step with a number that does not fit 64 bits.</summary>
+    public const string Overflow = "step.overflow";
+
     /// <summary>The code of the fault of a group whose machine could not take a step back.</summary>
     public const string UndoFailed = "undo-failed";
 
@@ -103,7 +109,11 @@ public sealed class ProgramRun(CompositeProgram program) : IEvaluationScope
         }
         catch (OverflowException)
         {
-            return Refused(step, "step.overflow", "has a condition with a number that does not fit 64 bits");
+            return Refused(step, Overflow, "has a condition with a number that does not fit 64 bits");
+        }
+        catch (MismatchException mismatch)
+        {
+            return Refused(step, InvalidArgument, $"cannot check its condition: {mismatch.Message}");
         }
         finally
         {
@@ -298,7 +308,7 @@ public sealed class ProgramRun(CompositeProgram program) : IEvaluationScope
                 arguments[i] = expression.Evaluate(this);
                 if (parameter is not null && ArgumentBounds.FindInStep(parameter, arguments[i]) is { } problem)
                 {
-                    return Refuse(index, "step.invalid-argument", $"cannot call {step.Service}.{step.Operation}: {problem.Message}");
+                    return Refuse(index, InvalidArgument, $"cannot call {step.Service}.{step.Operation}: {problem.Message}");
                 }
             }
 
@@ -306,7 +316,11 @@ public sealed class ProgramRun(CompositeProgram program) : IEvaluationScope
         }
         catch (OverflowException)
         {
-            return Refuse(index, "step.overflow", $"cannot call {step.Service}.{step.Operation}: a number does not fit 64 bits");
+            return Refuse(index, Overflow, $"cannot call {step.Service}.{step.Operation}: a number does not fit 64 bits");
+        }
+        catch (MismatchException mismatch)
+        {
+            return Refuse(index, InvalidArgument, $"cannot call {step.Service}.{step.Operation}: {mismatch.Message}");
         }
     }
 

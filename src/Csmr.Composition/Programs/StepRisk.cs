@@ -39,7 +39,7 @@ internal readonly record struct StepRisk
     {
         var mayMissKeys = plan.HasMovableKeys && !NamesOneKey(plan.Operation, arguments);
         var mayBeRefused = mayMissKeys
-            || when?.HasArithmetic() == true
+            || when?.MayRefuse() == true
             || arguments.Any(static argument => argument.Parameter is { } parameter && MayNotFit(parameter, argument.Expression))
             || MayDecline(plan, arguments);
         return new StepRisk
@@ -47,7 +47,7 @@ internal readonly record struct StepRisk
             MayBeRefused = mayBeRefused,
             MayMissKeys = mayMissKeys,
             IsRequired = require is not null,
-            MayEnd = plan.OnRefusal == RefusalRule.Stop && (mayBeRefused || require is not null),
+            MayEnd = plan.MayFail || (plan.OnRefusal == RefusalRule.Stop && (mayBeRefused || require is not null)),
             Writes = plan.Operation.Access == OperationAccess.Update,
         };
     }
@@ -58,7 +58,7 @@ internal readonly record struct StepRisk
 
     // A constant has a parameter only if it does not fit.
     private static bool MayNotFit(ParameterDefinition parameter, Expression expression) =>
-        expression is ConstantExpression || expression.HasArithmetic() || ExpressionSize.MayExceed(parameter, expression);
+        expression is ConstantExpression || expression.MayRefuse() || ExpressionSize.MayExceed(parameter, expression);
 
     /// <summary>Whether the machine may answer a refusal that its operation declares.</summary>
     private static bool MayDecline(StepPlan plan, IReadOnlyList<ProgramArgument> arguments)

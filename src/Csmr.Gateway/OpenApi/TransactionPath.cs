@@ -29,7 +29,13 @@ internal static class TransactionPath
         var called = Array.Find(offered, static operation => operation.Access == OperationAccess.Update && ReferenceEquals(operation.Fields[0].Type, ValueType.Bool)) ?? offered[0];
         var entry = TransactionCompiler.Entry;
         var schemas = document.Components!.Schemas!;
-        schemas[Step] = CreateStep(plan);
+        var step = CreateStep(plan);
+        if (plan.ApiVersion.Has(Levels.StepsNameRefusals))
+        {
+            step.Properties!["refuseAs"] = Schemas.Nullable(Text("The code that you get if this step is refused."));
+        }
+
+        schemas[Step] = step;
         schemas[Request] = CreateRequest(document);
         schemas[Answer] = SharedParts.WithSteps(document, Schemas.ForAnswer("transactions", entry.Fields));
         var responses = new SortedDictionary<string, IOpenApiResponse>(StringComparer.Ordinal)

@@ -19,7 +19,7 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, TimeProvi
 
     /// <summary>Whether an operation needs more than the first level.</summary>
     public static bool IsNeeded(OperationPlan operation) =>
-        operation.VersionMax > MachineDefinition.FirstVersion || operation.TakesStepsBack;
+        operation.VersionMax > MachineDefinition.FirstVersion || operation.TakesStepsBack || operation.Level > Levels.First;
 
     /// <summary>Returns the refusal; null if the call may go on.</summary>
     public async ValueTask<CallReply?> RefuseAsync(Call call)
@@ -36,8 +36,9 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, TimeProvi
             }
         }
 
-        return call.Run.IsUndoable
-            ? await RefuseBelowAsync(Levels.TakesStepsBack, name, call.Run.Call.Destinations, call.Deadline, call.Abandoned)
+        var needed = Math.Max(call.Plan.Level, call.Run.IsUndoable ? Levels.TakesStepsBack : Levels.First);
+        return needed > Levels.First
+            ? await RefuseBelowAsync(needed, name, call.Run.Call.Destinations, call.Deadline, call.Abandoned)
             : null;
     }
 

@@ -23,6 +23,7 @@ internal sealed class StepExecutor(
             // If a step's group is not a destination, no group would execute the step, and all others would wait for it.
             var run = language.Start(call.Program);
             return Enumerable.Range(0, run.StepCount).All(step => run.GetGroup(step) < call.Destinations.Count)
+                && sessions.Level >= run.Level
                 && (!run.IsUndoable || sessions.Level >= Levels.TakesStepsBack) ? (call, run) : null;
         }
         catch (WireFormatException)

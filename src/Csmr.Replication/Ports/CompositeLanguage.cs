@@ -58,6 +58,9 @@ public interface ICompositeRun
     /// </summary>
     bool IsUndoable => false;
 
+    /// <summary>The level from which all replicas can read the program. Below it, no replica executes it.</summary>
+    int Level => Levels.First;
+
     /// <summary>Whether a step runs before the verdict. Of a program that is not undoable, none does.</summary>
     /// <param name="step">The step.</param>
     /// <returns>Whether it does.</returns>

@@ -72,6 +72,17 @@ public sealed class UpgradeTests
         Task<InvocationReply> TransferAsync() => cluster.CallAsync("transfer", """{"from": "anna", "to": "carl", "amount": 300}""");
     }
 
+    [Fact]
+    public async Task StepsOfTheThirdVersion_AreNotEnabledBeforeTheClusterIsRaised()
+    {
+        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Callers.ShopStepTests.Manifest), HaveOldData);
+
+        var early = await cluster.CallAsync("cancel", """{"order": "o1"}""", timeoutMs: 1000);
+
+        Assert.Equal(("not-enabled", Certainty.NotDone), (early.Code, early.Certainty));
+        Assert.Contains($"it needs level {Levels.StepsReadMembers}", early.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>After an outage, a gateway may start before the replicas. Clients repeat a call that is unavailable, but none that is not enabled.</summary>
     [Fact]
     public async Task Gateway_ThatHasHeardOfNoLevel_SaysThatTheGroupIsUnavailable()

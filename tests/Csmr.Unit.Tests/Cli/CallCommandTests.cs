@@ -23,6 +23,17 @@ public sealed partial class CallCommandTests
     /// <summary>The answer to <c>GET /v1/operations</c>.</summary>
     internal static readonly (string Status, string Body) Operations = ("200 OK", Encoding.UTF8.GetString(OperationsJson.Describe(ShippedCompiler.CompileText(Manifest).Plan!)));
 
+    [Fact]
+    public async Task Wait_ForAConditionWithANamedRefusal_GoesOn()
+    {
+        var notMet = ("409 Conflict\r\nCsmr-Unwanted: true", """{"title":"Refused","code":"busy","outcome":"not-done"}""");
+
+        var (code, _, error, requests) =
+            await GatewayDouble.RunAsync("", [Operations, notMet, ("200 OK", Stored)], "call", "acquire", "key=a", "--wait");
+
+        Assert.Equal((ExitCode.Good, "", 3), (code, error, requests.Count));
+    }
+
     [Theory]
     [InlineData("5", "5")]
     [InlineData("-5", "-5")]

@@ -1,3 +1,4 @@
+using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
 
@@ -10,12 +11,14 @@ public sealed class ProgramCodecTests
     {
         for (var seed = 0; seed < 2000; seed++)
         {
-            var call = new RandomCall(seed, takesStepsBack: seed % 2 == 1);
+            var call = new RandomCall(seed, takesStepsBack: seed % 2 == 1, seed % 3 == 0 ? Levels.Newest : Levels.First);
             var program = CompositeCall.Of(call.Plan, call.Arguments).Program;
             var bytes = program.ToBytes();
             var read = CompositeProgram.Read(bytes);
 
             Assert.Equal(bytes, read.ToBytes());
+            Assert.Equal(program.Level, read.Level);
+            Assert.InRange(program.Level, Levels.First, call.Plan.ExposeIn(ApiVersion.Newest).Level);
             Assert.Equal(bytes, CompositeCall.Of(call.Plan, call.Arguments).Program.ToBytes());
             Assert.Equal(program.Steps.Select((_, step) => program.IsFirstPhase(step)), read.Steps.Select((_, step) => read.IsFirstPhase(step)));
             Assert.Equal(program.Steps.Select((_, step) => string.Join(' ', program.AwaitedBy(step))), read.Steps.Select((_, step) => string.Join(' ', read.AwaitedBy(step))));
@@ -29,7 +32,7 @@ public sealed class ProgramCodecTests
         for (var seed = 0; seed < 20_000; seed++)
         {
             var random = new Random(seed);
-            var call = new RandomCall(seed % 500, takesStepsBack: seed % 2 == 1);
+            var call = new RandomCall(seed % 500, takesStepsBack: seed % 2 == 1, seed % 3 == 0 ? Levels.Newest : Levels.First);
             var bytes = CompositeCall.Of(call.Plan, call.Arguments).Program.ToBytes();
             for (var edits = random.Next(1, 4); edits > 0; edits--)
             {

@@ -12,7 +12,7 @@ public sealed class ProgramRunTests
         var (atOnce, refused, faulted, skipped, notReached) = (0, 0, 0, 0, 0);
         for (var seed = 0; seed < 4000; seed++)
         {
-            var call = new RandomCall(seed);
+            var call = new RandomCall(seed, level: seed % 2 == 0 ? Levels.Newest : Levels.First);
             var (one, executedInTurn) = StepByStep(call);
             var (other, executedByGroups, wasAtOnce) = ByGroups(call, new Random(seed + 1));
 

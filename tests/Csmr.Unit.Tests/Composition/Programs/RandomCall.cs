@@ -25,14 +25,16 @@ internal sealed class RandomCall
 
     private readonly Random _random;
     private readonly int _seed;
+    private readonly bool _isThird;
     private readonly Lazy<Dictionary<string, ProgramStep>> _steps;
 
     /// <summary>Makes one.</summary>
     /// <param name="seed">Decides everything.</param>
     /// <param name="takesStepsBack">Whether a refusal takes back the steps. Then steps may require something, and machines have no defects: they refuse only what their operations declare.</param>
-    public RandomCall(int seed, bool takesStepsBack = false)
+    /// <param name="level">The level of its expressions. From level 8 on, the machines of marked steps may throw.</param>
+    public RandomCall(int seed, bool takesStepsBack = false, int level = Levels.First)
     {
-        (_seed, _random) = (seed, new Random(seed));
+        (_seed, _random, _isThird) = (seed, new Random(seed), level >= Levels.ThirdManifestVersion);
         _steps = new(() => CompositeCall.Of(Plan!, Arguments!).Program.Steps.ToDictionary(static step => step.Operation, StringComparer.Ordinal));
         var steps = new List<StepPlan>();
         for (var count = _random.Next(1, 9); steps.Count < count;)
@@ -106,6 +108,7 @@ internal sealed class RandomCall
         var outcome = Answer(operation + state, arguments);
         var knowsKey = step.Operation.KeyParameters.Count > 0 && _steps.Value[operation].Arguments[0].Expression is ConstantExpression { Constant.IsNull: false };
         return outcome.IsDone ? state.Length % 2 == 0 ? outcome : Outcome.Done(outcome.Fields[0], outcome.Fields[1], Value.Of(new string('n', BytesMax)), Value.OfJson("""{"more":"than most steps take"}"""u8.ToArray()))
+            : step.MayFail ? outcome
             : step.Refusals is [{ Argument: < 0 }] || (step.HasMovableKeys && !knowsKey) ? Outcome.Refused("refused.0", "no")
             : Outcome.Done(Value.Of(true), Value.Of(1), Value.Of("n"), Value.Null);
     }
@@ -131,6 +134,7 @@ internal sealed class RandomCall
                 1 when operation.Parameters.Count == Parameters.Length => [new StepRefusal("too-large", Parameters.Length - 1, BytesMax)],
                 _ => [],
             },
+            MayFail = _isThird && _random.Next(3) == 0,
             HasMovableKeys = _random.Next(8) == 0,
             Require = _random.Next(10) == 0 ? Condition(index + 1, 2) : null,
             OnRefusal = _random.Next(6) == 0 ? RefusalRule.Continue : RefusalRule.Stop,
@@ -168,6 +172,11 @@ internal sealed class RandomCall
 
     private Expression Of(ValueType type, int steps, int depth)
     {
+        if (_isThird && depth > 0 && _random.Next(8) == 0)
+        {
+            return OfThirdVersion(type, steps, depth - 1);
+        }
+
         if (depth > 0 && _random.Next(5) == 0)
         {
             return _random.Next(2) == 0
@@ -181,6 +190,21 @@ internal sealed class RandomCall
             "long" => Integer(steps, depth),
             "string" => Name(steps, depth),
             _ => Json(steps, depth),
+        };
+    }
+
+    private Expression OfThirdVersion(ValueType type, int steps, int depth)
+    {
+        var name = _random.Next(4) switch { 0 => "name", 1 => "list", _ => "count" };
+        var member = new MemberExpression(Json(steps, depth), name, ValueType.Json) { IsUndeclared = true };
+        var isRequired = _random.Next(3) == 0;
+        return (type.Name, _random.Next(3)) switch
+        {
+            ("long", 0) => new ArithmeticExpression(Arithmetic.Times, Integer(steps, depth), member),
+            ("json", 0) => member,
+            ("json", 1) => new CastExpression(member, ValueType.ListOf(ValueType.Long), isRequired, name),
+            ("json", _) => new CastExpression(Json(steps, depth), ValueType.Record(Fields[1]), isRequired, name),
+            _ => new CastExpression(member, type, isRequired, name),
         };
     }
 

@@ -12,7 +12,7 @@ public sealed class UndoableRunTests
         var counts = new SortedDictionary<string, int>(StringComparer.Ordinal);
         for (var seed = 0; seed < 6_000; seed++)
         {
-            var call = new RandomCall(seed, takesStepsBack: true);
+            var call = new RandomCall(seed, takesStepsBack: true, seed % 2 == 0 ? Levels.Newest : Levels.First);
             var (inTurn, atGroups) = (new Machines(call), new Machines(call));
             var one = StepByStep(call, inTurn);
             var other = new GroupsOfCall(call, atGroups, new Random(seed + 1)).Run();
@@ -27,14 +27,16 @@ public sealed class UndoableRunTests
             }
 
             Assert.All(other.Trace, step => Assert.False(step.State == StepState.Undone && (expected.IsDone || step.Outcome is not null)));
-            Count(counts, $"{(one.IsUndoable ? "undoable" : "plain")} {expected.Kind}");
+            Count(counts, $"{(one.IsUndoable ? "undoable" : "plain")} {expected.IsDone}");
+            Count(counts, $"mismatch {expected.Message.Contains(", but is ", StringComparison.Ordinal)}");
+            Count(counts, $"fault {expected.Kind == OutcomeKind.Fault}");
             Count(counts, $"undone {other.Trace.Any(static step => step.State == StepState.Undone)}");
             Count(counts, $"not met {expected.Code == ProgramRun.NotMet}");
             Count(counts, $"second phase {one.IsUndoable && Enumerable.Range(0, one.Call.Program.Steps.Count).Any(step => !one.Call.Program.IsFirstPhase(step))}");
         }
 
         // Everything that may happen did.
-        Assert.Equal(10, counts.Count);
+        Assert.Equal(14, counts.Count);
         Assert.All(counts, static count => Assert.InRange(count.Value, 100, int.MaxValue));
     }
 

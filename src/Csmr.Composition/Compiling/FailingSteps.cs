@@ -1,0 +1,16 @@
+using Csmr.Composition.Plans;
+
+namespace Csmr.Composition.Compiling;
+
+/// <summary>Marks the steps whose fault takes back the other steps (<see cref="StepPlan.MayFail"/>).</summary>
+internal static class FailingSteps
+{
+    /// <summary>
+    /// Marks the steps of users' machines. Built-in machines are trusted not to throw, so their calls save no state and wait for no votes.
+    /// </summary>
+    public static OperationPlan Mark(OperationPlan plan, CompilationContext context) =>
+        context.Version.Has(Levels.FaultsTakeStepsBack)
+        && plan is { TakesStepsBack: true, Access: OperationAccess.Update, Steps.Count: > 1 }
+            ? plan with { Steps = [.. plan.Steps.Select(step => context.IsOfUser(step) ? step with { MayFail = true } : step)] }
+            : plan;
+}

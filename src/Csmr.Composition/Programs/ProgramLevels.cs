@@ -1,0 +1,42 @@
+using Csmr.Composition.Plans;
+
+namespace Csmr.Composition.Programs;
+
+/// <summary>Finds the level from which groups can read steps. Replicas of an earlier release cannot decode newer ones.</summary>
+internal static class ProgramLevels
+{
+    /// <summary>Finds the highest level that any call of an operation can need.</summary>
+    public static int Of(IEnumerable<StepPlan> steps) => steps.Aggregate(
+        Levels.First,
+        static (level, step) => Math.Max(level, Math.Max(OfStep(step.When, step.Require, step.MayFail), OfAll(step.Arguments))));
+
+    /// <summary>Each replica asks this for each atomic call, so constants need no allocation.</summary>
+    public static int Of(IReadOnlyList<ProgramStep> steps)
+    {
+        var level = Levels.First;
+        for (var i = 0; i < steps.Count; i++)
+        {
+            level = Math.Max(level, OfStep(steps[i].When, steps[i].Require, steps[i].MayFail));
+            for (var argument = 0; argument < steps[i].Arguments.Count; argument++)
+            {
+                level = Math.Max(level, Of(steps[i].Arguments[argument].Expression));
+            }
+        }
+
+        return level;
+    }
+
+    private static int OfStep(Expression? when, Expression? require, bool mayFail) =>
+        Math.Max(Math.Max(Of(when), Of(require)), mayFail ? Levels.FaultsTakeStepsBack : Levels.First);
+
+    private static int Of(Expression? expression) => expression switch
+    {
+        null or ConstantExpression or FieldExpression => Levels.First,
+        CastExpression or MemberExpression { IsUndeclared: true } => Math.Max(Levels.StepsReadMembers, OfAll(expression.Parts())),
+        ArithmeticExpression { Operator: Arithmetic.Times } => Math.Max(Levels.StepsMultiply, OfAll(expression.Parts())),
+        _ => OfAll(expression.Parts()),
+    };
+
+    private static int OfAll(IEnumerable<Expression> expressions) =>
+        expressions.Aggregate(Levels.First, static (level, expression) => Math.Max(level, Of(expression)));
+}
