@@ -59,7 +59,7 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
         _remover.RemoveBelow(_announcedStart);
         if (isThreaded)
         {
-            _wake = new WakeSignal();
+            _wake = new WakeSignal(isPortable: _directory.Files is PortableFileSystem);
             _writer = new Thread(() => RunWriter(_wake)) { IsBackground = true, Name = "csmr-journal" };
             _writer.Start();
         }
@@ -74,10 +74,7 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
     /// <exception cref="DataDirectoryException">The directory cannot be used.</exception>
     /// <exception cref="JournalCorruptException">The journal is damaged.</exception>
     /// <exception cref="JournalFailedException">The disk failed.</exception>
-    /// <exception cref="PlatformNotSupportedException">The system is not Linux. The guarantees of other systems' flushes are not known.</exception>
-    public static SegmentedJournal Open(JournalOptions options) => OperatingSystem.IsLinux()
-        ? Open(options, new LinuxFileSystem(), isThreaded: true)
-        : throw new PlatformNotSupportedException("the journal runs on Linux only; use durability 'memory' elsewhere");
+    public static SegmentedJournal Open(JournalOptions options) => Open(options, RealFileSystem.OfThisSystem, isThreaded: true);
 
     /// <summary>Opens a journal on any file system.</summary>
     /// <param name="options">The options.</param>

@@ -11,7 +11,7 @@ namespace Csmr.Storage.Tests;
 /// Real files, damaged at every boundary of a batch and of a record: cut, flipped, torn, missing, copied from elsewhere. Nothing
 /// acknowledged is lost in silence: what is found says the file, the byte and what to do, and nothing is changed.
 /// </summary>
-public sealed class RealFileTests : IDisposable
+public class RealFileTests : IDisposable
 {
     private const int RecordsPerBatch = 3;
 
@@ -22,7 +22,13 @@ public sealed class RealFileTests : IDisposable
 
     private string Data => Path.Combine(_root, "data");
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    private protected virtual IFileSystem Files { get; } = new LinuxFileSystem();
+
+    public void Dispose()
+    {
+        Directory.Delete(_root, recursive: true);
+        GC.SuppressFinalize(this);
+    }
 
     [Fact]
     public void FlippedByte_OnEitherSideOfEveryBoundary_IsRefusedAndNothingIsChanged()
@@ -98,17 +104,17 @@ public sealed class RealFileTests : IDisposable
     {
         Write(batches: 14, isClosed: true);
         var foreign = Options() with { Node = "n1" };
-        var refused = Assert.Throws<DataDirectoryException>(() => SegmentedJournal.Open(foreign));
+        var refused = Assert.Throws<DataDirectoryException>(() => SegmentedJournal.Open(foreign, Files, isThreaded: true));
         Assert.Equal(DataDirectoryProblem.OtherNode, refused.Problem);
         Assert.Contains("it belongs to node 'n0', not 'n1'", refused.Message, StringComparison.Ordinal);
 
         var copied = ReadAll();
         Directory.Delete(Data, recursive: true);
-        RoundTripTests.Close(SegmentedJournal.Open(foreign, new LinuxFileSystem(), isThreaded: false));
+        RoundTripTests.Close(SegmentedJournal.Open(foreign, Files, isThreaded: false));
         copied["identity"] = ReadAll()["identity"];
         WriteAll(copied);
         var before = ReadAll();
-        var corrupt = Assert.Throws<JournalCorruptException>(() => SegmentedJournal.Open(foreign));
+        var corrupt = Assert.Throws<JournalCorruptException>(() => SegmentedJournal.Open(foreign, Files, isThreaded: true));
         Assert.EndsWith(SegmentFile.GetName(1), corrupt.File, StringComparison.Ordinal);
         RequireUnchanged(before);
     }
@@ -118,7 +124,7 @@ public sealed class RealFileTests : IDisposable
     {
         var options = new SnapshotStoreOptions { Directory = Data, Cluster = "demo", FrameBytes = 700 };
         Directory.CreateDirectory(Data);
-        var store = SnapshotStore.Open(options);
+        var store = SnapshotStore.Open(options, Files, isThreaded: true);
         await store.SaveAsync(Group, new Slot(5), static output => output.Write(new byte[3000]));
         await store.SaveAsync(Group, new Slot(9), static output => output.Write(new byte[3000]));
         await store.DisposeAsync();
@@ -143,15 +149,15 @@ public sealed class RealFileTests : IDisposable
         }
 
         File.Delete(path);
-        await using var without = SnapshotStore.Open(options);
+        await using var without = SnapshotStore.Open(options, Files, isThreaded: true);
         Assert.Equal(new Slot(5), without.Find(Group)?.Slot);
     }
 
-    private static async Task RequireOlderAsync(SnapshotStoreOptions options, string path, string where, byte[] damaged)
+    private async Task RequireOlderAsync(SnapshotStoreOptions options, string path, string where, byte[] damaged)
     {
         File.WriteAllBytes(path, damaged);
         List<string> warnings = [];
-        await using var store = SnapshotStore.Open(options with { OnWarning = warnings.Add });
+        await using var store = SnapshotStore.Open(options with { OnWarning = warnings.Add }, Files, isThreaded: true);
         Assert.Equal(new Slot(5), store.Find(Group)?.Slot);
         var warning = Assert.Single(warnings);
         Assert.Contains(path, warning, StringComparison.Ordinal);
@@ -165,7 +171,7 @@ public sealed class RealFileTests : IDisposable
     // Without a thread of its own the journal writes no mark while it is idle: it is as a process leaves it that is killed at once.
     private void Write(int batches, bool isClosed)
     {
-        var journal = SegmentedJournal.Open(Options(), new LinuxFileSystem(), isThreaded: false);
+        var journal = SegmentedJournal.Open(Options(), Files, isThreaded: false);
         journal.Recover(Group);
         for (var batch = 0; batch < batches; batch++)
         {
@@ -225,7 +231,7 @@ public sealed class RealFileTests : IDisposable
     private void RequireCorrupt(string path)
     {
         var before = ReadAll();
-        var corrupt = Assert.Throws<JournalCorruptException>(() => SegmentedJournal.Open(Options()));
+        var corrupt = Assert.Throws<JournalCorruptException>(() => SegmentedJournal.Open(Options(), Files, isThreaded: true));
         Assert.Equal(path, corrupt.File);
         Assert.Contains($"{path} at byte {corrupt.Offset}: ", corrupt.Message, StringComparison.Ordinal);
         Assert.Contains("start with an empty one and let the replicas be replaced", corrupt.Message, StringComparison.Ordinal);
@@ -235,7 +241,7 @@ public sealed class RealFileTests : IDisposable
     private List<string> RequireRecovered(IReadOnlyList<JournalRecord> expected)
     {
         List<string> warnings = [];
-        var journal = SegmentedJournal.Open(Options() with { OnWarning = warnings.Add }, new LinuxFileSystem(), isThreaded: false);
+        var journal = SegmentedJournal.Open(Options() with { OnWarning = warnings.Add }, Files, isThreaded: false);
         Journals.RequireEqual(journal.Recover(Group), expected);
         RoundTripTests.Close(journal);
         return warnings;

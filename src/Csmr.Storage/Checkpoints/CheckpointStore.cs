@@ -32,10 +32,7 @@ public sealed class CheckpointStore : ICheckpointStore, IDisposable
     /// <param name="path">The directory; created when missing.</param>
     /// <returns>The store.</returns>
     /// <exception cref="DataDirectoryException">Another process has it, or it cannot be used.</exception>
-    /// <exception cref="PlatformNotSupportedException">The system is not Linux. The guarantees of other systems' flushes are not known.</exception>
-    public static CheckpointStore Open(string path) => OperatingSystem.IsLinux()
-        ? Open(new LinuxFileSystem(), path)
-        : throw new PlatformNotSupportedException("checkpoints are kept on Linux only");
+    public static CheckpointStore Open(string path) => Open(RealFileSystem.OfThisSystem, path);
 
     /// <summary>Opens a directory of any file system.</summary>
     internal static CheckpointStore Open(IFileSystem files, string path)

@@ -7,7 +7,9 @@ public static class DurableFile
     /// <param name="path">The file.</param>
     /// <param name="write">Writes the content.</param>
     /// <exception cref="IOException">The new file could not be written. The old one stays.</exception>
-    public static void Replace(string path, Action<Stream> write)
+    public static void Replace(string path, Action<Stream> write) => Replace(RealFileSystem.OfThisSystem, path, write);
+
+    internal static void Replace(RealFileSystem files, string path, Action<Stream> write)
     {
         ArgumentNullException.ThrowIfNull(write);
         var next = path + ".new";
@@ -15,10 +17,10 @@ public static class DurableFile
         {
             write(file);
             file.Flush();
-            NativeCalls.SyncContent(file.SafeFileHandle, next);
+            files.SyncContent(file.SafeFileHandle, next);
         }
 
-        File.Move(next, path, overwrite: true);
-        NativeCalls.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        files.Rename(next, path);
+        files.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
     }
 }

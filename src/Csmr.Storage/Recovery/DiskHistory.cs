@@ -50,10 +50,8 @@ public sealed class DiskHistory : IDiskHistory
     /// <param name="directory">The directory. This process must have opened its journal.</param>
     /// <param name="onWarning">Receives a warning about a damaged file.</param>
     /// <returns>The history.</returns>
-    /// <exception cref="PlatformNotSupportedException">This is not Linux.</exception>
-    public static DiskHistory Open(string directory, Action<string>? onWarning = null) => OperatingSystem.IsLinux()
-        ? Open(new LinuxFileSystem(), directory, onWarning)
-        : throw new PlatformNotSupportedException("the journal runs on Linux only");
+    public static DiskHistory Open(string directory, Action<string>? onWarning = null) =>
+        Open(RealFileSystem.OfThisSystem, directory, onWarning);
 
     /// <summary>The same on any file system.</summary>
     internal static DiskHistory Open(IFileSystem files, string directory, Action<string>? onWarning = null)

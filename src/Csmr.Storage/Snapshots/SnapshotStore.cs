@@ -36,10 +36,7 @@ public sealed class SnapshotStore : ISnapshotStore, IAsyncDisposable
     /// <param name="options">The options.</param>
     /// <returns>The store.</returns>
     /// <exception cref="IOException">The directory cannot be used.</exception>
-    /// <exception cref="PlatformNotSupportedException">The system is not Linux. The guarantees of other systems' flushes are not known.</exception>
-    public static SnapshotStore Open(SnapshotStoreOptions options) => OperatingSystem.IsLinux()
-        ? Open(options, new LinuxFileSystem(), isThreaded: true)
-        : throw new PlatformNotSupportedException("snapshots are kept on Linux only; use durability 'memory' elsewhere");
+    public static SnapshotStore Open(SnapshotStoreOptions options) => Open(options, RealFileSystem.OfThisSystem, isThreaded: true);
 
     /// <summary>Makes a store for groups declared with durability <c>memory</c>: its snapshots are lost when the process ends.</summary>
     /// <param name="cluster">The cluster that the silo belongs to.</param>
