@@ -1,5 +1,7 @@
+using System.Text.Json;
 using Csmr.Calls;
 using Csmr.Client.Hosting;
+using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
 
 namespace Csmr.Client.InMemory;
@@ -8,7 +10,7 @@ namespace Csmr.Client.InMemory;
 /// A cluster in the memory of a test. It executes the operations of a manifest with the state machines that servers run, and answers as a cluster does. It has no replicas, no network and no disk.
 /// Thread-safe.
 /// </summary>
-public sealed class InMemoryCluster : ICsmrCaller, IHealthCaller
+public sealed class InMemoryCluster : ICsmrCaller, IClusterCaller, IHealthCaller
 {
     private const string NoLeader = "The cluster in memory has no leader.";
 
@@ -20,6 +22,7 @@ public sealed class InMemoryCluster : ICsmrCaller, IHealthCaller
     private readonly Lock _lock = new();
     private readonly TimeProvider _time;
     private readonly MemoryGateway _gateway;
+    private readonly ClusterOperations _operations;
     private readonly List<PlannedFailure> _failures = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -27,12 +30,22 @@ public sealed class InMemoryCluster : ICsmrCaller, IHealthCaller
     {
         _time = time ?? TimeProvider.System;
         _gateway = new MemoryGateway(plan, _time);
+        _operations = new ClusterOperations(() => Task.FromResult(OperationsJson.Describe(plan, Levels.Newest)), TimeoutDefault, _time);
     }
 
     /// <summary>
     /// Whether the cluster has a leader. While it is false, each call throws a <see cref="CsmrUnavailableException"/> and is not executed.
     /// </summary>
     public bool IsAvailable { get; set; } = true;
+
+    /// <inheritdoc/>
+    public JsonSerializerOptions SerializerOptions { get; private set; } = JsonArguments.Options;
+
+    /// <inheritdoc/>
+    TimeProvider IClusterCaller.Time => _time;
+
+    /// <inheritdoc/>
+    ClusterOperations IClusterCaller.Operations => _operations;
 
     /// <summary>Starts a cluster with the manifest of a server.</summary>
     /// <param name="path">The manifest's file. The assemblies that it names are loaded.</param>
@@ -54,6 +67,16 @@ public sealed class InMemoryCluster : ICsmrCaller, IHealthCaller
     {
         ArgumentNullException.ThrowIfNull(yaml);
         return new InMemoryCluster(PlanFile.Parse(yaml), time);
+    }
+
+    /// <summary>Changes the JSON format of the application's values, as the option of the other clients does. Call it first.</summary>
+    /// <param name="configure">Changes the usual format.</param>
+    /// <returns>This cluster.</returns>
+    public InMemoryCluster ConfigureJson(Action<JsonSerializerOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        SerializerOptions = JsonArguments.CreateFormat(configure);
+        return this;
     }
 
     /// <summary>Lets a later call fail. Several failures come in the order in which they were given.</summary>
@@ -87,7 +110,7 @@ public sealed class InMemoryCluster : ICsmrCaller, IHealthCaller
         string operation, object? arguments, CallOptions options, Session? session, CancellationToken cancellationToken)
     {
         ArgumentException.ThrowIfNullOrEmpty(operation);
-        var (timeout, json) = (CallOptions.GetTimeout(options, TimeoutDefault), JsonArguments.Write(arguments));
+        var (timeout, json) = (CallOptions.GetTimeout(options, TimeoutDefault), JsonArguments.Write(arguments, SerializerOptions));
         options.Validate();
         var request = new CallRequest(operation, json)
         {
@@ -110,8 +133,11 @@ public sealed class InMemoryCluster : ICsmrCaller, IHealthCaller
         }
     }
 
-    private static CallResult ToResult(in CallReply reply, Exception? fault) => reply.Status == CallStatus.Done
-        ? new CallResult(reply.Body.AsSpan()) { RequestId = reply.RequestId, IsReplayed = reply.IsReplayed, Steps = reply.Steps }
+    private CallResult ToResult(in CallReply reply, Exception? fault) => reply.Status == CallStatus.Done
+        ? new CallResult(reply.Body.AsSpan())
+        {
+            RequestId = reply.RequestId, IsReplayed = reply.IsReplayed, Steps = reply.Steps, Format = SerializerOptions,
+        }
         : throw new CallFailure
         {
             Status = reply.Status,

@@ -8,7 +8,7 @@ namespace Csmr.Client.Rest;
 /// Calls the operations of a composition over REST. Thread-safe: make one client for the whole application. If an answer is lost, the client retries the call within its
 /// time, and the cluster executes it once. To repeat a call after that time, or after a restart, give it an <see cref="CallOptions.IdempotencyKey"/>.
 /// </summary>
-public sealed partial class CsmrRestClient : ICsmrCaller, IClosingCaller, IHealthCaller, IAsyncDisposable, IDisposable
+public sealed partial class CsmrRestClient : ICsmrCaller, IClosingCaller, IClusterCaller, IHealthCaller, IAsyncDisposable, IDisposable
 {
     private readonly CsmrRestClientOptions _options;
     private readonly RetryOptions _retries;
@@ -34,8 +34,20 @@ public sealed partial class CsmrRestClient : ICsmrCaller, IClosingCaller, IHealt
         ArgumentNullException.ThrowIfNull(options);
         (Http, _options, _log) = (http, options, log);
         (_gateways, _retries) = (new Gateways(http, options.Validate(), options.ApiKey), new RetryOptions { TryTimeout = options.TryTimeout, IsPatientWithReads = true });
-        Caller = new RetryingCaller(new RestTransport(_gateways, DescribeForSelfAsync), options.Timeout, _retries, TimeProvider.System);
+        Caller = new RetryingCaller(new RestTransport(_gateways, DescribeForSelfAsync), options.Timeout, _retries, TimeProvider.System)
+        {
+            Format = JsonArguments.CreateFormat(options.ConfigureJson),
+        };
     }
+
+    /// <inheritdoc/>
+    public JsonSerializerOptions SerializerOptions => Caller.Format;
+
+    /// <inheritdoc/>
+    TimeProvider IClusterCaller.Time => Caller.Time;
+
+    /// <inheritdoc/>
+    ClusterOperations IClusterCaller.Operations => Caller.Operations;
 
     /// <inheritdoc/>
     bool IClosingCaller.IsSession => false;

@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Csmr.Client.Rest;
 
 /// <summary>Options of a <see cref="CsmrRestClient"/>. In an application, they come from the section <c>Csmr</c> of the configuration.</summary>
@@ -25,6 +27,9 @@ public sealed class CsmrRestClientOptions
 
     /// <summary>The maximum time that <see cref="CsmrRestClient.DisposeAsync"/> waits until locks and registrations are given back.</summary>
     public TimeSpan CloseTimeout { get; set; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>Changes the JSON format of the application's values, such as their converters; null for the usual one.</summary>
+    public Action<JsonSerializerOptions>? ConfigureJson { get; set; }
 
     /// <summary>Checks the options.</summary>
     /// <returns>The addresses.</returns>

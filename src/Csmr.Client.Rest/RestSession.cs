@@ -1,10 +1,21 @@
+using System.Text.Json;
+
 namespace Csmr.Client.Rest;
 
 /// <summary>A session of a client over REST. Thread-safe.</summary>
 /// <param name="client">The client.</param>
 /// <param name="session">Numbers the calls.</param>
-internal sealed class RestSession(CsmrRestClient client, Session session) : ICsmrCaller, IClosingCaller
+internal sealed class RestSession(CsmrRestClient client, Session session) : ICsmrCaller, IClosingCaller, IClusterCaller
 {
+    /// <inheritdoc/>
+    public JsonSerializerOptions SerializerOptions => client.Caller.Format;
+
+    /// <inheritdoc/>
+    TimeProvider IClusterCaller.Time => client.Caller.Time;
+
+    /// <inheritdoc/>
+    ClusterOperations IClusterCaller.Operations => client.Caller.Operations;
+
     /// <inheritdoc/>
     bool IClosingCaller.IsSession => true;
 

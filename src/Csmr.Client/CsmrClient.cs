@@ -9,7 +9,7 @@ namespace Csmr.Client;
 /// Calls the operations of a composition through Orleans. Thread-safe. If an answer is lost, the client retries the call within its time, and the cluster executes it
 /// once. To repeat a call after that time, or after a restart, give it an <see cref="CallOptions.IdempotencyKey"/>.
 /// </summary>
-public sealed partial class CsmrClient : ICsmrCaller, IClosingCaller, IHealthCaller, IAsyncDisposable, IDisposable
+public sealed partial class CsmrClient : ICsmrCaller, IClosingCaller, IClusterCaller, IHealthCaller, IAsyncDisposable, IDisposable
 {
     private readonly OrleansTransport _transport;
     private readonly ClientHost? _host;
@@ -44,7 +44,10 @@ public sealed partial class CsmrClient : ICsmrCaller, IClosingCaller, IHealthCal
         (Timeout, _closeTimeout, _host) = (options.Timeout, options.CloseTimeout, host);
         Log = cluster.ServiceProvider.GetService<ILoggerFactory>()?.CreateLogger<CsmrClient>();
         _transport = new OrleansTransport(key => cluster.GetGrain<IProxyGrain>(key), cluster, host?.Connections) { First = first };
-        Caller = new RetryingCaller(_transport, Timeout, new RetryOptions { TryTimeout = options.TryTimeout }, TimeProvider.System);
+        Caller = new RetryingCaller(_transport, Timeout, new RetryOptions { TryTimeout = options.TryTimeout }, TimeProvider.System)
+        {
+            Format = JsonArguments.CreateFormat(options.ConfigureJson),
+        };
     }
 
     /// <summary>How long a call waits for its answer, if it has no time-out of its own.</summary>
@@ -55,6 +58,15 @@ public sealed partial class CsmrClient : ICsmrCaller, IClosingCaller, IHealthCal
 
     /// <summary>Receives events that no caller sees; null if there is no log.</summary>
     internal ILogger? Log { get; }
+
+    /// <inheritdoc/>
+    public JsonSerializerOptions SerializerOptions => Caller.Format;
+
+    /// <inheritdoc/>
+    TimeProvider IClusterCaller.Time => Caller.Time;
+
+    /// <inheritdoc/>
+    ClusterOperations IClusterCaller.Operations => Caller.Operations;
 
     /// <inheritdoc/>
     bool IClosingCaller.IsSession => false;
@@ -81,6 +93,16 @@ public sealed partial class CsmrClient : ICsmrCaller, IClosingCaller, IHealthCal
         client.Caller.Cluster.Learn();
         return client;
     }
+
+    /// <summary>Creates a client from an existing cluster client, as the constructor does, with a JSON format of its own.</summary>
+    /// <param name="cluster">The cluster client. The caller disposes of it.</param>
+    /// <param name="configureJson">As <see cref="CsmrClientOptions.ConfigureJson"/>.</param>
+    /// <param name="timeout">How long a call waits for its answer by default; 10 s if null.</param>
+    /// <returns>The client.</returns>
+    public static CsmrClient Create(IClusterClient cluster, Action<JsonSerializerOptions> configureJson, TimeSpan? timeout = null) => new(
+        cluster,
+        new CsmrClientOptions { ClusterId = "", Timeout = timeout ?? CsmrClientOptions.TimeoutDefault, ConfigureJson = configureJson },
+        host: null);
 
     /// <summary>Creates a client that connects in the background. It tries until it closes, and its calls wait for the connection.</summary>
     /// <param name="options">The addresses and the name of the cluster.</param>

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using Microsoft.Extensions.Logging;
 
 namespace Csmr.Client;
@@ -43,6 +44,9 @@ public sealed record CsmrClientOptions
 
     /// <summary>Further configuration of the Orleans client, such as gateways from a database (<c>builder.UseAdoNetClustering(…)</c>) or logging.</summary>
     public Action<IClientBuilder>? Configure { get; init; }
+
+    /// <summary>Changes the JSON format of the application's values, such as their converters; null for the usual one.</summary>
+    public Action<JsonSerializerOptions>? ConfigureJson { get; init; }
 
     internal static TimeSpan TimeoutDefault { get; } = TimeSpan.FromSeconds(10);
 

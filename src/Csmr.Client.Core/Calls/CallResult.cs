@@ -40,6 +40,9 @@ public sealed class CallResult
     /// <summary>The tag that identifies this answer (<see cref="CallOptions.WaitWhile"/>).</summary>
     public string Tag => AnswerTag.Of(Encoding.UTF8.GetBytes(Json.GetRawText()));
 
+    /// <summary>The format of values. The client sets it before it returns the answer.</summary>
+    internal JsonSerializerOptions Format { get; set; } = JsonArguments.Options;
+
     /// <summary>Returns a field of the answer.</summary>
     /// <param name="name">The field's name; the first field is named <c>result</c>.</param>
     /// <returns>The value.</returns>
@@ -51,7 +54,7 @@ public sealed class CallResult
     /// <typeparam name="T">The type.</typeparam>
     /// <returns>The value.</returns>
     /// <exception cref="JsonException">The result cannot be read as this type.</exception>
-    public T? ResultAs<T>() => Result.Deserialize<T>(JsonArguments.Options);
+    public T? ResultAs<T>() => Result.Deserialize<T>(Format);
 
     /// <summary>Returns the answer as JSON text.</summary>
     /// <returns>The text.</returns>

@@ -34,7 +34,8 @@ public static class CsmrChangeExtensions
             try
             {
                 var page = await caller.InvokeAsync(Operation, new { store, prefix, after, waitSeconds = WaitSeconds }, Options, cancellationToken).ConfigureAwait(false);
-                (changes, after) = (page.Result.Deserialize<StoreChange[]>(Json)!, page.Field("next").GetString());
+                changes = [.. page.Result.Deserialize<StoreChange[]>(Json)!.Select(change => change with { Format = page.Format })];
+                after = page.Field("next").GetString();
             }
             catch (CsmrException cause) when (cause is CsmrUnavailableException or CsmrOutcomeUnknownException && cause.InnerException is not ObjectDisposedException)
             {

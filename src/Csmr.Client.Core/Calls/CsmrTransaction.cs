@@ -21,6 +21,8 @@ public sealed class CsmrTransaction
 
     internal CsmrTransaction(ICsmrCaller caller) => _caller = caller;
 
+    private JsonSerializerOptions Format => JsonArguments.FormatOf(_caller);
+
     /// <summary>Adds a call.</summary>
     /// <param name="id">The step's name in expressions and in the result: lower-case letters, digits and hyphens.</param>
     /// <param name="operation">The operation's name. If several exposed services have it: <c>service.operation</c>.</param>
@@ -35,7 +37,7 @@ public sealed class CsmrTransaction
         ArgumentException.ThrowIfNullOrEmpty(id);
         ArgumentException.ThrowIfNullOrEmpty(operation);
         var with = new Dictionary<string, object?>(StringComparer.Ordinal);
-        foreach (var argument in JsonElement.Parse(JsonArguments.Write(arguments)).EnumerateObject())
+        foreach (var argument in JsonElement.Parse(JsonArguments.Write(arguments, Format)).EnumerateObject())
         {
             // Names of arguments have no hyphens, so these names are unique.
             var name = $"{id}-{argument.Name}";
@@ -98,7 +100,7 @@ public sealed class CsmrTransaction
     public CsmrTransaction Value(string name, object? value)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        _values[name] = value;
+        _values[name] = JsonArguments.ToValue(value, Format);
         return this;
     }
 
@@ -126,8 +128,11 @@ public sealed class CsmrTransaction
             body["return"] = _result;
         }
 
-        return _caller.InvokeAsync(Operation, body, options, cancellationToken);
+        return _caller.InvokeAsync(Operation, JsonArguments.Seal(body, Format), options, cancellationToken);
     }
+
+    /// <summary>Names the service in the first step. Only manifests from <c>csmr/v3</c> on allow that.</summary>
+    internal void NameFirstService(string service) => _steps[0]["call"] = $"{service}.{_steps[0]["call"]}";
 }
 
 /// <summary>Transactions of a client or a session.</summary>

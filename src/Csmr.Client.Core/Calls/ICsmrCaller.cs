@@ -1,12 +1,19 @@
+using System.Text.Json;
+
 namespace Csmr.Client;
 
 /// <summary>Calls operations of a composition. If an answer is lost, a client retries the call within its time. The cluster executes it once.</summary>
 public interface ICsmrCaller
 {
+    /// <summary>
+    /// The JSON format of the application's values. It is read-only: the client's option <c>ConfigureJson</c> changes it.
+    /// </summary>
+    JsonSerializerOptions SerializerOptions => JsonArguments.Options;
+
     /// <summary>Calls an operation.</summary>
     /// <param name="operation">The operation's name.</param>
     /// <param name="arguments">
-    /// The named arguments: an anonymous object, a dictionary, or a <see cref="System.Text.Json.JsonElement"/> that is an object;
+    /// The named arguments: an anonymous object, a dictionary, or a <see cref="JsonElement"/> that is an object;
     /// null if there are none.
     /// </param>
     /// <param name="options">Options for the call; null for the defaults.</param>

@@ -30,9 +30,11 @@ public enum StoreChangeType
 /// <param name="Reason">The reason of a reset: <c>start</c>, <c>history-lost</c> or <c>restored</c>.</param>
 public sealed record StoreChange(string Id, StoreChangeType Type, string Key = "", JsonElement Value = default, long Version = 0, string? Reason = null)
 {
+    internal JsonSerializerOptions Format { get; init; } = JsonArguments.Options;
+
     /// <summary>Reads the value of a put as a value of a type, with member names in camel case.</summary>
     /// <typeparam name="T">The type.</typeparam>
     /// <returns>The value.</returns>
     /// <exception cref="JsonException">The value cannot be read as this type.</exception>
-    public T? As<T>() => Value.Deserialize<T>(JsonArguments.Options);
+    public T? As<T>() => Value.Deserialize<T>(Format);
 }

@@ -9,8 +9,6 @@ internal abstract class LeaseKeeper : IAsyncDisposable
     // The groups' time may run faster than this machine's, by one part in 64 at most (docs/inside/invariants.md, T1), and a message takes some time.
     private const double LeaseKept = 0.95;
 
-    private static readonly TimeSpan LeaseMin = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LeaseMax = TimeSpan.FromDays(1);
     private static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(30);
 
@@ -42,6 +40,12 @@ internal abstract class LeaseKeeper : IAsyncDisposable
 
     /// <summary>The key that is leased.</summary>
     public string Key { get; }
+
+    public static TimeSpan LeaseMin { get; } = TimeSpan.FromSeconds(2);
+
+    public static TimeSpan LeaseMax { get; } = TimeSpan.FromDays(1);
+
+    public static TimeSpan LeaseDefault { get; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The pause before a retry.</summary>
     public static TimeSpan RetryPause { get; } = TimeSpan.FromMilliseconds(200);
@@ -107,17 +111,25 @@ internal abstract class LeaseKeeper : IAsyncDisposable
 
     /// <summary>Renews the lease once, and then periodically until it is given back.</summary>
     /// <returns>Whether the caller has the lease.</returns>
-    protected async Task<bool> StartRenewalsAsync()
+    protected async Task<bool> StartRenewalsAsync() => await TryStartRenewalsAsync().ConfigureAwait(false) == true;
+
+    /// <summary>Does the same as <see cref="StartRenewalsAsync"/>, but returns null if the outcome is unknown.</summary>
+    protected async Task<bool?> TryStartRenewalsAsync()
     {
-        if (await RenewAsync().ConfigureAwait(false) != true)
+        var isThere = await RenewAsync().ConfigureAwait(false);
+        if (isThere == true)
         {
-            return false;
+            StartLoop();
         }
 
-        _isKept = true;
-        _renewing = KeepAsync();
-        _closing = _owner?.Closing.UnsafeRegister(static keeper => ((LeaseKeeper)keeper!).EndInBackground(), this) ?? default;
-        return true;
+        return isThere;
+    }
+
+    /// <summary>Renews a lease periodically that has begun at the given timestamp or later.</summary>
+    protected void StartRenewals(long askedAt)
+    {
+        SetEnd(askedAt);
+        StartLoop();
     }
 
     /// <summary>Renews the lease.</summary>
@@ -127,6 +139,13 @@ internal abstract class LeaseKeeper : IAsyncDisposable
 
     /// <summary>Gives the lease back.</summary>
     protected abstract Task ReleaseAsync();
+
+    private void StartLoop()
+    {
+        _isKept = true;
+        _renewing = KeepAsync();
+        _closing = _owner?.Closing.UnsafeRegister(static keeper => ((LeaseKeeper)keeper!).EndInBackground(), this) ?? default;
+    }
 
     private async Task KeepAsync()
     {
@@ -153,13 +172,21 @@ internal abstract class LeaseKeeper : IAsyncDisposable
     {
         var askedAt = Time.GetTimestamp();
         var isThere = await RenewAsync(new CallOptions { Timeout = _lease / 3 < AnswerMax ? _lease / 3 : AnswerMax }).ConfigureAwait(false);
-        if (isThere == true && IsExclusive && !_isLost)
+        if (isThere == true)
+        {
+            SetEnd(askedAt);
+        }
+
+        return isThere;
+    }
+
+    private void SetEnd(long askedAt)
+    {
+        if (IsExclusive && !_isLost)
         {
             var left = (_lease * LeaseKept) - Time.GetElapsedTime(askedAt);
             _leaseEnd.Change(left > TimeSpan.Zero ? left : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
         }
-
-        return isThere;
     }
 
     private Task MarkLostAsync()

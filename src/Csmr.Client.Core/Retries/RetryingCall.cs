@@ -77,6 +77,7 @@ internal sealed class RetryingCall(RetryingCaller caller, RetryOptions options, 
             end = unwanted;
         }
 
+        end.Result?.Format = caller.Format;
         return end.Result ?? throw LastFailure.Judge(_call, end.Failure!, isDoubtful, IsRead).ToException();
     }
 

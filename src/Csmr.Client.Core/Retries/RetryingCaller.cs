@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Csmr.Client;
 
 /// <summary>Makes the calls of a client and of its sessions, over any transport. Thread-safe.</summary>
@@ -17,6 +19,7 @@ internal sealed class RetryingCaller
         (Transport, _timeout, _retries, Time) = (transport, timeout, retries, time);
         Cluster = new KnownCluster(transport, time);
         Keys = new OwnKeys(Cluster);
+        Operations = new ClusterOperations(transport.DescribeAsync, timeout, time);
     }
 
     public ICallTransport Transport { get; }
@@ -26,6 +29,11 @@ internal sealed class RetryingCaller
     public KnownCluster Cluster { get; }
 
     public OwnKeys Keys { get; }
+
+    public ClusterOperations Operations { get; }
+
+    /// <summary>The format of the application's values.</summary>
+    public JsonSerializerOptions Format { get; init; } = JsonArguments.Options;
 
     /// <summary>The calls that must end before the client closes.</summary>
     public PendingCalls Work { get; } = new();
@@ -85,8 +93,8 @@ internal sealed class RetryingCaller
             var timeout = CallOptions.GetTimeout(options, _timeout);
             options ??= CallOptions.None;
             options.Validate();
-            var call =
-                new ClientCall(operation, JsonArguments.Write(arguments), options) { Key = options.IdempotencyKey, Session = session };
+            var json = JsonArguments.Write(arguments, Format);
+            var call = new ClientCall(operation, json, options) { Key = options.IdempotencyKey, Session = session };
             return new RetryingCall(this, session?.Retries ?? _retries, call, timeout).RunAsync(cancellationToken);
         }
         catch (Exception problem)

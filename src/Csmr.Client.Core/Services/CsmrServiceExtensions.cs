@@ -3,10 +3,10 @@ using System.Text.Json;
 
 namespace Csmr.Client;
 
-/// <summary>Typed clients for the built-in services.</summary>
+/// <summary>Typed clients for the built-in services, and for interfaces of the application.</summary>
 public static class CsmrServiceExtensions
 {
-    private static readonly TimeSpan LeaseDefault = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LeaseDefault = LeaseKeeper.LeaseDefault;
 
     private static readonly FrozenDictionary<Type, Func<ServiceCaller, object>> Factories = new Dictionary<Type, Func<ServiceCaller, object>>
     {
@@ -23,6 +23,7 @@ public static class CsmrServiceExtensions
     /// <summary>Creates a typed client for a service.</summary>
     /// <typeparam name="T">
     /// <see cref="IKeyValueStore"/>, <see cref="ILockService"/>, <see cref="IRecordLog"/>, <see cref="IJobQueue"/>, <see cref="IRegistry"/>, <see cref="ISchedules"/>, <see cref="ICounter"/> or <see cref="IRandomSource"/>.
+    /// Or an interface of your own: its method <c>PlaceOrderAsync</c> calls the operation <c>place-order</c>, with the parameters by name.
     /// </typeparam>
     /// <param name="caller">A client (sends each call once) or a session (retries, and each call is executed once).</param>
     /// <param name="service">The exposed service; null if the names of its operations are unique.</param>
@@ -30,15 +31,36 @@ public static class CsmrServiceExtensions
     /// The names of the machine's operations in the composition, if they differ: <c>["put"] = "store-put"</c>.
     /// </param>
     /// <returns>The typed client.</returns>
-    /// <exception cref="NotSupportedException">There is no typed client of this type.</exception>
+    /// <exception cref="NotSupportedException">The type is no interface, or has a member that cannot call an operation.</exception>
     public static T Service<T>(this ICsmrCaller caller, string? service = null, IReadOnlyDictionary<string, string>? names = null)
         where T : class
     {
         ArgumentNullException.ThrowIfNull(caller);
         return Factories.TryGetValue(typeof(T), out var make)
             ? (T)make(new ServiceCaller(caller, service, names))
-            : throw new NotSupportedException($"There is no typed client {typeof(T).Name}; use {nameof(ICsmrCaller.InvokeAsync)}.");
+            : OperationProxy.Create<T>(caller, service, names);
     }
+
+    /// <summary>
+    /// Checks all methods of an interface of your own against the cluster's operations. A call checks only its own method.
+    /// </summary>
+    /// <typeparam name="T">The interface.</typeparam>
+    /// <param name="caller">A client or a session.</param>
+    /// <param name="service">The exposed service, as for <see cref="Service"/>.</param>
+    /// <param name="names">The names of the operations in the composition, as for <see cref="Service"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>Completes if all methods fit.</returns>
+    /// <exception cref="CsmrInvalidCallException">Some methods do not fit. The message names each difference.</exception>
+    /// <exception cref="CsmrUnavailableException">No gateway was reached.</exception>
+    /// <exception cref="NotSupportedException">The interface is a built-in one, or the caller does not know the operations.</exception>
+    public static Task CheckServiceAsync<T>(
+        this ICsmrCaller caller,
+        string? service = null,
+        IReadOnlyDictionary<string, string>? names = null,
+        CancellationToken cancellationToken = default)
+        where T : class => caller.Service<T>(service, names) is OperationProxy proxy
+            ? proxy.CheckAllAsync(cancellationToken)
+            : throw new NotSupportedException($"{typeof(T).Name} is built in, and a composition may offer only a part of it.");
 
     /// <summary>Waits for a lock and holds it until you dispose of the result. The lease is renewed meanwhile.</summary>
     /// <param name="locks">The lock service of a client. Calls of a session cannot wait.</param>
@@ -109,7 +131,8 @@ public static class CsmrServiceExtensions
     {
         ArgumentNullException.ThrowIfNull(registry);
         ArgumentNullException.ThrowIfNull(value);
-        var json = JsonSerializer.SerializeToElement(DeclaredValue.ToArgument(value), JsonArguments.Options);
+        var format = (registry as Registry)?.Format ?? JsonArguments.Options;
+        var json = JsonSerializer.SerializeToElement(DeclaredValue.ToArgument(value, format), JsonArguments.Options);
         return RegistrationKeeper.RegisterAsync(registry, key, json, lease ?? LeaseDefault, TimeProvider.System, cancellationToken);
     }
 }

@@ -12,13 +12,17 @@ internal static class DeclaredValue
     /// back from JSON, the value's own type is used.
     /// </typeparam>
     /// <param name="value">The value.</param>
+    /// <param name="format">The format of the application's values.</param>
     /// <returns>The value to write; null if there is none, for example because a program ignores warnings about null. The server then names the missing argument.</returns>
-    public static object? ToArgument<T>(T value)
-        where T : notnull =>
-        value is null or JsonElement { ValueKind: JsonValueKind.Undefined } ? null
-        : value.GetType() == typeof(T) || !CanBeRead(typeof(T)) ? value
-        : JsonSerializer.SerializeToElement(value, JsonArguments.Options);
+    public static object? ToArgument<T>(T value, JsonSerializerOptions format)
+        where T : notnull => ToArgument(value, typeof(T), format);
 
-    private static bool CanBeRead(Type type) =>
-        !type.IsAbstract || JsonArguments.Options.GetTypeInfo(type) is not { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null };
+    /// <summary>Does the same for a type that is known only at run time.</summary>
+    public static object? ToArgument(object? value, Type declared, JsonSerializerOptions format) =>
+        value is null or JsonElement { ValueKind: JsonValueKind.Undefined } ? null
+        : value.GetType() == declared || !CanBeRead(declared, format) ? JsonArguments.ToValue(value, format)
+        : JsonSerializer.SerializeToElement(value, declared, format);
+
+    private static bool CanBeRead(Type type, JsonSerializerOptions format) =>
+        !type.IsAbstract || format.GetTypeInfo(type) is not { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null };
 }

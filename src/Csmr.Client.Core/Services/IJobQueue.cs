@@ -155,6 +155,54 @@ public interface IJobQueue
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<long> RedriveAllAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
+
+    /// <summary>Gives a job back that was not tried, for example because the worker stops. The attempt does not count.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="job">The job.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>Whether the caller still had the job.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<bool> GiveBackAsync(string queue, TakenJob job, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Drops a dead job for ever.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="job">The job's number.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>Whether it was dead.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<bool> DiscardAsync(string queue, long job, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Counts the jobs of a queue.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The number of jobs in each state.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<QueueStats> GetStatsAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Lists the jobs that are not dead, a page at a time. Before <c>csmr/v3</c>, a service shows only the first 100.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The jobs, sorted by number.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    IAsyncEnumerable<QueuedJob> PeekAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Lists the queues that have jobs or results, a page at a time.</summary>
+    /// <param name="prefix">The prefix of their names; null for all.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The queues, sorted by name.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    IAsyncEnumerable<ListedQueue> ListQueuesAsync(
+        string? prefix = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
 }
 
 /// <summary>A job in a queue.</summary>
@@ -170,11 +218,13 @@ public sealed record EnqueuedJob(long Job, bool IsNew);
 /// <param name="ExpiresAt">The end of the lease.</param>
 public sealed record TakenJob(long Job, JsonElement Body, long Token, long Attempt, DateTimeOffset ExpiresAt)
 {
+    internal JsonSerializerOptions Format { get; init; } = JsonArguments.Options;
+
     /// <summary>Reads the body as a value of a type, with member names in camel case.</summary>
     /// <typeparam name="T">The type.</typeparam>
     /// <returns>The value.</returns>
     /// <exception cref="JsonException">The body cannot be read as this type.</exception>
-    public T? As<T>() => Body.Deserialize<T>(JsonArguments.Options);
+    public T? As<T>() => Body.Deserialize<T>(Format);
 }
 
 /// <summary>Says when workers get a job.</summary>
@@ -191,6 +241,12 @@ public sealed record JobOptions
 
     /// <summary>Jobs with the same order key are taken one at a time, in the order in which they were added.</summary>
     public string? OrderKey { get; init; }
+
+    /// <summary>
+    /// Whether the worker's handler continues the current trace. The body must be an object, and gets the member <c>traceparent</c>.
+    /// The call cannot have an idempotency key then: use <see cref="Id"/>.
+    /// </summary>
+    public bool IsTraced { get; init; }
 }
 
 /// <summary>A job whose last attempt has failed.</summary>
@@ -207,6 +263,13 @@ public sealed record DeadJob(long Job, JsonElement Body, string Reason)
 
     /// <summary>The job's order key; null if it has none, and before <c>csmr/v3</c>.</summary>
     public string? OrderKey { get; init; }
+
+    internal JsonSerializerOptions Format { get; init; } = JsonArguments.Options;
+
+    /// <summary>Reads the body as a value of a type, with member names in camel case.</summary>
+    /// <typeparam name="T">The type.</typeparam>
+    /// <returns>The value.</returns>
+    public T? As<T>() => Body.Deserialize<T>(Format);
 }
 
 /// <summary>What has become of a job.</summary>
@@ -215,8 +278,10 @@ public sealed record DeadJob(long Job, JsonElement Body, string Reason)
 /// <param name="Reason">Why the job is dead; null if it is not.</param>
 public sealed record JobResult(string State, JsonElement Value, string? Reason)
 {
+    internal JsonSerializerOptions Format { get; init; } = JsonArguments.Options;
+
     /// <summary>Reads the result as a value of a type, with member names in camel case.</summary>
     /// <typeparam name="T">The type.</typeparam>
     /// <returns>The value.</returns>
-    public T? As<T>() => Value.Deserialize<T>(JsonArguments.Options);
+    public T? As<T>() => Value.Deserialize<T>(Format);
 }

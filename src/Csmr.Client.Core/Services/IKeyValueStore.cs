@@ -156,6 +156,37 @@ public interface IKeyValueStore
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<long> DeleteManyAsync(IReadOnlyCollection<string> keys, CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
+
+    /// <summary>Adds an amount to the integer under a key. A missing key counts as 0.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="amount">The amount; a negative one is subtracted.</param>
+    /// <param name="minimum">The smallest allowed sum; null for no limit.</param>
+    /// <param name="maximum">The largest allowed sum; null for no limit.</param>
+    /// <param name="ttlSeconds">The time to live, unless the key has one already; null for no change.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The sum.</returns>
+    /// <exception cref="CsmrException">
+    /// The call failed. <c>kv.out-of-bounds</c>: the sum is not allowed, and the key is unchanged.
+    /// </exception>
+    Task<long> AddAsync(
+        string key,
+        long amount = 1,
+        long? minimum = null,
+        long? maximum = null,
+        long? ttlSeconds = null,
+        CallOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Reads when a key expires.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>Whether the key exists, and its end.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<KeyExpiry> GetExpiryAsync(string key, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
 }
 
 /// <summary>A value with its version.</summary>
@@ -163,11 +194,13 @@ public interface IKeyValueStore
 /// <param name="Version">The version. Each write of the key increases it.</param>
 public sealed record VersionedValue(JsonElement Value, long Version)
 {
+    internal JsonSerializerOptions Format { get; init; } = JsonArguments.Options;
+
     /// <summary>Reads the value as a value of a type, with member names in camel case.</summary>
     /// <typeparam name="T">The type.</typeparam>
     /// <returns>The value.</returns>
     /// <exception cref="JsonException">The value cannot be read as this type.</exception>
-    public T? As<T>() => Value.Deserialize<T>(JsonArguments.Options);
+    public T? As<T>() => Value.Deserialize<T>(Format);
 }
 
 /// <summary>The result of a conditional write.</summary>
@@ -181,14 +214,21 @@ public sealed record ConditionalWrite(bool IsDone, long Version);
 /// <param name="Version">Its version.</param>
 public sealed record KeyRangeItem(string Key, JsonElement Value, long Version)
 {
+    internal JsonSerializerOptions Format { get; init; } = JsonArguments.Options;
+
     /// <summary>Reads the value as a value of a type, with member names in camel case.</summary>
     /// <typeparam name="T">The type.</typeparam>
     /// <returns>The value.</returns>
     /// <exception cref="JsonException">The value cannot be read as this type.</exception>
-    public T? As<T>() => Value.Deserialize<T>(JsonArguments.Options);
+    public T? As<T>() => Value.Deserialize<T>(Format);
 }
 
 /// <summary>A page of keys.</summary>
 /// <param name="Items">The items, in the order of the keys.</param>
 /// <param name="Next">The first key of the next page; null if this is the last one.</param>
 public sealed record KeyRange(IReadOnlyList<KeyRangeItem> Items, string? Next);
+
+/// <summary>The end of a key.</summary>
+/// <param name="Exists">Whether the key exists.</param>
+/// <param name="ExpiresAt">Its end; null if it does not exist, or does not expire.</param>
+public sealed record KeyExpiry(bool Exists, DateTimeOffset? ExpiresAt);

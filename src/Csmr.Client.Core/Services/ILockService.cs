@@ -93,6 +93,26 @@ public interface ILockService
     Task<LockGrant> ClaimAsync(
         string key, string owner, LockMode mode, long? leaseSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
+
+    /// <summary>Lists the held locks, a page at a time.</summary>
+    /// <param name="prefix">The prefix of their names; null for all.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The locks, sorted by name.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    IAsyncEnumerable<ListedLock> ListAsync(
+        string? prefix = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Lists the claims of a lock.</summary>
+    /// <param name="key">The lock's name.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The holders, and then the claims that wait.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<IReadOnlyList<LockClaim>> ListClaimsAsync(
+        string key, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
 }
 
 /// <summary>The result of taking or renewing a lock.</summary>
@@ -107,3 +127,18 @@ public sealed record LockGrant(bool IsHeld, long? Token, DateTimeOffset? Expires
 /// <param name="Token">The holder's fencing token; null if the lock is not held.</param>
 /// <param name="ExpiresAt">The end of the lease; null if the lock is not held, or has no lease.</param>
 public sealed record LockHolder(bool IsHeld, string? Owner, long? Token, DateTimeOffset? ExpiresAt);
+
+/// <summary>A held lock.</summary>
+/// <param name="Key">The lock's name.</param>
+/// <param name="Owner">The name of its oldest holder; null if it has no named owner.</param>
+/// <param name="Token">The holder's fencing token.</param>
+/// <param name="ExpiresAt">The end of the lease; null if the lock has no lease.</param>
+public sealed record ListedLock(string Key, string? Owner, long Token, DateTimeOffset? ExpiresAt);
+
+/// <summary>A claim of a lock.</summary>
+/// <param name="Owner">The owner's name; null if it has none.</param>
+/// <param name="Token">The claim's fencing token.</param>
+/// <param name="IsHeld">Whether it holds the lock.</param>
+/// <param name="Places">The most holders that it allows; null for any number.</param>
+/// <param name="ExpiresAt">The end of the lease; null if the claim has no lease.</param>
+public sealed record LockClaim(string? Owner, long Token, bool IsHeld, long? Places, DateTimeOffset? ExpiresAt);

@@ -46,11 +46,13 @@ public interface IRecordLog
 /// <param name="Bounds">The bounds of the whole log.</param>
 public sealed record RecordPage(IReadOnlyList<JsonElement> Entries, long? Next, RecordBounds Bounds)
 {
+    internal JsonSerializerOptions Format { get; init; } = JsonArguments.Options;
+
     /// <summary>Reads the entries as values of a type, with member names in camel case.</summary>
     /// <typeparam name="T">The type.</typeparam>
     /// <returns>The values, in order.</returns>
     /// <exception cref="JsonException">An entry cannot be read as this type.</exception>
-    public IReadOnlyList<T?> As<T>() => [.. Entries.Select(static entry => entry.Deserialize<T>(JsonArguments.Options))];
+    public IReadOnlyList<T?> As<T>() => [.. Entries.Select(entry => entry.Deserialize<T>(Format))];
 }
 
 /// <summary>The first and the last index of a log.</summary>

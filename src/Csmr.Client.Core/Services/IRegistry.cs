@@ -66,11 +66,13 @@ public sealed record RegistryLease(long Token, DateTimeOffset ExpiresAt);
 /// <param name="Token">The token. Each register sets a new one.</param>
 public sealed record Registration(string Key, JsonElement Value, long Token)
 {
+    internal JsonSerializerOptions Format { get; init; } = JsonArguments.Options;
+
     /// <summary>Reads the value as a value of a type, with member names in camel case.</summary>
     /// <typeparam name="T">The type.</typeparam>
     /// <returns>The value.</returns>
     /// <exception cref="JsonException">The value cannot be read as this type.</exception>
-    public T? As<T>() => Value.Deserialize<T>(JsonArguments.Options);
+    public T? As<T>() => Value.Deserialize<T>(Format);
 }
 
 /// <summary>A page of registrations.</summary>

@@ -61,6 +61,15 @@ public interface ISchedules
     /// <returns>Whether the caller still had the run.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<bool> AbandonAsync(string queue, TakenRun run, long? delaySeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Lists the schedules, a page at a time.</summary>
+    /// <param name="queue">The name under which workers take the runs.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The schedules, sorted by name.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    IAsyncEnumerable<ListedSchedule> ListAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
 }
 
 /// <summary>The rule for times at which no worker took a run.</summary>
@@ -100,8 +109,18 @@ public sealed record CronSchedule(string Cron, string TimeZone = "UTC")
 /// <param name="ExpiresAt">The end of the lease.</param>
 public sealed record TakenRun(string Name, DateTimeOffset DueAt, JsonElement Body, long Token, long Attempt, DateTimeOffset ExpiresAt)
 {
+    internal JsonSerializerOptions Format { get; init; } = JsonArguments.Options;
+
     /// <summary>Reads the body as a value of a type, with member names in camel case.</summary>
     /// <typeparam name="T">The type.</typeparam>
     /// <returns>The value.</returns>
-    public T? As<T>() => Body.Deserialize<T>(JsonArguments.Options);
+    public T? As<T>() => Body.Deserialize<T>(Format);
 }
+
+/// <summary>A stored schedule.</summary>
+/// <param name="Name">The schedule's name.</param>
+/// <param name="Schedule">Its times and content. The body is a <see cref="JsonElement"/>, or null.</param>
+/// <param name="DueAt">The time of its run; null if the leader has not computed it yet.</param>
+/// <param name="Attempts">How often the run was taken.</param>
+/// <param name="Problem">Why the leader could not compute a time; null if it could.</param>
+public sealed record ListedSchedule(string Name, CronSchedule Schedule, DateTimeOffset? DueAt, long Attempts, string? Problem);

@@ -14,8 +14,17 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
     async Task<EnqueuedJob> IJobQueue.SubmitAsync<T>(string queue, T body, JobOptions job, CallOptions? options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(job);
+        var value = job.IsTraced ? JobTrace.Add(caller.ToValue(body), options) : caller.ToValue(body);
         var answer = await caller.InvokeAsync(
-            "enqueue", options, cancellationToken, ("queue", queue), ("body", DeclaredValue.ToArgument(body)), ("id", job.Id), ("delaySeconds", job.DelaySeconds), ("priority", job.Priority), ("orderKey", job.OrderKey))
+            "enqueue",
+            options,
+            cancellationToken,
+            ("queue", queue),
+            ("body", value),
+            ("id", job.Id),
+            ("delaySeconds", job.DelaySeconds),
+            ("priority", job.Priority),
+            ("orderKey", job.OrderKey))
             .ConfigureAwait(false);
         return new EnqueuedJob(answer.Result.GetInt64(), answer.Field("isNew").GetBoolean());
     }
@@ -40,13 +49,9 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
         return (await caller.InvokeAsync("complete", options, cancellationToken, ("queue", queue), ("job", job.Job), ("token", job.Token)).ConfigureAwait(false)).Result.GetBoolean();
     }
 
-    async Task<bool> IJobQueue.AbandonAsync(string queue, TakenJob job, long? delaySeconds, CallOptions? options, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(job);
-        var answer = await caller.InvokeAsync(
-            "abandon", options, cancellationToken, ("queue", queue), ("job", job.Job), ("token", job.Token), ("delaySeconds", delaySeconds)).ConfigureAwait(false);
-        return answer.Result.GetBoolean();
-    }
+    async Task<bool> IJobQueue.AbandonAsync(
+        string queue, TakenJob job, long? delaySeconds, CallOptions? options, CancellationToken cancellationToken) =>
+        (await AbandonAsync(queue, job, reason: null, delaySeconds, options, cancellationToken).ConfigureAwait(false)).Result.GetBoolean();
 
     async Task<IReadOnlyList<TakenJob>> IJobQueue.TakeManyAsync(string queue, int limit, long? leaseSeconds, CallOptions? options, CancellationToken cancellationToken)
     {
@@ -64,23 +69,26 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
     {
         ArgumentNullException.ThrowIfNull(job);
         var answer = await caller.InvokeAsync(
-            "complete", options, cancellationToken, ("queue", queue), ("job", job.Job), ("token", job.Token), ("value", DeclaredValue.ToArgument(result)), ("ttlSeconds", ttlSeconds)).ConfigureAwait(false);
+            "complete",
+            options,
+            cancellationToken,
+            [("queue", queue), ("job", job.Job), ("token", job.Token), ("value", caller.ToValue(result)), ("ttlSeconds", ttlSeconds)])
+            .ConfigureAwait(false);
         return answer.Result.GetBoolean();
     }
 
     async Task<bool> IJobQueue.FailAsync(string queue, TakenJob job, string reason, long? delaySeconds, CallOptions? options, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(job);
-        var text = string.Concat(reason.EnumerateRunes().Take(ReasonCharsMax));
-        var answer = await caller.InvokeAsync(
-            "abandon", options, cancellationToken, ("queue", queue), ("job", job.Job), ("token", job.Token), ("delaySeconds", delaySeconds), ("reason", text)).ConfigureAwait(false);
-        return answer.Result.GetBoolean();
+        ArgumentNullException.ThrowIfNull(reason);
+        return (await AbandonAsync(queue, job, reason, delaySeconds, options, cancellationToken).ConfigureAwait(false)).Result.GetBoolean();
     }
 
     async Task<JobResult?> IJobQueue.GetResultAsync(string queue, long job, CallOptions? options, CancellationToken cancellationToken)
     {
         var answer = await caller.ReadAsync("result-of", options, cancellationToken, ("queue", queue), ("job", job)).ConfigureAwait(false);
-        return answer.Field("state").GetString() is { } state ? new JobResult(state, answer.Result, answer.Field("reason").GetString()) : null;
+        return answer.Field("state").GetString() is { } state
+            ? new JobResult(state, answer.Result, answer.Field("reason").GetString()) { Format = answer.Format }
+            : null;
     }
 
     async Task<IReadOnlyList<DeadJob>> IJobQueue.ListDeadAsync(string queue, CallOptions? options, CancellationToken cancellationToken)
@@ -88,8 +96,7 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
         var (jobs, after) = (new List<DeadJob>(), default(long?));
         do
         {
-            // Only the first page may wait for a change.
-            var given = after is null || options is null ? options : options with { WaitWhile = null, IdempotencyKey = null };
+            var given = ServiceCaller.ForPage(options, after);
             var page = await caller.ReadAsync("dead", given, cancellationToken, ("queue", queue), ("after", after)).ConfigureAwait(false);
             var hasReasons = page.Json.TryGetProperty("reasons", out var reasons) && reasons.ValueKind == JsonValueKind.Array;
             jobs.AddRange(page.Result.EnumerateArray().Select((job, i) => ParseDead(job, hasReasons ? reasons[i].GetString()! : "")));
@@ -117,19 +124,86 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
         }
     }
 
-    private static DeadJob ParseDead(JsonElement job, string reason) => new(job.GetProperty("job").GetInt64(), job.GetProperty("body"), reason)
+    async Task<bool> IJobQueue.GiveBackAsync(string queue, TakenJob job, CallOptions? options, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(job);
+        var answer = await caller.InvokeAsync(
+            "abandon", options, cancellationToken, ("queue", queue), ("job", job.Job), ("token", job.Token), ("countAttempt", false))
+            .ConfigureAwait(false);
+        return answer.Result.GetBoolean();
+    }
+
+    async Task<bool> IJobQueue.DiscardAsync(string queue, long job, CallOptions? options, CancellationToken cancellationToken) =>
+        (await caller.InvokeAsync("discard", options, cancellationToken, ("queue", queue), ("job", job)).ConfigureAwait(false))
+        .Result.GetBoolean();
+
+    async Task<QueueStats> IJobQueue.GetStatsAsync(string queue, CallOptions? options, CancellationToken cancellationToken)
+    {
+        var answer = await caller.ReadAsync("stats", options, cancellationToken, ("queue", queue)).ConfigureAwait(false);
+        return new QueueStats(
+            Count("result"), Count("taken"), Count("delayed"), Count("dead"), answer.Json.Find("dropped")?.GetInt64() ?? 0);
+
+        long Count(string field) => answer.Field(field).GetInt64();
+    }
+
+    IAsyncEnumerable<QueuedJob> IJobQueue.PeekAsync(string queue, CallOptions? options, CancellationToken cancellationToken) =>
+        caller.ReadPagesAsync("peek", ("queue", queue), ParseQueued, options, cancellationToken);
+
+    IAsyncEnumerable<ListedQueue> IJobQueue.ListQueuesAsync(string? prefix, CallOptions? options, CancellationToken cancellationToken) =>
+        caller.ReadPagesAsync(
+            "queues", ("prefix", prefix), static (item, _) => item.Deserialize<ListedQueue>(JsonArguments.Options)!, options,
+            cancellationToken);
+
+    /// <summary>Whether an answer of <c>abandon</c> says that the job is dead.</summary>
+    public static bool IsDead(CallResult abandoned) => abandoned.Json.Find("isDead")?.GetBoolean() == true;
+
+    /// <summary>Calls <c>abandon</c>, and returns its whole answer.</summary>
+    public Task<CallResult> AbandonAsync(
+        string queue, TakenJob job, string? reason, long? delaySeconds, CallOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(job);
+        var text = reason is null ? null : string.Concat(reason.EnumerateRunes().Take(ReasonCharsMax));
+        return caller.InvokeAsync(
+            "abandon",
+            options,
+            cancellationToken,
+            [("queue", queue), ("job", job.Job), ("token", job.Token), ("delaySeconds", delaySeconds), ("reason", text)]);
+    }
+
+    /// <summary>
+    /// Gives a job back that no worker has tried this time, so it must not count as a dead job. Each version can do this.
+    /// </summary>
+    public async Task ReleaseUntriedAsync(string queue, TakenJob job)
+    {
+        if (IsDead(await AbandonAsync(queue, job, reason: null, delaySeconds: null).ConfigureAwait(false)))
+        {
+            await ((IJobQueue)this).RedriveAsync(queue, job.Job).ConfigureAwait(false);
+        }
+    }
+
+    private static QueuedJob ParseQueued(JsonElement job, JsonSerializerOptions format) =>
+        job.Deserialize<QueuedJob>(JsonArguments.Options)! with { Format = format };
+
+    private DeadJob ParseDead(JsonElement job, string reason) => new(job.GetProperty("job").GetInt64(), job.GetProperty("body"), reason)
     {
         Id = job.TryGetProperty("id", out var id) ? id.GetString() : null,
         Priority = job.TryGetProperty("priority", out var priority) ? priority.GetInt64() : null,
         OrderKey = job.TryGetProperty("orderKey", out var orderKey) ? orderKey.GetString() : null,
+        Format = caller.Format,
     };
 
     private static TakenJob[] ParseJobs(CallResult answer) => answer.Field("expiresAtMs").AsTime() is not { } end ? [] :
-        [.. answer.Result.EnumerateArray().Select(job => new TakenJob(job.GetProperty("job").GetInt64(), job.GetProperty("body"), job.GetProperty("token").GetInt64(), job.GetProperty("attempt").GetInt64(), end))];
+        [.. answer.Result.EnumerateArray().Select(job => ParseTaken(job.GetProperty("job").GetInt64(), job, end, answer.Format))];
 
-    private static TakenJob? ParseJob(CallResult answer) => answer.Result.AsLong() is { } job
-        ? new TakenJob(job, answer.Field("body"), answer.Field("token").GetInt64(), answer.Field("attempt").GetInt64(), answer.Field("expiresAtMs").AsTime()!.Value)
-        : null;
+    private static TakenJob? ParseJob(CallResult answer) =>
+        answer.Result.AsLong() is { } job ? ParseTaken(job, answer.Json, answer.Field("expiresAtMs").AsTime()!.Value, answer.Format) : null;
+
+    private static TakenJob ParseTaken(long number, JsonElement job, DateTimeOffset end, JsonSerializerOptions format) =>
+        new(number, job.GetProperty("body"), job.GetProperty("token").GetInt64(), job.GetProperty("attempt").GetInt64(), end)
+        {
+            Format = format,
+        };
 
     private async Task ReleaseLateAsync(string queue, TakenJob? job)
     {
@@ -140,12 +214,7 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
 
         try
         {
-            var abandoned = await caller.InvokeAsync("abandon", null, CancellationToken.None, ("queue", queue), ("job", job.Job), ("token", job.Token)).ConfigureAwait(false);
-            if (abandoned.Field("isDead").GetBoolean())
-            {
-                // No worker has tried it this time, so it must not count as a dead job.
-                await caller.InvokeAsync("redrive", null, CancellationToken.None, ("queue", queue), ("job", job.Job)).ConfigureAwait(false);
-            }
+            await ReleaseUntriedAsync(queue, job).ConfigureAwait(false);
         }
         catch (CsmrException)
         {

@@ -15,14 +15,17 @@ internal sealed class KeyValueStore(ServiceCaller caller) : IKeyValueStore
 
     async Task<long> IKeyValueStore.PutAsync<T>(string key, T value, CallOptions? options, CancellationToken cancellationToken)
     {
-        var answer = await caller.InvokeAsync("put", options, cancellationToken, ("key", key), ("value", DeclaredValue.ToArgument(value))).ConfigureAwait(false);
+        var answer = await caller.InvokeAsync("put", options, cancellationToken, ("key", key), ("value", caller.ToValue(value)))
+            .ConfigureAwait(false);
         return answer.Field("version").GetInt64();
     }
 
     async Task<VersionedValue?> IKeyValueStore.GetAsync(string key, CallOptions? options, CancellationToken cancellationToken)
     {
         var answer = await caller.ReadAsync("get", options, cancellationToken, ("key", key)).ConfigureAwait(false);
-        return answer.Field("version").AsLong() is { } version ? new VersionedValue(answer.Result, version) : null;
+        return answer.Field("version").AsLong() is { } version
+            ? new VersionedValue(answer.Result, version) { Format = answer.Format }
+            : null;
     }
 
     async Task<long?> IKeyValueStore.DeleteAsync(string key, CallOptions? options, CancellationToken cancellationToken)
@@ -33,11 +36,13 @@ internal sealed class KeyValueStore(ServiceCaller caller) : IKeyValueStore
 
     async Task<ConditionalWrite> IKeyValueStore.CompareAndSetAsync<T>(
         string key, T value, long expectedVersion, CallOptions? options, CancellationToken cancellationToken) => ParseWrite(await caller.InvokeAsync(
-            "cas", options, cancellationToken, ("key", key), ("value", DeclaredValue.ToArgument(value)), ("expectedVersion", expectedVersion)).ConfigureAwait(false));
+            "cas", options, cancellationToken, ("key", key), ("value", caller.ToValue(value)), ("expectedVersion", expectedVersion))
+            .ConfigureAwait(false));
 
     async Task<ConditionalWrite> IKeyValueStore.CompareValueAndSetAsync<T>(
         string key, T value, T expectedValue, CallOptions? options, CancellationToken cancellationToken) => ParseWrite(await caller.InvokeAsync(
-            "cas", options, cancellationToken, ("key", key), ("value", DeclaredValue.ToArgument(value)), ("expectedValue", DeclaredValue.ToArgument(expectedValue))).ConfigureAwait(false));
+            "cas", options, cancellationToken, ("key", key), ("value", caller.ToValue(value)),
+            ("expectedValue", caller.ToValue(expectedValue))).ConfigureAwait(false));
 
     async Task<KeyRange> IKeyValueStore.RangeAsync(string? from, string? to, long? limit, CallOptions? options, CancellationToken cancellationToken)
     {
@@ -47,7 +52,9 @@ internal sealed class KeyValueStore(ServiceCaller caller) : IKeyValueStore
 
     async Task<long> IKeyValueStore.PutExpiringAsync<T>(string key, T value, long ttlSeconds, CallOptions? options, CancellationToken cancellationToken)
     {
-        var answer = await caller.InvokeAsync("put", options, cancellationToken, ("key", key), ("value", DeclaredValue.ToArgument(value)), ("ttlSeconds", ttlSeconds)).ConfigureAwait(false);
+        var answer = await caller.InvokeAsync(
+            "put", options, cancellationToken, ("key", key), ("value", caller.ToValue(value)), ("ttlSeconds", ttlSeconds))
+            .ConfigureAwait(false);
         return answer.Field("version").GetInt64();
     }
 
@@ -55,7 +62,7 @@ internal sealed class KeyValueStore(ServiceCaller caller) : IKeyValueStore
         (await caller.InvokeAsync("touch", options, cancellationToken, ("key", key), ("ttlSeconds", ttlSeconds)).ConfigureAwait(false)).Result.GetBoolean();
 
     IAsyncEnumerable<KeyRangeItem> IKeyValueStore.ListAsync(string prefix, CallOptions? options, CancellationToken cancellationToken) =>
-        ReadPagesAsync("range", prefix, PageItems, options, cancellationToken).SelectMany(static page => page.EnumerateArray().Select(ParseItem));
+        ReadPagesAsync("range", prefix, PageItems, options, cancellationToken).SelectMany(page => page.EnumerateArray().Select(ParseItem));
 
     IAsyncEnumerable<string> IKeyValueStore.ListKeysAsync(string prefix, CallOptions? options, CancellationToken cancellationToken) =>
         ReadPagesAsync("keys", prefix, PageItems, options, cancellationToken).SelectMany(static page => page.EnumerateArray().Select(static key => key.GetString()!));
@@ -100,13 +107,31 @@ internal sealed class KeyValueStore(ServiceCaller caller) : IKeyValueStore
 
     async Task<IReadOnlyDictionary<string, long>> IKeyValueStore.PutManyAsync<T>(IReadOnlyDictionary<string, T> values, long? ttlSeconds, CallOptions? options, CancellationToken cancellationToken)
     {
-        var items = values.Select(static pair => new { key = pair.Key, value = DeclaredValue.ToArgument(pair.Value) }).ToArray();
+        var items = values.Select(pair => new { key = pair.Key, value = caller.ToValue(pair.Value) }).ToArray();
         var answer = await caller.InvokeAsync("put-many", options, cancellationToken, ("items", items), ("ttlSeconds", ttlSeconds)).ConfigureAwait(false);
         return answer.Result.EnumerateArray().ToDictionary(static item => item.GetProperty("key").GetString()!, static item => item.GetProperty("version").GetInt64(), StringComparer.Ordinal);
     }
 
     async Task<long> IKeyValueStore.DeleteManyAsync(IReadOnlyCollection<string> keys, CallOptions? options, CancellationToken cancellationToken) =>
         (await caller.InvokeAsync("delete-many", options, cancellationToken, ("keys", keys)).ConfigureAwait(false)).Result.GetInt64();
+
+    async Task<long> IKeyValueStore.AddAsync(
+        string key, long amount, long? minimum, long? maximum, long? ttlSeconds, CallOptions? options, CancellationToken cancellationToken)
+    {
+        var answer = await caller.InvokeAsync(
+            "add",
+            options,
+            cancellationToken,
+            [("key", key), ("amount", amount), ("minimum", minimum), ("maximum", maximum), ("ttlSeconds", ttlSeconds)])
+            .ConfigureAwait(false);
+        return answer.Result.GetInt64();
+    }
+
+    async Task<KeyExpiry> IKeyValueStore.GetExpiryAsync(string key, CallOptions? options, CancellationToken cancellationToken)
+    {
+        var answer = await caller.ReadAsync("expiry", options, cancellationToken, ("key", key)).ConfigureAwait(false);
+        return new KeyExpiry(answer.Result.GetBoolean(), answer.Field("expiresAtMs").AsTime());
+    }
 
     private async IAsyncEnumerable<JsonElement> ReadPagesAsync(string operation, string prefix, long? limit, CallOptions? options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -120,6 +145,9 @@ internal sealed class KeyValueStore(ServiceCaller caller) : IKeyValueStore
 
     private static ConditionalWrite ParseWrite(CallResult answer) => new(answer.Result.GetBoolean(), answer.Field("version").GetInt64());
 
-    private static KeyRangeItem ParseItem(JsonElement item) =>
-        new(item.GetProperty("key").GetString()!, item.GetProperty("value"), item.GetProperty("version").GetInt64());
+    private KeyRangeItem ParseItem(JsonElement item) =>
+        new(item.GetProperty("key").GetString()!, item.GetProperty("value"), item.GetProperty("version").GetInt64())
+        {
+            Format = caller.Format,
+        };
 }

@@ -80,6 +80,28 @@ internal sealed class LockService(ServiceCaller caller) : ILockService
         return new LockGrant(answer.Field("isHeld").GetBoolean(), answer.Result.GetInt64(), answer.Field("expiresAtMs").AsTime());
     }
 
+    IAsyncEnumerable<ListedLock> ILockService.ListAsync(string? prefix, CallOptions? options, CancellationToken cancellationToken) =>
+        caller.ReadPagesAsync("list", ("prefix", prefix), static (item, _) => ParseListed(item), options, cancellationToken);
+
+    async Task<IReadOnlyList<LockClaim>> ILockService.ListClaimsAsync(string key, CallOptions? options, CancellationToken cancellationToken)
+    {
+        var answer = await caller.ReadAsync("claims", options, cancellationToken, ("key", key)).ConfigureAwait(false);
+        return [.. answer.Result.EnumerateArray().Select(ParseClaim)];
+    }
+
+    private static ListedLock ParseListed(JsonElement item) => new(
+        item.GetProperty("key").GetString()!,
+        item.GetProperty("owner").GetString(),
+        item.GetProperty("token").GetInt64(),
+        item.GetProperty("expiresAtMs").AsTime());
+
+    private static LockClaim ParseClaim(JsonElement item) => new(
+        item.GetProperty("owner").GetString(),
+        item.GetProperty("token").GetInt64(),
+        item.GetProperty("isHeld").GetBoolean(),
+        item.GetProperty("places").AsLong(),
+        item.GetProperty("expiresAtMs").AsTime());
+
     private async Task ReleaseLateAsync(string key, CallResult late)
     {
         if (ParseGrant(late) is { IsHeld: true, Token: { } token })

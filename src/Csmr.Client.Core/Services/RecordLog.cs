@@ -5,7 +5,7 @@ internal sealed class RecordLog(ServiceCaller caller) : IRecordLog
 {
     async Task<long> IRecordLog.AppendAsync<T>(T entry, CallOptions? options, CancellationToken cancellationToken)
     {
-        var answer = await caller.InvokeAsync("append", options, cancellationToken, ("entry", DeclaredValue.ToArgument(entry))).ConfigureAwait(false);
+        var answer = await caller.InvokeAsync("append", options, cancellationToken, ("entry", caller.ToValue(entry))).ConfigureAwait(false);
         return answer.Result.GetInt64();
     }
 
@@ -15,7 +15,10 @@ internal sealed class RecordLog(ServiceCaller caller) : IRecordLog
         return new RecordPage(
             [.. answer.Result.EnumerateArray()],
             answer.Field("next").AsLong(),
-            new RecordBounds(answer.Field("start").GetInt64(), answer.Field("end").GetInt64()));
+            new RecordBounds(answer.Field("start").GetInt64(), answer.Field("end").GetInt64()))
+        {
+            Format = answer.Format,
+        };
     }
 
     async Task<bool> IRecordLog.TruncateAsync(long index, CallOptions? options, CancellationToken cancellationToken)

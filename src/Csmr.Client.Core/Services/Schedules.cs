@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Csmr.Client;
 
 /// <inheritdoc cref="ISchedules"/>
@@ -10,7 +12,13 @@ internal sealed class Schedules(ServiceCaller caller) : ISchedules
             "schedule",
             options,
             cancellationToken,
-            [("queue", queue), ("name", name), ("cron", schedule.Cron), ("timeZone", schedule.TimeZone), ("body", schedule.Body), ("missed", schedule.Missed.ToString()), ("graceSeconds", schedule.GraceSeconds)])
+            ("queue", queue),
+            ("name", name),
+            ("cron", schedule.Cron),
+            ("timeZone", schedule.TimeZone),
+            ("body", JsonArguments.ToValue(schedule.Body, caller.Format)),
+            ("missed", schedule.Missed.ToString()),
+            ("graceSeconds", schedule.GraceSeconds))
             .ConfigureAwait(false);
         return answer.Field("isNew").GetBoolean();
     }
@@ -33,8 +41,26 @@ internal sealed class Schedules(ServiceCaller caller) : ISchedules
     async Task<bool> ISchedules.AbandonAsync(string queue, TakenRun run, long? delaySeconds, CallOptions? options, CancellationToken cancellationToken) =>
         (await CallAsync("abandon-run", queue, run, ("delaySeconds", delaySeconds), options, cancellationToken).ConfigureAwait(false)).Result.GetBoolean();
 
+    IAsyncEnumerable<ListedSchedule> ISchedules.ListAsync(string queue, CallOptions? options, CancellationToken cancellationToken) =>
+        caller.ReadPagesAsync("schedules", ("queue", queue), static (item, _) => ParseListed(item), options, cancellationToken);
+
+    private static ListedSchedule ParseListed(JsonElement item) => new(
+        item.GetProperty("name").GetString()!,
+        new CronSchedule(item.GetProperty("cron").GetString()!, item.GetProperty("timeZone").GetString()!)
+        {
+            Body = item.Find("body"),
+            Missed = Enum.Parse<MissedRuns>(item.GetProperty("missed").GetString()!, ignoreCase: true),
+            GraceSeconds = item.Find("graceSeconds")?.GetInt64(),
+        },
+        item.GetProperty("dueAtMs").AsTime(),
+        item.GetProperty("attempts").GetInt64(),
+        item.GetProperty("problem").GetString());
+
     private static TakenRun? ParseRun(CallResult answer) => answer.Result.GetString() is { } name
         ? new TakenRun(name, answer.Field("dueAtMs").AsTime()!.Value, answer.Field("body"), answer.Field("token").GetInt64(), answer.Field("attempt").GetInt64(), answer.Field("expiresAtMs").AsTime()!.Value)
+        {
+            Format = answer.Format,
+        }
         : null;
 
     private Task<CallResult> CallAsync(string operation, string queue, TakenRun run, (string Name, object? Value) further, CallOptions? options, CancellationToken cancellationToken)

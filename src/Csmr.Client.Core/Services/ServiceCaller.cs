@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
 
 namespace Csmr.Client;
 
@@ -16,6 +18,13 @@ internal sealed class ServiceCaller(ICsmrCaller caller, string? service, IReadOn
     /// <summary>The caller; null if it does not finish calls before it closes.</summary>
     public IClosingCaller? Owner => caller as IClosingCaller;
 
+    /// <summary>The format of the application's values.</summary>
+    public JsonSerializerOptions Format => JsonArguments.FormatOf(caller);
+
+    /// <summary>Converts a value of the application to an argument.</summary>
+    public object? ToValue<T>(T value)
+        where T : notnull => DeclaredValue.ToArgument(value, Format);
+
     /// <summary>Calls an operation that only reads.</summary>
     public Task<CallResult> ReadAsync(
         string operation, CallOptions? options, CancellationToken cancellationToken, params ReadOnlySpan<(string Name, object? Value)> arguments) =>
@@ -26,7 +35,7 @@ internal sealed class ServiceCaller(ICsmrCaller caller, string? service, IReadOn
         string operation, CallOptions? options, CancellationToken cancellationToken, params ReadOnlySpan<(string Name, object? Value)> arguments)
     {
         var callOptions = (options ?? new CallOptions()) with { Service = options?.Service ?? service };
-        return caller.InvokeAsync(GetName(operation), WithoutNulls(arguments), callOptions, cancellationToken);
+        return caller.InvokeAsync(GetName(operation), JsonArguments.Seal(WithoutNulls(arguments), Format), callOptions, cancellationToken);
     }
 
     /// <summary>Returns the name of an operation in the composition.</summary>
@@ -34,6 +43,36 @@ internal sealed class ServiceCaller(ICsmrCaller caller, string? service, IReadOn
 
     /// <summary>Starts a transaction.</summary>
     public CsmrTransaction NewTransaction() => caller.NewTransaction();
+
+    /// <summary>Starts a transaction that is refused unless its first step completes a job or a run.</summary>
+    public Completion NewCompletion(string operation, params ReadOnlySpan<(string Name, object? Value)> arguments) =>
+        new(NewTransaction().Call("complete", GetName(operation), WithoutNulls(arguments), require: "$complete.ok"), service);
+
+    /// <summary>Reads all pages of a list whose field <c>next</c> is the argument <c>after</c> of the next page.</summary>
+    public async IAsyncEnumerable<T> ReadPagesAsync<T>(
+        string operation,
+        (string Name, object? Value) filter,
+        Func<JsonElement, JsonSerializerOptions, T> parse,
+        CallOptions? options,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        object? after = null;
+        do
+        {
+            var page = await ReadAsync(operation, ForPage(options, after), cancellationToken, filter, ("after", after))
+                .ConfigureAwait(false);
+            after = page.Json.Find("next");
+            foreach (var item in page.Result.EnumerateArray())
+            {
+                yield return parse(item, page.Format);
+            }
+        }
+        while (after is not null);
+    }
+
+    /// <summary>Returns the options for a page of a list. Only the first page may wait for a change.</summary>
+    public static CallOptions? ForPage(CallOptions? options, object? after) =>
+        after is null || options is null ? options : options with { WaitWhile = null, IdempotencyKey = null };
 
     /// <summary>If the caller has given up, a job in a late answer would stay taken until its lease ends. With an idempotency key, the caller can still ask for it.</summary>
     public static CallOptions GiveBackIfLate(CallOptions? options, Func<CallResult, Task> giveBack) =>

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.Extensions.Logging;
 
 namespace Csmr.Client;
@@ -43,6 +44,9 @@ public sealed class CsmrClientSettings
     /// </summary>
     public Action<IClientBuilder>? Configure { get; set; }
 
+    /// <summary>Changes the JSON format of the application's values, such as their converters; null for the usual one.</summary>
+    public Action<JsonSerializerOptions>? ConfigureJson { get; set; }
+
     internal CsmrClientOptions ToOptions(ILoggerFactory? logs) => new()
     {
         ClusterId = ClusterId!,
@@ -54,5 +58,6 @@ public sealed class CsmrClientSettings
         TlsDirectory = string.IsNullOrWhiteSpace(TlsDirectory) ? null : TlsDirectory,
         LoggerFactory = logs,
         Configure = Configure,
+        ConfigureJson = ConfigureJson,
     };
 }

@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Csmr.Client;
 
 /// <summary>Retries each call until its outcome is known or its time is over. The cluster executes each call at most once, even after failures. Thread-safe.</summary>
@@ -6,7 +8,7 @@ namespace Csmr.Client;
 /// <see cref="CsmrOutcomeUnknownException"/>. The session does not send such a call again, but the cluster may still execute it until it expires
 /// (<see cref="CsmrSessionOptions.ClockDifferenceMax"/> after its time-out).
 /// </remarks>
-public sealed class CsmrSession : ICsmrCaller, IClosingCaller
+public sealed class CsmrSession : ICsmrCaller, IClosingCaller, IClusterCaller
 {
     private readonly CsmrClient _client;
     private readonly Session _session;
@@ -19,6 +21,15 @@ public sealed class CsmrSession : ICsmrCaller, IClosingCaller
 
     /// <summary>The session's id.</summary>
     public SessionId Id => _session.Id;
+
+    /// <inheritdoc/>
+    public JsonSerializerOptions SerializerOptions => _client.Caller.Format;
+
+    /// <inheritdoc/>
+    TimeProvider IClusterCaller.Time => _client.Caller.Time;
+
+    /// <inheritdoc/>
+    ClusterOperations IClusterCaller.Operations => _client.Caller.Operations;
 
     /// <inheritdoc/>
     bool IClosingCaller.IsSession => true;

@@ -1,0 +1,53 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Csmr.Client;
+
+/// <summary>
+/// The JSON format of an application's interfaces. The cluster declares their names, so these are always in camel case, and so are the
+/// texts of enums. Only the converters come from the client's format.
+/// </summary>
+internal static class InterfaceFormat
+{
+    /// <summary>The name of the first field of each answer.</summary>
+    public const string ResultField = "result";
+
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Known = [];
+
+    public static JsonSerializerOptions Of(ICsmrCaller caller) => Known.GetValue(
+        JsonArguments.FormatOf(caller),
+        static own => JsonArguments.CreateFormat(format =>
+        {
+            foreach (var converter in own.Converters.Append(new EnumTexts()))
+            {
+                format.Converters.Add(converter);
+            }
+        }));
+
+    /// <summary>Returns the JSON contract of a type, or of the type in a <see cref="Nullable{T}"/>.</summary>
+    public static JsonTypeInfo GetContract(this JsonSerializerOptions format, Type type) =>
+        format.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type);
+
+    /// <summary>Whether a type is filled from all fields of an answer. Otherwise it is read from the field <c>result</c>.</summary>
+    /// <param name="type">The type.</param>
+    /// <param name="isResultObject">Whether the result is an object, or can be one.</param>
+    /// <param name="fields">The number of fields in the answer.</param>
+    public static bool IsWholeAnswer(this JsonTypeInfo type, bool isResultObject, int fields) => type.Kind == JsonTypeInfoKind.Object
+        && (!isResultObject || (fields > 1 && type.Properties.Any(static member => member.HasName(ResultField))));
+
+    public static bool HasName(this JsonPropertyInfo member, string name) => member.Name.Equals(name, StringComparison.OrdinalIgnoreCase);
+
+    // A converter of the options would come before the enum's own one.
+    private sealed class EnumTexts : JsonConverterFactory
+    {
+        private readonly JsonStringEnumConverter _texts = new(JsonNamingPolicy.CamelCase);
+
+        public override bool CanConvert(Type typeToConvert) =>
+            typeToConvert.IsEnum && !typeToConvert.IsDefined(typeof(JsonConverterAttribute), inherit: false);
+
+        public override JsonConverter? CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
+            _texts.CreateConverter(typeToConvert, options);
+    }
+}

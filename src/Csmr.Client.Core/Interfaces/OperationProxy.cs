@@ -1,0 +1,137 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+
+namespace Csmr.Client;
+
+/// <summary>
+/// Implements an interface of an application by calls of operations. A method that does not fit the cluster fails alone, so a removed
+/// operation does not stop a program that never calls it.
+/// </summary>
+[SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives a class from it.")]
+internal class OperationProxy : DispatchProxy
+{
+    private const string Mismatch = "interface-mismatch";
+
+    // By client, because a program may create a proxy for each call.
+    private static readonly ConditionalWeakTable<ClusterOperations, ConcurrentDictionary<CheckKey, MethodCheck>> Checks = [];
+
+    private ICsmrCaller _caller = null!;
+    private OperationMethod[] _methods = [];
+    private string? _service;
+    private IReadOnlyDictionary<string, string>? _names;
+
+    private JsonSerializerOptions Format => InterfaceFormat.Of(_caller);
+
+    public static T Create<T>(ICsmrCaller caller, string? service, IReadOnlyDictionary<string, string>? names)
+        where T : class
+    {
+        var methods = ReadMethods(typeof(T));
+        var created = Create<T, OperationProxy>();
+        var proxy = (OperationProxy)(object)created;
+        (proxy._caller, proxy._methods, proxy._names) = (caller, methods, names);
+        proxy._service = service ?? CsmrServiceAttribute.Find(typeof(T));
+        return created;
+    }
+
+    public async Task CheckAllAsync(CancellationToken cancellationToken)
+    {
+        var cluster = (_caller as IClusterCaller)?.Operations ?? throw new NotSupportedException(
+            $"{_caller.GetType().Name} does not know the cluster's operations. Check the interface with the client itself.");
+        var operations = await cluster.LoadAsync(null, cancellationToken).ConfigureAwait(false) ?? throw new CsmrInvalidCallException(
+            "forbidden", "The gateway does not show its operations to this client. Check its address and its API key.");
+        string[] problems = [.. _methods.Select(method => Check(cluster, operations, method, _service).Problem).OfType<string>()];
+        if (problems.Length > 0)
+        {
+            throw new CsmrInvalidCallException(Mismatch, string.Join(Environment.NewLine, problems));
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override object Invoke(MethodInfo? targetMethod, object?[]? args)
+    {
+        var method = OperationMethod.Of(targetMethod!);
+        return method.Typed(CallAsync(method, args ?? []));
+    }
+
+    private static OperationMethod[] ReadMethods(Type type) => type.IsInterface
+        ? [.. type.GetInterfaces().Prepend(type).SelectMany(static one => one.GetMethods(BindingFlags.Instance | BindingFlags.Public))
+            .Select(OperationMethod.Of)]
+        : throw new NotSupportedException($"{type.Name} is no interface. Write an interface with a method for each operation.");
+
+    private async Task<object?> CallAsync(OperationMethod method, object?[] values)
+    {
+        var (options, cancellationToken, format) = (method.GetOptions(values) ?? CallOptions.None, method.GetToken(values), Format);
+        var arguments = new Dictionary<string, object?>(StringComparer.Ordinal);
+        foreach (var (name, position, type) in method.Arguments)
+        {
+            if (DeclaredValue.ToArgument(values[position], type, format) is { } value)
+            {
+                arguments[name] = value;
+            }
+        }
+
+        var service = options.Service ?? _service;
+        var check = await CheckAsync(method, service, options, cancellationToken).ConfigureAwait(false);
+        var given = options with { Service = check?.Service ?? service };
+        var answer = await _caller.InvokeAsync(GetName(method), arguments, given, cancellationToken).ConfigureAwait(false);
+        return method.Result is null || method.Result == typeof(CallResult) ? answer : Read(method, answer, check, format);
+    }
+
+    private static object? Read(OperationMethod method, CallResult answer, MethodCheck? check, JsonSerializerOptions format)
+    {
+        try
+        {
+            var isWhole = check?.IsWholeAnswer ?? format.GetContract(method.Result!)
+                .IsWholeAnswer(answer.Result.ValueKind is JsonValueKind.Object or JsonValueKind.Null, answer.Json.GetPropertyCount());
+            return (isWhole ? answer.Json : answer.Result).Deserialize(method.Result!, format);
+        }
+        catch (Exception cause) when (cause is JsonException or NotSupportedException)
+        {
+            throw new CsmrInvalidCallException(Mismatch, $"{method.Title} was executed, but its answer cannot be read. {cause.Message}")
+            {
+                Certainty = Certainty.Done,
+                RequestId = answer.RequestId,
+            };
+        }
+    }
+
+    /// <summary>Returns null if the caller does not know the operations.</summary>
+    private async ValueTask<MethodCheck?> CheckAsync(
+        OperationMethod method, string? service, CallOptions options, CancellationToken cancellationToken)
+    {
+        if (_caller is not IClusterCaller { Operations: var cluster })
+        {
+            return null;
+        }
+
+        if (cluster.Known is { } known && Check(cluster, known, method, service) is { Problem: null } fitting)
+        {
+            return fitting;
+        }
+
+        // The cluster may have got a new manifest.
+        var loaded = await cluster.LoadAsync(options, cancellationToken).ConfigureAwait(false);
+        var check = loaded is null ? null : Check(cluster, loaded, method, service);
+        return check?.Problem is { } problem ? throw new CsmrInvalidCallException(Mismatch, problem) : check;
+    }
+
+    private MethodCheck Check(
+        ClusterOperations cluster, ILookup<string, DescribedOperation> operations, OperationMethod method, string? service)
+    {
+        var (checks, key) = (Checks.GetOrCreateValue(cluster), new CheckKey(method, service, GetName(method)));
+        if (checks.TryGetValue(key, out var check) && check.Operations == operations)
+        {
+            return check;
+        }
+
+        check = new MethodCheck(method, service, key.Operation, operations, Format);
+        return check.Problem is null ? checks[key] = check : check;
+    }
+
+    private string GetName(OperationMethod method) => _names?.GetValueOrDefault(method.Operation) ?? method.Operation;
+
+    private readonly record struct CheckKey(OperationMethod Method, string? Service, string Operation);
+}

@@ -1,0 +1,41 @@
+using System.Text.Json;
+
+namespace Csmr.Client;
+
+/// <summary>The numbers of jobs in a queue.</summary>
+/// <param name="Ready">The jobs that wait for a worker.</param>
+/// <param name="Taken">The jobs that workers have.</param>
+/// <param name="Delayed">The jobs whose delay has not ended.</param>
+/// <param name="Dead">The jobs whose last attempt has failed.</param>
+/// <param name="Dropped">The dead jobs that were dropped since the queue was last empty; 0 before <c>csmr/v2</c>.</param>
+public sealed record QueueStats(long Ready, long Taken, long Delayed, long Dead, long Dropped);
+
+/// <summary>A queue that has jobs or results.</summary>
+/// <param name="Queue">The queue's name.</param>
+/// <param name="Jobs">The number of jobs that are not dead.</param>
+/// <param name="Dead">The number of dead jobs.</param>
+public sealed record ListedQueue(string Queue, long Jobs, long Dead);
+
+/// <summary>A job that is not dead.</summary>
+/// <param name="Job">The job's number.</param>
+/// <param name="Body">The content of the job as JSON.</param>
+/// <param name="State"><c>ready</c>, <c>delayed</c> or <c>taken</c>.</param>
+/// <param name="Attempts">How often it was taken.</param>
+public sealed record QueuedJob(long Job, JsonElement Body, string State, long Attempts)
+{
+    /// <summary>The caller's id for the job; null if it has none, and before <c>csmr/v3</c>.</summary>
+    public string? Id { get; init; }
+
+    /// <summary>The job's priority; null before <c>csmr/v3</c>.</summary>
+    public long? Priority { get; init; }
+
+    /// <summary>The job's order key; null if it has none, and before <c>csmr/v3</c>.</summary>
+    public string? OrderKey { get; init; }
+
+    internal JsonSerializerOptions Format { get; init; } = JsonArguments.Options;
+
+    /// <summary>Reads the body as a value of a type, with member names in camel case.</summary>
+    /// <typeparam name="T">The type.</typeparam>
+    /// <returns>The value.</returns>
+    public T? As<T>() => Body.Deserialize<T>(Format);
+}
