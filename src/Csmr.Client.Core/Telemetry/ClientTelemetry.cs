@@ -31,6 +31,16 @@ internal static class ClientTelemetry
     /// <param name="change">How many were opened, or closed if below 0.</param>
     public static void CountConnections(int change) => Connections.Add(change);
 
+    /// <summary>Starts the span of a handler, with the tags of OpenTelemetry for messaging.</summary>
+    public static Activity? StartWork(string queue, string id, long attempt, string? parent)
+    {
+        var context = ActivityContext.TryParse(parent, null, isRemote: true, out var known) ? known : default;
+        var span = Source.StartActivity("csmr.client.process", ActivityKind.Consumer, context);
+        span?.DisplayName = $"process {queue}";
+        return span?.SetTag("messaging.system", "csmr").SetTag("messaging.destination.name", queue).SetTag("messaging.message.id", id)
+            .SetTag("csmr.attempt", attempt);
+    }
+
     /// <summary>Traces and measures a call.</summary>
     /// <param name="operation">The operation.</param>
     /// <param name="options">The call's options.</param>

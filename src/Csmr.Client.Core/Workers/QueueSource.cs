@@ -1,0 +1,71 @@
+using System.Globalization;
+using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Csmr.Client;
+
+/// <summary>The jobs of a queue, for a handler.</summary>
+internal sealed class QueueSource<T, THandler>(ServiceCaller caller, string queue, CsmrWorkerOptions options) : IWorkSource
+    where THandler : IJobHandler<T>
+{
+    private readonly JobQueue _jobs = new(caller);
+
+    // No job has this token. If the worker may not renew leases, it learns that before a job loses an attempt.
+    public Task PrepareAsync(CancellationToken cancellationToken) =>
+        ((IJobQueue)_jobs).ExtendAsync(
+            queue, new TakenJob(1, default, long.MaxValue, 1, default), options.LeaseSeconds, null, cancellationToken);
+
+    public async Task<ITakenWork?> TakeAsync(CallOptions waiting, CancellationToken cancellationToken) =>
+        await ((IJobQueue)_jobs).TakeAsync(queue, options.LeaseSeconds, waiting, cancellationToken).ConfigureAwait(false) is { } job
+            ? new Work(caller, _jobs, queue, job, options.LeaseSeconds)
+            : null;
+
+    private sealed class Work(ServiceCaller caller, JobQueue jobs, string queue, TakenJob job, long leaseSeconds) : ITakenWork
+    {
+        public string Id => job.Job.ToString(CultureInfo.InvariantCulture);
+
+        public long Attempt => job.Attempt;
+
+        public string? TraceParent => JobTrace.Find(job.Body);
+
+        public Task HandleAsync(IServiceProvider scope, WorkLease lease, CancellationToken cancellationToken)
+        {
+            var body = JobTrace.Read<T>(job.Body, job.Format) ?? throw new JsonException($"The body is null as a {typeof(T).Name}.");
+            var given = new CsmrJob<T>(body) { Queue = queue, Number = job.Job, Token = job.Token, Attempt = job.Attempt, Lease = lease };
+            return scope.GetRequiredService<THandler>().HandleAsync(given, cancellationToken);
+        }
+
+        public async Task<bool> ExtendAsync(CallOptions options) =>
+            await ((IJobQueue)jobs).ExtendAsync(queue, job, leaseSeconds, options).ConfigureAwait(false) is not null;
+
+        public Task<bool> CompleteAsync() => ((IJobQueue)jobs).CompleteAsync(queue, job);
+
+        public Completion NewCompletion() => caller.NewCompletion("complete", ("queue", queue), ("job", job.Job), ("token", job.Token));
+
+        public async Task<bool> FailAsync(string reason, long? delaySeconds)
+        {
+            try
+            {
+                return JobQueue.IsDead(await jobs.AbandonAsync(queue, job, reason, delaySeconds).ConfigureAwait(false));
+            }
+            catch (CsmrInvalidCallException)
+            {
+                // A service of csmr/v1 takes no reason.
+                return JobQueue.IsDead(await jobs.AbandonAsync(queue, job, reason: null, delaySeconds).ConfigureAwait(false));
+            }
+        }
+
+        public async Task GiveBackAsync()
+        {
+            try
+            {
+                await ((IJobQueue)jobs).GiveBackAsync(queue, job).ConfigureAwait(false);
+            }
+            catch (CsmrInvalidCallException)
+            {
+                // A service of csmr/v1 counts each attempt.
+                await jobs.ReleaseUntriedAsync(queue, job).ConfigureAwait(false);
+            }
+        }
+    }
+}
