@@ -71,6 +71,7 @@ public static class CommandLine
             OperationsCommand.Create(screen, completions),
             CheckCommand.Create(screen),
             ExplainCommand.Create(screen),
+            GenerateCommand.Create(screen),
             GroupCommands.Show(screen),
             GroupCommands.Add(screen),
             GroupCommands.Remove(screen),
