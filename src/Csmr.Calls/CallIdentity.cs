@@ -12,6 +12,9 @@ internal static class CallIdentity
     private const int KeyCharsMax = CallOptions.KeyCharsMax;
     private const int KeptOfSessionMax = 200_000;
 
+    // A client sends each numbered key again and again, and SHA-256 takes 3 % of the servers' time for a put.
+    private static readonly KnownKey?[] Known = new KnownKey?[4096];
+
     /// <summary>Returns null, or the flaw of the key or session: the argument's name and a sentence.</summary>
     public static (string Argument, string Message)? TryMake(
         in CallRequest request, OperationPlan operation, CallLimits limits, out RequestIdentity identity)
@@ -41,7 +44,7 @@ internal static class CallIdentity
                 return ("idempotency-key", $"An idempotency key has 1 to {KeyCharsMax} characters and goes without a session.");
             }
 
-            var id = ComputeSession(request.Caller, key);
+            var id = request.Session is null ? ComputeSession(request.Caller, key) : FindSession(request.Caller, key);
             identity = new RequestIdentity(id, 1, 0, request.ExpiresAtMs, retention, IsCallerSession: false, IsRepeatable: true);
             if (request.Session is not null)
             {
@@ -83,6 +86,14 @@ internal static class CallIdentity
         return null;
     }
 
+    private static SessionId FindSession(string? caller, string key)
+    {
+        ref var place = ref Known[(uint)StringComparer.Ordinal.GetHashCode(key) % Known.Length];
+        return place is { } known && known.Key == key && known.Caller == caller
+            ? known.Session
+            : (place = new KnownKey(caller, key, ComputeSession(caller, key))).Session;
+    }
+
     // Two pairs of caller and key must not give one text, so the text has the caller's length.
     public static SessionId ComputeSession(string? caller, string key)
     {
@@ -102,4 +113,6 @@ internal static class CallIdentity
         writer.Drop();
         return new SessionId(BitConverter.ToUInt64(hash), BitConverter.ToUInt64(hash[8..]));
     }
+
+    private sealed record KnownKey(string? Caller, string Key, SessionId Session);
 }
