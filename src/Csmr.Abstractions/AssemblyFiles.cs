@@ -44,7 +44,7 @@ public static class AssemblyFiles
     }
 
     /// <summary>Reads the names of the assemblies that a file refers to; null if there is no file.</summary>
-    private static string[]? ReadReferences(Stream? assembly)
+    internal static string[]? ReadReferences(Stream? assembly)
     {
         if (assembly is null)
         {

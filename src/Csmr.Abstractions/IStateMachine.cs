@@ -103,6 +103,9 @@ public readonly record struct ApplyContext(Slot Slot, long TimeMs, SessionId Ses
 {
     /// <summary>For a step of an atomic operation: the time of its first step at this group (E3); else 0.</summary>
     internal long StepsAtMs { get; init; }
+
+    /// <summary>For an entity: the group that executes the call.</summary>
+    internal GroupId Group { get; init; }
 }
 
 /// <summary>A state that was written into memory.</summary>

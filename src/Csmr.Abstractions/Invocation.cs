@@ -48,7 +48,17 @@ public sealed class Invocation(OperationDefinition operation, Value[] arguments)
 
     /// <summary>Writes the operation's name and the arguments in the oldest possible form, so that older versions of the machine can read it.</summary>
     /// <param name="writer">The destination.</param>
-    public void Write(WireWriter writer) => Pack(writer, Operation.Name, Arguments[..Operation.CountToWrite(_arguments)]);
+    public void Write(WireWriter writer)
+    {
+        if (Operation.Signature is null)
+        {
+            Pack(writer, Operation.Name, Arguments[..Operation.CountToWrite(_arguments)]);
+        }
+        else
+        {
+            NamedCalls.Write(this, writer);
+        }
+    }
 
     /// <summary>Writes an operation's name and arguments without the definition.</summary>
     /// <param name="writer">The destination.</param>
@@ -79,6 +89,11 @@ public sealed class Invocation(OperationDefinition operation, Value[] arguments)
     /// <exception cref="WireFormatException">The bytes are no invocation.</exception>
     public static Invocation? Read(ref WireReader reader, MachineDefinition machine, int version)
     {
+        if (machine.IsEntity)
+        {
+            return NamedCalls.Read(ref reader, machine);
+        }
+
         var operation = machine.Find(reader.String());
         var count = reader.Count(1);
         var arguments = new Value[Math.Max(count, operation?.Parameters.Count ?? 0)];
@@ -93,7 +108,7 @@ public sealed class Invocation(OperationDefinition operation, Value[] arguments)
             : null;
     }
 
-    private static bool Fits(OperationDefinition operation, Value[] arguments)
+    internal static bool Fits(OperationDefinition operation, Value[] arguments)
     {
         if (arguments.Length != operation.Parameters.Count)
         {

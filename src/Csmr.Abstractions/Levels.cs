@@ -88,6 +88,9 @@ public static class Levels
     /// <summary>The built-in machines of manifests with <c>apiVersion: csmr/v2</c>. With <c>csmr/v1</c>, they behave as at <see cref="First"/>.</summary>
     public const int SecondManifestVersion = 7;
 
+    /// <summary>A group of a user's machine names the build that executes its log. Entities need this.</summary>
+    public const int NamesBuilds = 8;
+
     /// <summary>All gateways take an idempotency key with a number. No replica answers differently for it.</summary>
     public const int NumberedKeys = 8;
 

@@ -67,6 +67,12 @@ public sealed record ParameterDefinition(string Name, ValueType Type, string Sum
     /// </summary>
     public Func<string, string?>? CheckText { get; init; }
 
+    /// <summary>Checks a client's value of any type, as <see cref="CheckText"/> checks a text.</summary>
+    internal Func<Value, string?>? CheckValue { get; init; }
+
+    /// <inheritdoc cref="FieldDefinition.Schema"/>
+    public string? Schema { get; init; }
+
     /// <summary>An example, as JSON text, for the documentation.</summary>
     public string? Example { get; init; }
 
@@ -94,6 +100,9 @@ public sealed record EarlierParameter(int Until, ParameterDefinition Definition)
 /// <summary>An operation of a state machine: the <em>x</em> of the model, with its arguments and the fields of its answer.</summary>
 public sealed record OperationDefinition
 {
+    // An array, because each replica looks up each argument of each call by its name.
+    private readonly ParameterDefinition[] _parameters = [];
+
     /// <summary>The name, unique in its machine: lower-case letters, digits and hyphens, a letter first.</summary>
     public required string Name { get; init; }
 
@@ -105,6 +114,9 @@ public sealed record OperationDefinition
 
     /// <summary>The name by which manifests and clients call the operation.</summary>
     public string OfferedName => Replaces ?? Name;
+
+    /// <summary>Null if its arguments are logged by position. Otherwise they are logged by name (<see cref="NamedCalls"/>).</summary>
+    internal string? Signature { get; init; }
 
     /// <summary>The effect, in one sentence.</summary>
     public required string Summary { get; init; }
@@ -157,7 +169,11 @@ public sealed record OperationDefinition
     public Func<Outcome, bool>? IsFinal { get; init; }
 
     /// <summary>The arguments, in order; optional ones last.</summary>
-    public IReadOnlyList<ParameterDefinition> Parameters { get; init; } = [];
+    public IReadOnlyList<ParameterDefinition> Parameters
+    {
+        get => _parameters;
+        init => _parameters = value as ParameterDefinition[] ?? [.. value];
+    }
 
     /// <summary>
     /// The fields of the outcome, in order. The first one is the result: clients see it as <c>result</c>, and the others beside it
@@ -269,9 +285,9 @@ public sealed record OperationDefinition
     /// <returns>The position from 0, or -1.</returns>
     public int IndexOf(string name)
     {
-        for (var i = 0; i < Parameters.Count; i++)
+        for (var i = 0; i < _parameters.Length; i++)
         {
-            if (string.Equals(Parameters[i].Name, name, StringComparison.Ordinal))
+            if (string.Equals(_parameters[i].Name, name, StringComparison.Ordinal))
             {
                 return i;
             }

@@ -89,6 +89,12 @@ public sealed record FieldDefinition(string Name, ValueType Type, string Summary
     public bool IsStamp { get; init; }
 
     /// <summary>
+    /// A JSON Schema that says more than the type, such as <c>{"type":"string","format":"uuid"}</c>; null for none. It is for the
+    /// documentation and for generated clients, and is not checked.
+    /// </summary>
+    public string? Schema { get; init; }
+
+    /// <summary>
     /// The version of the machine that introduced the field (<see cref="MachineDefinition.Version"/>). A field that is newer than its operation stands
     /// last. Before the machine reaches that version, outcomes do not contain it.
     /// </summary>

@@ -29,6 +29,12 @@ internal static class CallReplies
         $"'{operation}', or an argument that is given, is not enabled yet: it needs {need}, "
         + "which the cluster reaches when its upgrade is finished (csmr upgrade status).");
 
+    public static CallReply NotInBuild(string operation, GroupId group, string? build, string? obstacle) => NotDone(
+        CallStatus.UnknownOperation,
+        NamedCalls.NotEnabled,
+        $"Group '{group}' {(build is null ? "has no build yet" : $"runs build {build}, which lacks '{operation}' in this form")}"
+        + $"{(obstacle is null ? "" : $": {obstacle}")}. Call again when all servers run one build (csmr upgrade status).");
+
     public static CallReply InvalidArgument(string code, string? argument, string message) =>
         NotDone(CallStatus.InvalidArgument, code, message) with { Argument = argument };
 
@@ -151,7 +157,8 @@ internal static class CallReplies
 
     // The refused step changed nothing. Steps that were done and not taken back may have, and the trace says which.
     private static CallReply Failed(Call call, Outcome outcome) => new(
-        outcome.Kind == OutcomeKind.Refused ? CallStatus.Refused : CallStatus.Fault,
+        outcome.Kind != OutcomeKind.Refused ? CallStatus.Fault
+            : outcome.Code == NamedCalls.NotEnabled && !call.HasEffects ? CallStatus.UnknownOperation : CallStatus.Refused,
         call.HasEffects || outcome.Code == ProgramRun.UndoFailed ? Certainty.Done : Certainty.NotDone,
         NamedRefusals.GetCode(call.Run.Ending, outcome),
         StepReplies.MessageOf(call.Plan, call.Run.Ending, outcome));

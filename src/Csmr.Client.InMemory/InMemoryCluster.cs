@@ -69,6 +69,17 @@ public sealed class InMemoryCluster : ICsmrCaller, IClusterCaller, IHealthCaller
         return new InMemoryCluster(PlanFile.Parse(yaml), time);
     }
 
+    /// <summary>Starts a cluster without a manifest. Each entity is one service, as in a server without a manifest.</summary>
+    /// <param name="entities">The classes with <c>[Entity]</c>.</param>
+    /// <param name="time">The clock for later calls and time-outs, such as <c>FakeTimeProvider</c>; null for the real one.</param>
+    /// <returns>The cluster, with empty services.</returns>
+    /// <exception cref="InvalidOperationException">A class cannot be an entity. The message tells why.</exception>
+    public static InMemoryCluster FromEntities(IEnumerable<Type> entities, TimeProvider? time = null)
+    {
+        ArgumentNullException.ThrowIfNull(entities);
+        return new InMemoryCluster(PlanFile.Describe([.. entities]), time);
+    }
+
     /// <summary>Changes the JSON format of the application's values, as the option of the other clients does. Call it first.</summary>
     /// <param name="configure">Changes the usual format.</param>
     /// <returns>This cluster.</returns>

@@ -1,8 +1,8 @@
-using System.Reflection;
 using Csmr.Composition.Compiling;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 using Csmr.Services;
+using Csmr.UserCode;
 
 namespace Csmr.Client.InMemory;
 
@@ -11,29 +11,32 @@ internal static class PlanFile
 {
     /// <summary>Compiles a file.</summary>
     public static Plan Read(string path) => File.Exists(path)
-        ? Compile(new ManifestSource(path.Replace('\\', '/'), static file => File.Exists(file) ? File.ReadAllText(file) : null) { AddAssembly = AddAssembly })
+        ? Compile(ManifestSources.FromFile(path.Replace('\\', '/'), static () => ProgramAssemblies.All))
         : throw new InvalidOperationException(
             $"The manifest cannot be read: there is no file {Path.GetFullPath(path)}. To copy it beside the tests, add this to their project: "
             + $"<None Include=\"{Path.GetFileName(path)}\" CopyToOutputDirectory=\"PreserveNewest\" />");
 
     /// <summary>Compiles a text.</summary>
-    public static Plan Parse(string yaml) => Compile(ManifestSource.FromText("manifest.yaml", yaml));
+    public static Plan Parse(string yaml) => Compile(ManifestSources.FromText("manifest.yaml", yaml, static () => ProgramAssemblies.All));
 
-    private static Plan Compile(ManifestSource source)
-    {
-        var result = ManifestCompiler.Compile(source, ShippedMachines.Catalog);
-        return result.Plan ?? throw new InvalidOperationException($"The manifest cannot be used:{Environment.NewLine}{string.Join(Environment.NewLine, result.Findings)}");
-    }
-
-    private static MachineCatalog AddAssembly(MachineCatalog catalog, string path)
+    /// <summary>Makes the plan in which each entity is one service.</summary>
+    public static Plan Describe(Type[] entities)
     {
         try
         {
-            return catalog.With(Assembly.LoadFrom(Path.GetFullPath(path)));
+            var catalog = ShippedMachines.Catalog.With(entities.Select(MachineAssemblies.GetEntity));
+            return Compile(ManifestSource.FromText("entities", ManifestSources.WriteDefault("entities", entities)), catalog);
         }
-        catch (Exception cause) when (cause is IOException or BadImageFormatException or UnauthorizedAccessException)
+        catch (MachineCatalogException flaw)
         {
-            throw new MachineCatalogException($"Assembly '{path}' cannot be loaded: {cause.Message}", cause);
+            throw new InvalidOperationException(flaw.Message, flaw);
         }
+    }
+
+    private static Plan Compile(ManifestSource source, MachineCatalog? catalog = null)
+    {
+        var result = ManifestCompiler.Compile(source, catalog ?? ShippedMachines.Catalog);
+        return result.Plan ?? throw new InvalidOperationException(
+            $"The manifest cannot be used:{Environment.NewLine}{string.Join(Environment.NewLine, result.Findings)}");
     }
 }

@@ -1,3 +1,3 @@
-using Csmr.Server;
+using Csmr.Hosting;
 
 return await ServerProgram.RunAsync(args, Console.Out, Console.Error);

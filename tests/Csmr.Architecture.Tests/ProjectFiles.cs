@@ -65,5 +65,5 @@ internal static class ProjectFiles
     private static IEnumerable<XElement> Items(string folder, string project, string kind) => Load(folder, project).Descendants(kind);
 
     private static XDocument Load(string folder, string project) =>
-        XDocument.Load(Repository.At(folder, project, project + ".csproj"));
+        XDocument.Load(Directory.EnumerateFiles(Repository.At(folder), project + ".csproj", SearchOption.AllDirectories).Single());
 }

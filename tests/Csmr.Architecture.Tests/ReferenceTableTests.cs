@@ -13,21 +13,31 @@ public sealed partial class ReferenceTableTests
         ["Csmr.Replication"] = ["Csmr.Abstractions"],
         ["Csmr.Composition"] = ["Csmr.Abstractions"],
         ["Csmr.Services"] = ["Csmr.Abstractions"],
+        ["Csmr.Entities"] = [],
+        ["Csmr.UserCode"] = ["Csmr.Abstractions", "Csmr.Composition", "Csmr.Entities", "Csmr.Services"],
         ["Csmr.Storage"] = ["Csmr.Abstractions", "Csmr.Replication"],
         ["Csmr.Client.Core"] = ["Csmr.Abstractions"],
         ["Csmr.Calls"] = ["Csmr.Abstractions", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Replication"],
         ["Csmr.Client"] = ["Csmr.Abstractions", "Csmr.Client.Core"],
         ["Csmr.Client.Rest"] = ["Csmr.Abstractions", "Csmr.Client.Core"],
         ["Csmr.Client.InMemory"] =
-            ["Csmr.Abstractions", "Csmr.Calls", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Replication", "Csmr.Services"],
+        [
+            "Csmr.Abstractions", "Csmr.Calls", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Entities", "Csmr.Replication",
+            "Csmr.Services", "Csmr.UserCode",
+        ],
         ["Csmr.Grains"] = ["Csmr.Abstractions", "Csmr.Calls", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Replication"],
         ["Csmr.Gateway"] = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Grains", "Csmr.Replication"],
-        ["Csmr.Server"] =
+        ["Csmr.Hosting"] =
         [
-            "Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Gateway", "Csmr.Grains", "Csmr.Replication",
-            "Csmr.Services", "Csmr.Storage",
+            "Csmr.Abstractions", "Csmr.Calls", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Entities", "Csmr.Gateway",
+            "Csmr.Grains", "Csmr.Replication", "Csmr.Services", "Csmr.Storage", "Csmr.UserCode",
         ],
-        ["Csmr.Cli"] = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Services"],
+        ["Csmr.Server"] = ["Csmr.Hosting"],
+        ["Csmr.Cli"] =
+        [
+            "Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Entities", "Csmr.Replication",
+            "Csmr.Services", "Csmr.Storage", "Csmr.UserCode",
+        ],
     };
 
     // A pure room uses the base class library, the rooms of the table and these packages: no Orleans, no ASP.NET, no logging.
@@ -94,10 +104,10 @@ public sealed partial class ReferenceTableTests
             ProjectFiles.DeclaredProjects(folder, project).Intersect(ProjectFiles.Projects("tests")).Any()));
 
     [Fact]
-    public void Samples_EveryOne_ReferencesOnlyAbstractions() =>
+    public void Samples_EveryOne_ReferencesOnlyAbstractions_OrImportsTheServer() =>
         Assert.All(
             ProjectFiles.Projects("samples"),
-            sample => Assert.Equal(["Csmr.Abstractions"], ProjectFiles.DeclaredProjects("samples", sample)));
+            sample => Assert.Equal(sample == "Shop" ? [] : ["Csmr.Abstractions"], ProjectFiles.DeclaredProjects("samples", sample)));
 
     [Fact]
     public void Solution_EveryProject_IsListed()

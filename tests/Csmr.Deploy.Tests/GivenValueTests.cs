@@ -1,6 +1,6 @@
 using Csmr.Deploy.Tests.Helm;
 using Csmr.Harness;
-using Csmr.Server.Options;
+using Csmr.Hosting.Options;
 using k8s;
 using k8s.Models;
 

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using Csmr.Composition.Plans;
 using Csmr.Deploy.Tests.Helm;
 using Csmr.Harness;
-using Csmr.Server.Options;
+using Csmr.Hosting.Options;
 using k8s.Models;
 
 namespace Csmr.Deploy.Tests;

@@ -17,13 +17,20 @@ internal static class CheckCommand
         var format = new Option<string>("--output") { Description = "Format of the findings: table (plain lines if the output is no terminal) or json.", DefaultValueFactory = static _ => "table" };
         format.AcceptOnlyFromAmong(StringComparer.OrdinalIgnoreCase, "table", Json);
         var nodes = TypedArguments.RequireName(new Option<string?>("--nodes") { Description = "Names of your silos, separated by commas. Each one must be a node of the manifest." });
-        var command = new Command("check", "Checks a manifest. The exit code is 1 if it has an error, and 2 if it cannot be read.") { file, format, nodes };
+        var (assemblies, against) = (ManifestFiles.AssemblyOption(), StoredEntities.Option());
+        var command = new Command("check", "Checks a manifest. The exit code is 1 if it has an error, and 2 if it cannot be read.")
+        {
+            file, format, nodes, assemblies, against,
+        };
         command.SetAction(result =>
         {
             var path = result.GetRequiredValue(file);
-            var compiled = ManifestFiles.Compile(path);
+            var compiled = ManifestFiles.Compile(path, result.GetValue(assemblies));
             var exitCode = Run(screen, path, compiled, result.GetRequiredValue(format));
-            return exitCode == ExitCode.Good ? CheckNodes(screen, path, compiled.Plan!, result.GetValue(nodes)) : exitCode;
+            exitCode = exitCode == ExitCode.Good ? CheckNodes(screen, path, compiled.Plan!, result.GetValue(nodes)) : exitCode;
+            return exitCode == ExitCode.Good && result.GetValue(against) is { } checkpoint
+                ? StoredEntities.Check(screen, compiled.Plan!, checkpoint)
+                : exitCode;
         });
         return command;
     }

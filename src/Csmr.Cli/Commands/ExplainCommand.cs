@@ -19,14 +19,20 @@ internal static class ExplainCommand
             Description = "Arguments of the operation. With them, the command shows which groups and replicas the call reaches. Write texts without quotes and other values as JSON.",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var command = new Command("explain", "Explains a manifest: the steps, groups and replicas of every operation.") { file, operation, arguments };
-        command.SetAction(result => Run(screen, result.GetRequiredValue(file), result.GetValue(operation), result.GetValue(arguments) ?? []));
+        var assemblies = ManifestFiles.AssemblyOption();
+        var command = new Command("explain", "Explains a manifest: the steps, groups and replicas of every operation.")
+        {
+            file, operation, arguments, assemblies,
+        };
+        command.SetAction(result => Run(
+            screen, result.GetRequiredValue(file), result.GetValue(assemblies), result.GetValue(operation),
+            result.GetValue(arguments) ?? []));
         return command;
     }
 
-    private static int Run(Screen screen, string path, string? name, string[] arguments)
+    private static int Run(Screen screen, string path, string[]? assemblies, string? name, string[] arguments)
     {
-        var result = ManifestFiles.Compile(path);
+        var result = ManifestFiles.Compile(path, assemblies);
         if (result.Plan is not { } plan)
         {
             var exitCode = CheckCommand.GetExitCode(result, path);

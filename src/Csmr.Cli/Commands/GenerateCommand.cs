@@ -19,9 +19,11 @@ internal static class GenerateCommand
         };
         var space = new Option<string?>("--namespace") { Description = "The namespace. By default, it is the composition's name." };
         var output = new Option<string?>("--output") { Description = "The file to write. By default, the code is printed." };
-        var url = GatewayAddress.Option();
-        var csharp =
-            new Command("csharp", "Writes C# interfaces, records and refusal codes for the .NET client.") { file, space, output, url };
+        var (url, assemblies) = (GatewayAddress.Option(), ManifestFiles.AssemblyOption());
+        var csharp = new Command("csharp", "Writes C# interfaces, records and refusal codes for the .NET client.")
+        {
+            file, space, output, assemblies, url,
+        };
         csharp.SetAction(async (result, cancellation) =>
         {
             var (path, name) = (result.GetValue(file), result.GetValue(space));
@@ -37,7 +39,7 @@ internal static class GenerateCommand
 
             var (exitCode, described) = path is null
                 ? await AskAsync(screen, result.GetRequiredValue(url), cancellation)
-                : Compile(screen, path);
+                : Compile(screen, path, result.GetValue(assemblies));
             return described is null ? exitCode : Write(screen, CSharpClient.Write(described, name), result.GetValue(output));
         });
         return new Command("generate", "Writes typed clients for the exposed operations.") { csharp };
@@ -51,9 +53,9 @@ internal static class GenerateCommand
         return (described is null ? answer.Tell(screen) : ExitCode.Good, described);
     }
 
-    private static (int ExitCode, OperationsAnswer? Described) Compile(Screen screen, string path)
+    private static (int ExitCode, OperationsAnswer? Described) Compile(Screen screen, string path, string[]? assemblies)
     {
-        var compiled = ManifestFiles.Compile(path);
+        var compiled = ManifestFiles.Compile(path, assemblies);
         var exitCode = CheckCommand.GetExitCode(compiled, path);
         if (compiled.Plan is { } plan)
         {

@@ -50,10 +50,22 @@ internal static class UpgradeCommands
         }
 
         AnswerText.Print(screen, answer.Json, isJson, (_, _) => Print(screen, status));
-        return status.IsFinished ? ExitCode.Good : ExitCode.Bad;
+        return status.IsFinished && (status.Builds ?? []).All(static group => group.Obstacles.Count == 0) ? ExitCode.Good : ExitCode.Bad;
     }
 
     private static void Print(Screen screen, UpgradeAnswer status)
+    {
+        PrintLevel(screen, status);
+        foreach (var alike in (status.Builds ?? []).GroupBy(static group => (group.Build, string.Join("; ", group.Obstacles))))
+        {
+            var (build, obstacles) = alike.Key;
+            var groups = string.Join(", ", alike.Select(static group => group.Group));
+            screen.Print(
+                $"{groups}: {(build is null ? "no build yet" : $"build {build}")}{(obstacles.Length > 0 ? $"; {obstacles}" : "")}");
+        }
+    }
+
+    private static void PrintLevel(Screen screen, UpgradeAnswer status)
     {
         if (status.IsFinished)
         {

@@ -88,6 +88,7 @@ internal sealed class CSharpClient
         var result = operation.Answer switch
         {
             [] => Task,
+            [var field] when CSharpTypes.IsVoid(field) => Task,
             [var field] => $"{Task}<{_types.Map(field, $"{stem}Result", isArgument: false)}>",
             var fields => $"{Task}<{_types.AddRecord($"{stem}Answer", $"The answer of {operation.Name}.", fields, isArgument: false)}>",
         };

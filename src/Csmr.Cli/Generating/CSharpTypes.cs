@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Csmr.Composition.Status;
 
 namespace Csmr.Cli.Generating;
@@ -17,7 +18,11 @@ internal sealed class CSharpTypes(NameScope names)
     /// <param name="name">The name for a record, if the type needs one.</param>
     /// <param name="isArgument">Whether the caller writes the value.</param>
     public string Map(Declaration declared, string name, bool isArgument) =>
-        Map(declared.ToType(), name, declared.Summary, isArgument) + (declared.Optional == true || declared.Nullable == true ? "?" : "");
+        (MapSchema(ReadSchema(declared)) ?? Map(declared.ToType(), name, declared.Summary, isArgument))
+        + (declared.Optional == true || declared.Nullable == true ? "?" : "");
+
+    /// <summary>Whether a field is the result of a method that returns nothing.</summary>
+    public static bool IsVoid(Declaration declared) => ReadSchema(declared)?["type"]?.ToString() == "null";
 
     /// <summary>Writes a record, and returns its name.</summary>
     public string AddRecord(string wanted, string summary, IReadOnlyList<Declaration> fields, bool isArgument)
@@ -38,6 +43,27 @@ internal sealed class CSharpTypes(NameScope names)
     private static string NameInJson(string member, string field) => JsonNamingPolicy.CamelCase.ConvertName(member) == field
         ? ""
         : $"[property: global::System.Text.Json.Serialization.JsonPropertyName({CSharpText.ToLiteral(field)})] ";
+
+    private static JsonObject? ReadSchema(Declaration declared) => JsonNode.Parse(declared.Schema ?? "null") as JsonObject;
+
+    private static string? MapSchema(JsonNode? node) => node is not JsonObject schema ? null
+        : (schema["type"]?.ToString(), schema["format"]?.ToString()) switch
+        {
+            ("string", "uuid") => "global::System.Guid",
+            ("string", "date-time") => "global::System.DateTimeOffset",
+            ("string", "date") => "global::System.DateOnly",
+            ("string", "time") => "global::System.TimeOnly",
+            ("string", "byte") => "byte[]",
+            ("string", _) => "string",
+            ("number", "decimal") => "decimal",
+            ("number", _) => "double",
+            ("integer", _) => "long",
+            ("boolean", _) => "bool",
+            ("array", _) when MapSchema(schema["items"]) is { } item => $"global::System.Collections.Generic.IReadOnlyList<{item}>",
+            ("object", _) when MapSchema(schema["additionalProperties"]) is { } value =>
+                $"global::System.Collections.Generic.IReadOnlyDictionary<string, {value}>",
+            _ => null,
+        };
 
     // A type that only a newer gateway knows counts as any JSON.
     private string Map(DeclaredType type, string name, string summary, bool isArgument) => type switch

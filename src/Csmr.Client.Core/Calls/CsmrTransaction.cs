@@ -12,7 +12,7 @@ public sealed class CsmrTransaction
     public const string NotMet = "step.not-met";
 
     private const string Operation = "$transaction";
-    private const string SharedName = "CSMR1102";
+    internal const string SharedName = "CSMR1102";
 
     private readonly ICsmrCaller _caller;
     private readonly List<Dictionary<string, object>> _steps = [];

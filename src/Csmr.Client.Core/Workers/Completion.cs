@@ -5,9 +5,6 @@ namespace Csmr.Client;
 /// <param name="service">The exposed service of that step; null if the worker names none.</param>
 internal sealed class Completion(CsmrTransaction transaction, string? service)
 {
-    // The gateway's code for a name that several exposed services have.
-    private const string NeedsService = "CSMR1102";
-
     private readonly CallOptions _options = new() { IdempotencyKey = Guid.NewGuid().ToString("N") };
     private string? _unnamed = service;
 
@@ -19,7 +16,7 @@ internal sealed class Completion(CsmrTransaction transaction, string? service)
         {
             return await transaction.RunAsync(_options, cancellationToken).ConfigureAwait(false);
         }
-        catch (CsmrInvalidCallException invalid) when (invalid.Code == NeedsService && _unnamed is not null)
+        catch (CsmrInvalidCallException invalid) when (invalid.Code == CsmrTransaction.SharedName && _unnamed is not null)
         {
             transaction.NameFirstService(_unnamed);
             _unnamed = null;

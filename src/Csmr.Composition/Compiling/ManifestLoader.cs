@@ -28,7 +28,23 @@ internal sealed class ManifestLoader(ManifestSource source, MachineCatalog catal
     /// <summary>Whether an assembly could not be loaded. An unknown machine may then be one of it.</summary>
     public bool LacksAssembly { get; private set; }
 
-    public void Load() => Load(source.Path, null, []);
+    public void Load()
+    {
+        Load(source.Path, null, []);
+        var named = _files.SelectMany(static file => file.Services).Select(static service => service.Machine).OfType<Located<string>>();
+        foreach (var machine in named.DistinctBy(static machine => machine.Value).Where(machine => Catalog.Find(machine.Value) is null))
+        {
+            try
+            {
+                Catalog = source.FindMachine?.Invoke(machine.Value) is { } found ? Catalog.With(found) : Catalog;
+            }
+            catch (MachineCatalogException error)
+            {
+                LacksAssembly = true;
+                findings.Add(FindingCodes.BadAssembly, machine.Position, error.Message.ReplaceLineEndings(" ").Trim());
+            }
+        }
+    }
 
     private void Load(string path, Located<string>? include, IReadOnlyList<string> includers)
     {

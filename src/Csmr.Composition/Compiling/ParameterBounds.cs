@@ -19,6 +19,8 @@ internal static class ParameterBounds
         ItemsMax = (int?)Smaller(own.ItemsMax, other.ItemsMax),
         Items = own.Items.Count == 0 ? other.Items : [.. own.Items.Select(item => other.Items.FirstOrDefault(also => also.Name == item.Name) is { } also ? Narrow(item, also) : item)],
         CheckText = own.CheckText ?? other.CheckText,
+        CheckValue = own.CheckValue ?? other.CheckValue,
+        Schema = own.Schema ?? other.Schema,
         Summary = own.Summary.Length > 0 ? own.Summary : other.Summary,
         Example = own.Example ?? (IsWithin(other.Example, own) ? other.Example : null),
     };

@@ -190,8 +190,13 @@ public static class ArgumentBinder
                 (ValueKind.Bool, JsonTokenType.True or JsonTokenType.False) => BindBool(ref reader, out value),
                 _ => WrongType(parameter, reader.TokenType),
             };
-            return problem ?? ArgumentBounds.Find(parameter, value) ?? CheckText(parameter, value);
+            return problem ?? ArgumentBounds.Find(parameter, value) ?? CheckText(parameter, value) ?? CheckValue(parameter, value);
         }
+
+        private static ArgumentProblem? CheckValue(ParameterDefinition parameter, Value value) =>
+            parameter.CheckValue?.Invoke(value) is { } flaw
+                ? new ArgumentProblem(ArgumentCodes.OutOfBounds, parameter.Name, $"argument '{parameter.Name}' {flaw.TrimEnd('.')}")
+                : null;
 
         private static ArgumentProblem? CheckText(ParameterDefinition parameter, Value value) => value.Kind == ValueKind.String && parameter.CheckText?.Invoke(value.AsString()) is { } flaw
             ? new ArgumentProblem(ArgumentCodes.InvalidText, parameter.Name, $"argument '{parameter.Name}' {flaw}")

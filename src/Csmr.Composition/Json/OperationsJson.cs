@@ -41,10 +41,11 @@ public static class OperationsJson
         BytesMin = parameter.BytesMin,
         BytesMax = parameter.BytesMax,
         ItemsMax = parameter.ItemsMax,
+        Schema = parameter.Schema,
     };
 
     private static Declaration Describe(FieldDefinition field) =>
-        Declare(field.Name, field.Type, field.Summary) with { Nullable = field.IsNullable };
+        Declare(field.Name, field.Type, field.Summary) with { Nullable = field.IsNullable, Schema = field.Schema };
 
     private static DeclaredType Describe(ValueType type) => new(
         type.Name, type.Element is null ? null : Describe(type.Element), type.Fields.Count == 0 ? null : [.. type.Fields.Select(Describe)]);

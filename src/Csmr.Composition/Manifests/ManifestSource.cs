@@ -20,6 +20,12 @@ public sealed class ManifestSource(string path, Func<string, string?> readText)
     /// <summary>Returns the names of the missing assemblies that an assembly refers to. The argument is the assembly's path. Null if the host loads no assemblies.</summary>
     public Func<string, IReadOnlyList<string>>? FindMissing { get; init; }
 
+    /// <summary>
+    /// Finds a machine of the host's own program by its name, if neither the catalogue nor an assembly has it. It throws a
+    /// <see cref="MachineCatalogException"/> if the machine cannot be used.
+    /// </summary>
+    public Func<string, IStateMachineType?>? FindMachine { get; init; }
+
     /// <summary>Creates the source of a manifest with a single file.</summary>
     /// <param name="path">The name for findings.</param>
     /// <param name="text">The text.</param>

@@ -105,6 +105,9 @@ public sealed record GroupPlan
         init;
     }
 
+    /// <summary>The id of the build of a user's machine in this process; null if the host keeps no builds of it.</summary>
+    public string? Build { get; init; }
+
     /// <summary>The machine's settings.</summary>
     public required MachineSettings Settings { get; init; }
 

@@ -89,7 +89,7 @@ public sealed class CompositeCall
             Group = 0, // Set when all groups are known.
             Id = step.Id,
             Service = step.Service,
-            Operation = step.Operation.Name,
+            Operation = step.Operation.Signature ?? step.Operation.Name,
             Arguments = written == arguments.Length ? arguments : arguments[..written],
             When = when,
             Require = step.Require is { } require && evaluation.Reduce(require) is var left && !IsTrue(left) ? left : null,

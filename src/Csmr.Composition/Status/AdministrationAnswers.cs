@@ -12,7 +12,11 @@ public sealed record UpgradeAnswer(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? FinishesInSeconds,
     [property: JsonRequired] IReadOnlyList<string> Obstacles,
     IReadOnlyList<SiloVersion> Silos,
-    [property: JsonRequired] IReadOnlyList<GroupLevel> Groups);
+    [property: JsonRequired] IReadOnlyList<GroupLevel> Groups,
+    IReadOnlyList<GroupBuild>? Builds = null);
+
+/// <summary>The build of a user's machine in a group, and what keeps the group or a replica from the build that its servers run.</summary>
+public sealed record GroupBuild(string Group, string? Build, IReadOnlyList<string> Obstacles);
 
 public sealed record SiloVersion(
     string Name, [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Program, int Level, int Newest);

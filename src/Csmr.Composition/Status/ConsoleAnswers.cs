@@ -47,7 +47,7 @@ public sealed record ComposedService(string Name, string Kind, IEnumerable<Compo
 
 public sealed record ComposedPart(string Service, [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Share);
 
-public sealed record ReplicatedService(string Name, string Machine, bool IsInMemory, IEnumerable<string> Groups);
+public sealed record ReplicatedService(string Name, string Machine, bool IsInMemory, IEnumerable<string> Groups, bool? IsEntity = null);
 
 public sealed record HistoryAnswer(
     int StepMs, long EndsAtMs, double?[] PerSecond, double?[] Failed, double?[] MedianMs, double?[] P99Ms, IEnumerable<string> Silent);

@@ -42,7 +42,8 @@ public sealed record Declaration(
     [property: Description("The largest allowed integer.")] long? Maximum = null,
     [property: Description("The minimum size in bytes.")] long? BytesMin = null,
     [property: Description("The maximum size in bytes.")] long? BytesMax = null,
-    [property: Description("The most items of a list.")] long? ItemsMax = null)
+    [property: Description("The most items of a list.")] long? ItemsMax = null,
+    [property: Description("A JSON Schema as a text, if it says more than the type.")] string? Schema = null)
 {
     public DeclaredType ToType() => new(Type, Element, Fields);
 }

@@ -38,7 +38,8 @@ internal static class ConsoleAnswers
             service.Key,
             service.First().Machine.Definition.Name,
             service.First().Durability == Durability.Memory,
-            service.Select(static group => group.Id.Name))));
+            service.Select(static group => group.Id.Name),
+            service.First().Definition.IsEntity ? true : null)));
 
     public static HistoryAnswer History(CallFigures calls)
     {

@@ -61,7 +61,7 @@ public static class CsmrRestExtensions
         MemberRoutes.Map(app, plan, app.Services.GetRequiredService<IClusterAdmin>());
         if (app.Services.GetService<IClusterUpgrade>() is { } upgrade)
         {
-            UpgradeRoutes.Map(app, upgrade);
+            UpgradeRoutes.Map(app, upgrade, view);
         }
 
         var (moves, checkpoints) = (app.Services.GetRequiredService<IKeyMoves>(), app.Services.GetRequiredService<IClusterCheckpoints>());

@@ -51,12 +51,14 @@ internal static class Schemas
         };
     }
 
+    private static OpenApiSchema Of(ValueType type, string? schema) => schema is null ? Of(type) : JsonSchemas.Convert(schema);
+
     private static bool IsAnyJson(ValueType type) => type.Carrier == ValueKind.Json && type.Element is null && type.Fields.Count == 0;
 
     /// <summary>Creates the schema of an argument with its limits.</summary>
     public static IOpenApiSchema ForParameter(ParameterDefinition parameter)
     {
-        var schema = Of(parameter.Type);
+        var schema = Of(parameter.Type, parameter.Schema);
         schema.Description = Describe(parameter);
         if (parameter.Type.Carrier == ValueKind.Long)
         {
@@ -112,7 +114,7 @@ internal static class Schemas
 
     private static IOpenApiSchema ForField(FieldDefinition field)
     {
-        var schema = Of(field.Type);
+        var schema = Of(field.Type, field.Schema);
         schema.Description = MarkdownText.Of(field.Summary);
         return field.IsNullable ? Nullable(schema) : schema;
     }

@@ -26,6 +26,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     private readonly StepRunner _steps;
     private readonly WaitingCalls _waiting;
     private readonly LevelCheck _levels;
+    private readonly BuildCheck _builds;
     private readonly OfferedPlan _offered;
     private readonly GroupReads _reads;
     private readonly ChangeCalls _changes;
@@ -45,6 +46,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         _steps = new StepRunner(groups);
         _waiting = new WaitingCalls(groups, _options, clock, clients);
         _levels = new LevelCheck(groups, level, clock);
+        _builds = new BuildCheck(groups, clock);
         _offered = new OfferedPlan(plan, groups);
         _reads = new GroupReads(plan);
         _changes = new ChangeCalls(plan, groups, _levels, clock);
@@ -109,7 +111,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
             return Report(call.Plan, refusal, begunAt, span);
         }
 
-        var reply = await _steps.RunAsync(call);
+        var reply = (_builds.IsNeeded ? await _builds.RefuseAsync(call) : null) ?? await _steps.RunAsync(call);
         return Report(call.Plan, reply, begunAt, span);
     }
 

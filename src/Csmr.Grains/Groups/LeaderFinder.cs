@@ -58,6 +58,9 @@ internal sealed class LeaderFinder
     /// <summary>The level that the group has reached, as far as a replica has said. It never goes down.</summary>
     public int Level => _level;
 
+    /// <summary>What a serving leader has said last of the builds of a user's machine; null before one has.</summary>
+    public LeaderCode? Code { get; private set; }
+
     /// <summary>Why no leader is known, by the last answers of the replicas; null if one is known.</summary>
     public string? Trouble => _known is not null ? null
         : GroupTrouble.Of(_group, [.. _candidates.Select(candidate => (candidate.Node, _silos.Find(candidate.Node) is null ? null : candidate.Status))]) ?? "Its last leader does not answer.";
@@ -227,6 +230,7 @@ internal sealed class LeaderFinder
             lock (_lock)
             {
                 (_machineVersion, _level) = (Math.Max(_machineVersion, version), Math.Max(_level, status.Level));
+                Code = status is { IsServing: true, Code: { } code } ? new(code, new Slot(status.AppliedUpTo)) : Code;
             }
         }
     }
@@ -295,3 +299,6 @@ internal sealed class LeaderFinder
         public ReplicaStatus? Status { get; set; }
     }
 }
+
+/// <summary>The builds at a leader, after it has applied a slot.</summary>
+internal sealed record LeaderCode(BuildStatus Status, Slot AppliedUpTo);

@@ -1,6 +1,7 @@
 using Csmr.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Replication.Paxos;
+using Csmr.Replication.Ports;
 
 namespace Csmr.Grains.Replicas;
 
@@ -36,7 +37,16 @@ internal sealed class ExecutionQueue(
     /// <summary>Reads the group's time, for reads of what may have ended.</summary>
     public Func<long> ReadTimeMs { get; init; } = static () => 0;
 
+    /// <summary>Called if the replica lacks a build, and no snapshot is queued that could bring it forward.</summary>
+    public Action DropState { get; init; } = static () => { };
+
     public long AppliedUpTo { get; private set; }
+
+    /// <inheritdoc cref="ExecutionResult.Build"/>
+    public (MachineBuild? Code, bool IsNamed) Build { get; private set; }
+
+    /// <summary>The build that the replica lacks; null while it has a state.</summary>
+    public string? MissingBuild { get; private set; }
 
     /// <summary>The memory of the long answers that are kept for repetitions, in bytes.</summary>
     public long KeptBytes { get; private set; }
@@ -150,6 +160,25 @@ internal sealed class ExecutionQueue(
         _ = SendAsync(work);
     }
 
+    // G4. Other replicas execute the entries, and the callers ask there.
+    private void GiveUp()
+    {
+        for (; _taken < (_restore?.After ?? _added); _taken++)
+        {
+            _deliveries.Dequeue();
+        }
+
+        _reads.Clear();
+        _awaits.Clear();
+        _watches.Clear();
+        if (_restore is null)
+        {
+            DropState();
+        }
+
+        pending.AbandonAll();
+    }
+
     private bool IsEmpty => _deliveries.Count == 0 && _reads.Count == 0 && _awaits.Count == 0 && _watches.Count == 0 && !_isRecheckDue && _restore is null;
 
     private System.Diagnostics.ActivityContext FindTrace(ExecutionWork work) => CallTrace.IsOn
@@ -163,10 +192,16 @@ internal sealed class ExecutionQueue(
             using var span = CallTrace.StartExecution(FindTrace(work), pending.Group, work.Deliveries.Count > 0 ? work.Deliveries[0].Slot.Number : 0);
             var result = await replica.ExecuteAsync(work);
             span?.Stop();
+            (Build, MissingBuild) = (result.Build, result.MissingBuild);
             (AppliedUpTo, KeptBytes, DueAtMs, _hasWaitingWriters) = (result.AppliedUpTo, result.KeptBytes, result.DueAtMs, result.HasWaitingWriters);
             foreach (var (token, replies) in result.Answers)
             {
                 pending.Complete(token, GroupReply.Answered(replies, result.TimeMs, result.HasManyResults));
+            }
+
+            if (MissingBuild is not null)
+            {
+                GiveUp();
             }
 
             outgoing(result.Outgoing);

@@ -2,6 +2,7 @@ using Csmr.Grains.Groups;
 using Csmr.Grains.Routing;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
+using Csmr.Replication.Ports;
 
 namespace Csmr.Grains.Replicas;
 
@@ -121,6 +122,14 @@ internal sealed class ExecutionResult
     /// <summary>The earliest time at which the state machine has work without a call.</summary>
     [Id(5)]
     public long DueAtMs { get; set; } = long.MaxValue;
+
+    /// <summary>The code that executes the next entry, and whether the group has named it.</summary>
+    [field: NonSerialized]
+    public (MachineBuild? Code, bool IsNamed) Build { get; set; }
+
+    /// <summary>The build that the work needed and the server lacks. The state is gone then, and only the answers count.</summary>
+    [field: NonSerialized]
+    public string? MissingBuild { get; set; }
 }
 
 /// <summary>The state of a replica at one slot. Passed by reference within one silo.</summary>

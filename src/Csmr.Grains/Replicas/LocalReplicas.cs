@@ -52,6 +52,9 @@ internal sealed partial class LocalReplicas
     /// <summary>The silos that have replicas, or may get some.</summary>
     public IReadOnlyList<string> Nodes { get; }
 
+    /// <inheritdoc cref="ReplicaPorts.HasAllNodes"/>
+    public bool HasAllNodes => _ports.HasAllNodes;
+
     /// <summary>Makes the replicas take their snapshots one after the other.</summary>
     public SiloSnapshots Snapshots { get; } = new();
 
@@ -88,6 +91,12 @@ internal sealed partial class LocalReplicas
     /// <param name="group">The group.</param>
     /// <returns>The store.</returns>
     public ISnapshotStore GetSnapshots(GroupPlan group) => _ports.SnapshotsOf(group);
+
+    /// <summary>Gets the kept builds of a group; null if it has a built-in machine, or the host keeps none.</summary>
+    public IBuilds? FindBuilds(GroupPlan group) => group.Build is null ? null : _ports.Builds?.Invoke(group);
+
+    /// <summary>Logs what has happened to the build of a group.</summary>
+    public void ReportBuild(GroupId group, LogLevel level, string news) => LogBuild(level, group.Name, Silo, news);
 
     /// <summary>Claims the log of a replica for its log grain. A second activation in the same process is refused, since it would lack the state in memory.</summary>
     /// <param name="key">The grain's key.</param>
@@ -192,6 +201,9 @@ internal sealed partial class LocalReplicas
 
     [LoggerMessage(Level = LogLevel.Error, Message = "The replica of group {Group} at {Silo} could not send a part of a snapshot to another replica: {Reason}")]
     private partial void LogPartNotSent(string silo, string group, string reason, Exception cause);
+
+    [LoggerMessage(Message = "Group {Group} at {Silo} {News}")]
+    private partial void LogBuild(LogLevel level, string group, string silo, string news);
 
     [LoggerMessage(Level = LogLevel.Critical, Message = "The replica of group {Group} at {Silo} has stopped: {Reason}")]
     private partial void LogStopped(string silo, string group, string reason, Exception cause);

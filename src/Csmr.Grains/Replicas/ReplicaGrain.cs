@@ -37,13 +37,28 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
     public async Task<ExecutionResult> ExecuteAsync(ExecutionWork work)
     {
         var result = new ExecutionResult();
-        if (work.Restore > Slot.None)
+        try
         {
-            _machine = await LongWork.RunAsync(() => Load(work.Restore));
-            _waiters.Restore(_machine, result.Answers);
-            _watches.Restore(_machine, result.Answers);
+            if (work.Restore > Slot.None)
+            {
+                _machine = await LongWork.RunAsync(() => Load(work.Restore));
+                _waiters.Restore(_machine, result.Answers);
+                _watches.Restore(_machine, result.Answers);
+            }
+
+            Execute(work, result);
+        }
+        catch (MissingBuildException missing)
+        {
+            result.MissingBuild = missing.Build;
+            Begin();
         }
 
+        return result;
+    }
+
+    private void Execute(ExecutionWork work, ExecutionResult result)
+    {
         foreach (var token in work.CancelledWatches)
         {
             _watches.Remove(token);
@@ -94,7 +109,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         result.HasManyResults = _machine.HasManyResults;
         result.KeptBytes = _machine.KeptBytes;
         result.HasWaitingWriters = _watches.HasWaitingWriters;
-        return result;
+        result.Build = (_machine.Code, _machine.Build is not null);
     }
 
     public Task ResetAsync()
@@ -146,7 +161,8 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
 
     private ReplicatedMachine NewMachine()
     {
-        var machine = new ReplicatedMachine(_group.Machine, _group.Settings, limits: null, _group.Id, language) { Failed = _faults.Note };
+        var machine = new ReplicatedMachine(_group.Machine, _group.Settings, _group.Id, language, local.FindBuilds(_group));
+        machine.Failed = _faults.Note;
         machine.Writes.Changes = _group.IsFollowed ? new ChangeHistory() : null;
         return machine;
     }

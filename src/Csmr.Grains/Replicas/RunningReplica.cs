@@ -1,5 +1,6 @@
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
+using Csmr.Grains.Replicas.Builds;
 using Csmr.Grains.Replicas.Membership;
 using Csmr.Grains.Replicas.Snapshots;
 using Csmr.Grains.Routing;
@@ -39,6 +40,8 @@ internal sealed class RunningReplica
     private readonly LeaderPlacement _placement;
     private readonly MemberChanges _members;
     private readonly LevelRaiser _levelRaiser;
+    private readonly BuildSwitcher? _switcher;
+    private readonly BuildWatch? _builds;
     private bool _isServing;
 
     public RunningReplica(
@@ -49,7 +52,11 @@ internal sealed class RunningReplica
         node.Executed(IsWitness ? new Slot(long.MaxValue) : Slot.None);
         _pending = new PendingReplies(group.Id.Name, clock);
         _outboxes = new OutboxSender(executor, groups, batch => _ = ProposeNowAsync(batch), clock);
-        _execution = new ExecutionQueue(executor, _pending, OnExecuted, fail, clock) { ReadTimeMs = () => node.GetTimeMs(Now()) };
+        _execution = new ExecutionQueue(executor, _pending, OnExecuted, fail, clock)
+        {
+            ReadTimeMs = () => node.GetTimeMs(Now()),
+            DropState = () => Step(static node => node.DropState()),
+        };
         _due = new DueSender(
             executor.PackDueAsync,
             (command, retention, limit) => groups.SendOnceAsync(group.Id, command, retention, limit),
@@ -65,7 +72,14 @@ internal sealed class RunningReplica
         _leaderCheck = new LeaderCheck(_peers, heartbeatLimit, replica => Step(node => node.Suspect(replica)));
         _placement = new LeaderPlacement(group.Id, node, local.Leaders, _peers, next => _ = HandOverAsync(next, PlacementLimit), clock);
         _members = new MemberChanges(node, group, grains, _pending, Step, Now);
-        _levelRaiser = new LevelRaiser(node, group, levels, _pending, Step, Now);
+        _levelRaiser = new LevelRaiser(node, group, levels, _pending, Step, Now, () => _execution.Build.Code?.Type.Definition.Version);
+        if (!IsWitness && local.FindBuilds(group) is { } builds)
+        {
+            _switcher = new BuildSwitcher(node, group, _execution, local, groups, grains, clock);
+            var leaders = groups[group.Id].Leaders;
+            _builds = new BuildWatch(group, builds, node.Status.Last, _execution, leaders, local, _snapshots.Request, Step, clock);
+            _snapshots.Saved = _builds.NoteSnapshot;
+        }
     }
 
     public PaxosNode Node { get; }
@@ -83,21 +97,11 @@ internal sealed class RunningReplica
         _ => Node.Configuration.Find(Node.Options.Self) is not null,
     };
 
-    public string RoleName => Node.Status.Role switch
-    {
-        NodeRole.Forming => "forming",
-        NodeRole.Follower => "follower",
-        NodeRole.PreCandidate => "pre-candidate",
-        NodeRole.Candidate => "candidate",
-        NodeRole.Leader => "leader",
-        NodeRole.Learner => "learner",
-        NodeRole.Removed => "removed",
-        _ => "outcast",
-    };
+    public string RoleName => RoleNames.Of(Node.Status.Role);
 
     private bool IsWitness => Node.Options.IsWitness;
 
-    private bool AnswersFromState => !IsStopped && !IsWitness && !_local.IsStopping;
+    private bool AnswersFromState => !IsStopped && !IsWitness && !_local.IsStopping && _execution.MissingBuild is null;
 
     public Task<GroupReply> ProposeAsync(byte[] batch) =>
         _execution.KeptBytes >= _local.Options.KeptBytesMax && !ReplicatedMachine.IsChannelBatch(batch)
@@ -174,7 +178,7 @@ internal sealed class RunningReplica
     public async Task<ReplicaStatus?> DescribeAsync(bool withDigest)
     {
         // A digest takes as long as writing the whole state. So it is computed outside of the turns of both grains.
-        var view = withDigest && !IsWitness ? await CaptureInTimeAsync() : null;
+        var view = withDigest && !IsWitness && _execution.MissingBuild is null ? await CaptureInTimeAsync() : null;
         var digest = view is null ? null : (await LongWork.RunAsync(view.Digest)).ToString("x16");
         var pending = view is null ? null : await _executor.PendingAsync(Node.TimeMs);
         var (status, configuration, snapshot) = (Node.Status, Node.Configuration, _local.GetSnapshots(_group).Find(_group.Id));
@@ -187,6 +191,7 @@ internal sealed class RunningReplica
                 [.. configuration.Members.Select(static one => new MemberEntry(one.Id.Ordinal, one.Node, one.IsWitness, one.IsLearner))],
             Level = configuration.Level,
             MachineVersion = configuration.MachineVersion,
+            Code = _switcher?.Describe(),
             TimeMs = Node.TimeMs,
             Leader = _runner.FindLeaderNode(),
             IsServing = status.IsServing,
@@ -253,6 +258,8 @@ internal sealed class RunningReplica
             _due.Tick();
             _members.Tick();
             _levelRaiser.Tick();
+            _switcher?.Tick();
+            _builds?.Tick(node);
             _local.Cuts.Expire();
         });
     }

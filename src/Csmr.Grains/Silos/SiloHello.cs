@@ -68,6 +68,14 @@ internal sealed record SiloHello(
     [Id(13)]
     public bool HasNoData { get; init; }
 
+    /// <summary>The builds of users' machines that the silo runs, by the names of the groups.</summary>
+    [Id(14)]
+    public Dictionary<string, string>? Builds { get; init; }
+
+    /// <summary>The settings of the groups of entities, by <c>group.setting</c>. A build may add or remove settings.</summary>
+    [Id(15)]
+    public Dictionary<string, string>? Settings { get; init; }
+
     /// <summary>Describes this silo.</summary>
     /// <param name="plan">The plan.</param>
     /// <param name="version">The levels at which this program can work.</param>
@@ -84,6 +92,11 @@ internal sealed record SiloHello(
         Newest = Agreement.Newest(plan) with { Level = version.Current },
         Versions = ComputeFingerprints(plan, version.Current),
         IsNew = level.IsNew,
+        Builds = plan.Groups.Where(static group => group.Build is not null)
+            .ToDictionary(static group => group.Id.Name, static group => group.Build!),
+        Settings = plan.Groups.Where(static group => group.Definition.IsEntity)
+            .SelectMany(static group => group.Definition.Settings.Select(one => ($"{group.Id}.{one.Name}", $"{group.Settings[one.Name]}")))
+            .ToDictionary(),
     };
 
     /// <summary>Finds a reason why this silo and another one cannot be in one cluster. A group that only one of them knows is no reason, since plans grow.</summary>
@@ -111,6 +124,12 @@ internal sealed record SiloHello(
         if (Versions?.FirstOrDefault(own => other.Versions?.GetValueOrDefault(own.Key) is { } theirs && !string.Equals(own.Value, theirs, StringComparison.Ordinal)) is { Key: { } differs })
         {
             return $"state machine {differs} is not the same here and at silo {name}. If a machine gives other answers than before, it needs a new version";
+        }
+
+        if (Settings?.FirstOrDefault(own => (other.Settings?.GetValueOrDefault(own.Key) ?? own.Value) != own.Value) is { Key: { } setting })
+        {
+            return $"setting {setting} is {Settings[setting]} here and {other.Settings![setting]} at silo {name}. "
+                + "The settings of a service cannot change: give the old value in the manifest";
         }
 
         foreach (var (group, own) in Groups)
@@ -153,6 +172,11 @@ internal sealed record SiloHello(
     // The settings that decide how an entry is executed, and how durable an acknowledged write is. The members are replicated state, so they are not included.
     private static string Describe(GroupPlan group)
     {
+        if (group.Definition.IsEntity)
+        {
+            return $"entity {group.Definition.Name} with {group.Durability}";
+        }
+
         // The machine's first version, so that programs without the newer ones accept this text. Versions has the newer ones.
         var machine = group.Machine.Definition.AsOf(MachineDefinition.FirstVersion);
         var settings = machine.Settings.Select(setting => $"{setting.Name}: {group.Settings[setting.Name].ToString()}");

@@ -51,6 +51,14 @@ internal sealed class KeyLocations(GroupId self, Func<IStateMachine> create, lon
     /// <summary>The state machines for received keys.</summary>
     public IEnumerable<IStateMachine> ReceivedMachines => Received.Select(static received => received.Machine);
 
+    public void ReplaceMachines(Func<IStateMachine, IStateMachine> replace)
+    {
+        foreach (var originalGroup in _groups.Values)
+        {
+            originalGroup.ReceivedMachine = originalGroup.ReceivedMachine is { } former ? replace(former) : null;
+        }
+    }
+
     /// <summary>Finds the state machine for the received keys of another group; null if there are none.</summary>
     public IStateMachine? FindReceivedMachine(GroupId originalGroup) => _groups.GetValueOrDefault(originalGroup.Name)?.ReceivedMachine;
 

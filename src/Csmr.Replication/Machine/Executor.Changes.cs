@@ -59,7 +59,7 @@ internal sealed partial class Executor
         followed?.Changes = _reported;
         try
         {
-            return machine.Apply(invocation, context);
+            return machine.Apply(invocation, factory.Definition.IsEntity ? context with { Group = self } : context);
         }
         finally
         {

@@ -1,6 +1,7 @@
 using Csmr.Changes;
 using Csmr.Replication.Changes;
 using Csmr.Replication.Keys;
+using Csmr.Replication.Ports;
 
 namespace Csmr.Replication.Machine;
 
@@ -50,7 +51,11 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         _reader.Forget();
         if (invocation is null || (isRead && invocation.Operation.Access != OperationAccess.Read))
         {
-            return Outcome.Fault("bad-invocation", $"Machine '{factory.Definition.Name}' cannot execute this: the operation or its arguments are unknown to it.");
+            return factory.Definition.IsEntity
+                ? NamedCalls.Refuse(factory.Definition.Name)
+                : Outcome.Fault(
+                    "bad-invocation",
+                    $"Machine '{factory.Definition.Name}' cannot execute this: the operation or its arguments are unknown to it.");
         }
 
         // Watches must not change the outcome, since other replicas may have none.
@@ -77,6 +82,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         try
         {
             return IsGroupOperation(invocation) ? ExecuteGroupOperation(invocation, context)
+                : factory.AwaitsBuild ? NamedCalls.Refuse(factory.Definition.Name)
                 : (isForRemainingKeys ? _machine : FindMachine(invocation, originalGroup)) is { } machine
                     ? invocation.Operation.AnswerAsOf(Apply(machine, invocation, context), factory.Version)
                 : Outcome.Refused(TransferOperations.KeysMoved, $"Keys of group '{originalGroup}' live in other groups now, and '{invocation.Operation.Name}' is not about one of them alone.");
@@ -204,7 +210,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     }
 
     private bool IsAtEveryReplica(Exception exception) =>
-        exception is not (InvariantBrokenException or OutOfMemoryException) && !IsMissingAssembly(exception);
+        exception is not (InvariantBrokenException or OutOfMemoryException or MissingBuildException) && !IsMissingAssembly(exception);
 
     /// <summary>Whether an exception may occur at this replica alone, because it lacks an assembly that others have.</summary>
     private bool IsMissingAssembly(Exception exception) =>

@@ -1,12 +1,35 @@
+using Csmr.Replication.Ports;
+
 namespace Csmr.Replication.Machine;
 
-/// <summary>Creates the state machines of a group at the group's version (V1). The version is part of the replicated state, as part of the configuration.</summary>
-/// <param name="type">The type of the state machine.</param>
-/// <param name="settings">Its settings.</param>
-internal sealed class MachineFactory(IStateMachineType type, MachineSettings settings)
+/// <summary>
+/// Creates the state machines of a group with the group's build (G1) and at its version (V1). Both are part of the replicated state.
+/// </summary>
+internal sealed class MachineFactory
 {
-    /// <summary>The definition of the machine, in the newest version that this program knows.</summary>
-    public MachineDefinition Definition { get; } = type.Definition;
+    private readonly MachineBuild _running;
+    private readonly IBuilds? _builds;
+
+    /// <summary>Begins with the server's first build.</summary>
+    /// <param name="type">The type of the state machine in this process.</param>
+    /// <param name="settings">Its settings.</param>
+    /// <param name="builds">Null if the host keeps no builds: <paramref name="type"/> then executes all entries.</param>
+    public MachineFactory(IStateMachineType type, MachineSettings settings, IBuilds? builds = null)
+    {
+        (_running, _builds) = (new MachineBuild("", type, settings), builds);
+        Use(null);
+    }
+
+    public MachineBuild Code { get; private set; } = null!;
+
+    /// <summary>The definition of the machine, in the newest version that the group's build knows.</summary>
+    public MachineDefinition Definition { get; private set; } = null!;
+
+    /// <summary>The build that the group has named; null before it has.</summary>
+    public string? Build { get; private set; }
+
+    /// <summary>Whether the machine must execute no call yet: the replicas of a new group may run different builds of an entity.</summary>
+    public bool AwaitsBuild => Build is null && _builds is not null && Definition.IsEntity;
 
     /// <summary>The group's level.</summary>
     public int Level { get; private set; } = Levels.First;
@@ -14,21 +37,53 @@ internal sealed class MachineFactory(IStateMachineType type, MachineSettings set
     /// <summary>The version that the group's machines have.</summary>
     public int Version { get; private set; } = MachineDefinition.FirstVersion;
 
+    public MachineBuild Find(string build) => _builds is null ? _running : _builds.Find(build) ?? throw new MissingBuildException(build);
+
+    /// <summary>Sets the group's build; null if it has named none.</summary>
+    /// <exception cref="MissingBuildException">The server lacks the build.</exception>
+    public void Use(string? build)
+    {
+        Code = (build ?? _builds?.First) is { } id ? Find(id) : _running;
+        (Build, Definition) = (build, Code.Type.Definition);
+    }
+
     /// <summary>Sets the group's level and version.</summary>
     /// <param name="level">Its level.</param>
     /// <param name="machineVersion">The version of its machine, unless that is part of the platform.</param>
-    public void Raise(int level, int machineVersion) => (Level, Version) = (level, Definition.VersionAt(level, machineVersion));
+    /// <exception cref="MissingBuildException">The build that this server takes for the group's does not have the version.</exception>
+    public void Raise(int level, int machineVersion)
+    {
+        if (_builds is not null && machineVersion > Definition.Version)
+        {
+            throw new MissingBuildException($"{Code.Id} with version {machineVersion}");
+        }
+
+        (Level, Version) = (level, Definition.VersionAt(level, machineVersion));
+    }
 
     /// <summary>Makes a machine in its first state.</summary>
-    /// <returns>The machine.</returns>
     public IStateMachine Create() => Create(Version);
 
     /// <summary>Makes a machine in its first state, for a state of an earlier version.</summary>
-    /// <param name="version">The version.</param>
-    /// <returns>The machine.</returns>
-    public IStateMachine Create(int version)
+    public IStateMachine Create(int version) => Create(Code, version);
+
+    /// <summary>Makes a machine of another build with the state of a given one, which stays as it is.</summary>
+    public static IStateMachine Convert(IStateMachine former, int version, MachineBuild next)
     {
-        var machine = type.Create(settings);
+        var machine = Create(next, version);
+        if (machine is not IHeirStateMachine heir || !heir.TryInherit(former))
+        {
+            var snapshot = new WireWriter(4096);
+            former.Snapshot(snapshot);
+            machine.Restore(snapshot.ToArray());
+        }
+
+        return machine;
+    }
+
+    private static IStateMachine Create(MachineBuild code, int version)
+    {
+        var machine = code.Type.Create(code.Settings);
         if (version > MachineDefinition.FirstVersion)
         {
             machine.Raise(version);

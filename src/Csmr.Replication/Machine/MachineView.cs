@@ -19,9 +19,13 @@ public sealed class MachineView
     /// <summary>The last applied slot.</summary>
     public Slot Slot => _head.Slot;
 
+    /// <inheritdoc cref="ViewHead.Build"/>
+    public string? Build => _head.Build;
+
     /// <summary>
-    /// Writes the snapshot: format, slot, time and configuration; sessions; the order of composite operations, rounds and channels; what is
-    /// staged for a restore; the locations and items of moved keys, if there are any; last, the machine's state. Any thread may call this, one at a time.
+    /// Writes the snapshot: format, slot, time, configuration and build; sessions; the order of composite operations, rounds and channels;
+    /// what is staged for a restore; the locations and items of moved keys, if there are any; last, the machine's state. Any thread may
+    /// call this, one at a time.
     /// </summary>
     /// <param name="output">The destination.</param>
     public void Write(IBufferWriter<byte> output)

@@ -39,9 +39,20 @@ public sealed class ReplicatedMachine
     /// <summary>All replicas need the same limits. Without a language, the group executes no composite operations.</summary>
     public ReplicatedMachine(
         IStateMachineType type, MachineSettings settings, SessionLimits? limits = null, GroupId group = default, ICompositeLanguage? language = null)
+        : this(new MachineFactory(type, settings), limits, group, language)
     {
-        (_limits, _group, _language) = (limits ?? new SessionLimits(), group, language);
-        _factory = new MachineFactory(type, settings);
+    }
+
+    /// <summary>Creates a machine that executes each entry with the build that the group has at that entry (G1).</summary>
+    /// <remarks>If the server lacks that build, a <see cref="MissingBuildException"/> ends the use of the instance.</remarks>
+    public ReplicatedMachine(IStateMachineType type, MachineSettings settings, GroupId group, ICompositeLanguage? language, IBuilds? builds)
+        : this(new MachineFactory(type, settings, builds), limits: null, group, language)
+    {
+    }
+
+    private ReplicatedMachine(MachineFactory factory, SessionLimits? limits, GroupId group, ICompositeLanguage? language)
+    {
+        (_factory, _limits, _group, _language) = (factory, limits ?? new SessionLimits(), group, language);
         _executor = new Executor(_factory, group, _limits.RetentionMsMax);
         (_sessions, _multicast) = CreateState();
     }
@@ -53,6 +64,12 @@ public sealed class ReplicatedMachine
 
     /// <summary>The version of its state machine, unless that is part of the platform.</summary>
     public int MachineVersion => _configuration.MachineVersion;
+
+    /// <summary>The build that the group has named; null before it has.</summary>
+    public string? Build => _factory.Build;
+
+    /// <summary>The code that executes the next entry.</summary>
+    public MachineBuild Code => _factory.Code;
 
     /// <summary>The entry time: the largest stamp of all applied entries.</summary>
     public long TimeMs { get; private set; }
@@ -257,7 +274,9 @@ public sealed class ReplicatedMachine
     {
         var writer = new WireWriter(1024);
         _multicast.Snapshot(writer, Level);
-        return new MachineView(new ViewHead(AppliedUpTo, TimeMs, _configuration.Packed) { Level = Level }, _sessions.Capture(Level), writer, _executor.CaptureStaged(), _executor.Locations.Capture(), _executor.Capture());
+        var head = new ViewHead(AppliedUpTo, TimeMs, _configuration.Packed) { Level = Level, Build = Build };
+        return new MachineView(
+            head, _sessions.Capture(Level), writer, _executor.CaptureStaged(), _executor.Locations.Capture(), _executor.Capture());
     }
 
     /// <summary>Replaces the whole state by a captured one.</summary>
@@ -268,6 +287,7 @@ public sealed class ReplicatedMachine
         var reader = new WireReader(snapshot);
         var head = ViewHead.Read(ref reader);
         _configuration = AppliedConfiguration.Read(head.Configuration);
+        _factory.Use(head.Build);
         _factory.Raise(Level, MachineVersion);
         (_sessions, _multicast) = CreateState();
         _sessions.Restore(ref reader, Level);

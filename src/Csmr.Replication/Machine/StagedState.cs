@@ -1,4 +1,5 @@
 using System.Buffers;
+using Csmr.Replication.Ports;
 
 namespace Csmr.Replication.Machine;
 
@@ -59,6 +60,9 @@ internal sealed class StagedState(string id, int version, MachineFactory factory
 
         return _machine;
     }
+
+    /// <summary>Gives the received parts to a machine of another build. If that throws, nothing has changed.</summary>
+    public void Convert(MachineBuild next) => _machine = _machine is null ? null : MachineFactory.Convert(_machine, _version, next);
 
     /// <summary>Captures the state. Any thread may write it.</summary>
     public StagedView Capture() => new(Id, _version, Parts, _pieces.Count > 0 ? [.. _pieces] : null, _pieces.Count > 0 ? null : _machine?.Capture());

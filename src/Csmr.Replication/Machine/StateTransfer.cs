@@ -19,6 +19,9 @@ internal sealed class StateTransfer(MachineFactory factory)
     {
         // R1, R2: the cut contains exactly the operations that are ordered before it, at every group.
         TransferOperations.Cut or TransferOperations.Ready or TransferOperations.Commit => Footprint.Everything,
+
+        // G1: no step of an atomic operation is executed by one build and taken back by another.
+        BuildSwitch.Operation => Footprint.Everything,
         _ => Staging,
     };
 
@@ -45,6 +48,8 @@ internal sealed class StateTransfer(MachineFactory factory)
             case TransferOperations.Stage:
                 _staged = new StagedState(id, ParseVersion(invocation[1]), factory);
                 return Outcome.Done();
+            case BuildSwitch.Operation:
+                return BuildSwitch.Execute(invocation, factory, ref machine, locations, _staged);
             case TransferOperations.Load:
                 return Load(id, invocation[1].AsLong(), invocation[2].AsJson());
             case TransferOperations.Ready:

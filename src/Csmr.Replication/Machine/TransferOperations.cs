@@ -68,6 +68,8 @@ public static class TransferOperations
         Of(Ready, Id, new ParameterDefinition("parts", ValueType.Long, "How many there are.")),
         Of(Commit, Id),
         Of(Discard, Id),
+        Of(BuildSwitch.Operation, new("from", ValueType.String, "The last build."), new("to", ValueType.String, "The next build."))
+            with { Since = Levels.NamesBuilds },
         Of(Note, new ParameterDefinition("stay", ValueType.Json, "Where they live; the bytes are no JSON.")),
         Of(Locate, Range),
         Of(Export, [.. Range, new ParameterDefinition("into", ValueType.String, "The other group.")]),

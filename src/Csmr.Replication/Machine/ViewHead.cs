@@ -17,6 +17,9 @@ public readonly record struct ViewHead(Slot Slot, long TimeMs, ReadOnlyMemory<by
     /// <summary>Whether keys were moved from or to the group. Then the snapshot contains their locations.</summary>
     public bool HasKeyLocations { get; init; }
 
+    /// <summary>The build that the group has named; null if it has not.</summary>
+    public string? Build { get; init; }
+
     /// <summary>The size of a head, at most.</summary>
     public const int BytesMax = 64 << 10;
 
@@ -41,6 +44,7 @@ public readonly record struct ViewHead(Slot Slot, long TimeMs, ReadOnlyMemory<by
         var level = AppliedConfiguration.Read(head.Configuration).Level;
         SnapshotRules.Require(level > Levels.First == isAbove, $"a snapshot of level {level} has format {format}");
         head = head with { Level = level, HasKeyLocations = format is ReplicatedMachine.MovedKeysSnapshotFormat or ReplicatedMachine.MovedKeysSnapshotFormat + AboveFirstLevel };
+        head = head with { Build = level >= Levels.NamesBuilds && reader.String() is { Length: > 0 } build ? build : null };
         SnapshotRules.Require(head.TimeMs >= 0, "the time of a snapshot is before all time");
         return head;
     }
@@ -51,5 +55,9 @@ public readonly record struct ViewHead(Slot Slot, long TimeMs, ReadOnlyMemory<by
         writer.VarUInt((ulong)Slot.Number);
         writer.VarInt(TimeMs);
         writer.Bytes(Configuration.Span);
+        if (Level >= Levels.NamesBuilds)
+        {
+            writer.String(Build ?? "");
+        }
     }
 }

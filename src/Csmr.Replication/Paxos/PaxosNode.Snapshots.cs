@@ -15,7 +15,27 @@ public sealed partial class PaxosNode
     /// S4: whether this replica has no state that its log continues, because its snapshot is lost or damaged. It still votes, because
     /// votes depend on the log alone.
     /// </summary>
-    private bool LacksState => !Options.IsWitness && _delivered < _acceptor.Log.Base;
+    private bool LacksState => HasDroppedState || (!Options.IsWitness && _delivered < _acceptor.Log.Base);
+
+    /// <summary>Whether the host has given its state up, and no snapshot has been installed since.</summary>
+    public bool HasDroppedState { get; private set; }
+
+    /// <summary>G4: the host cannot execute the delivered entries. The node goes on voting, but neither leads nor delivers.</summary>
+    public void DropState()
+    {
+        HasDroppedState = true;
+        Advance();
+    }
+
+    /// <summary>Fetches a snapshot in the place of a dropped state.</summary>
+    /// <param name="atLeast">The slot that the snapshot must contain.</param>
+    public void FetchState(Slot atLeast)
+    {
+        if (HasDroppedState)
+        {
+            NeedSnapshot(atLeast > FindFirstUsefulSlot() ? atLeast : FindFirstUsefulSlot());
+        }
+    }
 
     /// <summary>A snapshot of this replica's own state is published, so the log can drop the entries that it covers (S1).</summary>
     /// <param name="slot">The snapshot's slot. A repeated call for the same slot frees the journal that is held for this replica.</param>
@@ -102,7 +122,8 @@ public sealed partial class PaxosNode
         }
     }
 
-    private Slot FindFirstUsefulSlot() => Options.IsWitness ? _acceptor.Base.Next : LacksState ? _acceptor.Log.Base : _acceptor.ChosenUpTo.Next;
+    private Slot FindFirstUsefulSlot() => HasDroppedState ? (_delivered > _acceptor.Base ? _delivered : _acceptor.Base.Next)
+        : Options.IsWitness ? _acceptor.Base.Next : LacksState ? _acceptor.Log.Base : _acceptor.ChosenUpTo.Next;
 
     private void NeedSnapshot(Slot slot) => _snapshotFetcher.Need(slot, _leadership is null ? _leader : null);
 
@@ -114,8 +135,9 @@ public sealed partial class PaxosNode
             Compact(snapshot.Slot, snapshot.Slot <= _acceptor.ChosenUpTo ? _acceptor.Configurations.GetAfter(snapshot.Slot) : Read(snapshot.Configuration));
         }
 
-        if (snapshot.Slot > _delivered)
+        if (snapshot.Slot > _delivered || (HasDroppedState && snapshot.Slot == _delivered))
         {
+            HasDroppedState = false;
             _delivered = snapshot.Slot;
             Effects.Restore = Options.IsWitness ? Slot.None : snapshot.Slot;
         }

@@ -104,7 +104,7 @@ public sealed partial class PaxosNode
         _formation.OnTick();
         if (_formation.IsMember)
         {
-            if (LacksState)
+            if (LacksState && !HasDroppedState)
             {
                 NeedSnapshot(_acceptor.Log.Base);
             }

@@ -22,6 +22,13 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
 
     public long ValueBytesMax => valueBytesMax;
 
+    /// <summary>The last assigned version. It never goes back.</summary>
+    public long Revision
+    {
+        get => _state.Revision;
+        set => _state.RaiseRevision(value);
+    }
+
     // E3. The store keeps no time of its own, so an earlier one does it no harm.
     public Outcome Apply(Invocation invocation, in ApplyContext context) =>
         KvOperations.Table.Apply(this, invocation, context.StepsAtMs > 0 ? context with { TimeMs = context.StepsAtMs } : context);

@@ -3,6 +3,17 @@ namespace Csmr.Storage.Files;
 /// <summary>Replaces small files atomically.</summary>
 public static class DurableFile
 {
+    /// <summary>Creates a directory and those above it, so that they are still there after a crash.</summary>
+    public static void CreateDirectory(string path)
+    {
+        if (!Directory.Exists(path) && Path.GetDirectoryName(Path.GetFullPath(path)) is { } parent)
+        {
+            CreateDirectory(parent);
+            Directory.CreateDirectory(path);
+            RealFileSystem.OfThisSystem.SyncDirectory(parent);
+        }
+    }
+
     /// <summary>Replaces a file. After a crash it has either the old or the new content. When the call returns, the new content is durable.</summary>
     /// <param name="path">The file.</param>
     /// <param name="write">Writes the content.</param>

@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Csmr.Client;
 using Csmr.Grains.Hosting;
-using Csmr.Server.Hosting;
+using Csmr.Hosting.Silos;
 
 namespace Csmr.Cluster.Tests.Client;
 

@@ -1,7 +1,7 @@
 using Csmr.Gateway.Hosting;
 using Csmr.Grains.Hosting;
-using Csmr.Server.Hosting;
-using Csmr.Server.Options;
+using Csmr.Hosting.Options;
+using Csmr.Hosting.Silos;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 

@@ -1,5 +1,5 @@
 using Csmr.Gateway.Hosting;
-using Csmr.Server.Options;
+using Csmr.Hosting.Options;
 
 namespace Csmr.Cluster.Tests.Gateway;
 

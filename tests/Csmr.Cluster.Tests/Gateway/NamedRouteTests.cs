@@ -37,7 +37,7 @@ public sealed partial class NamedRouteTests(RestHost host) : IClassFixture<RestH
     {
         // The gateway has these if its cluster can be upgraded, and tells its history.
         IEndpointRouteBuilder upgrade = WebApplication.CreateSlimBuilder().Build();
-        UpgradeRoutes.Map(upgrade, null!);
+        UpgradeRoutes.Map(upgrade, null!, null!);
         ConsoleRoutes.Map(upgrade, host.Plan, null!, null!, null!, null!, new RestOptions(), TimeProvider.System);
         DataRoutes.Map(upgrade, host.Plan, null!, null!, new RestOptions());
         return host.Endpoints.Concat(upgrade.DataSources.SelectMany(static source => source.Endpoints)).OfType<RouteEndpoint>()

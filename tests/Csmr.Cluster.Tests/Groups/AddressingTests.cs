@@ -3,7 +3,7 @@ using Csmr.Client;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas;
 using Csmr.Grains.Silos;
-using Csmr.Server.Hosting;
+using Csmr.Hosting.Silos;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

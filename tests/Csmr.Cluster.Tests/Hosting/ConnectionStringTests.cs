@@ -1,5 +1,5 @@
-using Csmr.Server.Options;
-using Csmr.Server.Postgres;
+using Csmr.Hosting.Options;
+using Csmr.Hosting.Postgres;
 
 namespace Csmr.Cluster.Tests.Hosting;
 

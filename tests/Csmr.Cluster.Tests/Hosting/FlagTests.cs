@@ -1,6 +1,6 @@
 using System.Net;
-using Csmr.Server.Hosting;
-using Csmr.Server.Options;
+using Csmr.Hosting.Options;
+using Csmr.Hosting.Silos;
 using Microsoft.Extensions.Logging;
 
 namespace Csmr.Cluster.Tests.Hosting;

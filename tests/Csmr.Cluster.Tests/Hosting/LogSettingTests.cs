@@ -1,7 +1,7 @@
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Replicas;
-using Csmr.Server.Hosting;
-using Csmr.Server.Options;
+using Csmr.Hosting.Options;
+using Csmr.Hosting.Silos;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;

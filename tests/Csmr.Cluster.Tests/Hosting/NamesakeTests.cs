@@ -2,7 +2,7 @@ using Csmr.Client;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Hosting.Compatibility;
 using Csmr.Grains.Routing;
-using Csmr.Server.Hosting;
+using Csmr.Hosting.Silos;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Runtime;

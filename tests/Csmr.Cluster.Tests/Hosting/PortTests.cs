@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using Csmr.Server.Hosting;
-using Csmr.Server.Options;
+using Csmr.Hosting.Options;
+using Csmr.Hosting.Silos;
 
 namespace Csmr.Cluster.Tests.Hosting;
 

@@ -1,4 +1,4 @@
-using Csmr.Server.Options;
+using Csmr.Hosting.Options;
 
 namespace Csmr.Cluster.Tests.Hosting;
 

@@ -2,7 +2,7 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Administration;
 using Csmr.Grains.Replicas;
 using Csmr.Grains.Routing;
-using Csmr.Server.Hosting;
+using Csmr.Hosting.Silos;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Csmr.Cluster.Tests.Members;

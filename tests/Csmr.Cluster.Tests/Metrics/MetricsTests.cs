@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Harness;
-using Csmr.Server.Hosting;
+using Csmr.Hosting.Silos;
 using Csmr.TestKit.Checking;
 using Csmr.TestKit.Documents;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Csmr.Client;
-using Csmr.Server.Hosting;
+using Csmr.Hosting.Silos;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Runtime;
 

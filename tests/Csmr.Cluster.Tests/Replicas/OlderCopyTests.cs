@@ -1,6 +1,6 @@
 using System.Text;
 using Csmr.Grains.Hosting.Compatibility;
-using Csmr.Server.Hosting;
+using Csmr.Hosting.Silos;
 
 namespace Csmr.Cluster.Tests.Replicas;
 

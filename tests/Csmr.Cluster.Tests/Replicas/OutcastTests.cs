@@ -1,5 +1,5 @@
 using Csmr.Cluster.Tests.Gateway;
-using Csmr.Server.Hosting;
+using Csmr.Hosting.Silos;
 using Microsoft.Extensions.Logging;
 
 namespace Csmr.Cluster.Tests.Replicas;

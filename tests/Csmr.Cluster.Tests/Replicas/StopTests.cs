@@ -3,7 +3,7 @@ using System.Net;
 using Csmr.Client;
 using Csmr.Grains.Hosting;
 using Csmr.Replication.Ports;
-using Csmr.Server.Hosting;
+using Csmr.Hosting.Silos;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

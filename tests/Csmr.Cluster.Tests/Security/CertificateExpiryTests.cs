@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Csmr.Server.Hosting;
-using Csmr.Server.Options;
+using Csmr.Hosting.Options;
+using Csmr.Hosting.Silos;
 using Csmr.TestKit.Security;
 
 namespace Csmr.Cluster.Tests.Security;

@@ -2,7 +2,7 @@ using System.Net;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Gateway.Access;
 using Csmr.Gateway.Hosting;
-using Csmr.Server.Options;
+using Csmr.Hosting.Options;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;

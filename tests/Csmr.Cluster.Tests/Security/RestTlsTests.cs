@@ -4,7 +4,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Csmr.Client.Security;
-using Csmr.Server.Hosting;
+using Csmr.Hosting.Silos;
 using Csmr.TestKit.Security;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Csmr.Client;
 using Csmr.Client.Security;
-using Csmr.Server.Hosting;
+using Csmr.Hosting.Silos;
 using Csmr.TestKit.Security;
 
 namespace Csmr.Cluster.Tests.Security;

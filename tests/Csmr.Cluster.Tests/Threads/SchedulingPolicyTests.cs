@@ -1,4 +1,4 @@
-using Csmr.Server.Hosting;
+using Csmr.Hosting.Silos;
 
 namespace Csmr.Cluster.Tests.Threads;
 

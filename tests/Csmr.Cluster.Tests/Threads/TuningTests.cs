@@ -1,5 +1,5 @@
-using Csmr.Server.Hosting;
-using Csmr.Server.Options;
+using Csmr.Hosting.Options;
+using Csmr.Hosting.Silos;
 
 namespace Csmr.Cluster.Tests.Threads;
 

@@ -2,8 +2,8 @@ using Csmr.Cluster.Tests.Gateway;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Hosting.Compatibility;
-using Csmr.Server.Hosting;
-using Csmr.Server.Options;
+using Csmr.Hosting.Options;
+using Csmr.Hosting.Silos;
 using Csmr.Storage;
 using Microsoft.Extensions.DependencyInjection;
 

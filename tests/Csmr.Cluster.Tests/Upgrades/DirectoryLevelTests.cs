@@ -2,8 +2,8 @@ using System.Text.Json;
 using Csmr.Client;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Silos;
+using Csmr.Hosting.Silos;
 using Csmr.Replication.Ports;
-using Csmr.Server.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

@@ -1,6 +1,6 @@
 using Csmr.Cluster.Tests.Gateway;
-using Csmr.Server.Hosting;
-using Csmr.Server.Options;
+using Csmr.Hosting.Options;
+using Csmr.Hosting.Silos;
 
 namespace Csmr.Cluster.Tests.Upgrades;
 

@@ -15,7 +15,11 @@ public sealed class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
     public async Task Packages_EveryOne_SayWhatTheyAre()
     {
         var version = await feed.VersionAsync();
-        string[] expected = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core", "Csmr.Client.InMemory", "Csmr.Client.Rest", "Csmr.Server", "Csmr.TestKit.Machines", "csmr"];
+        string[] expected =
+        [
+            "Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core", "Csmr.Client.InMemory", "Csmr.Client.Rest", "Csmr.Entities",
+            "Csmr.Hosting", "Csmr.Server", "Csmr.TestKit.Machines", "csmr",
+        ];
         var files = Directory.GetFiles(feed.Folder);
         Assert.Empty(expected.Except(files.Select(file => Path.GetFileName(file).Replace($".{version}.nupkg", "", StringComparison.Ordinal))));
         Assert.All(files, file =>

@@ -7,6 +7,7 @@ using Csmr.Mutation;
 using Csmr.Replication.Machine;
 using Csmr.Services;
 using Csmr.TestKit.Machines;
+using Csmr.UserCode.Entities;
 using Xunit.Sdk;
 
 namespace Csmr.Unit.Tests.Mutants;
@@ -65,7 +66,7 @@ public static class MutantHunt
     public static IReadOnlyList<Assembly> Projects { get; } =
     [
         typeof(Levels).Assembly, typeof(ReplicatedMachine).Assembly, typeof(ProgramRun).Assembly, typeof(ShippedMachines).Assembly,
-        typeof(CallBinder).Assembly,
+        typeof(CallBinder).Assembly, typeof(EntityType).Assembly,
     ];
 
     /// <summary>Which build of a project this copy is bound to.</summary>

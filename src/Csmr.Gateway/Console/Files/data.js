@@ -53,7 +53,7 @@ class Data extends Part {
   #content(service) {
     const exposed = new Exposed(this.me, this.operations, service);
     return service.machine === 'queue' ? html`<csmr-queues .service=${service} .services=${this.services} .exposed=${exposed}></csmr-queues>`
-      : ['kv', 'lock', 'registry', 'log'].includes(service.machine)
+      : service.isEntity || ['kv', 'lock', 'registry', 'log'].includes(service.machine)
         ? html`<csmr-entries .service=${service} .services=${this.services} .exposed=${exposed}></csmr-entries>`
         : html`<p class="quiet">The console does not know how to show a state machine of the type ${service.machine}. Call its operations instead.</p>`;
   }

@@ -29,7 +29,7 @@ class Entries extends Listing {
 
   render() {
     const { machine } = this.service;
-    const [heads, findCells] = tables[machine];
+    const [heads, findCells] = tables[this.service.isEntity ? 'kv' : machine];
     const search = event => { this.find = event.target.value; this.load(); };
     return html`${this.showFault()}<div class="panel split data">
       <div>
@@ -37,7 +37,7 @@ class Entries extends Listing {
           ${machine === 'log' ? html`<span class="quiet">The last ${count(pageOf)} entries, the newest first</span>`
             : html`<input type="search" placeholder="Names that begin with …" aria-label="Names that begin with" .value=${this.find} @input=${search}>`}
           <button>Read again</button>${this.showFollowBox()}</form>
-        <table class="list ${machine} ${this.fault ? 'stale' : ''}"><thead><tr>${heads.map(text => text ? html`<th scope="col">${text}</th>` : html`<td></td>`)}</tr></thead>
+        <table class="list ${this.service.isEntity ? 'kv' : machine} ${this.fault ? 'stale' : ''}"><thead><tr>${heads.map(text => text ? html`<th scope="col">${text}</th>` : html`<td></td>`)}</tr></thead>
           <tbody data-rows>${repeat(this.items, idOf, item => this.#row(item, findCells(item)))}</tbody></table>
         ${this.showEnd(this.find ? `No name begins with “${showName(this.find)}”. Capitals count.` : 'There is nothing here yet.')}
       </div>

@@ -34,32 +34,37 @@ async function readTail(group) {
   return items.reverse();
 }
 
-async function readPart(machine, group, prefix, last, at) {
+/** The operation that lists keys and values as 'range' does; undefined for other machines. */
+const findRange = ({ machine, isEntity }) => isEntity ? `list-${machine}` : machine === 'kv' ? 'range' : undefined;
+
+async function readPart(service, group, prefix, last, at) {
+  const [{ machine }, range] = [service, findRange(service)];
+
   // A range without 'prefix' also works before an upgrade is finished.
-  const [operation, values] = machine === 'kv' ? ['range', { from: last ?? prefix, limit: pageOf + 1 }] : [machine === 'queue' ? 'queues' : 'list', { prefix, after: last, limit: pageOf }];
+  const [operation, values] = range ? [range, { from: last ?? prefix, limit: pageOf + 1 }] : [machine === 'queue' ? 'queues' : 'list', { prefix, after: last, limit: pageOf }];
   const { result, next } = await look(group, operation, values, at);
   const items = result.map(item => ({ key: item.queue, ...item, group, at })).filter(item => item.key.startsWith(prefix) && item.key !== last);
   const isMore = next !== null && next.startsWith(prefix);
 
   // A long value fills an answer alone.
-  return isMore && !items.length ? readFrom(group, prefix, next, at) : { items, isMore };
+  return isMore && !items.length ? readFrom(range, group, prefix, next, at) : { items, isMore };
 }
 
-async function readFrom(group, prefix, from, at) {
-  const { result, next } = await look(group, 'range', { from, limit: 1 }, at);
+async function readFrom(range, group, prefix, from, at) {
+  const { result, next } = await look(group, range, { from, limit: 1 }, at);
   return { items: result.filter(item => item.key.startsWith(prefix)).map(item => ({ ...item, group, at })), isMore: next?.startsWith(prefix) ?? false };
 }
 
 /** If keys of the group were moved, each group with the same machine may have some. */
-async function readParts(machine, group, prefix, last, alike) {
+async function readParts(service, group, prefix, last, alike) {
   try {
-    return [await readPart(machine, group, prefix, last)];
+    return [await readPart(service, group, prefix, last)];
   } catch (cause) {
     if (!isMoved(cause)) {
       throw cause;
     }
 
-    return Promise.all(alike.map(at => readPart(machine, group, prefix, last, at).catch(other => at !== group && isMoved(other) ? { items: [] } : Promise.reject(other))));
+    return Promise.all(alike.map(at => readPart(service, group, prefix, last, at).catch(other => at !== group && isMoved(other) ? { items: [] } : Promise.reject(other))));
   }
 }
 
@@ -68,13 +73,14 @@ async function readParts(machine, group, prefix, last, alike) {
  * @param {{ machine: string, groups: string[] }} service @param {typeof service[]} services all services @param {string} prefix @param {string} [last] the last key that is shown
  * @returns {Promise<{ items: any[], isMore: boolean }>}
  */
-export async function readPage({ machine, groups }, services, prefix, last) {
+export async function readPage(service, services, prefix, last) {
+  const { machine, groups } = service;
   if (machine === 'log') {
     return { items: (await Promise.all(groups.map(readTail))).flat(), isMore: false };
   }
 
   const alike = services.filter(other => other.machine === machine).flatMap(other => other.groups);
-  const parts = (await Promise.all(groups.map(group => readParts(machine, group, prefix, last, alike)))).flat();
+  const parts = (await Promise.all(groups.map(group => readParts(service, group, prefix, last, alike)))).flat();
 
   // A part with more items is only known up to its last key.
   const end = parts.filter(part => part.isMore && part.items.length).map(part => part.items.at(-1).key).sort()[0];

@@ -19,6 +19,12 @@ public sealed record ReplicaPorts(Plan Plan, Func<GroupPlan, IJournal> JournalOf
     /// <summary>The level that the silo has agreed to, stored with its journals; null if the host keeps none.</summary>
     public Func<ISiloLevel?>? Level { get; init; }
 
+    /// <summary>The builds that the host keeps for a group whose plan names a build.</summary>
+    public Func<GroupPlan, IBuilds?>? Builds { get; init; }
+
+    /// <summary>Whether this process runs all nodes. A node that does not answer is starting then, and has this build.</summary>
+    public bool HasAllNodes { get; init; }
+
     /// <summary>Called once in a process for each replica that belongs to a formed group. Must be quick.</summary>
     public Action<GroupPlan>? OnReplicaFormed { get; init; }
 }

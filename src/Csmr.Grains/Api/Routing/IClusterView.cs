@@ -166,6 +166,10 @@ public sealed record ReplicaStatus
     /// <summary>The version of the group's state machine. If the machine is part of the platform, its version is the level.</summary>
     [Id(19)]
     public int MachineVersion { get; init; }
+
+    /// <summary>The code that executes a user's machine here; null for built-in machines and at a witness.</summary>
+    [Id(26)]
+    public BuildStatus? Code { get; init; }
 }
 
 /// <summary>A member of a group.</summary>

@@ -15,7 +15,10 @@ namespace Csmr.Grains.Replicas.Membership;
 /// <param name="pending">The replies that are still to be sent.</param>
 /// <param name="step">Runs a step of the node and performs its effects.</param>
 /// <param name="now">Reads the clocks.</param>
-internal sealed class LevelRaiser(PaxosNode node, GroupPlan group, AgreedLevels levels, PendingReplies pending, Action<Action<PaxosNode>> step, Func<HostTime> now)
+/// <param name="findVersionMax">Returns the newest version of the machine in the build that executes the group's log.</param>
+internal sealed class LevelRaiser(
+    PaxosNode node, GroupPlan group, AgreedLevels levels, PendingReplies pending, Action<Action<PaxosNode>> step, Func<HostTime> now,
+    Func<int?> findVersionMax)
 {
     /// <summary>Ticks between two checks.</summary>
     private const int CheckTicks = 8;
@@ -37,6 +40,13 @@ internal sealed class LevelRaiser(PaxosNode node, GroupPlan group, AgreedLevels 
     {
         var next = await levels.ComputeNextAsync(node.Configuration, group);
         _isChecking = false;
+        if (next is not null && next.MachineVersion > findVersionMax())
+        {
+            // The version rises after the group has gone over to the build that has it.
+            var current = node.Configuration;
+            next = next.Level > current.Level ? current.Raised(next.Level, current.MachineVersion) : null;
+        }
+
         if (next is not null)
         {
             // If the node refuses the proposal now, the next check repeats it.

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Csmr.Composition.Plans;
+using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
 
@@ -37,6 +38,9 @@ internal sealed class SnapshotScheduler(
     private long? _failedAt;
     private Slot _requested;
 
+    /// <summary>Called when a snapshot is on the disk, with the build that it names.</summary>
+    public Action<Slot, string?>? Saved { get; set; }
+
     /// <summary>
     /// Requests a snapshot for a peer. An idle group would take none by itself. Repeated requests for one slot lead to one snapshot.
     /// </summary>
@@ -57,7 +61,7 @@ internal sealed class SnapshotScheduler(
             return;
         }
 
-        if (executor is not null && executedUpTo() < _chosenAtStart.Number)
+        if (executor is not null && executedUpTo() < _chosenAtStart.Number && !node.HasDroppedState)
         {
             // After a start, the replica executes its log first. An earlier snapshot would replace only a small part of the log.
             return;
@@ -66,7 +70,7 @@ internal sealed class SnapshotScheduler(
         var newest = _store.Find(group.Id)?.Slot ?? Slot.None;
         var entries = executor is null ? 0 : node.Status.ChosenUpTo.Number - newest.Number;
         var isDue = Math.Max(_journal.HeldBytes(group.Id), entries * EntryBytes) >= ComputeDueBytes();
-        if (!isDue && _requested <= newest)
+        if (!isDue && (_requested <= newest || node.HasDroppedState))
         {
             return;
         }
@@ -78,7 +82,12 @@ internal sealed class SnapshotScheduler(
             return;
         }
 
-        if (executor is null && newest < node.Status.ChosenUpTo)
+        if (node.HasDroppedState)
+        {
+            // Like a witness, it has no state of its own that could shorten its journal.
+            step(static node => node.FetchState(node.Status.ChosenUpTo));
+        }
+        else if (executor is null && newest < node.Status.ChosenUpTo)
         {
             step(static node => node.FetchSnapshot());
         }
@@ -105,17 +114,19 @@ internal sealed class SnapshotScheduler(
     {
         try
         {
-            var (slot, write) = executor is null ? (newest, FailToWrite) : await CaptureAsync(executor);
+            var view = executor is null ? null : await CaptureAsync(executor);
+            var slot = view?.Slot ?? newest;
             if (slot == Slot.None || slot < atLeast)
             {
                 // The replica has not executed the requested slot yet, or its state is on its way from another replica.
                 return;
             }
 
-            var saved = await _store.SaveAsync(group.Id, slot, write);
+            var saved = await _store.SaveAsync(group.Id, slot, view is null ? FailToWrite : view.Write);
             local.Snapshots.Note(saved);
             (_hasTaken, _failedAt) = (true, null);
             step(node => node.Compact(saved.Slot));
+            Saved?.Invoke(saved.Slot, view?.Build);
         }
         catch (Exception cause)
         {
@@ -130,10 +141,10 @@ internal sealed class SnapshotScheduler(
         }
     }
 
-    private static async Task<(Slot Slot, Action<IBufferWriter<byte>> Write)> CaptureAsync(IReplicaGrain executor)
+    private static async Task<MachineView> CaptureAsync(IReplicaGrain executor)
     {
         var captured = await executor.CaptureAsync();
-        return captured.View is { } view ? (view.Slot, view.Write) : throw new InvalidOperationException(captured.Failure);
+        return captured.View ?? throw new InvalidOperationException(captured.Failure);
     }
 
     // A witness of an idle group already has the newest snapshot. The store verifies that one, and calls this only if it is missing.

@@ -1,0 +1,8 @@
+namespace Csmr;
+
+/// <summary>A state machine that takes the state of another build of itself at once, without a snapshot.</summary>
+internal interface IHeirStateMachine : IStateMachine
+{
+    /// <summary>Takes a copy of the state; false if the other machine is of another kind.</summary>
+    bool TryInherit(IStateMachine former);
+}

@@ -1,0 +1,44 @@
+namespace Csmr.Entities;
+
+/// <summary>
+/// The surroundings of one call, the same at every replica. A method of an entity gets it as a parameter of this type. Do not keep it.
+/// </summary>
+public abstract class EntityContext
+{
+    /// <summary>The key of the entity.</summary>
+    public abstract string Key { get; }
+
+    /// <summary>The time of the call in UTC, in whole milliseconds. It never goes back in a group.</summary>
+    public abstract DateTimeOffset Now { get; }
+
+    /// <summary>Whether the entity is not stored yet. The first update that is not refused stores it.</summary>
+    public abstract bool IsNew { get; }
+
+    /// <summary>Random numbers. They can be predicted, so they are no secrets.</summary>
+    public abstract Random Random { get; }
+
+    /// <summary>Makes an id. It can be predicted, so it is no secret.</summary>
+    /// <returns>A UUID of version 4.</returns>
+    public abstract Guid NewGuid();
+
+    /// <summary>Reads the settings of the service.</summary>
+    /// <typeparam name="T">The class that <see cref="EntityAttribute.Settings"/> names.</typeparam>
+    /// <returns>The values of the manifest, and the defaults of the class for all others.</returns>
+    public abstract T Settings<T>()
+        where T : class;
+
+    /// <summary>Deletes the entity and its later calls when the method returns.</summary>
+    public abstract void Delete();
+
+    /// <summary>Calls a method of this entity later, once. The later call is stored together with the changes of this one.</summary>
+    /// <param name="method">The name of the method, such as <c>nameof(Expire)</c>. It may be private.</param>
+    /// <param name="delay">The time from <see cref="Now"/>.</param>
+    /// <param name="arguments">Its arguments in order, without the context.</param>
+    public abstract void CallLater(string method, TimeSpan delay, params object?[] arguments);
+
+    /// <summary>Cancels later calls of a method.</summary>
+    /// <param name="method">The name of the method.</param>
+    /// <param name="arguments">Only calls that begin with these arguments are cancelled.</param>
+    /// <returns>The number of cancelled calls.</returns>
+    public abstract int CancelCalls(string method, params object?[] arguments);
+}

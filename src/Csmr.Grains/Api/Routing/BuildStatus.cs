@@ -1,0 +1,24 @@
+namespace Csmr.Grains.Routing;
+
+/// <summary>The builds of a user's machine at one replica.</summary>
+/// <param name="Running">The build that its server was started with.</param>
+/// <param name="Named">The build that its group has named; null before it has, and while the replica waits.</param>
+[GenerateSerializer, Immutable, Alias("csmr.BuildStatus")]
+public sealed record BuildStatus([property: Id(0)] string Running, [property: Id(1)] string? Named)
+{
+    /// <summary>The build that the replica lacks; null if it executes.</summary>
+    [Id(2)]
+    public string? Missing { get; init; }
+
+    /// <summary>At a leader: whether the group is about to go over to <see cref="Running"/>.</summary>
+    [Id(3)]
+    public bool IsSwitching { get; init; }
+
+    /// <summary>At a leader: why the group does not go over to <see cref="Running"/>; null if nothing holds it back.</summary>
+    [Id(4)]
+    public string? Obstacle { get; init; }
+
+    /// <summary>For an entity: the signatures of the operations of <see cref="Named"/>.</summary>
+    [Id(5)]
+    public string[] Signatures { get; init; } = [];
+}

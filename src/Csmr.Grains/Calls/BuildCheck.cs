@@ -1,0 +1,83 @@
+using Csmr.Calls;
+using Csmr.Composition.Plans;
+using Csmr.Grains.Groups;
+using Csmr.Grains.Routing;
+
+namespace Csmr.Grains.Calls;
+
+/// <summary>
+/// Holds a call back while its group goes over to another build, and refuses it if the group's build lacks its operation or an argument
+/// (G5). The replicas would refuse it too, but they would keep that answer for repetitions of the call.
+/// </summary>
+internal sealed class BuildCheck(GroupClient groups, TimeProvider clock)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+
+    private readonly GroupConnection[] _built = [.. groups.All.Where(static group => group.Group.Build is not null)];
+
+    /// <summary>Whether a group may have another build than this gateway.</summary>
+    public bool IsNeeded => !Array.TrueForAll(_built, static group => HasOwnBuild(group));
+
+    /// <summary>Returns the refusal; null if the call may go on.</summary>
+    public async ValueTask<CallReply?> RefuseAsync(Call call)
+    {
+        // Any replica answers a read of an older state, also without a leader.
+        if (call.AgeMsMax > 0)
+        {
+            return null;
+        }
+
+        var program = call.Run.Call.Program;
+        for (var i = 0; i < program.Steps.Count; i++)
+        {
+            var (step, operation) = (program.Steps[i], call.Plan.Steps[call.Run.Call.PlanSteps[i]].Operation);
+            if (groups.Find(call.Run.Call.Destinations[step.Group]) is not { Group.Build: not null } group || HasOwnBuild(group))
+            {
+                continue;
+            }
+
+            string[] given = [.. step.Arguments.Zip(operation.Parameters)
+                .Where(static pair => pair.First.Expression is not ConstantExpression { Constant.IsNull: true })
+                .Select(static pair => pair.Second.Name)];
+            if (await RefuseAsync(call, group, Fits) is { } refusal)
+            {
+                return refusal;
+            }
+
+            bool Fits(BuildStatus code) => operation.Signature is null || NamedCalls.IsOffered(code.Signatures, operation.Name, given);
+        }
+
+        return null;
+    }
+
+    private static bool HasOwnBuild(GroupConnection group) => group.Leaders.Code?.Status.Named == group.Group.Build;
+
+    private async ValueTask<CallReply?> RefuseAsync(Call call, GroupConnection group, Func<BuildStatus, bool> fits)
+    {
+        var (leaders, patience) = (group.Leaders, Deadline.After(Patience, clock));
+        for (var isFresh = false; ; isFresh = await leaders.CheckAsync())
+        {
+            // The leader of an older release says nothing of builds, and runs no entities.
+            var code = leaders.Code?.Status;
+            if (code is null ? leaders.Known is not null && !group.Group.Definition.IsEntity : !code.IsSwitching && fits(code))
+            {
+                return null;
+            }
+
+            // A new group names its first build as soon as it has its level.
+            var isOver = call.Deadline.IsOver || call.Abandoned.IsCancellationRequested || groups.Stopping.IsCancellationRequested;
+            if (isFresh && code is { IsSwitching: false } && (code.Named is not null || patience.IsOver || isOver))
+            {
+                return CallReplies.NotInBuild(call.Plan.Name, group.Group.Id, code.Named, code.Obstacle);
+            }
+
+            if (isOver)
+            {
+                return CallReplies.NoLeader(group.Group.Id, leaders.Trouble ?? "The group goes over to another build.");
+            }
+
+            await Task.Delay(Pause, clock, CancellationToken.None);
+        }
+    }
+}

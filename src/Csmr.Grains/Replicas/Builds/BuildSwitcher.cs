@@ -1,0 +1,101 @@
+using Csmr.Calls;
+using Csmr.Composition.Plans;
+using Csmr.Grains.Groups;
+using Csmr.Grains.Routing;
+using Csmr.Grains.Silos;
+using Csmr.Replication.Machine;
+using Csmr.Replication.Paxos;
+using Microsoft.Extensions.Logging;
+
+namespace Csmr.Grains.Replicas.Builds;
+
+/// <summary>
+/// While this replica leads, it has the group go over to its server's build as soon as all replicas run that (G2). Used within the log
+/// grain's turns only.
+/// </summary>
+internal sealed class BuildSwitcher(
+    PaxosNode node, GroupPlan group, ExecutionQueue execution, LocalReplicas local, GroupClient groups, IGrainFactory grains,
+    TimeProvider clock)
+{
+    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SwitchLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+    private static readonly ResultRetention Retention = new(30_000, 30_000);
+
+    private readonly GatewaySession _session = new();
+    private Deadline _nextTry;
+    private string? _obstacle;
+    private bool _isTrying;
+
+    // Each try would convert the whole state again.
+    private bool _wasRefused;
+
+    private string? Named => execution.Build is ({ } code, true) ? code.Id : null;
+
+    private bool IsWanted => node.Status.IsServing && execution.Build.Code is not null && Named != group.Build;
+
+    private bool HasLevel => node.Configuration.Level >= Levels.NamesBuilds;
+
+    public BuildStatus Describe() => new(group.Build!, Named)
+    {
+        Missing = execution.MissingBuild,
+        IsSwitching = IsWanted && HasLevel && _obstacle is null,
+        Obstacle = !IsWanted ? null : HasLevel ? _obstacle : "the upgrade of the cluster is not finished",
+        Signatures = execution.Build is ({ } code, true)
+            ? [.. code.Type.Definition.Offered.Select(static operation => operation.Signature).OfType<string>()]
+            : [],
+    };
+
+    public void Tick()
+    {
+        if (!IsWanted)
+        {
+            _obstacle = _wasRefused ? _obstacle : null;
+        }
+        else if (HasLevel && !_isTrying && !_wasRefused && _nextTry.IsOver)
+        {
+            _isTrying = true;
+            _ = TryAsync(execution.Build.Code!.Id, group.Build!);
+        }
+    }
+
+    private async Task TryAsync(string from, string to)
+    {
+        try
+        {
+            var members = node.Configuration.Members;
+            var running = (await Task.WhenAll(members.Select(static member => member.Node).Distinct().Select(AskAsync))).ToDictionary();
+            var behind = BuildSwitch.FindBehind(members, to, running.GetValueOrDefault);
+            var reasons = behind.Select(name => running[name] is { } other ? $"{name} runs build {other}" : $"{name} does not answer");
+            _obstacle = behind.Length > 0 && !local.HasAllNodes ? string.Join(", ", reasons) : null;
+            if (behind.Length == 0 && IsWanted)
+            {
+                await SwitchAsync(from, to);
+            }
+        }
+        finally
+        {
+            (_isTrying, _nextTry) = (false, Deadline.After(Pause, clock));
+        }
+    }
+
+    private async Task<(string Node, string? Build)> AskAsync(string name) =>
+        (name, (await AgreedLevels.HelloAsync(grains, name, AnswerLimit, clock))?.Builds?.GetValueOrDefault(group.Id.Name));
+
+    private async Task SwitchAsync(string from, string to)
+    {
+        var identity = _session.Begin(default);
+        var result = await groups.SendOnceAsync(group.Id, identity.ToCommand(0, BuildSwitch.Pack(from, to)), Retention, SwitchLimit);
+        _session.End(identity.Sequence);
+        if (result.Outcome is { IsDone: false } failure)
+        {
+            var reason = failure.Kind == OutcomeKind.Fault ? "It cannot read the group's snapshot." : failure.Message;
+            (_wasRefused, _obstacle) = (true, $"build {to} was refused. {reason}");
+            local.ReportBuild(group.Id, LogLevel.Error, $"stays with build {from}, because {_obstacle} Start a build that fits");
+        }
+        else if (result.Outcome is { IsNegative: false } && from != to)
+        {
+            local.ReportBuild(group.Id, LogLevel.Information, $"has gone over from build {from} to build {to}");
+        }
+    }
+}

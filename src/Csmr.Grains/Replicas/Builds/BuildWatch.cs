@@ -1,0 +1,68 @@
+using Csmr.Calls;
+using Csmr.Composition.Plans;
+using Csmr.Grains.Groups;
+using Csmr.Replication.Machine;
+using Csmr.Replication.Paxos;
+using Csmr.Replication.Ports;
+using Microsoft.Extensions.Logging;
+
+namespace Csmr.Grains.Replicas.Builds;
+
+/// <summary>
+/// Looks after the builds of one replica. It asks for a snapshot after a switch, which frees the earlier build (G3). If the replica lacks a
+/// build, it fetches a state when the group has a build that the server keeps (G4). Used within the log grain's turns only.
+/// </summary>
+internal sealed class BuildWatch(
+    GroupPlan group, IBuilds builds, Slot lastAtStart, ExecutionQueue execution, LeaderFinder leaders, LocalReplicas local,
+    Action<Slot> requestSnapshot, Action<Action<PaxosNode>> step, TimeProvider clock)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    private string? _reported;
+    private bool _hasRequested;
+    private Deadline _nextLook;
+
+    private string? Named => execution.Build is ({ } code, true) ? code.Id : null;
+
+    public void Tick(PaxosNode node)
+    {
+        var applied = new Slot(execution.AppliedUpTo);
+        if (!_hasRequested && builds.HasEarlier && KeptBuilds.MayRelease(group.Build!, Named, applied, lastAtStart))
+        {
+            _hasRequested = true;
+            requestSnapshot(applied);
+        }
+
+        if (execution.MissingBuild != _reported)
+        {
+            Report(_reported = execution.MissingBuild);
+        }
+
+        if (node.HasDroppedState && _nextLook.IsOver)
+        {
+            _nextLook = Deadline.After(Pause, clock);
+            leaders.CheckSoon();
+            if (leaders.Code is ({ Named: { } named }, var slot) && builds.Has(named))
+            {
+                step(node => node.FetchState(slot));
+            }
+        }
+    }
+
+    /// <summary>A snapshot of this replica is on the disk.</summary>
+    public void NoteSnapshot(Slot slot, string? build)
+    {
+        if (builds.HasEarlier && KeptBuilds.MayRelease(group.Build!, build, slot, lastAtStart))
+        {
+            _ = LongWork.RunAsync(builds.Release);
+        }
+    }
+
+    private void Report(string? missing) => local.ReportBuild(
+        group.Id,
+        missing is null ? LogLevel.Information : LogLevel.Warning,
+        missing is null
+            ? "executes again"
+            : $"lacks build {missing}. It votes, and waits for a snapshot with build {group.Build}. "
+                + "Start all servers with that build (docs/operate/builds.md)");
+}

@@ -1,0 +1,91 @@
+using Csmr.Composition.Compiling;
+using Csmr.Composition.Findings;
+using Csmr.Composition.Manifests;
+using Csmr.Composition.Plans;
+using Csmr.Hosting.Options;
+using Csmr.Services;
+using Csmr.UserCode;
+using Csmr.UserCode.Builds;
+
+namespace Csmr.Hosting.Plans;
+
+/// <summary>Reads a manifest's files and compiles them.</summary>
+internal static class PlanReader
+{
+    private const string Sample = "samples/compositions/audited-store.yaml";
+
+    /// <summary>Reads and compiles a manifest.</summary>
+    /// <param name="path">The manifest's file; null for the entities of the program, or else for the sample in the repository.</param>
+    /// <param name="warnings">Receives the warnings.</param>
+    /// <param name="program">The user's program; null for the server that ships with CSMR.</param>
+    /// <exception cref="StartException">There is no manifest, or it has errors. The message contains one error in each line.</exception>
+    public static Plan Read(string? path, TextWriter warnings, UserProgram? program = null)
+    {
+        path ??= program is null ? null : UserProgram.Manifest;
+        var (source, what) = path is null && program is not null ? Describe(program) : Open(path ?? FindSample(), program);
+        var result = ManifestCompiler.Compile(source, ShippedMachines.Catalog);
+        if (result.Plan is not { } plan)
+        {
+            var findings = string.Join(Environment.NewLine, result.Findings);
+            throw new StartException(StartException.Usage, $"{what} cannot be used:{Environment.NewLine}{findings}");
+        }
+
+        foreach (var finding in result.Findings.Where(static finding => finding.Severity == Severity.Warning))
+        {
+            warnings.WriteLine(finding);
+        }
+
+        return plan with { Groups = [.. plan.Groups.Select(static group => group with { Build = FindBuild(group.Machine) })] };
+    }
+
+    private static (ManifestSource Source, string What) Open(string file, UserProgram? program) => File.Exists(file)
+        ? (ManifestSources.FromFile(file, () => program?.Assemblies ?? []), $"the manifest '{file}'")
+        : throw new StartException(StartException.Usage, $"there is no manifest '{file}'. Set another one with --manifest");
+
+    private static (ManifestSource Source, string What) Describe(UserProgram program)
+    {
+        var entities = program.Assemblies.SelectMany(MachineAssemblies.ListEntities).ToArray();
+        if (entities.Length == 0)
+        {
+            throw new StartException(StartException.Usage, $"{program.Name} has no class with [Entity]. Add one, or give --manifest");
+        }
+
+        try
+        {
+            // The author has no manifest whose lines a finding could name.
+            _ = ShippedMachines.Catalog.With(entities.Select(MachineAssemblies.GetEntity));
+        }
+        catch (MachineCatalogException flaw)
+        {
+            throw new StartException(StartException.Usage, flaw.Message, flaw);
+        }
+
+        var text = ManifestSources.WriteDefault(program.Name, entities);
+        return (ManifestSources.FromText(program.Name, text, () => program.Assemblies), $"the entities of {program.Name}");
+    }
+
+    private static string? FindBuild(IStateMachineType machine) => machine.Definition.IsPartOfPlatform ? null : Build.Find(machine)?.Id
+        ?? throw new StartException(
+            StartException.Usage,
+            $"machine '{machine.Definition.Name}' has no file that the server could keep. Publish the program without PublishSingleFile");
+
+    /// <summary>
+    /// Finds the sample in the repository of the working directory, or in the repository in which this program was built.
+    /// </summary>
+    private static string FindSample()
+    {
+        foreach (var start in new[] { Directory.GetCurrentDirectory(), AppContext.BaseDirectory })
+        {
+            for (var at = new DirectoryInfo(start); at is not null; at = at.Parent)
+            {
+                var file = Path.Combine(at.FullName, Sample);
+                if (File.Exists(file))
+                {
+                    return file;
+                }
+            }
+        }
+
+        throw new StartException(StartException.Usage, $"{Sample} was not found. Set a manifest with --manifest");
+    }
+}

@@ -1,0 +1,189 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+using Csmr.Composition.Plans;
+using Csmr.Hosting.Options;
+using Csmr.Replication.Machine;
+using Csmr.Replication.Ports;
+using Csmr.Storage.Files;
+using Csmr.UserCode;
+using Csmr.UserCode.Builds;
+
+namespace Csmr.Hosting.Silos;
+
+/// <summary>
+/// The folder <c>builds</c> of a data directory: a folder with the files of each build, and <c>groups.json</c>, which says what each group
+/// keeps. A build is on the disk before the server executes with it. Thread-safe.
+/// </summary>
+internal sealed class BuildStore
+{
+    private static readonly JsonSerializerOptions Readable = new() { WriteIndented = true };
+
+    private readonly Lock _lock = new();
+    private readonly string _folder;
+    private readonly Action<string> _warn;
+    private readonly IReadOnlyCollection<string> _replaced;
+    private readonly Dictionary<string, GroupRecord> _groups;
+    private readonly Dictionary<GroupId, GroupBuilds> _running = [];
+    private readonly Dictionary<string, System.Reflection.Assembly?> _loaded = [];
+
+    /// <summary>Stores the running builds of a plan.</summary>
+    /// <param name="directory">The data directory, locked.</param>
+    /// <param name="plan">The plan.</param>
+    /// <param name="level">The level that the server has agreed to.</param>
+    /// <param name="replaced">The builds in whose place the running ones execute.</param>
+    /// <param name="executes">Whether the server may have a state of a group. If not, it needs no earlier builds.</param>
+    /// <param name="warn">Takes warnings.</param>
+    public BuildStore(
+        string directory, Plan plan, int level, IReadOnlyCollection<string> replaced, Func<GroupPlan, bool> executes, Action<string> warn)
+    {
+        (_folder, _replaced, _warn) = (Path.Combine(directory, "builds"), replaced, warn);
+        _groups = ReadIndex();
+        foreach (var group in plan.Groups.Where(static group => group.Build is not null))
+        {
+            var build = Build.Find(group.Machine)!;
+            Copy(build);
+            var before = _groups.GetValueOrDefault(group.Id.Name) ?? new GroupRecord(KeptBuilds.None, []);
+            var settings = group.Definition.Settings.ToDictionary(static one => one.Name, one => group.Settings[one.Name].ToString());
+            var kept = (executes(group) ? before.Kept : before.Kept.Release()).Start(build.Id, level);
+            Set(group.Id, kept, new(before.Code) { [build.Id] = new CodeRecord(build.Root, settings) });
+            _running[group.Id] = new GroupBuilds(this, group);
+        }
+
+        if (_running.Count > 0)
+        {
+            Save();
+        }
+    }
+
+    private string IndexPath => Path.Combine(_folder, "groups.json");
+
+    public IBuilds? Find(GroupPlan group) => _running.GetValueOrDefault(group.Id);
+
+    private Dictionary<string, GroupRecord> ReadIndex()
+    {
+        try
+        {
+            return File.Exists(IndexPath) ? JsonSerializer.Deserialize<Dictionary<string, GroupRecord>>(File.ReadAllBytes(IndexPath))! : [];
+        }
+        catch (JsonException cause)
+        {
+            throw new StartException(
+                StartException.Trouble, $"{IndexPath} is damaged: {cause.Message} Copy the folder 'builds' from another server", cause);
+        }
+    }
+
+    private void Copy(Build build)
+    {
+        foreach (var (name, hash) in build.Files)
+        {
+            var target = Path.Combine(_folder, build.Id, name);
+            if (File.Exists(target) && SHA256.HashData(File.ReadAllBytes(target)).SequenceEqual(hash))
+            {
+                continue;
+            }
+
+            var bytes = File.ReadAllBytes(Path.Combine(build.Folder, name));
+            if (!SHA256.HashData(bytes).SequenceEqual(hash))
+            {
+                throw new StartException(StartException.Trouble, $"{name} has changed while the server started. Start it again");
+            }
+
+            DurableFile.CreateDirectory(Path.GetDirectoryName(target)!);
+            DurableFile.Replace(target, file => file.Write(bytes));
+        }
+    }
+
+    private void Set(GroupId group, KeptBuilds kept, Dictionary<string, CodeRecord> code) =>
+        _groups[group.Name] = new GroupRecord(kept, code.Where(one => kept.Ids.Contains(one.Key)).ToDictionary());
+
+    // Groups that are not in the manifest keep their builds, as they keep their data.
+    private void Save()
+    {
+        DurableFile.Replace(IndexPath, file => JsonSerializer.Serialize(file, _groups, Readable));
+        var kept = _groups.Values.SelectMany(static group => group.Kept.Ids).ToHashSet();
+        foreach (var folder in Directory.GetDirectories(_folder).Where(folder => !kept.Contains(Path.GetFileName(folder))))
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    private MachineBuild? Load(GroupPlan group, string id)
+    {
+        if (!_groups[group.Id.Name].Code.TryGetValue(id, out var code))
+        {
+            return null;
+        }
+
+        var root = Path.Combine(_folder, id, code.Root);
+        try
+        {
+            var assembly = _loaded[id] = _loaded.GetValueOrDefault(id) ?? Build.Load(root, id, Build.Find(group.Machine)!.Folder);
+            var type =
+                MachineAssemblies.Find([assembly], group.Definition.Name) ?? throw new MachineCatalogException("It lacks the machine.");
+            var given = type.Definition.Settings.ToDictionary(static one => one.Name, one => Parse(one.Type, code.Settings[one.Name]));
+            return new MachineBuild(id, type, new MachineSettings(type.Definition, given));
+        }
+        catch (Exception cause)
+            when (cause is IOException or BadImageFormatException or MachineCatalogException or UnauthorizedAccessException)
+        {
+            _warn($"{root} cannot be loaded: {cause.Message} Copy its folder from another server");
+            return null;
+        }
+    }
+
+    private static Value Parse(ValueType type, string text) => type.Carrier switch
+    {
+        ValueKind.Long => Value.Of(long.Parse(text)),
+        ValueKind.Bool => Value.Of(bool.Parse(text)),
+        _ => Value.Of(text),
+    };
+
+    /// <summary>How a group loads a build.</summary>
+    /// <param name="Root">The file with the machine.</param>
+    /// <param name="Settings">The settings that the build ran with. A later manifest may lack some.</param>
+    private sealed record CodeRecord(string Root, Dictionary<string, string> Settings);
+
+    private sealed record GroupRecord(KeptBuilds Kept, Dictionary<string, CodeRecord> Code);
+
+    private sealed class GroupBuilds(BuildStore store, GroupPlan group) : IBuilds
+    {
+        private readonly Dictionary<string, MachineBuild?> _found = [];
+        private volatile KeptBuilds _kept = store._groups[group.Id.Name].Kept;
+        private volatile bool _isReplacing = store._replaced.Count > 0;
+
+        // Without that build, the replica finds out at the first switch that its state does not count.
+        public string First => _kept.First is { } first && Find(first) is not null ? first : group.Build!;
+
+        public bool HasEarlier => _isReplacing || _kept is { Ids.Length: > 1, IsReleased: false };
+
+        public bool Has(string build) => _kept.Ids.Contains(build) || store._replaced.Contains(build);
+
+        public MachineBuild? Find(string build)
+        {
+            lock (store._lock)
+            {
+                return _found.TryGetValue(build, out var found) ? found : _found[build] =
+                    build == group.Build || store._replaced.Contains(build)
+                        ? new MachineBuild(build, group.Machine, group.Settings)
+                        : store.Load(group, build);
+            }
+        }
+
+        public void Release()
+        {
+            lock (store._lock)
+            {
+                try
+                {
+                    (_kept, _isReplacing) = (_kept.Release(), false);
+                    store.Set(group.Id, _kept, store._groups[group.Id.Name].Code);
+                    store.Save();
+                }
+                catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+                {
+                    store._warn($"{store._folder}: earlier builds cannot be deleted: {cause.Message}");
+                }
+            }
+        }
+    }
+}

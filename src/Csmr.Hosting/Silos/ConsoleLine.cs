@@ -1,0 +1,26 @@
+using System.Globalization;
+using Csmr.Composition.Findings;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging.Console;
+
+namespace Csmr.Hosting.Silos;
+
+/// <summary>Writes one line for each message: the time, the level if it is not information, and the message.</summary>
+internal sealed class ConsoleLine() : ConsoleFormatter(FormatterName)
+{
+    /// <summary>The formatter's name for the console logger.</summary>
+    public const string FormatterName = "csmr-line";
+
+    /// <inheritdoc/>
+    public override void Write<TState>(in LogEntry<TState> logEntry, IExternalScopeProvider? scopeProvider, TextWriter textWriter)
+    {
+        var level = logEntry.LogLevel is LogLevel.Information ? "" : $"{logEntry.LogLevel.ToString().ToLowerInvariant()}: ";
+        var origin = logEntry.Category.StartsWith("Csmr.", StringComparison.Ordinal) ? "" : $"{logEntry.Category}: ";
+        var cause = logEntry.Exception is { } exception && origin.Length > 0 ? $" ({exception.GetType().Name}: {exception.Message})" : "";
+
+        // Messages contain paths and names of callers, which must not control a terminal.
+        var text = VisibleText.Escape($"{level}{origin}{logEntry.Formatter(logEntry.State, logEntry.Exception)}{cause}".ReplaceLineEndings(" "));
+        textWriter.WriteLine($"{DateTime.UtcNow.ToString("HH:mm:ss", CultureInfo.InvariantCulture)} {text}");
+    }
+}

@@ -1,0 +1,185 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Csmr.Composition.Plans;
+using Csmr.Hosting.Options;
+using Csmr.Storage.Files;
+
+namespace Csmr.Hosting.Silos;
+
+/// <summary>
+/// The properties of a group that can never change, because all its replicas must execute the log in the same way. Operations are not among them: silos compare
+/// them separately, and a later program may have more.
+/// </summary>
+/// <param name="Machine">The machine's name.</param>
+/// <param name="Durability">The durability of acknowledged writes.</param>
+/// <param name="Settings">The settings by their names. An additional setting in a later program is no change.</param>
+/// <param name="Keys">All keys so far (<see cref="GroupPlan.Keys"/>). Null in files of earlier programs.</param>
+/// <param name="Operations">The operations that reached the group at the last start; empty if the manifest did not contain it. They may change. Null in files of earlier programs.</param>
+internal sealed record GroupProperties(string Machine, string Durability, Dictionary<string, string> Settings, string[]? Keys, string[]? Operations = null)
+{
+    /// <summary>Whether the data are lost when the processes stop.</summary>
+    [JsonIgnore]
+    public bool IsInMemory => Durability == nameof(Composition.Plans.Durability.Memory);
+
+    /// <summary>Reads the properties of a group in a plan.</summary>
+    public static GroupProperties FromPlan(GroupPlan group) => new(
+        group.Machine.Definition.Name,
+        group.Durability.ToString(),
+        group.Machine.Definition.Settings.ToDictionary(static setting => setting.Name, setting => group.Settings[setting.Name].ToString()!),
+        [.. group.Keys]);
+
+    /// <summary>Describes the first difference; null if there is none.</summary>
+    public string? FindDifference(GroupProperties now) =>
+        Machine != now.Machine ? $"machine {Machine}, but now has {now.Machine}"
+        : Durability != now.Durability ? $"durability {Durability}, but now has {now.Durability}"
+        : Settings.Where(setting => now.Settings.TryGetValue(setting.Key, out var value) && value != setting.Value)
+            .Select(setting => $"{setting.Key} {setting.Value}, but now has {now.Settings[setting.Key]}").FirstOrDefault();
+}
+
+/// <summary>
+/// The file <c>groups.json</c> in a silo's data directory, with the fixed properties of its groups. Running silos refuse a silo with other properties (see <c>Handshake</c>).
+/// This file detects a change while all silos were stopped. Thread-safe.
+/// </summary>
+internal sealed class GroupPropertiesFile
+{
+    private const string Name = "groups.json";
+
+    private static readonly JsonSerializerOptions Readable = new() { WriteIndented = true };
+
+    private readonly Lock _lock = new();
+    private readonly string _path;
+    private readonly Dictionary<string, GroupProperties> _kept;
+
+    /// <summary>Reads the file.</summary>
+    /// <param name="directory">The silo's data directory.</param>
+    /// <exception cref="StartException">The file is damaged.</exception>
+    public GroupPropertiesFile(string directory)
+    {
+        _path = Path.Combine(directory, Name);
+        try
+        {
+            _kept = File.Exists(_path) ? JsonSerializer.Deserialize<Dictionary<string, GroupProperties>>(File.ReadAllBytes(_path)) ?? [] : [];
+        }
+        catch (JsonException cause)
+        {
+            throw new StartException(StartException.Trouble, $"{_path} is damaged: {cause.Message} If you have never changed the settings of a service, delete the file", cause);
+        }
+    }
+
+    /// <summary>The names of the groups.</summary>
+    public IReadOnlyCollection<string> Groups => _kept.Keys;
+
+    /// <summary>Whether a directory is the data directory of a silo.</summary>
+    /// <param name="directory">The directory.</param>
+    /// <returns>Whether it is one.</returns>
+    public static bool IsDataDirectory(string directory) =>
+        Path.Combine(directory, "identity") is var identity && File.Exists(identity) && File.ReadLines(identity).FirstOrDefault()?.StartsWith("csmr-data ", StringComparison.Ordinal) == true;
+
+    /// <summary>Whether a directory contains data of a cluster.</summary>
+    /// <param name="directory">A silo's data directory.</param>
+    /// <param name="cluster">The cluster's name.</param>
+    /// <returns>Whether it does.</returns>
+    public static bool BelongsTo(string directory, string cluster) =>
+        Path.Combine(directory, "identity") is var identity && File.Exists(identity) && File.ReadLines(identity).Contains($"cluster {cluster}");
+
+    /// <summary>Compares a plan with the file.</summary>
+    /// <param name="plan">The plan.</param>
+    /// <exception cref="StartException">A fixed property of a group has changed.</exception>
+    public void Check(Plan plan)
+    {
+        foreach (var group in plan.Groups)
+        {
+            if (_kept.GetValueOrDefault(group.Id.Name) is not { } begun)
+            {
+                continue;
+            }
+
+            if (begun.FindDifference(GroupProperties.FromPlan(group)) is { } difference)
+            {
+                throw new StartException(
+                    StartException.Usage,
+                    $"group '{group.Id}' was created with {difference}. This cannot change, because the replicas would execute the same log in different ways. " +
+                    "Restore the old value in the manifest, or add a service under a new name");
+            }
+
+            if (group.Durability != Durability.Memory && GroupPlan.HasOtherKeys(begun.Keys ?? [], group.Keys))
+            {
+                throw new StartException(
+                    StartException.Usage,
+                    $"group '{group.Id}' has the keys {string.Join(", ", begun.Keys!)} here, but {string.Join(", ", group.Keys)} in the manifest. {GroupPlan.KeysStay}. " +
+                    $"If the group never stored data with the old keys, for example after a quick rollback, delete {_path}. The server creates it again");
+            }
+        }
+    }
+
+    /// <summary>Finds stored keys that callers would now look for in another group, for example because a service was renamed.</summary>
+    /// <param name="plan">The plan.</param>
+    /// <param name="hasData">Whether this silo has data of a group.</param>
+    /// <param name="warn">Receives a warning for each stored group that is not in the plan.</param>
+    /// <exception cref="StartException">There are such keys.</exception>
+    public void CheckData(Plan plan, Func<GroupId, bool> hasData, Action<string> warn)
+    {
+        foreach (var (name, begun) in _kept.Where(static kept => !kept.Value.IsInMemory).OrderBy(static kept => kept.Key, StringComparer.Ordinal))
+        {
+            var id = new GroupId(name);
+            var successor = plan.Groups.FirstOrDefault(group => group.Id != id && TakesKeysFrom(begun, group, plan));
+            if (plan.Group(id) is { } current)
+            {
+                // All keys were looked up in this group. Now only those of a partition are.
+                if (begun is { Keys: [], Operations.Length: > 0 } && current.Keys.Count > 0 && successor is not null && !GroupOperations.HasAllKeys(plan, id) && hasData(id))
+                {
+                    throw new StartException(
+                        StartException.Usage, $"group '{name}' has all keys here, but the manifest assigns only {string.Join(", ", current.Keys)} to it, and others to '{successor.Id}'. {GroupPlan.KeysStay}");
+                }
+            }
+            else if (successor is not null && hasData(id))
+            {
+                throw new StartException(
+                    StartException.Usage,
+                    $"group '{name}' has data in {Path.GetDirectoryName(_path)}, but the manifest assigns its keys to '{successor.Id}'. Callers would not find the data. " +
+                    $"If you renamed the service, restore its old name. If '{successor.Id}' should start empty, keep the old service in the manifest too, without exposing it");
+            }
+            else
+            {
+                warn($"group '{name}' has data in {Path.GetDirectoryName(_path)}, but is not in the manifest. The data are kept, but no call can read them. Unfinished atomic calls to the group block their keys until you add it again");
+            }
+        }
+    }
+
+    /// <summary>Stores the properties of a group when it is formed. An earlier time would be wrong, because the manifest may still have an error.</summary>
+    /// <param name="group">The group.</param>
+    /// <param name="plan">The current plan.</param>
+    public void Keep(GroupPlan group, Plan plan)
+    {
+        lock (_lock)
+        {
+            // With the current manifest, no caller looks for the keys of groups that are not in it. A service that is added later takes nothing from them.
+            string[] left = [.. _kept.Where(kept => kept.Value.Operations is not [] && plan.Group(new GroupId(kept.Key)) is null).Select(static kept => kept.Key)];
+            var terms = GroupProperties.FromPlan(group) with { Operations = GroupOperations.FindOperations(plan, group.Id) };
+            if (_kept.TryGetValue(group.Id.Name, out var known))
+            {
+                terms = terms with { Keys = [.. terms.Keys!.Union(known.Keys ?? [])] };
+                if (left.Length == 0 && terms.Settings.Keys.All(known.Settings.ContainsKey) && terms.Keys.Length == known.Keys?.Length
+                    && known.Operations is { } before && terms.Operations.SequenceEqual(before))
+                {
+                    return;
+                }
+            }
+
+            Array.ForEach(left, name => _kept[name] = _kept[name] with { Operations = [] });
+            _kept[group.Id.Name] = terms;
+            DurableFile.Replace(_path, file => JsonSerializer.Serialize(file, _kept, Readable));
+        }
+    }
+
+    /// <summary>
+    /// Whether callers may look in a group for the keys of a stored one: the group is new or has additional keys, and is reached by an operation that reached the stored one.
+    /// </summary>
+    private bool TakesKeysFrom(GroupProperties begun, GroupPlan group, Plan plan)
+    {
+        var before = _kept.GetValueOrDefault(group.Id.Name)?.Keys;
+        var takesMore = before is null || group.Keys.Except(before).Any() || (group.Keys.Count == 0 && before.Length > 0);
+        return takesMore && group.Machine.Definition.Name == begun.Machine
+            && (begun.Operations is null ? group.Keys.Intersect(begun.Keys ?? []).Any() : GroupOperations.FindOperations(plan, group.Id).Intersect(begun.Operations).Any());
+    }
+}

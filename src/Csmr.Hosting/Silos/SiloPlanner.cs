@@ -1,0 +1,149 @@
+using System.Net;
+using Csmr.Composition.Plans;
+using Csmr.Grains.Hosting;
+using Csmr.Hosting.Options;
+using Csmr.Hosting.Postgres;
+using Orleans.Hosting;
+
+namespace Csmr.Hosting.Silos;
+
+/// <summary>Derives the silos of this process and their settings from the options.</summary>
+internal static class SiloPlanner
+{
+    /// <summary>Creates the settings of the silos. If a database is used, prepares it.</summary>
+    /// <param name="options">The options.</param>
+    /// <param name="plan">The plan.</param>
+    /// <param name="output">Receives messages about waits.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The settings.</returns>
+    /// <exception cref="StartException">The options do not fit the plan, or the database cannot be used.</exception>
+    public static async Task<IReadOnlyList<SiloSettings>> MakeAsync(
+        ServerOptions options, Plan plan, TextWriter output, CancellationToken cancellationToken)
+    {
+        CheckName(options, plan);
+        options = options.AdvertisedName is { } advertised ? options with { Advertised = await OwnAddress.FindAsync(advertised, cancellationToken), AdvertisedName = null } : options;
+        var cluster = options.Cluster ?? plan.Name;
+        CheckDepth(options, plan);
+        if (options.Role == ServerRole.All)
+        {
+            PortReservation.RequireOwn(options.Advertised);
+            CheckNodes(options.DataDirectory, cluster, plan, output);
+        }
+
+        var clustering = await CreateClusteringAsync(options, cluster, output, cancellationToken);
+        var siloNames = options.Role switch
+        {
+            ServerRole.All => [.. plan.Nodes, GatewayName(options)],
+            ServerRole.Replica => [options.Name!],
+            _ => new[] { GatewayName(options) },
+        };
+        return [.. siloNames.Select((name, index) => new SiloSettings
+        {
+            Name = name,
+            Cluster = cluster,
+            Plan = plan,
+            Clustering = clustering,
+            Logging = logging => ConsoleLogging.Configure(logging, options.LogLevel, options.LogFormat == LogFormat.Json, options.Role == ServerRole.All),
+            Advertised = options.Advertised,
+            SiloPort = options.SiloPort,
+            GatewayPort = options.Role == ServerRole.All && plan.Nodes.Contains(name) ? 0 : options.GatewayPort ?? 0,
+            UsualGatewayPort = options is { Role: ServerRole.All, GatewayPort: null } && !plan.Nodes.Contains(name) && !HasUrlAt(options, ServerOptions.DefaultGatewayPort) ? ServerOptions.DefaultGatewayPort : 0,
+            Directory = plan.Nodes.Contains(name) ? Path.GetFullPath(Path.Combine(options.DataDirectory, name)) : null,
+            CheckpointDirectory = plan.Nodes.Contains(name) && options.Role != ServerRole.Replica ? null : GetCheckpointDirectory(options),
+            Retention = kept => (kept.KeptMax, kept.KeptDays) = (options.CheckpointsKept, options.CheckpointDays),
+            SnapshotJournalBytes = (long)options.SnapshotJournalMib << 20,
+            Rest = options.Rest,
+            Traces = options.Otlp is { } collector && index == siloNames.Length - 1 ? services => Telemetry.AddTraces(services, collector, options.TracePercent) : null,
+            Further = options.DeadAfterSeconds is { } seconds
+                ? silo => silo.ConfigureCsmrMembership(tuning => tuning.MissedProbesMax = Math.Max(1, seconds * 1000 / tuning.ProbeTimeoutMs))
+                : null,
+            AcceptsOlderData = options.AcceptOlderData == Toggle.On,
+            HasAllNodes = options.Role == ServerRole.All,
+            ReplacedBuilds = options.ReplacedBuilds,
+            FinishUpgradeAfter = options.FinishUpgradeHours is { } hours ? TimeSpan.FromHours(hours) : null,
+            HasOrleansDashboard = options.OrleansDashboard == Toggle.On,
+            TlsDirectory = options.TlsDirectory,
+            SiloTlsDirectory = options.SiloTlsDirectory,
+            Urls = plan.Nodes.Contains(name) && options.Role != ServerRole.Replica ? null : GetUrls(options),
+        })];
+    }
+
+    private static string? GetUrls(ServerOptions options) =>
+        options.Urls ?? (options.Role == ServerRole.Replica ? null : ServerOptions.DefaultUrls);
+
+    private static bool HasUrlAt(ServerOptions options, int port) =>
+        GetUrls(options)?.Split(';', StringSplitOptions.RemoveEmptyEntries).Any(url => Addresses.GetEndpoint(url).Port == port) == true;
+
+    private static string? GetCheckpointDirectory(ServerOptions options) =>
+        options.Checkpoints is { } directory ? Path.GetFullPath(directory)
+        : options.Role == ServerRole.All ? Path.GetFullPath(Path.Combine(options.DataDirectory, "checkpoints"))
+        : null;
+
+    // The number of gateways can change. Each one needs a unique name, because silos with the same name replace each other.
+    private static string GatewayName(ServerOptions options) =>
+        options.Name ?? (options.Role == ServerRole.All ? "gateway" : $"gateway-{Dns.GetHostName()}-{Environment.ProcessId}");
+
+    private static void CheckName(ServerOptions options, Plan plan)
+    {
+        var isNode = options.Name is { } name && plan.Nodes.Contains(name);
+        if (options.Role == ServerRole.Replica && !isNode)
+        {
+            throw new StartException(StartException.Usage, $"--name {options.Name} is no node of the manifest. Its nodes are {string.Join(", ", plan.Nodes)}");
+        }
+
+        if (options.Role == ServerRole.Gateway && isNode)
+        {
+            throw new StartException(StartException.Usage, $"--name {options.Name} is the name of a replica node in the manifest. Give the gateway another name");
+        }
+    }
+
+    // With such a directory, a silo would start without its data.
+    private static void CheckDepth(ServerOptions options, Plan plan)
+    {
+        var data = Path.GetFullPath(options.DataDirectory);
+        if (options.Role != ServerRole.Gateway && GroupPropertiesFile.IsDataDirectory(data) && !plan.Nodes.Any(node => GroupPropertiesFile.IsDataDirectory(Path.Combine(data, node))))
+        {
+            throw new StartException(
+                StartException.Usage, $"--data {options.DataDirectory} is itself the data directory of a silo. Use its parent directory: {Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(data))}");
+        }
+    }
+
+    /// <summary>
+    /// Checks the nodes of the manifest if all silos of a cluster keep their data in one directory. If the manifest contains none of the nodes that have data of a group,
+    /// the group would start again without data.
+    /// </summary>
+    private static void CheckNodes(string data, string cluster, Plan plan, TextWriter output)
+    {
+        var kept = (Directory.Exists(data) ? Directory.GetDirectories(data) : [])
+            .Where(directory => GroupPropertiesFile.BelongsTo(directory, cluster))
+            .ToDictionary(static directory => Path.GetFileName(directory), static directory => new GroupPropertiesFile(directory).Groups, StringComparer.Ordinal);
+        foreach (var group in plan.Groups.Where(static group => group.Durability != Durability.Memory))
+        {
+            var nodes = kept.Where(node => node.Value.Contains(group.Id.Name)).Select(static node => node.Key).Order(StringComparer.Ordinal).ToArray();
+            if (nodes.Length > 0 && !nodes.Any(plan.Nodes.Contains))
+            {
+                throw new StartException(
+                    StartException.Usage,
+                    $"group '{group.Id}' has its data on {string.Join(", ", nodes)} in {data}, but the manifest contains none of these nodes. The group would start again without data. " +
+                    "List the old nodes under 'nodes', or use another directory with --data");
+            }
+        }
+
+        foreach (var node in kept.Keys.Except(plan.Nodes).Order(StringComparer.Ordinal))
+        {
+            output.WriteLine($"node '{node}' has data in {data}, but is not in the manifest. Its replicas do not run");
+        }
+    }
+
+    private static async Task<Action<ISiloBuilder>> CreateClusteringAsync(
+        ServerOptions options, string cluster, TextWriter output, CancellationToken cancellationToken)
+    {
+        if (options.Clustering == ClusteringKind.Embedded)
+        {
+            return new EmbeddedCluster().Use;
+        }
+
+        return await PostgresMembership.PrepareAsync(
+            options.Postgres!, cluster, TimeSpan.FromSeconds(options.StartupSeconds), output, cancellationToken);
+    }
+}

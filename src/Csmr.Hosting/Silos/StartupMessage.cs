@@ -1,0 +1,132 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Net;
+using Csmr.Composition.Plans;
+using Csmr.Grains.Routing;
+using Csmr.Hosting.Options;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Csmr.Hosting.Silos;
+
+/// <summary>Prints the first lines of the server: its addresses, and commands to try.</summary>
+internal static class StartupMessage
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Prints the lines as soon as every group can answer calls, but after 30 s at the latest.</summary>
+    /// <param name="options">The options.</param>
+    /// <param name="plan">The plan.</param>
+    /// <param name="silos">The silos.</param>
+    /// <param name="output">Receives the lines.</param>
+    /// <param name="stop">Ends the wait. The silos are then stopped normally.</param>
+    /// <returns>Completes when the lines are printed.</returns>
+    public static async Task WriteAsync(ServerOptions options, Plan plan, SiloSet silos, TextWriter output, CancellationToken stop)
+    {
+        await WriteSilosAsync(options, silos, output);
+        if (options.Role != ServerRole.All && IPAddress.IsLoopback(options.Advertised) && options.AdvertisedName is null)
+        {
+            await output.WriteLineAsync("Only processes on this machine can reach this address. For a cluster of several machines, set --advertise.");
+        }
+
+        var view = silos.Services.GetRequiredService<IClusterView>();
+        var watch = Stopwatch.StartNew();
+        while (!view.IsReady && options.Role != ServerRole.Replica && watch.Elapsed < Patience && !stop.IsCancellationRequested)
+        {
+            await Task.Delay(Pause, CancellationToken.None);
+        }
+
+        var state = options.Role == ServerRole.Replica ? "is running"
+            : view.IsReady ? "is ready"
+            : options.Role == ServerRole.All ? "is still starting"
+            : "is waiting for a quorum of replicas";
+        await output.WriteLineAsync($"Composition {plan.Name}, version {plan.Version}, {state}.");
+        if (options.LogFormat == LogFormat.Line && silos.Settings.FirstOrDefault(static silo => silo.Directory is null) is { } gateway)
+        {
+            var client = $$"""{ "ClusterId": "{{gateway.Cluster}}", "Gateways": ["{{new IPEndPoint(gateway.Advertised, gateway.GatewayPort)}}"] }""";
+            await output.WriteLineAsync($$"""For the .NET client, in appsettings.json: { "Csmr": {{client}} }""");
+        }
+
+        if (silos.Settings.FirstOrDefault(static silo => silo.Urls is not null)?.Urls is { } urls)
+        {
+            urls = GetServedUrls(urls, silos.Services);
+            var url = Addresses.GetClientUrl(urls.Split(';')[0]);
+            var console = options.Rest.ServesConsole ? $", console at {url}/" : "";
+            var callers = options.Rest.AccessFile is { } file ? $"for the callers in {file}" : $"documentation at {url}/swagger";
+            await output.WriteLineAsync($"REST at {urls}{console}, {callers}");
+            if (options.LogFormat == LogFormat.Line)
+            {
+                await output.WriteLineAsync("Try:");
+                var proof = options.Rest.AccessFile is null ? "" : " -H 'Authorization: Bearer KEY'";
+                foreach (var line in Examples(plan, url, proof))
+                {
+                    await output.WriteLineAsync("  " + line);
+                }
+            }
+        }
+
+        await output.FlushAsync(CancellationToken.None);
+    }
+
+    private static async Task WriteSilosAsync(ServerOptions options, SiloSet silos, TextWriter output)
+    {
+        foreach (var silo in silos.Settings)
+        {
+            var taken = silo.UsualGatewayPort > 0 && silo.GatewayPort != silo.UsualGatewayPort ? $" ({silo.UsualGatewayPort} is taken)" : "";
+            var data = silo.Directory is { } directory ? $", data in {directory}" : "";
+
+            // If one process has all silos, clients need only its gateway.
+            var clients = options.Role == ServerRole.All && silo.Directory is not null
+                ? ""
+                : string.Create(CultureInfo.InvariantCulture, $", clients at {silo.GatewayPort}{taken}");
+            await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"silo {silo.Name}: {silo.Advertised}:{silo.SiloPort}{clients}{data}"));
+        }
+
+        if (silos.Settings.Where(static silo => silo.Directory is not null).Sum(static silo => (long)silo.SegmentBytes) is > 0 and var reserved)
+        {
+            await output.WriteLineAsync(string.Create(
+                CultureInfo.InvariantCulture, $"The data take at least {reserved >> 20} MiB of the disk, because each node reserves room for its log in advance."));
+        }
+    }
+
+    /// <summary>Returns the addresses of REST. A port 0 is replaced with the port that the system has chosen.</summary>
+    private static string GetServedUrls(string urls, IServiceProvider services) =>
+        Array.Exists(urls.Split(';'), static url => Addresses.GetEndpoint(url).Port == 0)
+            ? string.Join(';', services.GetRequiredService<IServer>().Features.GetRequiredFeature<IServerAddressesFeature>().Addresses)
+            : urls;
+
+    /// <summary>Returns example calls: one operation that writes, one that reads, and the cluster's status.</summary>
+    private static IEnumerable<string> Examples(Plan plan, string url, string proof)
+    {
+        var offered = plan.Operations.Where(static operation => operation.RemovedReason is null).ToArray();
+        OperationPlan?[] chosen =
+        [
+            Array.Find(offered, static operation => operation.Name == "put") ?? Array.Find(offered, static operation => operation.Access == OperationAccess.Update),
+            Array.Find(offered, static operation => operation.Name == "get") ?? Array.Find(offered, static operation => operation.Access == OperationAccess.Read),
+        ];
+        foreach (var operation in chosen)
+        {
+            if (operation is not null)
+            {
+                yield return $"curl -s {url}{operation.Route}{proof} -H 'Content-Type: application/json' -d '{CreateBody(operation)}'";
+            }
+        }
+
+        yield return $"curl -s {url}/v1/cluster{proof}";
+    }
+
+    private static string CreateBody(OperationPlan operation) => "{" + string.Join(", ", operation.Parameters
+        .Where(static parameter => !parameter.IsOptional)
+        .Select(static parameter => $"\"{parameter.Name}\": {parameter.Example ?? GetSample(parameter.Type)}")) + "}";
+
+    private static string GetSample(ValueType type) => type.Carrier switch
+    {
+        ValueKind.Bool => "true",
+        ValueKind.Long => "1",
+        ValueKind.String => "\"text\"",
+        _ => type.Name == "list" ? "[]" : "{\"hello\": \"world\"}",
+    };
+}

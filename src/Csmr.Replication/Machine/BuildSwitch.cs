@@ -1,0 +1,61 @@
+using Csmr.Replication.Keys;
+using Csmr.Replication.Ports;
+
+namespace Csmr.Replication.Machine;
+
+/// <summary>When and how a group goes over to another build of a user's machine (<c>docs/operate/builds.md</c>).</summary>
+public static class BuildSwitch
+{
+    /// <summary>The group operation. It has the build that the group leaves, and the next one.</summary>
+    public const string Operation = "$build";
+
+    /// <summary>G2: lists the nodes that hold a switch back. A witness executes nothing, so its build does not count.</summary>
+    /// <param name="members">The group's members.</param>
+    /// <param name="next">The build of the leader's server.</param>
+    /// <param name="findRunning">Returns the build that a node runs; null if it does not answer.</param>
+    public static string[] FindBehind(IEnumerable<Paxos.Member> members, string next, Func<string, string?> findRunning) =>
+        [.. members.Where(member => !member.IsWitness && findRunning(member.Node) != next).Select(static member => member.Node)];
+
+    public static byte[] Pack(string from, string to) => TransferOperations.Pack(Operation, Value.Of(from), Value.Of(to));
+
+    /// <summary>Gives all states of the group to machines of the next build. If one of them throws, nothing has changed.</summary>
+    /// <exception cref="MissingBuildException">The server lacks a build. The replica's state must not be used again.</exception>
+    internal static Outcome Execute(
+        Invocation invocation, MachineFactory factory, ref IStateMachine machine, KeyLocations locations, StagedState? staged)
+    {
+        var (from, to) = (invocation[0].AsString(), invocation[1].AsString());
+        if (factory.Definition.IsPartOfPlatform || (factory.Build ?? from) != from)
+        {
+            return Outcome.Done(Value.Of(false));
+        }
+
+        // G1: before the first switch, each server took the first build that it had. This state counts only if that was the leader's.
+        if (factory.Build is null && !factory.Definition.IsEntity && factory.Find(from).Type != factory.Code.Type)
+        {
+            throw new MissingBuildException(from);
+        }
+
+        var next = factory.Find(to);
+        if (next.Type.Definition.Version < factory.Version)
+        {
+            return Outcome.Refused("build.older", $"It lacks version {factory.Version} of the machine, which the group has reached.");
+        }
+
+        if (factory.Build is null && from == to)
+        {
+            factory.Use(to);
+            if (!factory.Definition.IsEntity)
+            {
+                return Outcome.Done(Value.Of(true));
+            }
+        }
+
+        var converted = locations.ReceivedMachines.Append(machine).ToDictionary<IStateMachine, IStateMachine, IStateMachine>(
+            static former => former, former => MachineFactory.Convert(former, factory.Version, next), ReferenceEqualityComparer.Instance);
+        staged?.Convert(next);
+        locations.ReplaceMachines(former => converted[former]);
+        machine = converted[machine];
+        factory.Use(to);
+        return Outcome.Done(Value.Of(true));
+    }
+}

@@ -1,0 +1,25 @@
+namespace Csmr.Replication.Machine;
+
+/// <summary>G3: the builds that a server keeps for a group.</summary>
+/// <param name="Ids">The builds in the order of their last starts.</param>
+/// <param name="First">The build of the entries before the group has named one; null if a snapshot covers them.</param>
+/// <param name="IsReleased">Whether a snapshot with the last build has freed the earlier ones.</param>
+public sealed record KeptBuilds(string[] Ids, string? First, bool IsReleased)
+{
+    public static KeptBuilds None { get; } = new([], null, IsReleased: false);
+
+    /// <summary>
+    /// Whether a snapshot frees the earlier builds. It must cover the log that the replica started with, because that may hold switches.
+    /// </summary>
+    public static bool MayRelease(string running, string? snapshotBuild, Slot snapshot, Slot lastAtStart) =>
+        snapshotBuild == running && snapshot >= lastAtStart;
+
+    /// <summary>The server starts. Below <see cref="Levels.NamesBuilds"/> no group can switch, so the new build executes all.</summary>
+    public KeptBuilds Start(string running, int level) =>
+        Ids.Length == 0 || level < Levels.NamesBuilds ? new([running], running, IsReleased: false)
+        : Ids[^1] == running ? this
+        : new([.. Ids.Except([running]), running], First, IsReleased: false);
+
+    /// <summary>The build before the last one stays: a leader that has heard this server run it may still propose it.</summary>
+    public KeptBuilds Release() => new([.. Ids.TakeLast(2)], null, IsReleased: true);
+}

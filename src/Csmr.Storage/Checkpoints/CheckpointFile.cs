@@ -1,0 +1,21 @@
+using Csmr.Replication.Ports;
+using Csmr.Storage.Files;
+
+namespace Csmr.Storage.Checkpoints;
+
+/// <summary>Reads a checkpoint's file outside of a store.</summary>
+public static class CheckpointFile
+{
+    /// <summary>Lists the parts, and checks them on the way.</summary>
+    /// <exception cref="CheckpointException">The file is no checkpoint, or it is damaged.</exception>
+    public static IEnumerable<(CheckpointGroup Group, ReadOnlyMemory<byte> Part)> Read(string path)
+    {
+        using var file = RealFileSystem.OfThisSystem.Open(path);
+        var reader = new CheckpointReader(file, path);
+        var groups = reader.Summary(id: null).Head!.Groups;
+        foreach (var part in reader.Parts())
+        {
+            yield return (groups[part.Group], part.Bytes);
+        }
+    }
+}

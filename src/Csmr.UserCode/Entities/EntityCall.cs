@@ -1,0 +1,154 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using Csmr.Entities;
+
+namespace Csmr.UserCode.Entities;
+
+/// <summary>The context of one call. It collects what the method asks for, and the machine stores that if the method returns.</summary>
+/// <param name="type">The entity's type.</param>
+/// <param name="settings">The service's settings.</param>
+/// <param name="key">The entity's key.</param>
+/// <param name="entry">The log entry.</param>
+/// <param name="revision">The machine's last number. Later calls and random numbers take the next ones.</param>
+internal sealed class EntityCall(EntityType type, MachineSettings settings, string key, ApplyContext entry, long revision) : EntityContext
+{
+    private const int LaterCallsMax = 1000;
+
+    private SeededRandom? _random;
+
+    public required bool IsStored { get; init; }
+
+    public required bool IsRead { get; init; }
+
+    public required LaterCall[] LaterCalls { get; set; }
+
+    public long Revision { get; private set; } = revision;
+
+    public bool IsDeleted { get; private set; }
+
+    public override string Key => key;
+
+    public override DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(TimeMs);
+
+    public override bool IsNew => !IsStored;
+
+    public override Random Random => _random ??= new SeededRandom(DrawSeed());
+
+    // All steps of an atomic call at a group see one time (E3).
+    private long TimeMs => entry.StepsAtMs > 0 ? entry.StepsAtMs : entry.TimeMs;
+
+    public override Guid NewGuid()
+    {
+        Span<byte> bytes = stackalloc byte[16];
+        Random.NextBytes(bytes);
+        (bytes[6], bytes[8]) = ((byte)((bytes[6] & 0x0f) | 0x40), (byte)((bytes[8] & 0x3f) | 0x80));
+        return new Guid(bytes, bigEndian: true);
+    }
+
+    public override T Settings<T>() => type.Settings.Create<T>(settings);
+
+    public override void Delete()
+    {
+        RequireUpdate();
+        (IsDeleted, LaterCalls) = (true, []);
+    }
+
+    public override void CallLater(string method, TimeSpan delay, params object?[] arguments)
+    {
+        RequireUpdate();
+        var (called, given) = WriteArguments(method, arguments);
+        var later = new LaterCall(++Revision, TimeMs + Math.Max(1, (long)Math.Ceiling(delay.TotalMilliseconds)), method, given);
+        if (called.TryBind(parameter => later.Find(parameter.Name), out _) is { } flaw)
+        {
+            throw new ArgumentException($"{method} cannot be called later. {flaw}", nameof(arguments));
+        }
+
+        LaterCalls = IsDeleted ? throw new InvalidOperationException("A deleted entity has no later calls.")
+            : LaterCalls.Length < LaterCallsMax ? [.. LaterCalls, later]
+            : throw new RefusedException("entity.too-large", $"An entity may have {LaterCallsMax} later calls.");
+    }
+
+    public override int CancelCalls(string method, params object?[] arguments)
+    {
+        RequireUpdate();
+        var (given, before) = (WriteArguments(method, arguments).Given, LaterCalls.Length);
+        LaterCalls = Array.FindAll(LaterCalls, call => call.Method != method || given.Any(one => call.Find(one.Name) != one.Value));
+        return before - LaterCalls.Length;
+    }
+
+    // C# passes a single null as the array.
+    private (EntityMethod Method, (string Name, Value Value)[] Given) WriteArguments(string name, object?[]? arguments)
+    {
+        var method = type.FindMethod(name) ?? throw new ArgumentException($"{type.Class.Name} has no method '{name}'.", nameof(name));
+        arguments ??= [null];
+        return arguments.Length <= method.Parameters.Length
+            ? (method, [.. method.Parameters.Zip(arguments, static (parameter, argument) => (parameter.Name, parameter.Write(argument)))])
+            : throw new ArgumentException($"{name} takes {method.Parameters.Length} arguments, not {arguments.Length}.", nameof(arguments));
+    }
+
+    private void RequireUpdate()
+    {
+        if (IsRead)
+        {
+            throw new InvalidOperationException("A method with [Read] must change nothing.");
+        }
+    }
+
+    private byte[] DrawSeed()
+    {
+        var seed = new WireWriter();
+        seed.String(entry.Group.Name ?? "");
+        seed.String(key);
+        seed.VarInt(entry.Slot.Number);
+        seed.VarInt(entry.TimeMs);
+        seed.VarInt(++Revision);
+        return SHA256.HashData(seed.Written);
+    }
+
+    /// <summary>SHA-256 of a seed and a counter. The generator of .NET may change from version to version.</summary>
+    private sealed class SeededRandom(byte[] seed) : Random(0)
+    {
+        private readonly byte[] _input = [.. seed, .. new byte[sizeof(long)]];
+        private long _count;
+
+        public override int Next() => Next(int.MaxValue);
+
+        public override int Next(int maxValue) => (int)NextInt64(0, maxValue);
+
+        public override int Next(int minValue, int maxValue) => (int)NextInt64(minValue, maxValue);
+
+        public override long NextInt64() => NextInt64(long.MaxValue);
+
+        public override long NextInt64(long maxValue) => NextInt64(0, maxValue);
+
+        public override long NextInt64(long minValue, long maxValue)
+        {
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(minValue, maxValue);
+            return minValue + (long)Math.BigMul(Draw(), (ulong)(maxValue - minValue), out _);
+        }
+
+        public override double NextDouble() => Sample();
+
+        public override float NextSingle() => (Draw() >> 40) / (float)(1 << 24);
+
+        public override void NextBytes(byte[] buffer) => NextBytes(buffer.AsSpan());
+
+        public override void NextBytes(Span<byte> buffer)
+        {
+            Span<byte> drawn = stackalloc byte[sizeof(ulong)];
+            for (; !buffer.IsEmpty; buffer = buffer[Math.Min(drawn.Length, buffer.Length)..])
+            {
+                BinaryPrimitives.WriteUInt64LittleEndian(drawn, Draw());
+                drawn[..Math.Min(drawn.Length, buffer.Length)].CopyTo(buffer);
+            }
+        }
+
+        protected override double Sample() => (Draw() >> 11) / (double)(1L << 53);
+
+        private ulong Draw()
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(_input.AsSpan(^sizeof(long)), _count++);
+            return BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(_input));
+        }
+    }
+}

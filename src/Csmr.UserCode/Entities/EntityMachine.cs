@@ -1,0 +1,225 @@
+using System.Buffers;
+using System.Globalization;
+using Csmr.Changes;
+using Csmr.Entities;
+using Csmr.Services;
+
+namespace Csmr.UserCode.Entities;
+
+/// <summary>
+/// Runs the entities of one type. Each call reads its object from the stored JSON, calls the method, and stores the JSON if it differs.
+/// No object lives between two calls, so a replica that has restored a snapshot acts like one that has not.
+/// </summary>
+internal sealed class EntityMachine(EntityType type, MachineSettings settings)
+    : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IFollowableStore, IHeirStateMachine
+{
+    // A later call that throws is tried again after 1, 2, 4 … seconds, and then each 68 minutes. A new build may mend it.
+    private const int RetryDoublingsMax = 12;
+
+    private EntityStore _store = new();
+
+    public string ReadOperation => StateOperations.NameRead(type.Definition.Name);
+
+    public List<Change>? Changes
+    {
+        get => _store.States.Changes;
+        set => _store.States.Changes = value;
+    }
+
+    public long DueAtMs => _store.LaterCalls.FirstAtMs;
+
+    public Outcome Apply(Invocation invocation, in ApplyContext context)
+    {
+        if (type.FindOperation(invocation.Operation.Name) is not { } method)
+        {
+            return invocation.Operation.IsInternal
+                ? RunLaterCall(invocation[0].AsString(), invocation[1].AsLong(), context)
+                : _store.States.Apply(StateOperations.ToStore(invocation), context);
+        }
+
+        var key = invocation[0].AsString();
+        return method.TryBind(parameter => invocation[parameter.Name], out var arguments) is { } flaw
+            ? EntityOutcomes.RefuseArgument(flaw)
+            : Run(method, key, arguments, _store.LaterCalls.Find(key), context, invocation);
+    }
+
+    public Footprint FootprintOf(Invocation invocation) =>
+        invocation.Operation.KeyParameters.Count == 0 ? _store.States.FootprintOf(StateOperations.ToStore(invocation))
+        : invocation.Operation.Access == OperationAccess.Read ? Footprint.Read(invocation[0].AsString())
+        : Footprint.Write(invocation[0].AsString());
+
+    public IEnumerable<Invocation> FindDue(long nowMs) => _store.LaterCalls.FindDue(nowMs)
+        .Select(static due => new Invocation(StateOperations.RunLaterCall, [Value.Of(due.Key), Value.Of(due.Id)]));
+
+    public void Snapshot(IBufferWriter<byte> output) => _store.Write(output);
+
+    public IStateView Capture() => new StateView<EntityStore>(_store.Copy(), static (store, output) => store.Write(output));
+
+    public void Restore(ReadOnlyMemory<byte> snapshot) => _store = EntityStore.Read(snapshot);
+
+    public IEnumerable<StateItem> CaptureItems() => _store.Copy().ListItems("", null);
+
+    public IEnumerable<StateItem> ItemsIn(string from, string? to) => _store.ListItems(from, to);
+
+    public void Take(StateItem item) => _store.Take(item);
+
+    public void Forget(string key) => _store.Forget(key);
+
+    public void Succeed(IStateMachine former) => _store.States.Succeed(((EntityMachine)former)._store.States);
+
+    public ReadOnlyMemory<byte> Save(Invocation invocation, in ApplyContext context)
+    {
+        var (key, saved) = (invocation[0].AsString(), new WireWriter());
+        saved.String(key);
+        saved.Raw(_store.ListItems(key, $"{key}\0").FirstOrDefault(static item => item.Key is not null).Body.Span);
+        return saved.ToArray();
+    }
+
+    public void PutBack(ReadOnlyMemory<byte> saved)
+    {
+        var reader = new WireReader(saved);
+        var key = reader.String();
+        _store.Forget(key);
+        if (reader.Remaining > 0)
+        {
+            _store.Take(new StateItem(key, saved[reader.Position..]));
+        }
+    }
+
+    public IFollowableStore Copy() => new EntityMachine(type, settings) { _store = _store.Copy() };
+
+    public IEnumerable<Change> ReadFrom(string key) => _store.States.ReadFrom(key);
+
+    public bool TryInherit(IStateMachine former)
+    {
+        _store = (former as EntityMachine)?._store.Copy() ?? _store;
+        return former is EntityMachine;
+    }
+
+    // A refusal ends a later call. After a defect it stays, because nobody else would repeat it.
+    private Outcome RunLaterCall(string key, long id, in ApplyContext context)
+    {
+        var all = _store.LaterCalls.Find(key);
+        if (all is not [var due, .. var others] || due.Id != id || due.AtMs > context.TimeMs)
+        {
+            return Outcome.Done(Value.Of(false));
+        }
+
+        var pauseMs = 1000L << Math.Min(due.Failures, RetryDoublingsMax);
+        _store.LaterCalls.Set(key, [due with { AtMs = context.TimeMs + pauseMs, Failures = due.Failures + 1 }, .. others]);
+        var method = type.FindMethod(due.Method) ?? throw Defect("this build has no such method");
+        var flaw = method.TryBind(parameter => due.Find(parameter.Name), out var arguments);
+        var outcome = flaw is null ? Run(method, key, arguments, others, context, invocation: null) : throw Defect(flaw);
+        if (outcome.Kind == OutcomeKind.Fault)
+        {
+            throw Defect(outcome.Message);
+        }
+
+        if (!outcome.IsDone || method.IsRead)
+        {
+            _store.LaterCalls.Set(key, others);
+        }
+
+        return Outcome.Done(Value.Of(true));
+
+        InvalidOperationException Defect(string reason) => new($"The later call of {type.Class.Name}.{due.Method} failed: {reason}");
+    }
+
+    private Outcome Run(
+        EntityMethod method, string key, object?[] arguments, LaterCall[] laterCalls, in ApplyContext context, Invocation? invocation)
+    {
+        var isStored = _store.States.TryGet(key, nowMs: 0, out var stored);
+        var call = new EntityCall(type, settings, key, context, _store.States.Revision)
+        {
+            IsStored = isStored,
+            IsRead = method.IsRead,
+            LaterCalls = laterCalls,
+        };
+        using var culture = new InvariantCulture();
+        object entity;
+        if (!isStored)
+        {
+            entity = type.State.Create();
+        }
+        else if (type.TryRead(stored.Value.Span, out entity) is { } flaw)
+        {
+            return EntityOutcomes.Unreadable(flaw);
+        }
+
+        Value result;
+        try
+        {
+            result = method.Invoke(entity, arguments, call, isAnswered: invocation is not null);
+        }
+        catch (RefusedException refusal)
+        {
+            return Outcome.Refused(refusal.Code, refusal.Message);
+        }
+
+        var state = call.IsDeleted ? [] : type.State.Write(entity);
+        if (invocation is { Operation.Access: OperationAccess.Update })
+        {
+            type.Comparer?.Note(method, invocation, context, _store.States.Revision, result, state);
+        }
+
+        return method.IsRead ? EndRead(method, call, stored.Value.Span, state, result) : Store(call, stored.Value.Span, state, result);
+    }
+
+    private Outcome EndRead(EntityMethod method, EntityCall call, ReadOnlySpan<byte> stored, byte[] state, Value result)
+    {
+        // The JSON of another build may differ without a change.
+        if (!stored.SequenceEqual(state)
+            && !type.State.Write(call.IsStored ? type.State.Read(stored) : type.State.Create()).AsSpan().SequenceEqual(state))
+        {
+            return EntityOutcomes.ReadHasChanged($"{type.Class.Name}.{method.Method.Name}");
+        }
+
+        _store.States.Revision = method.Definition is { Access: OperationAccess.Update } ? call.Revision : 0;
+        return Outcome.Done(result);
+    }
+
+    private Outcome Store(EntityCall call, ReadOnlySpan<byte> stored, byte[] state, Value result)
+    {
+        if (state.Length + call.LaterCalls.Sum(static later => later.Bytes) is > EntityOutcomes.BytesMax and var bytes)
+        {
+            return EntityOutcomes.RefuseSize(bytes);
+        }
+
+        var (isOtherState, areOtherCalls) =
+            (!stored.SequenceEqual(state), !call.LaterCalls.SequenceEqual(_store.LaterCalls.Find(call.Key)));
+        _store.States.Revision = call.Revision;
+        if (call.IsDeleted)
+        {
+            _store.States.Remove(call.Key, ChangeKind.Delete, out _);
+        }
+        else if (isOtherState)
+        {
+            _store.States.Write(call.Key, state, expiry: null, nowMs: 0);
+        }
+
+        if (areOtherCalls)
+        {
+            _store.LaterCalls.Set(call.Key, call.LaterCalls);
+        }
+
+        return EntityOutcomes.Answer(result, isOtherState || areOtherCalls);
+    }
+
+    /// <summary>Servers may have different cultures.</summary>
+    private readonly struct InvariantCulture : IDisposable
+    {
+        private readonly CultureInfo _own = CultureInfo.CurrentCulture;
+
+        public InvariantCulture() => Set(CultureInfo.InvariantCulture);
+
+        public void Dispose() => Set(_own);
+
+        private static void Set(CultureInfo culture)
+        {
+            if (!ReferenceEquals(CultureInfo.CurrentCulture, culture))
+            {
+                CultureInfo.CurrentCulture = culture;
+            }
+        }
+    }
+}

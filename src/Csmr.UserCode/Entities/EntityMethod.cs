@@ -1,0 +1,118 @@
+using System.ComponentModel;
+using System.Reflection;
+using System.Text.Json;
+using Csmr.Entities;
+using Csmr.UserCode.Checks;
+using Csmr.UserCode.Json;
+
+namespace Csmr.UserCode.Entities;
+
+/// <summary>A method of an entity. A public one is an operation.</summary>
+internal sealed class EntityMethod
+{
+    public const string Key = "key";
+
+    private readonly MethodInvoker _invoker;
+    private readonly CallJson _json;
+    private readonly int _count;
+
+    /// <summary>Makes a method that only <see cref="EntityContext.CallLater"/> can call.</summary>
+    public EntityMethod(MethodInfo method, CallJson json)
+    {
+        (Method, _invoker, _json, _count) = (method, MethodInvoker.Create(method), json, method.GetParameters().Length);
+        Parameters = [.. ListParameters(method).Select(parameter => new EntityParameter(parameter, json))];
+        IsRead = method.IsDefined(typeof(ReadAttribute));
+    }
+
+    /// <summary>Makes an operation. <paramref name="reached"/> is the code that it can run.</summary>
+    public EntityMethod(MethodInfo method, CallJson json, DeclaredTypes types, XmlComments comments, List<MethodFacts> reached)
+        : this(method, json)
+    {
+        var needsEntry = reached.Exists(static facts => facts.NeedsEntry);
+        var parameters = Parameters.Select(parameter => parameter.Define(types, comments)).OrderBy(static one => one.IsOptional);
+        var refusals = reached.SelectMany(static facts => facts.Refusals).DistinctBy(static refusal => refusal.Code);
+        var definition = new OperationDefinition
+        {
+            Name = JsonNamingPolicy.KebabCaseLower.ConvertName(method.Name),
+            Summary = method.GetCustomAttribute<DescriptionAttribute>()?.Description ?? comments.FindSummary(method)
+                ?? $"Calls {method.ReflectedType!.Name}.{method.Name}.",
+            Access = IsRead && !needsEntry ? OperationAccess.Read : OperationAccess.Update,
+            ChangesNothing = IsRead && needsEntry,
+            ChangesNothingIf = EntityOutcomes.IsUnchanged,
+            Parameters = [StateOperations.Key, .. parameters],
+            Fields = [DefineResult(method, types, comments)],
+            KeyParameters = [Key],
+            Refusals = [.. refusals, .. EntityOutcomes.ListRefusals(IsRead)],
+        };
+        Definition = definition with { Signature = NamedCalls.MakeSignature(definition, method.ReturnType != typeof(void)) };
+    }
+
+    public MethodInfo Method { get; }
+
+    public OperationDefinition Definition { get; } = null!;
+
+    /// <summary>The parameters in the order of the method, without the context.</summary>
+    public EntityParameter[] Parameters { get; }
+
+    public bool IsRead { get; }
+
+    /// <summary>Tells why a method cannot be called from the log; null if it can.</summary>
+    public static string? FindFlaw(MethodInfo method) =>
+        method.ContainsGenericParameters ? "is generic. Give it fixed types, or make it private."
+        : method.ReturnType.GetMethod(nameof(Task.GetAwaiter)) is not null ? $"returns a task. {ForbiddenMembers.NoThreads}"
+        : ListTypes(method).FirstOrDefault(IsNoData) is { } type
+        ? $"takes or returns a {type.Name}, which cannot be sent as JSON. Use a type that holds data, or make the method private."
+        : method.IsPublic && ListParameters(method).Any(static parameter => EntityParameter.GetName(parameter) == Key)
+        ? "has a parameter 'key', which is the name of the entity's own key. Rename it. EntityContext.Key has the entity's key."
+        : null;
+
+    /// <summary>Lists the types of the arguments and of the result.</summary>
+    public static IEnumerable<Type> ListTypes(MethodInfo method) =>
+        ListParameters(method).Select(static parameter => parameter.ParameterType).Append(method.ReturnType);
+
+    /// <summary>Converts the arguments, and leaves the places of the context empty. Returns null, or the flaw of an argument.</summary>
+    public string? TryBind(Func<EntityParameter, Value> find, out object?[] arguments)
+    {
+        arguments = new object?[_count];
+        foreach (var parameter in Parameters)
+        {
+            if (parameter.TryRead(find(parameter), out arguments[parameter.Position]) is { } flaw)
+            {
+                return $"Argument '{parameter.Name}' {flaw}";
+            }
+        }
+
+        return null;
+    }
+
+    public Value Invoke(object entity, object?[] arguments, EntityContext context, bool isAnswered)
+    {
+        for (int position = 0, next = 0; position < arguments.Length; position++)
+        {
+            var isGiven = next < Parameters.Length && Parameters[next].Position == position;
+            (next, arguments[position]) = isGiven ? (next + 1, arguments[position]) : (next, context);
+        }
+
+        var result = _invoker.Invoke(entity, arguments.AsSpan());
+        return isAnswered ? _json.Write(result, Method.ReturnType, Definition.Fields[0].Type) : Value.Null;
+    }
+
+    private static IEnumerable<ParameterInfo> ListParameters(MethodInfo method) =>
+        method.GetParameters().Where(static parameter => parameter.ParameterType != typeof(EntityContext));
+
+    private static bool IsNoData(Type type) => type.IsByRef || type.IsByRefLike || type.IsPointer || type == typeof(CancellationToken)
+        || type.IsAssignableTo(typeof(Delegate)) || type.IsAssignableTo(typeof(MemberInfo)) || type.IsAssignableTo(typeof(Stream));
+
+    private static FieldDefinition DefineResult(MethodInfo method, DeclaredTypes types, XmlComments comments)
+    {
+        if (method.ReturnType == typeof(void))
+        {
+            return new FieldDefinition("result", ValueType.Json, "Always null.", IsNullable: true) { Schema = """{"type":"null"}""" };
+        }
+
+        var nullability = new NullabilityInfoContext().Create(method.ReturnParameter);
+        var (type, schema) = types.Describe(method.ReturnType, nullability, isArgument: false);
+        var isNullable = nullability.ReadState != NullabilityState.NotNull;
+        return new FieldDefinition("result", type, comments.FindResult(method) ?? "The result.", isNullable) { Schema = schema };
+    }
+}

@@ -1,0 +1,35 @@
+namespace Csmr.UserCode.Entities;
+
+/// <summary>The answers, refusals and faults that the platform gives for an entity.</summary>
+internal static class EntityOutcomes
+{
+    /// <summary>The most bytes of an entity's JSON, with its later calls. Each call reads and writes all of them.</summary>
+    public const int BytesMax = 1 << 20;
+
+    private const string InvalidArgument = "entity.invalid-argument";
+    private const string TooLarge = "entity.too-large";
+
+    // No result can say that nothing has changed, because 'false' may be the new state. So a second value, which no field names, says it.
+    public static Outcome Answer(Value result, bool hasChanged) => hasChanged ? Outcome.Done(result) : Outcome.Done(result, Value.Null);
+
+    public static bool IsUnchanged(Outcome answer) => answer.Fields.Length > 1;
+
+    // With a possible refusal, an atomic operation takes its other steps back if this one fails.
+    public static IEnumerable<RefusalDefinition> ListRefusals(bool isRead) => new RefusalDefinition[]
+    {
+        new(InvalidArgument, "An argument that another step has computed does not fit the method."),
+        new(TooLarge, "The entity would have more than 1 MiB."),
+    }.Take(isRead ? 1 : 2);
+
+    public static Outcome RefuseArgument(string flaw) => Outcome.Refused(InvalidArgument, flaw);
+
+    public static Outcome RefuseSize(int bytes) => Outcome.Refused(
+        TooLarge, $"The entity would have {bytes} bytes, and may have {BytesMax}. Spread its data over more keys.");
+
+    public static Outcome Unreadable(string flaw) => Outcome.Fault(
+        "entity.unreadable",
+        $"Nothing was changed, because {flaw}. Go back to the earlier build, or give the member its earlier type or another name.");
+
+    public static Outcome ReadHasChanged(string method) => Outcome.Fault(
+        "entity.read-changes", $"{method} has [Read], but changes the state. Nothing was stored. Remove [Read], or the change.");
+}

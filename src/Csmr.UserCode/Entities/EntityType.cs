@@ -1,0 +1,186 @@
+using System.ComponentModel;
+using System.Reflection;
+using System.Text.Json;
+using Csmr.Entities;
+using Csmr.UserCode.Checks;
+using Csmr.UserCode.Json;
+
+namespace Csmr.UserCode.Entities;
+
+/// <summary>The state machine of a class with <see cref="EntityAttribute"/>.</summary>
+public sealed class EntityType : IStateMachineType
+{
+    private const int FlawsShownMax = 10;
+
+    private readonly Dictionary<string, EntityMethod> _byOperation = [];
+    private readonly Dictionary<string, EntityMethod> _byName = [];
+
+    /// <summary>Reads and checks the class.</summary>
+    /// <exception cref="MachineCatalogException">It cannot be an entity. The message has each reason with its cure.</exception>
+    public EntityType(Type entity)
+    {
+        (Class, State) = (entity, new StateJson(entity));
+        var (name, comments, flaws) = (GetName(entity), new XmlComments(), new List<string>());
+        var operations = new List<OperationDefinition>();
+        try
+        {
+            Settings = new EntitySettings(entity.GetCustomAttribute<EntityAttribute>()!.Settings, comments, flaws);
+            operations.AddRange(ReadClass(comments, flaws));
+        }
+        catch (Exception cause) when (cause is InvalidOperationException or NotSupportedException or ArgumentException or IOException
+            or TypeLoadException or MissingMemberException or TargetInvocationException or BadImageFormatException)
+        {
+            flaws.Add((cause is TargetInvocationException { InnerException: { } inner } ? inner : cause).Message);
+        }
+
+        operations.AddRange(StateOperations.Define(name));
+        flaws.AddRange(operations.CountBy(static operation => operation.Name).Where(static named => named.Value > 1).Select(named =>
+            $"Two operations of {entity.Name} would be named '{named.Key}'. Rename a method."));
+        if (flaws.Count > 0)
+        {
+            var all = flaws.Distinct().ToArray();
+            var more = all.Length > FlawsShownMax ? $" {all.Length - FlawsShownMax} more problems follow." : "";
+            throw new MachineCatalogException($"Entity {entity.Name} cannot be used. {string.Join(' ', all.Take(FlawsShownMax))}{more}");
+        }
+
+        var summary = entity.GetCustomAttribute<DescriptionAttribute>()?.Description ?? comments.FindSummary(entity);
+        Definition = new MachineDefinition(name, summary ?? $"One {entity.Name} for each key.", operations, Settings!.Definitions)
+        {
+            IsEntity = true,
+        };
+    }
+
+    public Type Class { get; }
+
+    public MachineDefinition Definition { get; }
+
+    /// <summary>Compares the calls of the replicas of this process; null for no comparison.</summary>
+    public AnswerComparer? Comparer { get; set; }
+
+    internal StateJson State { get; }
+
+    internal CallJson Calls { get; } = new();
+
+    internal EntitySettings Settings { get; }
+
+    public static bool IsEntity(Type type) => type.IsDefined(typeof(EntityAttribute), inherit: false);
+
+    public static string GetName(Type entity) =>
+        entity.GetCustomAttribute<EntityAttribute>()!.Name ?? JsonNamingPolicy.KebabCaseLower.ConvertName(entity.Name);
+
+    public IStateMachine Create(MachineSettings settings) => new EntityMachine(this, settings);
+
+    /// <summary>Tells for each stored entity why this build cannot read it or run its later calls; null if it can.</summary>
+    public IEnumerable<(string Key, string? Flaw)> CheckItems(IEnumerable<StateItem> items)
+    {
+        var store = new EntityStore { States = { Revision = long.MaxValue } };
+        foreach (var item in items.Where(static item => item.Key is not null))
+        {
+            store.Take(item);
+            store.States.TryGet(item.Key!, nowMs: 0, out var stored);
+            var lost = Array.Find(store.LaterCalls.Find(item.Key!), call =>
+                FindMethod(call.Method) is not { } method || method.TryBind(parameter => call.Find(parameter.Name), out _) is not null);
+            var flaw = TryRead(stored.Value.Span, out _) ?? (lost is null ? null : $"its later call of {lost.Method} fits no method");
+            store.Forget(item.Key!);
+            yield return (item.Key!, flaw);
+        }
+    }
+
+    /// <summary>Returns null, or why the state cannot be read. The text is the same in each version of .NET.</summary>
+    internal string? TryRead(ReadOnlySpan<byte> state, out object entity)
+    {
+        try
+        {
+            entity = State.Read(state);
+            return null;
+        }
+        catch (JsonException flaw)
+        {
+            entity = null!;
+            return $"class {Class.Name} cannot read the stored member '{flaw.Path?.TrimStart('$', '.')}'";
+        }
+    }
+
+    internal EntityMethod? FindOperation(string operation) => _byOperation.GetValueOrDefault(operation);
+
+    /// <summary>Finds a public or private method by its name in C#.</summary>
+    internal EntityMethod? FindMethod(string name) => _byName.GetValueOrDefault(name);
+
+    private List<OperationDefinition> ReadClass(XmlComments comments, List<string> flaws)
+    {
+        if (Class.IsAbstract || Class.ContainsGenericParameters || StateJson.FindConstructor(Class) is not { } constructor)
+        {
+            flaws.Add("It needs a constructor without parameters, and must not be abstract, static or generic.");
+            return [];
+        }
+
+        var stateTypes = new StateTypes(State);
+        stateTypes.Check(Class, Class.Name);
+        flaws.AddRange(stateTypes.Flaws);
+
+        var code = new ReachableCode(Class.GetCustomAttribute<EntityAttribute>()!.TrustedAssemblies);
+        var (methods, types, operations) =
+            (ListMethods(Class).ToArray(), new DeclaredTypes(Calls, comments), new List<OperationDefinition>());
+        foreach (var method in methods.Where(static method => method.IsPublic))
+        {
+            if (EntityMethod.FindFlaw(method) is { } flaw)
+            {
+                flaws.Add($"{Class.Name}.{method.Name} {flaw}");
+                continue;
+            }
+
+            var made = new EntityMethod(method, Calls, types, comments, code.From([method]));
+            operations.Add(made.Definition);
+            (_byOperation[made.Definition.Name], _byName[method.Name]) = (made, made);
+        }
+
+        foreach (var named in methods.Where(static method => !method.IsPublic).GroupBy(static method => method.Name))
+        {
+            if (named.ToArray() is [var only] && EntityMethod.FindFlaw(only) is null && !_byName.ContainsKey(only.Name))
+            {
+                _byName[only.Name] = new EntityMethod(only, Calls);
+            }
+        }
+
+        // The serializer also runs code of the user: constructors and properties.
+        var carried = methods.Where(static method => method.IsPublic).SelectMany(EntityMethod.ListTypes).Concat(stateTypes.Seen);
+        var reached = code.From([constructor, .. methods, .. carried.Distinct().SelectMany(ListSerialized)]);
+        flaws.AddRange(reached.SelectMany(static facts => facts.Flaws));
+        flaws.AddRange(reached.SelectMany(static facts => facts.LaterCalls).Where(name => !_byName.ContainsKey(name)).Select(name =>
+            $"CallLater names '{name}', but {Class.Name} has no single instance method of that name. Use nameof(Method)."));
+        if (operations.Count == 0 && flaws.Count == 0)
+        {
+            flaws.Add("It has no public instance method. Add one for each operation.");
+        }
+
+        return operations;
+    }
+
+    private static IEnumerable<MethodInfo> ListMethods(Type entity) => entity
+        .GetMethods(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+        .Where(static method => !method.IsSpecialName && method.Name[0] != '<'
+            && !ReachableCode.IsOfDotNet(method.GetBaseDefinition().Module.Assembly)
+            && !method.IsDefined(typeof(System.Runtime.CompilerServices.CompilerGeneratedAttribute)))
+        .OrderBy(static method => method.MetadataToken);
+
+    private IEnumerable<MethodBase> ListSerialized(Type type)
+    {
+        var (seen, open) = (new HashSet<Type>(), new Stack<Type>([type]));
+        while (open.TryPop(out var next))
+        {
+            if (!seen.Add(next))
+            {
+                continue;
+            }
+
+            var properties = ReachableCode.IsOfDotNet(next.Assembly) || next == Class ? [] : next.GetProperties();
+            Type?[] parts = [next.GetElementType(), .. next.GenericTypeArguments, .. properties.Select(static one => one.PropertyType)];
+            parts.OfType<Type>().ToList().ForEach(open.Push);
+            foreach (var method in properties.SelectMany(static one => one.GetAccessors()).Concat<MethodBase>(next.GetConstructors())
+                .Concat(ReachableCode.ListVirtual(next)))
+            {
+                yield return method;
+            }
+        }
+    }
+}

@@ -1,0 +1,94 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Csmr.UserCode.Entities;
+
+namespace Csmr.UserCode;
+
+/// <summary>Finds the state machines and entities of assemblies.</summary>
+public static class MachineAssemblies
+{
+    private static readonly ConditionalWeakTable<Type, EntityType> Checked = [];
+
+    /// <summary>Adds all machines of an assembly's file.</summary>
+    /// <exception cref="MachineCatalogException">The file cannot be loaded, has no machine, or has one that cannot be used.</exception>
+    public static MachineCatalog Add(MachineCatalog catalog, string path) => Add(catalog, Load(path));
+
+    /// <summary>Loads a file into the default context.</summary>
+    /// <exception cref="MachineCatalogException">The file cannot be loaded.</exception>
+    public static Assembly Load(string path)
+    {
+        try
+        {
+            return Assembly.LoadFrom(Path.GetFullPath(path));
+        }
+        catch (Exception cause) when (cause is IOException or BadImageFormatException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new MachineCatalogException(cause.Message, cause);
+        }
+    }
+
+    /// <summary>Returns the machine of an entity's class: the same one each time.</summary>
+    /// <exception cref="MachineCatalogException">The class cannot be used.</exception>
+    public static EntityType GetEntity(Type entity) => EntityType.IsEntity(entity)
+        ? Checked.GetValue(entity, static type => new EntityType(type))
+        : throw new MachineCatalogException($"{entity.Name} is no entity. Put [Entity] in front of the class.");
+
+    /// <summary>Finds a machine by its name. Other entities of the assembly are not checked.</summary>
+    /// <exception cref="MachineCatalogException">The machine cannot be used, or two have the name.</exception>
+    public static IStateMachineType? Find(IEnumerable<Assembly> assemblies, string name)
+    {
+        var types = assemblies.SelectMany(ListTypes).ToArray();
+        var entities = types.Where(type => EntityType.IsEntity(type) && EntityType.GetName(type) == name).Select(GetEntity);
+        var others = types.Where(IsMachineType).Select(TryCreate).OfType<IStateMachineType>().Where(one => one.Definition.Name == name);
+        return (entities.ToArray<IStateMachineType>() is [_, ..] found ? found : [.. others]) switch
+        {
+            [] => null,
+            [var only] => new MachineCatalog([only]).Find(name),
+            var all => throw new MachineCatalogException(
+                $"Two machines are named '{name}': {string.Join(" and ", all.Select(static one => GetClass(one).FullName))}. Rename one."),
+        };
+    }
+
+    public static IEnumerable<Type> ListEntities(Assembly assembly) =>
+        ListTypes(assembly).Where(EntityType.IsEntity).OrderBy(static type => type.FullName, StringComparer.Ordinal);
+
+    /// <summary>Returns the class that its author has written.</summary>
+    public static Type GetClass(IStateMachineType machine) => (machine as EntityType)?.Class ?? machine.GetType();
+
+    private static MachineCatalog Add(MachineCatalog catalog, Assembly assembly)
+    {
+        var entities = ListEntities(assembly).Select(GetEntity).ToArray();
+        return entities.Length == 0 || ListTypes(assembly).Any(IsMachineType)
+            ? catalog.With(assembly).With(entities)
+            : catalog.With(entities);
+    }
+
+    private static bool IsMachineType(Type type) =>
+        type is { IsClass: true, IsAbstract: false, IsVisible: true } && type.IsAssignableTo(typeof(IStateMachineType));
+
+    private static IStateMachineType? TryCreate(Type type)
+    {
+        try
+        {
+            return Activator.CreateInstance(type) is IStateMachineType { Definition: not null } machine ? machine : null;
+        }
+        catch (Exception)
+        {
+            // It has no name, so no manifest has asked for it.
+            return null;
+        }
+    }
+
+    // A program may have types that need frameworks which this process lacks.
+    private static IEnumerable<Type> ListTypes(Assembly assembly)
+    {
+        try
+        {
+            return assembly.GetTypes();
+        }
+        catch (ReflectionTypeLoadException partial)
+        {
+            return partial.Types.OfType<Type>();
+        }
+    }
+}

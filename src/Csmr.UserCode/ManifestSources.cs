@@ -1,0 +1,67 @@
+using System.Reflection;
+using System.Text.Json;
+using Csmr.Composition.Manifests;
+using Csmr.Composition.Yaml;
+using Csmr.UserCode.Entities;
+
+namespace Csmr.UserCode;
+
+/// <summary>Gives the compiler a manifest with its files and machines.</summary>
+public static class ManifestSources
+{
+    /// <summary>Reads from the disk.</summary>
+    /// <param name="path">The root file.</param>
+    /// <param name="program">Lists the assemblies whose machines the manifest may name without <c>assemblies</c>.</param>
+    public static ManifestSource FromFile(string path, Func<IEnumerable<Assembly>> program) => Create(path, ReadText, program);
+
+    public static ManifestSource FromText(string name, string yaml, Func<IEnumerable<Assembly>> program) =>
+        Create(name, path => path == name ? yaml : null, program);
+
+    /// <summary>Writes the manifest of entities that have none: each is one exposed service that clients can follow.</summary>
+    public static string WriteDefault(string program, IEnumerable<Type> entities)
+    {
+        var words = JsonNamingPolicy.KebabCaseLower.ConvertName(program).Select(static one => char.IsAsciiLetterOrDigit(one) ? one : ' ');
+        var name = string.Join('-', string.Concat(words).Split(' ', StringSplitOptions.RemoveEmptyEntries)).TrimStart([.. "0123456789-"]);
+        var services = entities.Select(static entity => JsonSerializer.Serialize(EntityType.GetName(entity))).ToArray();
+        return $$"""
+            apiVersion: csmr/v3
+            kind: Composition
+            metadata: {name: "{{(name.Length is > 0 and <= 40 ? name : "entities")}}"}
+            services: { {{string.Join(", ", services.Select(static service => $"{service}: {{machine: {service}}}"))}} }
+            expose: [{{string.Join(", ", services)}}]
+            changes: [{{string.Join(", ", services)}}]
+            """;
+    }
+
+    private static ManifestSource Create(string path, Func<string, string?> read, Func<IEnumerable<Assembly>> program) => new(path, read)
+    {
+        AddAssembly = MachineAssemblies.Add,
+        FindMissing = static assembly => AssemblyFiles.FindMissing(assembly, Open),
+        FindMachine = name => MachineAssemblies.Find(program(), name),
+    };
+
+    private static string? ReadText(string path)
+    {
+        try
+        {
+            using var reader = new StreamReader(path);
+            return YamlText.ReadAll(reader);
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
+        {
+            return null;
+        }
+    }
+
+    private static FileStream? Open(string path)
+    {
+        try
+        {
+            return File.Exists(path) ? File.OpenRead(path) : null;
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+}

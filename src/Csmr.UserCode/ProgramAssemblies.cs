@@ -1,0 +1,20 @@
+using System.Reflection;
+using Csmr.UserCode.Builds;
+
+namespace Csmr.UserCode;
+
+/// <summary>The assemblies of the running program that may have entities or state machines.</summary>
+public static class ProgramAssemblies
+{
+    private static readonly Lazy<Assembly[]> Found = new(static () =>
+    [
+        .. (AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES") as string ?? "").Split(Path.PathSeparator)
+            .Where(static path => !Build.IsOfPlatform(Path.GetFileNameWithoutExtension(path)) && File.Exists(path))
+            .Where(static path => Build.ReadReferences(path).Any(static name => name is "Csmr.Entities" or "Csmr.Abstractions"))
+            .Select(static path => Assembly.Load(AssemblyName.GetAssemblyName(path)))
+            .Union(Assembly.GetEntryAssembly() is { } entry ? [entry] : []),
+    ]);
+
+    /// <summary>The compiler drops references that the code does not use, so the list of the runtime is read.</summary>
+    public static IReadOnlyList<Assembly> All => Found.Value;
+}

@@ -1,0 +1,67 @@
+using Csmr.Client;
+using Csmr.Entities;
+using Csmr.Harness;
+using Csmr.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Csmr.Cluster.Tests.Hosting;
+
+/// <summary>CSMR in a silo that a program has already.</summary>
+public sealed class JoinedSiloTests : IDisposable
+{
+    private const string Manifest = """
+        apiVersion: csmr/v3
+        kind: Composition
+        metadata: {name: joined}
+        nodes: [web]
+        services:
+          visits: {machine: visit-count, replicas: 1}
+        expose: [visits]
+        """;
+
+    private readonly TemporaryDirectory _place = new();
+
+    public JoinedSiloTests() => File.WriteAllText(_place.Sub("csmr.yaml"), Manifest);
+
+    public void Dispose() => _place.Dispose();
+
+    [Fact]
+    public async Task Silo_WithAnEntity_ServesItsOwnServices_AndKeepsTheDataOverARestart()
+    {
+        for (var start = 1; start <= 2; start++)
+        {
+            var host = Build("web");
+            await using var closing = (IAsyncDisposable)host;
+            await host.StartAsync(TestContext.Current.CancellationToken);
+            var options = new CallOptions { Timeout = TimeSpan.FromMinutes(1) };
+            var answer = await host.Services.GetRequiredService<ICsmrCaller>()
+                .InvokeAsync("visit", new { key = "home" }, options, TestContext.Current.CancellationToken);
+            Assert.Equal(start, answer.Result.GetInt32());
+            await host.StopAsync(TestContext.Current.CancellationToken);
+        }
+    }
+
+    [Fact]
+    public void Node_ThatTheManifestLacks_IsRefused() =>
+        Assert.StartsWith("'n1' is no node of the manifest. It has web.", Assert.Throws<ArgumentException>(() => Build("n1")).Message);
+
+    private IHost Build(string node)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.UseOrleans(silo =>
+        {
+            silo.UseLocalhostClustering(PortAllocator.Next(), PortAllocator.Next());
+            silo.AddCsmr(_place.Sub("csmr.yaml"), node, _place.Path);
+        });
+        return builder.Build();
+    }
+
+    [Entity]
+    public sealed class VisitCount
+    {
+        private int _visits;
+
+        public int Visit() => ++_visits;
+    }
+}

@@ -1,0 +1,233 @@
+using System.Collections.Immutable;
+using System.Text.RegularExpressions;
+using Csmr.Entities;
+using Csmr.TestKit.Machines;
+using Csmr.UserCode.Entities;
+
+namespace Csmr.Unit.Tests.Entities;
+
+public sealed partial class EntityCheckTests
+{
+    private interface IClock
+    {
+        long Read();
+    }
+
+    [Theory]
+    [InlineData(typeof(WithClock), "WithClock.Stamp (EntityCheckTests.cs:", "uses DateTime.UtcNow. Add a parameter of the type Entity")]
+    [InlineData(typeof(WithLambda), "WithLambda.Ids (", "uses Guid.NewGuid. Add a parameter")]
+    [InlineData(typeof(WithIterator), "WithIterator.Draw (", "uses new Random(). Add a parameter")]
+    [InlineData(typeof(WithInterface), "Clock.Read (", "uses Environment.TickCount64")]
+    [InlineData(typeof(WithArgument), "new Stamped() (", "uses DateTimeOffset.Now")]
+    [InlineData(typeof(WithHash), "WithHash.Hash (", "Hash codes differ between processes")]
+    [InlineData(typeof(WithStatic), "uses the static field WithStatic._total", "Make it an instance field")]
+    [InlineData(typeof(WithFile), "uses File.Exists", "Pass the data as an argument")]
+    [InlineData(typeof(WithTask), "WithTask.WaitAsync returns a task", "CallLater")]
+    [InlineData(typeof(WithObject), "WithObject._any is a Object", "Give it a type that holds data")]
+    [InlineData(typeof(WithStack), "WithStack._items is a Stack", "Use an array, List")]
+    [InlineData(typeof(WithUnordered), "WithUnordered._items is a ImmutableDictionary", "Use an array, List")]
+    [InlineData(typeof(WithAbstract), "WithAbstract._clock is a IClock", "[JsonDerivedType")]
+    [InlineData(typeof(WithOverloads), "Two operations of WithOverloads would be named 'add'", "Rename a method")]
+    [InlineData(typeof(WithKey), "WithKey.Add has a parameter 'key'", "EntityContext.Key")]
+    [InlineData(typeof(WithWrongLaterCall), "CallLater names 'expire'", "nameof")]
+    [InlineData(typeof(WithConstructor), "It needs a constructor without parameters", "")]
+    [InlineData(typeof(WithoutMethods), "It has no public instance method", "Add one")]
+    public void Class_ThatCannotBeReplicated_IsRefusedWithPlaceAndCure(Type entity, string place, string cure)
+    {
+        var message = Assert.Throws<MachineCatalogException>(() => new EntityType(entity)).Message;
+        Assert.StartsWith($"Entity {entity.Name} cannot be used. ", message);
+        Assert.Contains(place, message);
+        Assert.Contains(cure, message);
+    }
+
+    [Fact]
+    public void Class_WithEverydayCode_IsAccepted() => Assert.Equal(
+        Value.Of("Word { Text = b }, 1"),
+            new MachineUnderTest(new EntityType(typeof(Everyday))).Call("sort", ("key", "k"), ("text", "b"))["result"]);
+
+    [Fact]
+    public void Replicas_OfCodeThatTheCheckCannotSee_AreReportedOnce()
+    {
+        var reports = new List<string>();
+        var type = new EntityType(typeof(WithHiddenState)) { Comparer = new AnswerComparer(reports.Add) };
+        for (var replica = 0; replica < 3; replica++)
+        {
+            new MachineUnderTest(type).Call("count", ("key", "k"));
+        }
+
+        Assert.StartsWith("WithHiddenState.Count is not deterministic", Assert.Single(reports));
+    }
+
+    [Entity]
+    private sealed class WithClock
+    {
+        public DateTime Stamp() => DateTime.UtcNow;
+    }
+
+    [Entity]
+    private sealed class WithLambda
+    {
+        public Guid[] Ids() => [.. Enumerable.Range(0, 2).Select(static _ => Guid.NewGuid())];
+    }
+
+    [Entity]
+    private sealed class WithIterator
+    {
+        public int First() => Draw().First();
+
+        private static IEnumerable<int> Draw()
+        {
+            yield return new Random().Next();
+        }
+    }
+
+    private sealed class Clock : IClock
+    {
+        public long Read() => Environment.TickCount64;
+    }
+
+    [Entity]
+    private sealed class WithInterface
+    {
+        public long Stamp() => Use(new Clock());
+
+        private static long Use(IClock clock) => clock.Read();
+    }
+
+    private sealed record Stamped(string Name)
+    {
+        public DateTimeOffset At { get; init; } = DateTimeOffset.Now;
+    }
+
+    [Entity]
+    private sealed class WithArgument
+    {
+        public int Count(List<Stamped> all) => all.Count;
+    }
+
+    [Entity]
+    private sealed class WithHash
+    {
+        public int Hash(string text) => StringComparer.Ordinal.GetHashCode(text);
+    }
+
+    [Entity]
+    private sealed class WithStatic
+    {
+        private static long _total;
+
+        public long Add() => ++_total;
+    }
+
+    [Entity]
+    private sealed class WithFile
+    {
+        public bool Look(string path) => File.Exists(path);
+    }
+
+    [Entity]
+    private sealed class WithTask
+    {
+        public async Task WaitAsync() => await Task.Yield();
+    }
+
+    [Entity]
+    private sealed class WithObject
+    {
+        private object? _any;
+
+        public bool Keep(string text) => (_any ??= text) is string;
+    }
+
+    [Entity]
+    private sealed class WithStack
+    {
+        private readonly Stack<int> _items = [];
+
+        public void Push(int item) => _items.Push(item);
+    }
+
+    [Entity]
+    private sealed class WithUnordered
+    {
+        private ImmutableDictionary<string, int> _items = [];
+
+        public void Add(string item) => _items = _items.Add(item, 1);
+    }
+
+    [Entity]
+    private sealed class WithAbstract
+    {
+        private readonly IClock _clock = new Clock();
+
+        public long Read() => _clock.Read();
+    }
+
+    [Entity]
+    private sealed class WithOverloads
+    {
+        public int Add(int number) => number;
+
+        public string Add(string text) => text;
+    }
+
+    [Entity]
+    private sealed class WithKey
+    {
+        public string Add(string key) => key;
+    }
+
+    [Entity]
+    private sealed class WithWrongLaterCall
+    {
+        public void Expire(EntityContext context) => context.CallLater("expire", TimeSpan.FromHours(1), 1, "two");
+    }
+
+    [Entity]
+    private sealed class WithConstructor(int start)
+    {
+        public int Start() => start;
+    }
+
+    [Entity]
+    private sealed class WithoutMethods;
+
+    private sealed record Word(string Text);
+
+    [Entity]
+    private sealed partial class Everyday
+    {
+        private static readonly Dictionary<string, int> Ranks = new() { ["a"] = 2, ["b"] = 1 };
+        private readonly HashSet<string> _seen = [];
+
+        [GeneratedRegex("^[a-z]+$")]
+        private static partial Regex Letters { get; }
+
+        public string Sort(string text)
+        {
+            _seen.Add(text);
+            var first = Words().Distinct().MinBy(static word => Ranks[word.Text]);
+            return Letters.IsMatch(text) && new Random(1).Next(1) == 0 ? $"{first}, {_seen.Count}" : "";
+        }
+
+        private IEnumerable<Word> Words()
+        {
+            foreach (var text in _seen.Concat(["a"]))
+            {
+                yield return new Word(text);
+            }
+        }
+    }
+
+    [Entity]
+    private sealed class WithHiddenState
+    {
+        private static readonly List<int> Calls = [];
+
+        public int Count()
+        {
+            Calls.Add(0);
+            return Calls.Count;
+        }
+    }
+}
