@@ -18,6 +18,9 @@ public sealed record Place
     /// <summary>The folder of the server's program; null for today's build.</summary>
     public string? Build { get; init; }
 
+    /// <summary>The server's file in <see cref="Build"/>: another one for a program that runs the server as a library.</summary>
+    public string Program { get; init; } = "Csmr.Server.dll";
+
     /// <summary>The same place with variables set, and a library loaded before all others but those that are preloaded already.</summary>
     public Place WithPreloaded(string library, params IReadOnlyList<(string Name, string Value)> variables)
     {

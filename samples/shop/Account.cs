@@ -1,0 +1,22 @@
+using System.ComponentModel.DataAnnotations;
+using Csmr.Entities;
+
+namespace Shop;
+
+/// <summary>The money of one customer, in cents.</summary>
+[Entity]
+public sealed class Account
+{
+    public long Balance { get; private set; }
+
+    /// <summary>Brings money in.</summary>
+    public long Deposit([Range(1, 1_000_000)] long amount) => Balance += amount;
+
+    /// <summary>Takes money out, if there is enough.</summary>
+    public long Withdraw([Range(1, 1_000_000)] long amount) =>
+        amount <= Balance ? Balance -= amount : throw new RefusedException("no-funds", $"The balance is {Balance}.");
+
+    /// <summary>Reads the balance.</summary>
+    [Read]
+    public long GetBalance() => Balance;
+}

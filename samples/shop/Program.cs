@@ -1,0 +1,6 @@
+using Csmr.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Shop;
+
+return await CsmrServer.RunAsync(args, services =>
+    services.AddCsmrWorker<Parcel, Shipping>("parcels", worker => (worker.Parallelism, worker.Lease) = (4, TimeSpan.FromSeconds(5))));
