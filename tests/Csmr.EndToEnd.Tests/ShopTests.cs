@@ -69,6 +69,7 @@ public sealed class ShopTests(ITestOutputHelper output)
         Assert.Contains("Task<global::System.DateTimeOffset> ReserveAsync(", generated);
         await CsmrAsync("checkpoint", "create", "one", "--url", url.OriginalString);
         await CsmrAsync("checkpoint", "download", "one", saved, "--url", url.OriginalString);
+        File.SetAttributes(saved, FileAttributes.ReadOnly);
         Assert.Contains("can read 3 of 3 entities", await CsmrAsync("check", Manifest, "--assembly", assembly, "--against", saved));
         Assert.Equal(0, await server.TerminateAsync());
         Assert.DoesNotContain("warning", server.Output);

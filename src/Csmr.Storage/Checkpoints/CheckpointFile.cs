@@ -10,7 +10,7 @@ public static class CheckpointFile
     /// <exception cref="CheckpointException">The file is no checkpoint, or it is damaged.</exception>
     public static IEnumerable<(CheckpointGroup Group, ReadOnlyMemory<byte> Part)> Read(string path)
     {
-        using var file = RealFileSystem.OfThisSystem.Open(path);
+        using var file = RealFileSystem.OfThisSystem.OpenToRead(path);
         var reader = new CheckpointReader(file, path);
         var groups = reader.Summary(id: null).Head!.Groups;
         foreach (var part in reader.Parts())

@@ -4,15 +4,7 @@ namespace Csmr.Storage.Files;
 public static class DurableFile
 {
     /// <summary>Creates a directory and those above it, so that they are still there after a crash.</summary>
-    public static void CreateDirectory(string path)
-    {
-        if (!Directory.Exists(path) && Path.GetDirectoryName(Path.GetFullPath(path)) is { } parent)
-        {
-            CreateDirectory(parent);
-            Directory.CreateDirectory(path);
-            RealFileSystem.OfThisSystem.SyncDirectory(parent);
-        }
-    }
+    public static void CreateDirectory(string path) => RealFileSystem.OfThisSystem.CreateDirectory(path);
 
     /// <summary>Replaces a file. After a crash it has either the old or the new content. When the call returns, the new content is durable.</summary>
     /// <param name="path">The file.</param>

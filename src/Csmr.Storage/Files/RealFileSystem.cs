@@ -46,6 +46,9 @@ internal abstract class RealFileSystem : IFileSystem
     /// <inheritdoc/>
     public IJournalFile Open(string path) => new RealFile(this, path, FileMode.Open);
 
+    /// <summary>Opens a file that the process may not be allowed to write.</summary>
+    public IJournalFile OpenToRead(string path) => new RealFile(this, path, FileMode.Open, FileAccess.Read);
+
     /// <inheritdoc/>
     public virtual void Rename(string from, string to) => File.Move(from, to, overwrite: true);
 
@@ -64,9 +67,10 @@ internal abstract class RealFileSystem : IFileSystem
     private static string GetParent(string directory, string path) => Path.GetDirectoryName(directory)
         ?? throw new DataDirectoryException(DataDirectoryProblem.NotADirectory, path, $"there is no drive {directory}; name a directory");
 
-    private sealed class RealFile(RealFileSystem system, string path, FileMode mode) : IJournalFile
+    private sealed class RealFile(RealFileSystem system, string path, FileMode mode, FileAccess access = FileAccess.ReadWrite)
+        : IJournalFile
     {
-        private readonly SafeFileHandle _handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, ShareAll);
+        private readonly SafeFileHandle _handle = File.OpenHandle(path, mode, access, ShareAll);
 
         public long LengthBytes => RandomAccess.GetLength(_handle);
 
