@@ -71,6 +71,12 @@ public sealed class ShopTests(ITestOutputHelper output)
         await CsmrAsync("checkpoint", "download", "one", saved, "--url", url.OriginalString);
         File.SetAttributes(saved, FileAttributes.ReadOnly);
         Assert.Contains("can read 3 of 3 entities", await CsmrAsync("check", Manifest, "--assembly", assembly, "--against", saved));
+        var without = place.Sub("without.yaml");
+        File.WriteAllText(without, "{apiVersion: csmr/v3, kind: Composition, metadata: {name: shop}, services: {jobs: {machine: queue}}, "
+            + "expose: [jobs]}");
+        await using var check = ServerProcess.StartCli(["check", without, "--against", saved]);
+        Assert.Equal(1, await check.WaitForExitAsync(Limit));
+        Assert.Contains("stock: the manifest has no such service with the machine 'stock'", check.Output);
         Assert.Equal(0, await server.TerminateAsync());
         Assert.DoesNotContain("warning", server.Output);
     }

@@ -20,13 +20,19 @@ internal static class StoredEntities
 
     public static int Check(Screen screen, Plan plan, string checkpoint)
     {
-        var (seen, unreadable) = (0L, 0L);
+        var (seen, unreadable, lost) = (0L, 0L, new HashSet<string>());
         try
         {
             foreach (var (group, part) in CheckpointFile.Read(checkpoint))
             {
-                if (plan.Groups.FirstOrDefault(one => one.Service == group.Service)?.Machine is not EntityType entity
-                    || entity.Definition.Name != group.Machine)
+                var machine = plan.Groups.FirstOrDefault(one => one.Service == group.Service)?.Machine;
+                if (machine?.Definition.Name != group.Machine && lost.Add(group.Service))
+                {
+                    screen.Tell($"{group.Service}: the manifest has no such service with the machine '{group.Machine}', "
+                        + "so its data would not be served. If you have renamed it, give it its old name");
+                }
+
+                if (machine is not EntityType entity || lost.Contains(group.Service))
                 {
                     continue;
                 }
@@ -47,6 +53,6 @@ internal static class StoredEntities
         }
 
         screen.Tell($"{checkpoint}: this build can read {seen - unreadable} of {seen} entities");
-        return unreadable == 0 ? ExitCode.Good : ExitCode.Bad;
+        return unreadable + lost.Count == 0 ? ExitCode.Good : ExitCode.Bad;
     }
 }

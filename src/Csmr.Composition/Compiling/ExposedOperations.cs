@@ -9,6 +9,9 @@ internal static class ExposedOperations
 {
     private const int NamesShownMax = 5;
 
+    // The gateway serves POST /v1/changes and POST /v1/transactions itself.
+    private static readonly string[] GatewayNames = ["changes", "transactions"];
+
     /// <summary>Returns the operations that clients can call, sorted by name and service.</summary>
     public static IReadOnlyList<OperationPlan> Collect(
         IEnumerable<(Located<string> Name, CompiledService? Service)> exposed, CompilationContext context)
@@ -42,7 +45,10 @@ internal static class ExposedOperations
     {
         var oldest = namesakes.Where(static one => one.RemovedReason is null)
             .GroupBy(static one => one.NameSince).MinBy(static same => same.Key)?.ToArray() ?? [namesakes.First()];
-        return namesakes.Select(one => one with { NeedsService = oldest is not [var only] || only.Service != one.Service });
+        return namesakes.Select(one => one with
+        {
+            NeedsService = oldest is not [var only] || only.Service != one.Service || GatewayNames.Contains(one.Name),
+        });
     }
 
     private static IEnumerable<OperationPlan> WithUniqueNames(

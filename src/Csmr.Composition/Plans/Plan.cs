@@ -155,7 +155,7 @@ public sealed record OperationPlan
     /// <summary>The name, unique in its service.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Whether a caller must name the service, because another exposed service has an operation of this name.</summary>
+    /// <summary>Whether a caller must name the service, because another exposed service or the gateway has this name too.</summary>
     public bool NeedsService { get; init; }
 
     /// <summary>The service and the name: <c>stock.get</c>.</summary>

@@ -49,7 +49,7 @@ internal static class Examples
         {
             var field = operation.Fields[i];
             var isDeclared = declared is not null && declared.ContainsKey(field.Name);
-            example[i == 0 ? OutcomeJson.ResultName : field.Name] = isDeclared ? declared![field.Name]?.DeepClone() : ForType(field.Type);
+            example[i == 0 ? OutcomeJson.ResultName : field.Name] = isDeclared ? declared![field.Name]?.DeepClone() : ForField(field);
         }
 
         return example;
@@ -68,6 +68,11 @@ internal static class Examples
         ["traceId"] = "4bf92f3577b34da6a3ce929d0e0e4736",
     };
 
+    private static JsonNode? ForField(FieldDefinition field) =>
+        field.Type.Element?.Fields is not [_, ..] && SchemaExamples.Find(field.Schema) is { } example
+            ? JsonNode.Parse(example)
+            : ForType(field.Type);
+
     private static JsonNode? ForType(ValueType type)
     {
         if (type.Element is not null)
@@ -80,7 +85,8 @@ internal static class Examples
             ValueKind.String => JsonValue.Create("text"),
             ValueKind.Long => JsonValue.Create(1),
             ValueKind.Bool => JsonValue.Create(true),
-            _ when type.Fields.Count > 0 => new JsonObject(type.Fields.Select(static field => KeyValuePair.Create(field.Name, ForType(field.Type)))),
+            _ when type.Fields.Count > 0 =>
+                new JsonObject(type.Fields.Select(static field => KeyValuePair.Create(field.Name, ForField(field)))),
             _ => new JsonObject { ["any"] = "value" },
         };
     }

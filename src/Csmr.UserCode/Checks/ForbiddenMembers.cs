@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Text.Json;
 
 namespace Csmr.UserCode.Checks;
 
@@ -8,7 +9,12 @@ internal static class ForbiddenMembers
     public const string NoThreads = "A call runs alone and to its end: remove it, and use CallLater of EntityContext for later work.";
 
     private const string Clock = "Add a parameter of the type EntityContext, and use its Now.";
-    private const string Zone = "Servers may have different time zones. Use DateTimeOffset with a given offset, or UTC.";
+    private const string Zone = "Servers may know different time zones. Give an offset, as in new DateTimeOffset(time, TimeSpan.Zero), "
+        + "or let the caller convert the time.";
+
+    private const string Text = "It takes what the text lacks from the server's clock and time zone. "
+        + "Take a DateTimeOffset as a parameter, or use DateOnly.ParseExact and TimeOnly.";
+
     private const string Ids = "Add a parameter of the type EntityContext, and use its NewGuid().";
     private const string Numbers = "Add a parameter of the type EntityContext, and use its Random.";
     private const string Outside = "Pass the data as an argument, or let a worker do this work.";
@@ -23,6 +29,14 @@ internal static class ForbiddenMembers
         ("System.Diagnostics.Stopwatch.", Clock), ("System.Environment.get_TickCount", Clock),
         ("System.DateTime.ToLocalTime", Zone), ("System.DateTime.ToUniversalTime", Zone), ("System.DateTimeOffset.ToLocalTime", Zone),
         ("System.DateTimeOffset.get_LocalDateTime", Zone), ("System.DateTimeOffset.op_Implicit", Zone), ("System.TimeZoneInfo.", Zone),
+        ("System.DateTime.FromFileTimeUtc", null), ("System.DateTime.FromFileTime", Zone), ("System.DateTime.ToFileTimeUtc", null),
+        ("System.DateTime.ToFileTime", Zone), ("System.DateTimeOffset.FromFileTime", Zone), ("System.DateTime.IsDaylight", Zone),
+        ("System.DateTime.Parse", Text), ("System.DateTime.TryParse", Text), ("System.Convert.ToDateTime", Text),
+        ("System.DateTimeOffset.Parse", Text), ("System.DateTimeOffset.TryParse", Text), ("System.Xml.XmlConvert.ToDateTime", Text),
+        ("System.DateOnly.ParseExact", null), ("System.DateOnly.TryParseExact", null),
+        ("System.DateOnly.Parse", Text), ("System.DateOnly.TryParse", Text),
+        ("System.Text.Json.JsonElement.GetDateTime", Text), ("System.Text.Json.JsonElement.TryGetDateTime", Text),
+        ("System.Environment.get_NewLine", "It differs between operating systems. Write \"\\n\"."),
         ("System.Guid.NewGuid", Ids), ("System.Guid.CreateVersion7", Ids),
         ("System.Random.get_Shared", Numbers), ("System.Security.Cryptography.RandomNumberGenerator.", Numbers),
         ("System.HashCode.", Hash),
@@ -55,9 +69,20 @@ internal static class ForbiddenMembers
             return cure;
         }
 
+        if (called.DeclaringType == typeof(JsonSerializer) && called is { Name: nameof(JsonSerializer.Deserialize), IsGenericMethod: true }
+            && HasTime(called.GetGenericArguments()[0], []))
+        {
+            return Text;
+        }
+
         var name = $"{called.DeclaringType?.Namespace}.{called.DeclaringType?.Name}.{called.Name}";
         return Array.Find(Rules, rule => name.StartsWith(rule.Name, StringComparison.Ordinal)).Cure;
     }
+
+    private static bool HasTime(Type type, HashSet<Type> seen) => type == typeof(DateTime) || type == typeof(DateTimeOffset)
+        || (seen.Add(type) && type.GenericTypeArguments.Append(type.GetElementType())
+            .Concat(ReachableCode.IsOfDotNet(type.Assembly) ? [] : type.GetProperties().Select(static one => one.PropertyType))
+            .Any(part => part is not null && HasTime(part, seen)));
 
     private static string? FindCure(Type? constructed, ParameterInfo[] parameters) => parameters switch
     {

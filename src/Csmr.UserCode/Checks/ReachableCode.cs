@@ -114,6 +114,10 @@ internal sealed class ReachableCode(IReadOnlyCollection<string> trusted)
             if (made == typeof(RefusedException) && Instructions.FindText(instructions, at, later: 1) is { } code)
             {
                 facts.Refusals.Add(new(code, Instructions.FindText(instructions, at, later: 0) ?? "The message has the reason."));
+                if (!RefusedException.IsCode(code))
+                {
+                    return $"the refusal code '{code}'. Use 1 to 64 letters, digits, dots, hyphens or underscores.";
+                }
             }
         }
         else if (called.DeclaringType == typeof(EntityContext))

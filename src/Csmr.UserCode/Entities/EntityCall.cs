@@ -71,8 +71,9 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
     public override int CancelCalls(string method, params object?[] arguments)
     {
         RequireUpdate();
-        var (given, before) = (WriteArguments(method, arguments).Given, LaterCalls.Length);
-        LaterCalls = Array.FindAll(LaterCalls, call => call.Method != method || given.Any(one => call.Find(one.Name) != one.Value));
+        var ((called, given), before) = (WriteArguments(method, arguments), LaterCalls.Length);
+        LaterCalls = Array.FindAll(LaterCalls, call => call.Method != method
+            || called.Parameters.Zip(given).Any(one => !one.First.AreEqual(call.Find(one.First.Name), one.Second.Value)));
         return before - LaterCalls.Length;
     }
 

@@ -2,7 +2,7 @@ using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Reflection;
 using System.Text.Json;
-using System.Text.Json.Nodes;
+using Csmr.Composition.Json;
 using Csmr.UserCode.Json;
 
 namespace Csmr.UserCode.Entities;
@@ -12,7 +12,7 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
 {
     private readonly ValidationAttribute[] _rules = [.. parameter.GetCustomAttributes<ValidationAttribute>()];
     private readonly NullabilityInfo _nullability = new NullabilityInfoContext().Create(parameter);
-    private readonly object? _default = GetDefault(parameter);
+    private readonly object? _default = DeclaredTypes.GetDefault(parameter);
 
     public string Name { get; } = GetName(parameter);
 
@@ -41,7 +41,7 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
             Maximum = most,
             Schema = schema,
             Example = type.Carrier == ValueKind.Long ? $"{Math.Min(Math.Max(1, least ?? 1), most ?? long.MaxValue)}"
-                : schema is null ? null : FindExample(JsonNode.Parse(schema)!),
+                : type.Element?.Fields is [_, ..] ? null : SchemaExamples.Find(schema),
             CheckValue = isPlain ? null : value => TryRead(value, out _),
         };
     }
@@ -66,6 +66,7 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
             var type = DeclaredTypes.Plain(parameter.ParameterType);
             return flaw.Path is { Length: > 1 } path ? $"has a wrong or missing value at '{path[1..].TrimStart('.')}'."
                 : type.IsEnum ? $"must be one of {string.Join(", ", Enum.GetNames(type).Select(JsonNamingPolicy.CamelCase.ConvertName))}."
+                : type == typeof(TimeSpan) ? "is no TimeSpan. Write 90 seconds as \"00:01:30\", and two days as \"2.00:00:00\"."
                 : $"is no {type.Name.Split('`')[0]}.";
         }
         catch (Exception cause) when (cause is ArgumentException or FormatException or NotSupportedException or InvalidOperationException)
@@ -80,30 +81,20 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
         var type = DeclaredTypes.Plain(parameter.ParameterType);
         var fitted =
             argument is IConvertible && (type.IsPrimitive || type == typeof(decimal)) ? Convert.ChangeType(argument, type) : argument;
-        return fitted is null || type.IsInstanceOfType(fitted)
+        var isRounded = argument is double or float or decimal && fitted is not (double or float or decimal)
+            && !argument.Equals(Convert.ChangeType(fitted, argument.GetType()));
+        return fitted is null || (type.IsInstanceOfType(fitted) && !isRounded)
             ? json.Write(fitted, parameter.ParameterType, ValueType.Json)
             : throw new ArgumentException(
-                $"Parameter '{parameter.Name}' is a {type.Name}, not a {fitted.GetType().Name}.", nameof(argument));
+                $"Parameter '{parameter.Name}' is a {type.Name}, not a {argument!.GetType().Name}.", nameof(argument));
     }
 
-    // Reflection gives the default of a nullable enum as a number.
-    private static object? GetDefault(ParameterInfo parameter) => parameter is { HasDefaultValue: true, DefaultValue: { } given }
-        ? DeclaredTypes.Plain(parameter.ParameterType) is { IsEnum: true } choice ? Enum.ToObject(choice, given) : given
-        : null;
+    /// <summary>Compares two values as C# does: 1.50 is 1.5, and a time is the same at each offset.</summary>
+    public bool AreEqual(Value one, Value other) =>
+        one == other || (TryRead(one, out var first) is null && TryRead(other, out var second) is null && Equals(first, second));
 
     private static long? ToBound(object bound, int step) =>
         decimal.TryParse($"{bound}", out var number) && decimal.IsInteger(number) && Math.Abs(number) < long.MaxValue
             ? (long)number + step
             : null;
-
-    private static string? FindExample(JsonNode schema) => schema["enum"]?[0]?.ToJsonString() ?? schema["format"]?.ToString() switch
-    {
-        "uuid" => "\"6f1c2a52-8a3e-4b7d-9c55-0d2f4e6a8b10\"",
-        "date-time" => "\"2030-01-31T12:00:00Z\"",
-        "date" => "\"2030-01-31\"",
-        "time" => "\"12:00:00\"",
-        "byte" => "\"AQID\"",
-        "decimal" or "double" or "float" => "1.5",
-        _ => null,
-    };
 }

@@ -10,15 +10,9 @@ namespace Csmr.UserCode.Json;
 /// <summary>Converts the arguments and results of an entity's methods. Objects travel with their public members.</summary>
 internal sealed class CallJson
 {
-    private readonly JsonSerializerOptions _options = CanonicalJson.CreateOptions(CheckMembers);
-
-    public CallJson()
-    {
-        _options.Converters.Add(new JsonStringEnumConverter(JsonNamingPolicy.CamelCase, allowIntegerValues: false));
-        (_options.IncludeFields, _options.RespectRequiredConstructorParameters) = (true, true);
-        _options.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow;
-        _options.MakeReadOnly();
-    }
+    // Schemas can be made only of the serializer's own converters, so reading has its own contract.
+    private readonly JsonSerializerOptions _writing = CreateOptions(isReading: false);
+    private readonly JsonSerializerOptions _reading = CreateOptions(isReading: true);
 
     /// <summary>Lists the attributes of a member, with those of its parameter in a record's constructor.</summary>
     public static IEnumerable<T> FindAttributes<T>(JsonPropertyInfo member) =>
@@ -38,7 +32,7 @@ internal sealed class CallJson
         }
     }
 
-    public JsonTypeInfo Describe(Type type) => _options.GetTypeInfo(type);
+    public JsonTypeInfo Describe(Type type) => _writing.GetTypeInfo(type);
 
     /// <summary>Converts an argument.</summary>
     /// <exception cref="JsonException">The value is no such object.</exception>
@@ -47,8 +41,8 @@ internal sealed class CallJson
     {
         ValueKind.String when type == typeof(string) => value.AsString(),
         ValueKind.Long when type == typeof(long) => value.AsLong(),
-        ValueKind.Json => JsonSerializer.Deserialize(value.AsJson(), Describe(type)),
-        _ => JsonSerializer.Deserialize(new JsonBuilder(64).Value(value).ToUtf8(), Describe(type)),
+        ValueKind.Json => Read(value.AsJson(), type),
+        _ => Read(new JsonBuilder(64).Value(value).ToUtf8(), type),
     };
 
     public Value Write(object? value, Type type, ValueType declared) => (value, declared.Carrier) switch
@@ -62,6 +56,27 @@ internal sealed class CallJson
             : Value.OfJson(json),
         _ => JsonMember.Read([.. "{\"v\":"u8, .. CanonicalJson.Write(value, Describe(type)), (byte)'}'], "v", declared),
     };
+
+    private static JsonSerializerOptions CreateOptions(bool isReading)
+    {
+        Action<JsonTypeInfo> check = CheckMembers;
+        var options = CanonicalJson.CreateOptions(isReading ? check + UnsettableMembers.Take : static _ => { });
+        var texts = new JsonStringEnumConverter(JsonNamingPolicy.CamelCase, allowIntegerValues: false);
+        JsonConverter[] converters = isReading ? [new SingleMemberConverter(texts), new FullTimeSpanConverter(), texts] : [texts];
+        Array.ForEach(converters, options.Converters.Add);
+        (options.IncludeFields, options.RespectRequiredConstructorParameters) = (true, true);
+        options.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow;
+        options.MakeReadOnly();
+        return options;
+    }
+
+    private object? Read(ReadOnlySpan<byte> json, Type type)
+    {
+        UnsettableMembers.Reset();
+        var argument = JsonSerializer.Deserialize(json, _reading.GetTypeInfo(type));
+        UnsettableMembers.CheckComputed(this);
+        return argument;
+    }
 
     private static bool IsValid(ValidationAttribute rule, object? value)
     {

@@ -35,6 +35,11 @@ internal sealed class DeclaredTypes(CallJson json, XmlComments comments)
 
     public static Type Plain(Type type) => Nullable.GetUnderlyingType(type) ?? type;
 
+    // Reflection gives the default of a nullable enum as a number.
+    public static object? GetDefault(ParameterInfo parameter) => parameter is { HasDefaultValue: true, DefaultValue: { } given }
+        ? Plain(parameter.ParameterType) is { IsEnum: true } choice ? Enum.ToObject(choice, given) : given
+        : null;
+
     public static (long? Least, long? Most) GetBounds(Type type) => Integers.GetValueOrDefault(Plain(type));
 
     /// <summary>Returns the type, and a schema if the type alone does not say all.</summary>

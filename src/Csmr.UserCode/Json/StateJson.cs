@@ -44,7 +44,11 @@ internal sealed class StateJson
 
     /// <summary>Makes a new object of a stored state.</summary>
     /// <exception cref="JsonException">The class cannot take a member.</exception>
-    public object Read(ReadOnlySpan<byte> json) => JsonSerializer.Deserialize(json, Reading) ?? throw new JsonException("It is null.");
+    public object Read(ReadOnlySpan<byte> json)
+    {
+        NewFields.Reset();
+        return JsonSerializer.Deserialize(json, Reading) ?? throw new JsonException("It is null.");
+    }
 
     public byte[] Write(object entity) => CanonicalJson.Write(entity, Writing);
 
@@ -60,6 +64,11 @@ internal sealed class StateJson
     private static void UseFields(JsonTypeInfo info, bool isReading)
     {
         var type = info.Type;
+        if (!isReading && info.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary && !type.IsValueType)
+        {
+            Comparers.Guard(info);
+        }
+
         if (info.Kind != JsonTypeInfoKind.Object || type.IsAbstract || Nullable.GetUnderlyingType(type) is not null)
         {
             return;
@@ -68,9 +77,15 @@ internal sealed class StateJson
         var constructor = FindConstructor(type) is { } found ? ConstructorInvoker.Create(found) : null;
         info.CreateObject = () => constructor?.Invoke() ?? RuntimeHelpers.GetUninitializedObject(type);
         info.Properties.Clear();
-        foreach (var stored in ListFields(type))
+        var fields = ListFields(type).ToArray();
+        foreach (var stored in fields)
         {
             info.Properties.Add(CreateProperty(info, stored, isReading));
+        }
+
+        if (isReading && constructor is null)
+        {
+            NewFields.Fill(info, fields);
         }
 
         if (type.IsValueType)
@@ -101,16 +116,9 @@ internal sealed class StateJson
                 ? (JsonConverter)Activator.CreateInstance(converter)!
                 : attribute.CreateConverter(field.FieldType);
         }
-        else if (isReading && field.FieldType.GetProperty("Comparer") is not null && field.FieldType.GetMethod("Clear") is { } clear)
+        else
         {
-            // A new collection would lack the comparer that the field's initializer gives.
-            property.ObjectCreationHandling = JsonObjectCreationHandling.Populate;
-            property.Get = value =>
-            {
-                var collection = field.GetValue(value);
-                _ = collection is null ? null : clear.Invoke(collection, null);
-                return collection;
-            };
+            Comparers.Restore(property, field, owner.CreateObject!, isReading);
         }
 
         return property;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Csmr.Entities;
 using Csmr.TestKit.Machines;
@@ -15,6 +16,10 @@ public sealed partial class EntityCheckTests
 
     [Theory]
     [InlineData(typeof(WithClock), "WithClock.Stamp (EntityCheckTests.cs:", "uses DateTime.UtcNow. Add a parameter of the type Entity")]
+    [InlineData(typeof(WithParsing), "uses DateTime.Parse. It takes what the text lacks", "DateTimeOffset as a parameter")]
+    [InlineData(typeof(WithParsing), "uses DateTimeOffset.TryParse", "uses Convert.ToDateTime")]
+    [InlineData(typeof(WithParsing), "uses JsonSerializer.Deserialize", "uses DateOnly.Parse.")]
+    [InlineData(typeof(WithWrongCode), "uses the refusal code 'Not Found'", "hyphens")]
     [InlineData(typeof(WithLambda), "WithLambda.Ids (", "uses Guid.NewGuid. Add a parameter")]
     [InlineData(typeof(WithIterator), "WithIterator.Draw (", "uses new Random(). Add a parameter")]
     [InlineData(typeof(WithInterface), "Clock.Read (", "uses Environment.TickCount64")]
@@ -62,6 +67,19 @@ public sealed partial class EntityCheckTests
     private sealed class WithClock
     {
         public DateTime Stamp() => DateTime.UtcNow;
+    }
+
+    [Entity]
+    private sealed class WithParsing
+    {
+        public int Hour(string text) => DateTime.Parse(text).Hour + Convert.ToDateTime(text).Hour + DateOnly.Parse(text).Year
+            + (DateTimeOffset.TryParse(text, out var time) ? time.Hour : JsonSerializer.Deserialize<List<DateTime?>>(text)!.Count);
+    }
+
+    [Entity]
+    private sealed class WithWrongCode
+    {
+        public void Find() => throw new RefusedException("Not Found", "There is none.");
     }
 
     [Entity]

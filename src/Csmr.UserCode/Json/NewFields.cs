@@ -1,0 +1,71 @@
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Csmr.UserCode.Json;
+
+/// <summary>
+/// Gives the fields that a stored object lacks their first values, if its class has no constructor without parameters. Only a constructor
+/// runs initializers, so one makes a second object of the stored values, and the new fields are copied from there.
+/// </summary>
+internal static class NewFields
+{
+    // For each object that is being read, the fields that the JSON had.
+    [ThreadStatic]
+    private static Stack<bool[]>? _read;
+
+    /// <summary>Forgets the objects of a read that has failed.</summary>
+    public static void Reset() => _read?.Clear();
+
+    /// <summary>Changes a contract whose first properties are these fields.</summary>
+    public static void Fill(JsonTypeInfo info, StoredField[] fields)
+    {
+        var constructor = info.Type.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+            .Where(one => one.GetParameters() is not [var only] || only.ParameterType != info.Type)
+            .MaxBy(static one => (one.IsPublic, one.GetParameters().Length, -one.MetadataToken));
+        if (constructor is null)
+        {
+            return;
+        }
+
+        foreach (var (index, stored) in fields.Index())
+        {
+            info.Properties[index].Set = (owner, value) =>
+            {
+                stored.Field.SetValue(owner, value);
+                _read!.Peek()[index] = true;
+            };
+        }
+
+        info.OnDeserializing += _ => (_read ??= []).Push(new bool[fields.Length]);
+        info.OnDeserialized += owner =>
+        {
+            if (_read!.Pop() is var isRead && isRead.Contains(false))
+            {
+                var made = Construct(constructor, owner, [.. fields.Where((_, index) => isRead[index])]);
+                foreach (var missing in fields.Where((_, index) => !isRead[index]))
+                {
+                    missing.Field.SetValue(owner, missing.Field.GetValue(made));
+                }
+            }
+        };
+    }
+
+    private static object Construct(ConstructorInfo constructor, object owner, StoredField[] read)
+    {
+        try
+        {
+            return constructor.Invoke([.. constructor.GetParameters().Select(FindArgument)]);
+        }
+        catch (TargetInvocationException cause)
+        {
+            throw new JsonException("The constructor refuses the stored values.", cause);
+        }
+
+        object? FindArgument(ParameterInfo parameter) => read
+            .Where(stored => stored.WrittenName.TrimStart('_').Equals(parameter.Name, StringComparison.OrdinalIgnoreCase))
+            .Select(stored => stored.Field.GetValue(owner))
+            .Where(value => value is null || parameter.ParameterType.IsInstanceOfType(value))
+            .FirstOrDefault(DeclaredTypes.GetDefault(parameter));
+    }
+}
