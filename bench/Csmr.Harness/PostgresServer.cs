@@ -15,6 +15,7 @@ public sealed class PostgresServer : IAsyncDisposable
     private readonly Place _place;
     private readonly int _port = PortAllocator.Next();
     private OwnedProcess? _process;
+    private bool _isDurable;
 
     private PostgresServer(string binaries, Place place) => (_binaries, _place) = (binaries, place);
 
@@ -23,10 +24,13 @@ public sealed class PostgresServer : IAsyncDisposable
 
     public string ConnectionString => $"Host={_place.Address};Port={_port};Username=csmr;Database=postgres";
 
-    /// <summary>Makes a database and starts it.</summary>
-    public static async Task<PostgresServer> StartAsync(Place? place = null)
+    /// <summary>Makes a database and starts it. Only a durable one flushes its commits.</summary>
+    public static async Task<PostgresServer> StartAsync(Place? place = null, bool isDurable = false)
     {
-        var server = new PostgresServer(FindBinaries() ?? throw new HarnessException(WhyNot!), place ?? new Place());
+        var server = new PostgresServer(FindBinaries() ?? throw new HarnessException(WhyNot!), place ?? new Place())
+        {
+            _isDurable = isDurable,
+        };
         try
         {
             await server.InitializeAsync();
@@ -45,7 +49,8 @@ public sealed class PostgresServer : IAsyncDisposable
     {
         string[] settings =
         [
-            "-D", _directory.Sub("pg"), "-p", _port.ToString(CultureInfo.InvariantCulture), "-h", _place.Address, "-k", _directory.Path, "-c", "fsync=off",
+            "-D", _directory.Sub("pg"), "-p", _port.ToString(CultureInfo.InvariantCulture), "-h", _place.Address, "-k", _directory.Path,
+            "-c", _isDurable ? "fsync=on" : "fsync=off",
         ];
         var process = _process = OwnedProcess.Start([Program("postgres"), .. settings], _place, user: User);
         var isUp = await Wait.UntilAsync(Limit, () =>

@@ -20,7 +20,7 @@ public static class ServeCommand
     /// <returns>The command, hidden: it is nothing for people.</returns>
     public static Command Make()
     {
-        var what = new Argument<string>("what") { Description = "echo, commit, raft or silo" };
+        var what = new Argument<string>("what") { Description = "echo, commit, raft, silo or grains" };
         var ports = new Option<int[]>("--ports") { AllowMultipleArgumentsPerToken = true, Description = "The ports that it needs." };
         var data = new Option<string>("--data") { DefaultValueFactory = static _ => "", Description = "Where it keeps its data." };
         var command = new Command("serve", "A server of the comparison.") { what, ports, data };
@@ -31,6 +31,7 @@ public static class ServeCommand
             "commit" => EchoServer.RunAsync(result.GetValue(ports)![0], result.GetValue(data), cancellation),
             "raft" => RaftServer.RunAsync(result.GetValue(ports)!, result.GetValue(data)!, cancellation),
             "silo" => EchoSilo.RunAsync(result.GetValue(ports)!, cancellation),
+            "grains" => AccountSilo.RunAsync(result.GetValue(ports)!, result.GetValue(data)!, cancellation),
             _ => throw new InvalidOperationException($"nothing serves '{result.GetValue(what)}'"),
         });
         return command;
@@ -43,5 +44,5 @@ public static class ServeCommand
     /// <returns>The process.</returns>
     public static OwnedProcess Start(string what, IEnumerable<int> ports, string data = "") => OwnedProcess.Start(
         [.. ServerProcess.Command("Csmr.Load", "Csmr.Load.dll", ["serve", what, "--data", data, "--ports", .. ports.Select(static port => port.ToString(CultureInfo.InvariantCulture))])],
-        what == "silo" ? Threads : HttpThreads);
+        what is "silo" or "grains" ? Threads : HttpThreads);
 }
