@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Csmr.Client;
 using Csmr.Client.Hosting;
 using Csmr.Client.Rest;
@@ -42,6 +44,30 @@ public static class CsmrRestClientServiceExtensions
             .SetHandlerLifetime(Timeout.InfiniteTimeSpan)
             .RemoveAllLoggers();
     }
+
+    /// <summary>Registers the client for the cluster of a connection string, such as the one that an Aspire AppHost gives.</summary>
+    /// <param name="services">The application's services.</param>
+    /// <param name="connectionName">The name in <c>ConnectionStrings</c>. The string needs <c>Endpoint</c>.</param>
+    /// <param name="configure">Changes the options that the section <c>Csmr</c> and the connection string give.</param>
+    /// <returns>The client's HTTP connections, to add handlers, certificates or a proxy.</returns>
+    [OverloadResolutionPriority(-1)]
+    [SuppressMessage("ApiDesign", "RS0026", Justification = "The priority gives a call with null to the released overload.")]
+    public static IHttpClientBuilder AddCsmrRestClient(
+        this IServiceCollection services, string connectionName, Action<CsmrRestClientOptions>? configure = null)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(connectionName);
+        var http = services.AddCsmrRestClient();
+        services.AddOptions<CsmrRestClientOptions>().Configure<IServiceProvider>((options, provider) =>
+        {
+            var connection = NamedConnection.Read(provider, connectionName);
+            options.Address = string.Join(',', connection.RequireAddresses(NamedConnection.Endpoint, IsUrl, "an http or https URL"));
+            options.ApiKey = connection.Find(NamedConnection.ApiKey) ?? options.ApiKey;
+            configure?.Invoke(options);
+        }).ValidateOnStart();
+        return http;
+    }
+
+    private static bool IsUrl(string text) => Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https";
 
     private static void Read(IConfiguration? configuration, CsmrRestClientOptions options)
     {

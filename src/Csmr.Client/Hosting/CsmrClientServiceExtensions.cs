@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Csmr.Client;
 using Csmr.Client.Hosting;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -33,5 +35,27 @@ public static class CsmrClientServiceExtensions
 
         services.TryAddSingleton(static provider => CsmrClient.Start(provider.GetRequiredService<IOptions<CsmrClientSettings>>().Value.ToOptions(provider.GetService<ILoggerFactory>())));
         return services.AddCaller<CsmrClient>(static provider => provider.GetRequiredService<IOptions<CsmrClientSettings>>().Value.Service);
+    }
+
+    /// <summary>Registers the client for the cluster of a connection string, such as the one that an Aspire AppHost gives.</summary>
+    /// <param name="services">The application's services.</param>
+    /// <param name="connectionName">The name in <c>ConnectionStrings</c>. The string needs <c>Gateways</c> and <c>ClusterId</c>.</param>
+    /// <param name="configure">Changes the settings that the section <c>Csmr</c> and the connection string give.</param>
+    /// <returns>The application's services.</returns>
+    [OverloadResolutionPriority(-1)]
+    [SuppressMessage("ApiDesign", "RS0026", Justification = "The priority gives a call with null to the released overload.")]
+    public static IServiceCollection AddCsmrClient(
+        this IServiceCollection services, string connectionName, Action<CsmrClientSettings>? configure = null)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(connectionName);
+        services.AddCsmrClient().AddOptions<CsmrClientSettings>().Configure<IServiceProvider>((settings, provider) =>
+        {
+            var connection = NamedConnection.Read(provider, connectionName);
+            settings.Gateways = [.. connection.RequireAddresses(
+                NamedConnection.Gateways, static text => GatewayAddress.Read(text) is not null, "host:port")];
+            settings.ClusterId = connection.Require(NamedConnection.ClusterId);
+            configure?.Invoke(settings);
+        }).ValidateOnStart();
+        return services;
     }
 }
