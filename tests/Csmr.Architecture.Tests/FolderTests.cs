@@ -48,6 +48,7 @@ public sealed class FolderTests
         let folder = Path.GetDirectoryName(path)!["src/".Length..].Replace("Csmr.Grains/Api/", "Csmr.Grains/", StringComparison.Ordinal)
         where !folder.StartsWith("Csmr.Client", StringComparison.Ordinal)
             && !folder.StartsWith("Csmr.Abstractions", StringComparison.Ordinal)
+            && !folder.StartsWith("Csmr.Aspire", StringComparison.Ordinal)
         where path != Forwarded
         from line in File.ReadLines(Repository.At(path))
         where line.StartsWith("namespace ", StringComparison.Ordinal) && line != $"namespace {folder.Replace('/', '.')};"

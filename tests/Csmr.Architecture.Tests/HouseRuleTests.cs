@@ -24,7 +24,7 @@ public sealed partial class HouseRuleTests
         ["Csmr.Services.Queues.QueueOperations"] = "a static table of operations, as above",
     };
 
-    public static TheoryData<string> Rooms => [.. ProjectFiles.Projects("src")];
+    public static TheoryData<string> Rooms => [.. ProjectFiles.Projects("src").Except(ProjectFiles.OnlyPacked)];
 
     [Fact]
     public void Sources_OfSrc_AreAtMost400LinesLong() =>

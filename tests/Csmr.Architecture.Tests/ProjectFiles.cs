@@ -8,6 +8,9 @@ namespace Csmr.Architecture.Tests;
 /// <summary>The repository as files: its project files, its sources and what the build made of them.</summary>
 internal static class ProjectFiles
 {
+    /// <summary>The projects of <c>src</c> that the short tests do not build. The job <c>packages</c> tests them.</summary>
+    public static IReadOnlyList<string> OnlyPacked { get; } = ["Csmr.Aspire", "Csmr.Templates"];
+
     /// <summary>The names of the projects under one folder of the root (<c>src</c>, <c>tests</c>, ...).</summary>
     public static IEnumerable<string> Projects(string folder)
     {

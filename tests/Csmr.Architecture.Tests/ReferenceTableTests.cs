@@ -32,6 +32,8 @@ public sealed partial class ReferenceTableTests
             "Csmr.Abstractions", "Csmr.Calls", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Entities", "Csmr.Gateway",
             "Csmr.Grains", "Csmr.Replication", "Csmr.Services", "Csmr.Storage", "Csmr.UserCode",
         ],
+        ["Csmr.Templates"] = [],
+        ["Csmr.Aspire"] = [],
         ["Csmr.Server"] = ["Csmr.Hosting"],
         ["Csmr.Cli"] =
         [
@@ -53,6 +55,8 @@ public sealed partial class ReferenceTableTests
         ["System.Console", "System.Diagnostics.Process", "System.IO.Pipes", "System.IO.FileSystem.Watcher", "System.Net"];
 
     public static TheoryData<string> Rooms => [.. Table.Keys];
+
+    public static TheoryData<string> BuiltRooms => [.. Table.Keys.Except(ProjectFiles.OnlyPacked)];
 
     public static TheoryData<string> PureRooms => [.. PackagesOfPureRooms.Keys];
 
@@ -76,7 +80,7 @@ public sealed partial class ReferenceTableTests
         Offenders.None(ProjectFiles.DeclaredProjects("src", room).Except(Table[room]));
 
     [Theory]
-    [MemberData(nameof(Rooms))]
+    [MemberData(nameof(BuiltRooms))]
     public void Assembly_OfARoom_UsesOnlyRoomsOfItsRow(string room) =>
         Offenders.None(ProjectFiles.ReferencedAssemblies(room)
             .Where(name => name == "csmr" || name.StartsWith("Csmr.", StringComparison.Ordinal))

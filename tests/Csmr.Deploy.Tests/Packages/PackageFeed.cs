@@ -9,9 +9,10 @@ public sealed class PackageFeed : IDisposable
 
     private readonly TemporaryDirectory _folder = new();
     private readonly Lazy<Task<string>> _version;
+    private readonly Lazy<Task<string>> _tools;
 
     /// <summary>Makes one. The packages are made when a test asks for them.</summary>
-    public PackageFeed() => _version = new Lazy<Task<string>>(PackAsync);
+    public PackageFeed() => (_version, _tools) = (new Lazy<Task<string>>(PackAsync), new Lazy<Task<string>>(InstallToolsAsync));
 
     /// <summary>The clone.</summary>
     public string Clone => _folder.Sub("clone");
@@ -36,6 +37,10 @@ public sealed class PackageFeed : IDisposable
     /// <summary>Makes the packages at the first call.</summary>
     /// <returns>Their version.</returns>
     public Task<string> VersionAsync() => _version.Value;
+
+    /// <summary>Installs <c>csmr-server</c> and <c>csmr</c> at the first call.</summary>
+    /// <returns>Their folder.</returns>
+    public Task<string> ToolsAsync() => _tools.Value;
 
     /// <summary>Runs a program and requires that it succeeds.</summary>
     /// <param name="directory">Where it runs.</param>
@@ -63,6 +68,15 @@ public sealed class PackageFeed : IDisposable
         // Analyzers check the code when the repository is built.
         await RunAsync(Clone, "env", "RunAnalyzers=false", "scripts/pack", Folder);
         return (await RunAsync(Clone, "scripts/version")).Trim();
+    }
+
+    private async Task<string> InstallToolsAsync()
+    {
+        await VersionAsync();
+        var tools = _folder.Sub("tools");
+        await RunAsync(_folder.Path, "dotnet", "tool", "install", "csmr.server", "--prerelease", "--source", Folder, "--tool-path", tools);
+        await RunAsync(_folder.Path, "dotnet", "tool", "install", "csmr", "--prerelease", "--source", Folder, "--tool-path", tools);
+        return tools;
     }
 
     /// <summary>Gives the clone the files of the working tree, and commits them there. Files that git ignores stay out.</summary>

@@ -9,7 +9,7 @@ namespace Csmr.Deploy.Tests.Packages;
 /// <summary>What users install: packages from a folder, outside the repository.</summary>
 /// <param name="feed">The packages.</param>
 [Trait("Long", "packages")]
-public sealed class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
+public sealed partial class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
 {
     [Fact]
     public async Task Packages_EveryOne_SayWhatTheyAre()
@@ -18,7 +18,7 @@ public sealed class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
         string[] expected =
         [
             "Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core", "Csmr.Client.InMemory", "Csmr.Client.Rest", "Csmr.Entities",
-            "Csmr.Hosting", "Csmr.Server", "Csmr.TestKit.Machines", "csmr",
+            "Csmr.Aspire", "Csmr.Hosting", "Csmr.Server", "Csmr.Templates", "Csmr.TestKit.Machines", "csmr",
         ];
         var files = Directory.GetFiles(feed.Folder);
         Assert.Empty(expected.Except(files.Select(file => Path.GetFileName(file).Replace($".{version}.nupkg", "", StringComparison.Ordinal))));
@@ -41,9 +41,7 @@ public sealed class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
     {
         var version = await feed.VersionAsync();
         using var place = new TemporaryDirectory();
-        var tools = place.Sub("tools");
-        await feed.RunAsync(place.Path, "dotnet", "tool", "install", "csmr.server", "--prerelease", "--source", feed.Folder, "--tool-path", tools);
-        await feed.RunAsync(place.Path, "dotnet", "tool", "install", "csmr", "--prerelease", "--source", feed.Folder, "--tool-path", tools);
+        var tools = await feed.ToolsAsync();
 
         // Without a manifest, in an empty folder. Only the ports are given, because others may run a server here.
         var (url, port) = ($"http://127.0.0.1:{PortAllocator.Next()}", PortAllocator.Next());

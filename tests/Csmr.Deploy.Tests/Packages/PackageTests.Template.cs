@@ -1,0 +1,152 @@
+using System.Xml.Linq;
+using Csmr.Harness;
+
+namespace Csmr.Deploy.Tests.Packages;
+
+public sealed partial class PackageTests
+{
+    private const string AppHost = """
+        using Microsoft.Extensions.DependencyInjection;
+
+        var builder = DistributedApplication.CreateBuilder(new DistributedApplicationOptions { Args = args, DisableDashboard = true });
+        builder.Configuration["DcpPublisher:WaitForResourceCleanup"] = "true";
+        var bank = builder.AddCsmr<Projects.Bank>("csmr");
+        var store = builder.AddCsmr("store", "store.yaml").WithDataFolder("stored");
+        builder.AddProject<Projects.Caller>("caller").WithReference(bank).WaitFor(bank).WithReference(store).WaitFor(store);
+        await using var app = builder.Build();
+        var logs = app.Services.GetRequiredService<ResourceLoggerService>();
+        var watched = new HashSet<string>();
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(3));
+        _ = app.StartAsync().ContinueWith(_ => limit.Cancel(), TaskContinuationOptions.NotOnRanToCompletion);
+        await foreach (var change in app.ResourceNotifications.WatchAsync(limit.Token))
+        {
+            if (watched.Add(change.ResourceId))
+            {
+                _ = PrintAsync(change.ResourceId);
+            }
+
+            if (KnownResourceStates.TerminalStates.Contains(change.Snapshot.State?.Text))
+            {
+                Console.WriteLine($"{change.Resource.Name} has ended.");
+                break;
+            }
+        }
+
+        await app.StopAsync();
+
+        async Task PrintAsync(string resource)
+        {
+            await foreach (var lines in logs.WatchAsync(resource))
+            {
+                Console.WriteLine(string.Join('\n', lines.Select(line => $"{resource}: {line.Content}")));
+            }
+        }
+        """;
+
+    private const string Caller = """
+        using Csmr.Client;
+        using Microsoft.Extensions.Configuration;
+        using Microsoft.Extensions.DependencyInjection;
+
+        var configuration = new ConfigurationBuilder().AddEnvironmentVariables().Build();
+        IServiceCollection NewServices() => new ServiceCollection().AddSingleton<IConfiguration>(configuration);
+        await using var overOrleans = NewServices().AddCsmrClient("csmr", client => client.Timeout *= 6).BuildServiceProvider();
+        await using var overRest = NewServices().AddCsmrRestClient("store", client => client.Timeout *= 6).Services.BuildServiceProvider();
+
+        var bank = overOrleans.GetRequiredService<ICsmrCaller>();
+        await bank.InvokeAsync("deposit", new { key = "anna", amount = 50 });
+        var left = (await bank.InvokeAsync("pay", new { from = "anna", to = "ben", amount = 20 })).ResultAs<long>();
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        long received;
+        while ((received = (await bank.InvokeAsync("get-balance", new { key = "ben" })).ResultAs<long>()) == 0)
+        {
+            await timer.WaitForNextTickAsync();
+        }
+
+        var store = overRest.GetRequiredService<ICsmrCaller>();
+        var sum = (await store.InvokeAsync("add", new { key = "visits", amount = 7 })).ResultAs<long>();
+        File.WriteAllText("answers.txt", $"{left} {received} {sum}");
+        """;
+
+    [Fact]
+    public async Task Template_InAnAppHost_PassesItsTestsAndAnswersACaller()
+    {
+        var version = await feed.VersionAsync();
+        using var place = new TemporaryDirectory();
+        var (hive, bank) = (place.Sub("templates"), place.Sub("Bank"));
+        var package = Path.Combine(feed.Folder, $"Csmr.Templates.{version}.nupkg");
+        await feed.RunAsync(place.Path, "dotnet", "new", "install", package, "--debug:custom-hive", hive);
+        await feed.RunAsync(place.Path, "dotnet", "new", "csmr", "-n", "Bank", "--no-update-check", "--debug:custom-hive", hive);
+        var tools = await feed.ToolsAsync();
+        AddAppHost(bank);
+
+        // NU1603 says only that a source has a later version of a dependency than the lowest one.
+        string[] strict = ["-p:TreatWarningsAsErrors=true", "-p:WarningsNotAsErrors=NU1603", "-p:NuGetAudit=false"];
+        await feed.RunAsync(bank, ["dotnet", "build", "-v", "quiet", .. strict]);
+        Assert.Contains("succeeded: 2", await feed.RunAsync(bank, "dotnet", "test", "--no-build"), StringComparison.Ordinal);
+        var path = $"PATH={tools}:{Environment.GetEnvironmentVariable("PATH")}";
+        var log = await feed.RunAsync(bank, "env", path, "dotnet", "AppHost/bin/Debug/net10.0/AppHost.dll");
+
+        var answers = Path.Combine(bank, "Caller", "answers.txt");
+        Assert.True(File.Exists(answers), log);
+        Assert.Equal("30 20 7", await File.ReadAllTextAsync(answers, TestContext.Current.CancellationToken));
+        Assert.All(["data/csmr", "stored"], folder => Assert.NotEmpty(Directory.GetDirectories(Path.Combine(bank, "AppHost", folder))));
+    }
+
+    /// <summary>Adds an AppHost and a caller to a new solution. Aspire's SDK and orchestrator come from nuget.org.</summary>
+    private void AddAppHost(string solution)
+    {
+        var aspire = XDocument.Load(Repository.At("Directory.Packages.props")).Descendants("PackageVersion")
+            .Single(static package => (string?)package.Attribute("Include") == "Aspire.Hosting").Attribute("Version")!.Value;
+        Write("nuget.config", $"""
+            <configuration>
+              <packageSources><add key="feed" value="{feed.Folder}" /></packageSources>
+              <packageSourceMapping>
+                <packageSource key="feed"><package pattern="Csmr.*" /></packageSource>
+                <packageSource key="nuget.org"><package pattern="*" /></packageSource>
+              </packageSourceMapping>
+            </configuration>
+            """);
+        Write("AppHost/AppHost.csproj", $"""
+            <Project Sdk="Aspire.AppHost.Sdk/{aspire}">
+              <PropertyGroup><OutputType>Exe</OutputType><NoWarn>ASPIRE010</NoWarn></PropertyGroup>
+              <ItemGroup>
+                <PackageReference Include="Csmr.Aspire" Version="$(CsmrVersion)" />
+                <ProjectReference Include="../Bank/Bank.csproj" />
+                <ProjectReference Include="../Caller/Caller.csproj" />
+              </ItemGroup>
+            </Project>
+            """);
+        Write("AppHost/Program.cs", AppHost);
+        Write("AppHost/store.yaml", """
+            apiVersion: csmr/v2
+            kind: Composition
+            metadata: {name: counters}
+            nodes: [n1]
+            defaults: {f: 0}
+            services: {store: {machine: kv}}
+            expose: [store]
+            """);
+        Write("Caller/Caller.csproj", """
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup><OutputType>Exe</OutputType></PropertyGroup>
+              <ItemGroup>
+                <PackageReference Include="Csmr.Client" Version="$(CsmrVersion)" />
+                <PackageReference Include="Csmr.Client.Rest" Version="$(CsmrVersion)" />
+              </ItemGroup>
+            </Project>
+            """);
+        Write("Caller/Program.cs", Caller);
+        Write("Bank.slnx", File.ReadAllText(Path.Combine(solution, "Bank.slnx")).Replace(
+            "</Solution>",
+            """<Project Path="AppHost/AppHost.csproj" /><Project Path="Caller/Caller.csproj" /></Solution>""",
+            StringComparison.Ordinal));
+
+        void Write(string name, string text)
+        {
+            var file = new FileInfo(Path.Combine(solution, name));
+            file.Directory!.Create();
+            File.WriteAllText(file.FullName, text);
+        }
+    }
+}
