@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Csmr.Gateway.Console;
 using Csmr.Gateway.Hosting;
@@ -65,7 +66,11 @@ public sealed partial class NamedRouteTests(RestHost host) : IClassFixture<RestH
         .. ShippedMachines.All.SelectMany(static machine => machine.Definition.Operations).Select(static operation => operation.Name),
         .. Repository.Files().Where(static file => file.StartsWith("samples/", StringComparison.Ordinal) && file.EndsWith(".cs", StringComparison.Ordinal))
             .SelectMany(static file => Declared().Matches(File.ReadAllText(Repository.At(file)))).Select(static name => name.Groups["name"].Value),
-        .. Directory.EnumerateFiles(Repository.At("samples"), "*.yaml", SearchOption.AllDirectories).Select(File.ReadAllText)
+        .. Directory.EnumerateFiles(Repository.At("samples/shop"), "*.cs")
+            .SelectMany(static file => Method().Matches(File.ReadAllText(file)))
+            .Select(static name => JsonNamingPolicy.KebabCaseLower.ConvertName(name.Groups["name"].Value)),
+        .. Directory.EnumerateFiles(Repository.At("samples"), "*.yaml", SearchOption.AllDirectories)
+            .Concat(Directory.EnumerateFiles(Repository.At("templates"), "*.yaml", SearchOption.AllDirectories)).Select(File.ReadAllText)
             .Concat(DocumentPage.All.SelectMany(static page => page.Blocks).Where(static block => block.Language is "yaml" or "sh").Select(static block => block.Text))
             .SelectMany(static manifest => Name().Matches(manifest)).Select(static name => name.Groups["name"].Value),
     ];
@@ -79,4 +84,8 @@ public sealed partial class NamedRouteTests(RestHost host) : IClassFixture<RestH
 
     [GeneratedRegex("""\bName = "(?<name>[\w-]+)""", RegexOptions.ExplicitCapture)]
     private static partial Regex Declared();
+
+    // Of an entity.
+    [GeneratedRegex(@"^    public \S+ (?<name>\w+)\(", RegexOptions.ExplicitCapture | RegexOptions.Multiline)]
+    private static partial Regex Method();
 }
