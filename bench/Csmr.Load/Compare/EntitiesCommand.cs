@@ -74,7 +74,8 @@ public static class EntitiesCommand
             async (key, stop) => await client.InvokeAsync("deposit", new { key = $"many-{key:d7}", amount = 1 }, cancellationToken: stop));
         await Task.Delay(Rest, cancellation); // pause: what the load has left behind is done
         var after = ReadMib();
-        Console.WriteLine($"{keys:N0} more entities: a replica has {after:N0} MiB, {(after - before) * (1 << 20) / keys:N0} bytes for each");
+        var bytes = (after - before) * (1 << 20) / keys;
+        Console.WriteLine($"{keys:N0} more entities: a replica has {after:N0} MiB, {bytes:N0} bytes for each");
 
         double ReadMib() => Statistics.Median(csmr.Cluster.Replicas.Select(static replica => Machine.MemoryMibOf([replica.Process!.Id])));
     }
