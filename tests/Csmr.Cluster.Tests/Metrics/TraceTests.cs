@@ -19,7 +19,15 @@ public sealed class TraceTests
         {
             ShouldListenTo = static source => source.Name == CallTrace.Name,
             Sample = (ref ActivityCreationOptions<ActivityContext> options) => options.TraceId == trace ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None,
-            ActivityStopped = stopped.Enqueue,
+
+            // A listener also hears of the spans that the listeners of other tests have asked for.
+            ActivityStopped = span =>
+            {
+                if (span.TraceId == trace)
+                {
+                    stopped.Enqueue(span);
+                }
+            },
         };
         ActivitySource.AddActivityListener(listener);
         await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfManifest("audited-store.yaml"));
