@@ -47,7 +47,8 @@ class Data extends Part {
 
   #tabs(service) {
     return html`<nav class="tabs" aria-label="Services">${this.services.map(one => html`
-      <a href=${addressOf(one.name)} aria-current=${one === service ? 'true' : nothing}>${one.name} <small>${one.machine}</small></a>`)}</nav>`;
+      <a href=${addressOf(one.name)} aria-current=${one === service ? 'true' : nothing}>${one.name}
+        ${one.machine === one.name ? nothing : html`<small>${one.machine}</small>`}</a>`)}</nav>`;
   }
 
   #content(service) {
