@@ -66,18 +66,16 @@ public static class EntitiesCommand
 
     private static async Task MeasureMemoryAsync(CsmrSystem csmr, CsmrClient client, int keys, CancellationToken cancellation)
     {
-        var before = ReadMib();
         await Parallel.ForAsync(
             0,
             keys,
             new ParallelOptions { MaxDegreeOfParallelism = 256, CancellationToken = cancellation },
             async (key, stop) => await client.InvokeAsync("deposit", new { key = $"many-{key:d7}", amount = 1 }, cancellationToken: stop));
         await Task.Delay(Rest, cancellation); // pause: what the load has left behind is done
-        var after = ReadMib();
-        var bytes = (after - before) * (1 << 20) / keys;
-        Console.WriteLine($"{keys:N0} more entities: a replica has {after:N0} MiB, {bytes:N0} bytes for each");
 
-        double ReadMib() => Statistics.Median(csmr.Cluster.Replicas.Select(static replica => Machine.MemoryMibOf([replica.Process!.Id])));
+        // The growth alone would say too little, because the entities fill memory that the load before has left free.
+        var mib = Statistics.Median(csmr.Cluster.Replicas.Select(static replica => Machine.MemoryMibOf([replica.Process!.Id])));
+        Console.WriteLine($"{keys:N0} more entities: a replica has {mib:N0} MiB, at most {mib * (1 << 20) / keys:N0} bytes for each");
     }
 
     private sealed class Adding(string name, Func<string, Task> add) : ILoadTarget
