@@ -12,10 +12,16 @@ internal static class NamedCalls
     /// <summary>The code of the refusal of a call that does not fit the group's build.</summary>
     public const string NotEnabled = "not-enabled";
 
+    private const string RefusalStart = "The build that executes '";
+
     public static Outcome Refuse(string entity) => Outcome.Refused(
         NotEnabled,
-        $"The build that executes '{entity}' lacks this operation or an argument, or has other types. "
+        $"{RefusalStart}{entity}' lacks this operation or an argument, or has other types. "
         + "Send a new call when all servers run one build (csmr upgrade status).");
+
+    /// <summary>A user's machine may refuse with the same code. That stays an ordinary refusal.</summary>
+    public static bool IsRefusal(Outcome outcome) =>
+        outcome.Code == NotEnabled && outcome.Message.StartsWith(RefusalStart, StringComparison.Ordinal);
 
     public static string MakeSignature(OperationDefinition operation, bool hasResult)
     {

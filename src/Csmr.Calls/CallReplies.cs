@@ -158,7 +158,7 @@ internal static class CallReplies
     // The refused step changed nothing. Steps that were done and not taken back may have, and the trace says which.
     private static CallReply Failed(Call call, Outcome outcome) => new(
         outcome.Kind != OutcomeKind.Refused ? CallStatus.Fault
-            : outcome.Code == NamedCalls.NotEnabled && !call.HasEffects ? CallStatus.UnknownOperation : CallStatus.Refused,
+            : NamedCalls.IsRefusal(outcome) && !call.HasEffects ? CallStatus.UnknownOperation : CallStatus.Refused,
         call.HasEffects || outcome.Code == ProgramRun.UndoFailed ? Certainty.Done : Certainty.NotDone,
         NamedRefusals.GetCode(call.Run.Ending, outcome),
         StepReplies.MessageOf(call.Plan, call.Run.Ending, outcome));

@@ -58,6 +58,14 @@ public sealed class EntityValueTests
         Assert.Equal("/v1/services/party/changes", FindOperation("changes").Route);
 
     [Fact]
+    public async Task Refusal_WithACodeThatThePlatformHasToo_StaysARefusal()
+    {
+        var cluster = InMemoryCluster.FromEntities([typeof(Party)], _time);
+        var refusal = await Assert.ThrowsAsync<CsmrRefusedException>(() => cluster.InvokeAsync("dance", new { key = "k" }));
+        Assert.Equal("not-enabled", refusal.Code);
+    }
+
+    [Fact]
     public void Examples_OfArguments_AreValid()
     {
         Assert.Equal("\"00:01:30\"", FindOperation("wait").Parameters[1].Example);
@@ -134,6 +142,8 @@ public sealed class EntityValueTests
         public void InviteLater(EntityContext context, Guest guest) => context.CallLater(nameof(Invite), TimeSpan.FromSeconds(1), guest);
 
         public string Paint(Colour colour, Dictionary<Colour, int> shares) => $"{_last}{colour} {string.Concat(shares.Keys)}";
+
+        public void Dance() => throw new RefusedException("not-enabled", $"There is no music for {_last}.");
 
         public int Changes() => _tables.Count;
 
