@@ -135,4 +135,10 @@ public static class Levels
 
     /// <summary>A call that is executed behind a restore, in the same log entry, keeps its answer for repetitions.</summary>
     public const int RestoreSplitsEntry = 8;
+
+    /// <summary>A server deletes the log and the snapshots of a removed replica. Its journal has a record for that.</summary>
+    public const int FreesRemovedReplicas = 8;
+
+    /// <summary>Groups have the operation <c>$verify</c>, and servers answer the verifier and the balancer.</summary>
+    public const int VerifiesReplicas = 8;
 }

@@ -223,7 +223,7 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
     internal void Mark() => Guard(_tail.Mark);
 
     private static void RequireKind(in JournalRecord record) =>
-        Invariant.Require(record.Kind is >= JournalRecordKind.Identity and <= JournalRecordKind.Base, "J2");
+        Invariant.Require(record.Kind is >= JournalRecordKind.Identity and <= JournalRecordKind.Removed, "J2");
 
     // Under the gate.
     private bool HasQueued => _full.Count > 0 || _filling.RecordCount > 0 || _start > _announcedStart;
@@ -286,6 +286,7 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
             group.Base = record.Slot;
         }
 
+        group.Base = record.Kind == JournalRecordKind.Removed ? Slot.None : group.Base;
         _filling.Add(group, record);
         _last = _filling.Durable;
     }

@@ -95,6 +95,31 @@ public sealed class TruncationTests : IDisposable
         RequireRecovered(disk, Idle, Of(JournalRecordKind.Identity));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Removal_DropsAllRecordsOfTheGroup_AndAnotherReplicaStartsFromTheFirstSlot(bool isRestarted)
+    {
+        var disk = new SimulatedDisk();
+        var journal = Open(disk);
+        Write(journal, Idle, Of(JournalRecordKind.Base, 5), Accepted(6), Accepted(7));
+        var slot = LoadWithBases(journal, 1, 40);
+
+        Write(journal, Idle, JournalRecord.Removal);
+        Assert.InRange(journal.HeldBytes(Idle), 1, Journals.SmallSegmentBytes);
+        LoadWithBases(journal, slot, 2);
+        Assert.InRange(FirstSegment(disk), 5, 100);
+        if (isRestarted)
+        {
+            RequireRecovered(disk, Idle, JournalRecord.Removal);
+            disk.KillProcess();
+            journal = Open(disk);
+        }
+
+        Write(journal, Idle, Of(JournalRecordKind.Base, 0), Accepted(1));
+        RequireRecovered(disk, Idle, Of(JournalRecordKind.Base, 0), Accepted(1));
+    }
+
     /// <summary>A measure that stayed up behind a base would have the host take snapshots without end.</summary>
     [Fact]
     public void HeldBytes_OfABusyGroup_FallWithEveryBaseAndSurviveARestart()

@@ -27,7 +27,7 @@ internal sealed class LeaderPlacement(
     private string? _pinned;
     private int _ticksToCheck = CheckTicks;
 
-    private bool IsPinned => _leader is not null && string.Equals(_leader, _pinned, StringComparison.Ordinal);
+    public bool IsPinned => _leader is not null && string.Equals(_leader, _pinned, StringComparison.Ordinal);
 
     /// <summary>Pins the leadership to a node until that node loses it. A pinned leader attracts no other leaders.</summary>
     public void Pin(string leader)

@@ -133,6 +133,9 @@ internal sealed partial class LocalReplicas
         _ports.OnReplicaFormed?.Invoke(group);
     }
 
+    /// <summary>Reports that the data of a removed replica are deleted.</summary>
+    public void ReportFreed(GroupId group, ReplicaId replica) => LogFreed(replica, group.Name, Silo);
+
     /// <summary>Reports that a replica has begun or ceased to serve as its group's leader.</summary>
     /// <param name="group">The group.</param>
     /// <param name="ballot">Its ballot.</param>
@@ -201,6 +204,9 @@ internal sealed partial class LocalReplicas
 
     [LoggerMessage(Level = LogLevel.Error, Message = "The replica of group {Group} at {Silo} could not send a part of a snapshot to another replica: {Reason}")]
     private partial void LogPartNotSent(string silo, string group, string reason, Exception cause);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Group {Group} has removed {Replica}. Its data at {Silo} are deleted")]
+    private partial void LogFreed(ReplicaId replica, string group, string silo);
 
     [LoggerMessage(Message = "Group {Group} at {Silo} {News}")]
     private partial void LogBuild(LogLevel level, string group, string silo, string news);

@@ -21,7 +21,7 @@ namespace Csmr.Grains.Replicas;
 [GrainType(ReplicaKey.LogGrainType), Pinned, GrainDirectory(PinnedDirectory.Name), Reentrant, KeepAlive, Immovable]
 internal sealed class PaxosLogGrain(
     LocalReplicas local, SiloMap silos, GroupClient groups, Ticker ticker, TimeProvider clock, AgreedLevels levels,
-    FormationMonitor monitor) : SiloOnlyGrain, IPaxosLogGrain
+    FormationMonitor monitor, ISiloLevel level) : SiloOnlyGrain, IPaxosLogGrain
 {
     // Elections at the same time disturb each other. So the first ones of a silo's groups are spread, and each group adds to that time.
     private const int FirstElectionTicksMin = 8;
@@ -33,10 +33,12 @@ internal sealed class PaxosLogGrain(
 
     private GroupPlan _group = null!;
     private ReplicaFormation _formation = null!;
+    private ReplicaRemoval _removal = null!;
 
     // The last replica that was started here. It may have stopped.
     private RunningReplica? _replica;
     private Action? _tick;
+    private Action? _free;
     private string? _stopped;
 
     private RunningReplica? Running => _replica is { IsStopped: false } ? _replica : null;
@@ -48,9 +50,10 @@ internal sealed class PaxosLogGrain(
     {
         (_group, var planned) = local.ClaimLog(this.GetPrimaryKeyString());
         _formation = new ReplicaFormation(_group, planned, local, monitor, GrainFactory, clock);
+        _removal = new ReplicaRemoval(_group, local, groups[_group.Id].Leaders, level, GrainFactory, clock);
 
         // Calls do not wait while the replica reads a long journal: it answers that it does not lead.
-        _ = StartAsync();
+        _ = GuardAsync(StartAsync);
         return Task.CompletedTask;
     }
 
@@ -140,11 +143,8 @@ internal sealed class PaxosLogGrain(
             return $"node {local.Silo} has a replica of the group that does not run{reason}";
         }
 
-        // The new replica keeps the entries that a removed one has accepted. It cannot keep the state, since one of them may be a witness.
-        var accepted = Running?.Node.GetCompactedRecords() ?? [];
         _formation.Join();
-        await (_replica?.DiscardAsync() ?? Task.CompletedTask);
-        await RunAsync(new ReplicaId(id), isWitness, accepted, JoinTicket.Read(ticket));
+        await GuardAsync(async () => await RunAsync(new ReplicaId(id), isWitness, await MakeRoomAsync(), JoinTicket.Read(ticket)));
         await clock.PollWhileAsync(() => Running?.Node.Status.Role is NodeRole.Forming, FirstWriteLimit);
         return Running is { Node.Status.Role: not NodeRole.Forming } ? null
             : $"node {local.Silo} could not write: {_stopped ?? "its disk is slow; try again"}";
@@ -152,33 +152,78 @@ internal sealed class PaxosLogGrain(
 
     private async Task StartAsync()
     {
-        try
+        var records = await LongWork.RunAsync(() => local.GetJournal(_group).Recover(_group.Id));
+        await local.Admitted;
+        if (PaxosNode.ReadOwner(records) is { } owner)
         {
-            var records = await LongWork.RunAsync(() => local.GetJournal(_group).Recover(_group.Id));
-            await local.Admitted;
-            if (PaxosNode.ReadOwner(records) is { } owner)
-            {
-                await RunAsync(owner.Id, owner.IsWitness, records, ticket: null);
-            }
-            else
-            {
-                await _formation.FormAsync(planned => RunAsync(planned.Id, planned.IsWitness, [], ticket: null));
-            }
+            await RunAsync(owner.Id, owner.IsWitness, records, ticket: null);
         }
-        catch (Exception cause)
+        else if (records is [{ Kind: JournalRecordKind.Removed }])
         {
-            Fail(cause);
+            await _removal.ClearSnapshotsAsync();
+            _formation.Leave();
+            _tick ??= ticker.AddTurns(Tick);
+        }
+        else
+        {
+            await _formation.FormAsync(planned => RunAsync(planned.Id, planned.IsWitness, [], ticket: null));
         }
     }
 
     private async Task RunAsync(ReplicaId self, bool isWitness, IReadOnlyList<JournalRecord> records, JoinTicket? ticket)
     {
+        var node = await LongWork.RunAsync(() => new PaxosNode(MakeOptions(self, isWitness, ticket), records));
+        var executor = GrainFactory.GetGrain<IReplicaGrain>(this.GetPrimaryKeyString());
+        _replica = new RunningReplica(node, executor, _group, _formation, local, silos, groups, levels, GrainFactory, clock, Fail);
+        _tick ??= ticker.AddTurns(Tick);
+    }
+
+    /// <summary>Ends a removed replica, because another one joins.</summary>
+    /// <returns>The records that the new replica starts from.</returns>
+    private async Task<IReadOnlyList<JournalRecord>> MakeRoomAsync()
+    {
+        if (Running is not { } removed)
+        {
+            return [];
+        }
+
+        if (_removal.IsEnabled)
+        {
+            await _removal.FreeAsync(removed);
+            return [];
+        }
+
+        // At this level the journal cannot drop the entries. The state is not kept, because one of the two replicas may be a witness.
+        var accepted = removed.Node.GetCompactedRecords();
+        await removed.DiscardAsync();
+        return accepted;
+    }
+
+    private void Tick()
+    {
+        if (Running is { } replica)
+        {
+            replica.Tick();
+            _removal.Watch(replica, _free ??= () => _ = GuardAsync(FreeAsync));
+        }
+        else if (_formation.IsRemoved && _stopped is null)
+        {
+            _ = GuardAsync(_removal.RenewAsync);
+        }
+    }
+
+    private async Task FreeAsync()
+    {
+        await _removal.FreeAsync(_replica!);
+        _replica = null;
+        _formation.Leave();
+    }
+
+    private async Task GuardAsync(Func<Task> work)
+    {
         try
         {
-            var node = await LongWork.RunAsync(() => new PaxosNode(MakeOptions(self, isWitness, ticket), records));
-            var executor = GrainFactory.GetGrain<IReplicaGrain>(this.GetPrimaryKeyString());
-            _replica = new RunningReplica(node, executor, _group, _formation, local, silos, groups, levels, GrainFactory, clock, Fail);
-            _tick ??= ticker.AddTurns(() => Running?.Tick());
+            await work();
         }
         catch (Exception cause)
         {

@@ -19,9 +19,6 @@ internal sealed class RunningReplica
     private static readonly TimeSpan HandOverLimit = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PlacementLimit = TimeSpan.FromMilliseconds(200);
 
-    // An executor that replays a long log answers late. The status must not wait for it.
-    private static readonly TimeSpan ExecutorLimit = TimeSpan.FromSeconds(3);
-
     // A witness never calls it.
     private readonly IReplicaGrain _executor;
     private readonly GroupPlan _group;
@@ -35,6 +32,7 @@ internal sealed class RunningReplica
     private readonly DueSender _due;
     private readonly PeerLinks _peers;
     private readonly SnapshotScheduler _snapshots;
+    private readonly SnapshotTransfer _transfer;
     private readonly EffectRunner _runner;
     private readonly LeaderCheck _leaderCheck;
     private readonly LeaderPlacement _placement;
@@ -64,8 +62,8 @@ internal sealed class RunningReplica
             clock);
         _peers = new PeerLinks(node, group.Id, local.Silo, silos, grains, clock);
         _snapshots = new SnapshotScheduler(node, group, local, IsWitness ? null : executor, () => _execution.AppliedUpTo, Step, clock);
-        var transfer = new SnapshotTransfer(group, local, _peers, Step, _snapshots.Request);
-        _runner = new EffectRunner(node, group.Id, local.GetJournal(group), _peers, _execution, transfer, _pending, fail);
+        _transfer = new SnapshotTransfer(group, local, _peers, Step, _snapshots.Request);
+        _runner = new EffectRunner(node, group.Id, local.GetJournal(group), _peers, _execution, _transfer, _pending, fail);
 
         // A heartbeat may be late by two ticks.
         var heartbeatLimit = TimeSpan.FromMilliseconds((local.Options.HeartbeatTicks + 2) * local.Options.TickMs);
@@ -96,6 +94,11 @@ internal sealed class RunningReplica
         NodeRole.Forming => Node.Options.JoinTicket is not null,
         _ => Node.Configuration.Find(Node.Options.Self) is not null,
     };
+
+    /// <summary>The time since the last message of a leader; null if the replica knows no leader.</summary>
+    public TimeSpan? LeaderSilence => Node.Status.Leader is not { } leader ? null
+        : leader == Node.Options.Self ? TimeSpan.Zero
+        : _peers.GetSilence(leader);
 
     public string RoleName => RoleNames.Of(Node.Status.Role);
 
@@ -177,34 +180,15 @@ internal sealed class RunningReplica
     /// <summary>Describes the replica; null if it has stopped meanwhile.</summary>
     public async Task<ReplicaStatus?> DescribeAsync(bool withDigest)
     {
-        // A digest takes as long as writing the whole state. So it is computed outside of the turns of both grains.
-        var view = withDigest && !IsWitness && _execution.MissingBuild is null ? await CaptureInTimeAsync() : null;
-        var digest = view is null ? null : (await LongWork.RunAsync(view.Digest)).ToString("x16");
-        var pending = view is null ? null : await _executor.PendingAsync(Node.TimeMs);
-        var (status, configuration, snapshot) = (Node.Status, Node.Configuration, _local.GetSnapshots(_group).Find(_group.Id));
-        return IsStopped ? null : new ReplicaStatus
+        var digest = withDigest && !IsWitness && _execution.MissingBuild is null ? await StatusDigest.ReadAsync(_executor, Node, _clock) : null;
+        return IsStopped ? null : ReplicaStatuses.Of(Node, _group, _local) with
         {
-            Role = RoleName,
-            Replica = Node.Options.Self.Ordinal,
-            Configuration = configuration.Number,
-            Members =
-                [.. configuration.Members.Select(static one => new MemberEntry(one.Id.Ordinal, one.Node, one.IsWitness, one.IsLearner))],
-            Level = configuration.Level,
-            MachineVersion = configuration.MachineVersion,
             Code = _switcher?.Describe(),
-            TimeMs = Node.TimeMs,
             Leader = _runner.FindLeaderNode(),
-            IsServing = status.IsServing,
-            IsLeaving = _local.IsLeaving || _local.IsStopping,
-            Promised = status.Promised.ToString(),
-            LastSlot = status.Last.Number,
-            ChosenUpTo = status.ChosenUpTo.Number,
-            AppliedUpTo = view?.Slot.Number ?? _execution.AppliedUpTo,
-            Digest = digest,
-            Pending = pending,
-            SnapshotSlot = snapshot?.Slot.Number ?? 0,
-            SnapshotBytes = snapshot?.FileBytes ?? 0,
-            JournalBytes = _local.GetJournal(_group).HeldBytes(_group.Id),
+            IsPinned = _placement.IsPinned,
+            AppliedUpTo = digest?.Slot.Number ?? _execution.AppliedUpTo,
+            Digest = digest?.Digest,
+            Pending = digest?.Pending,
         };
     }
 
@@ -274,11 +258,11 @@ internal sealed class RunningReplica
         _pending.AbandonAll();
     }
 
-    /// <summary>Stops the replica and empties its state, because another replica of the group starts in this silo.</summary>
+    /// <summary>Stops the replica and empties its state. Afterwards it writes no file.</summary>
     public Task DiscardAsync()
     {
         Stop();
-        return IsWitness ? Task.CompletedTask : _executor.ResetAsync();
+        return Task.WhenAll(_snapshots.Taking, _transfer.Writing, IsWitness ? Task.CompletedTask : _executor.ResetAsync());
     }
 
     private Task<GroupReply> ProposeNowAsync(byte[] batch) =>
@@ -340,20 +324,6 @@ internal sealed class RunningReplica
         add(token);
         _execution.SendNext();
         return answer;
-    }
-
-    private async Task<MachineView?> CaptureInTimeAsync()
-    {
-        var capture = _executor.CaptureAsync();
-        capture.Ignore();
-        try
-        {
-            return (await capture.WaitAsync(ExecutorLimit, _clock)).View;
-        }
-        catch (TimeoutException)
-        {
-            return null;
-        }
     }
 
     private async Task<bool> HandOverAsync(ReplicaId? successor, TimeSpan limit)

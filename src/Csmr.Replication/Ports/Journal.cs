@@ -32,6 +32,12 @@ public enum JournalRecordKind : byte
     /// <see cref="JournalRecord.Ballot"/>, identity and formation are in the payload. Its slot never decreases.
     /// </summary>
     Base = 7,
+
+    /// <summary>
+    /// S5: the replica was removed from its group. All earlier records of the group are obsolete, because this one has the highest slot
+    /// (<see cref="JournalRecord.Removal"/>). Another replica may start behind it.
+    /// </summary>
+    Removed = 8,
 }
 
 /// <summary>The effect of the kinds on earlier records.</summary>
@@ -40,7 +46,8 @@ public static class JournalRecordKinds
     /// <summary>Whether such a record makes everything of the group before it obsolete, except entries accepted for higher slots.</summary>
     /// <param name="kind">The kind.</param>
     /// <returns>Whether it is.</returns>
-    public static bool IsStart(this JournalRecordKind kind) => kind is JournalRecordKind.Identity or JournalRecordKind.Base;
+    public static bool IsStart(this JournalRecordKind kind) =>
+        kind is JournalRecordKind.Identity or JournalRecordKind.Base or JournalRecordKind.Removed;
 }
 
 /// <summary>One durable fact of one replica.</summary>
@@ -48,7 +55,11 @@ public static class JournalRecordKinds
 /// <param name="Ballot">The ballot, if there is one.</param>
 /// <param name="Slot">The slot, if there is one.</param>
 /// <param name="Payload">Further bytes. They must not change after the record is passed on.</param>
-public readonly record struct JournalRecord(JournalRecordKind Kind, Ballot Ballot, Slot Slot, ReadOnlyMemory<byte> Payload);
+public readonly record struct JournalRecord(JournalRecordKind Kind, Ballot Ballot, Slot Slot, ReadOnlyMemory<byte> Payload)
+{
+    /// <summary>The record of the kind <see cref="JournalRecordKind.Removed"/>.</summary>
+    public static JournalRecord Removal => new(JournalRecordKind.Removed, Ballot.None, new Slot(long.MaxValue), default);
+}
 
 /// <summary>
 /// The journal that a replica needs: records are appended in order, and count when they are durable. One journal serves all replicas of

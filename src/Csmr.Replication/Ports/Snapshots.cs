@@ -85,6 +85,11 @@ public interface ISnapshotStore
     /// <param name="group">The group.</param>
     /// <param name="below">The slot of the snapshot whose <see cref="JournalRecordKind.Base"/> is durable.</param>
     void Forget(GroupId group, Slot below);
+
+    /// <summary>Deletes all files of a group, durably. No snapshot of the group may be saved or received meanwhile.</summary>
+    /// <param name="group">The group.</param>
+    /// <exception cref="SnapshotException">The disk failed. Some files may be left.</exception>
+    void Clear(GroupId group) => throw new NotSupportedException("This store cannot delete the snapshots of a removed replica.");
 }
 
 /// <summary>A snapshot's file that is being received in parts. Used by one caller at a time.</summary>

@@ -114,4 +114,16 @@ internal sealed class SnapshotDirectory
         Files.Rename(GetPath(group, slot, Published), GetPath(group, slot, Published + Damaged));
         Files.SyncDirectory(_path);
     }
+
+    /// <summary>Deletes the snapshots of a group and their received parts, durably. A damaged file stays for examination.</summary>
+    public void DeleteAll(GroupId group)
+    {
+        string[] suffixes = [Published, Part];
+        foreach (var path in suffixes.SelectMany(suffix => List(group, suffix).Select(slot => GetPath(group, slot, suffix))))
+        {
+            Files.Delete(path);
+        }
+
+        Files.SyncDirectory(_path);
+    }
 }

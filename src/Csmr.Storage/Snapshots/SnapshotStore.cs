@@ -211,6 +211,25 @@ public sealed class SnapshotStore : ISnapshotStore, IAsyncDisposable
         DeleteObsolete();
     }
 
+    /// <inheritdoc/>
+    public void Clear(GroupId group)
+    {
+        lock (_gate)
+        {
+            _groups.GetValueOrDefault(group)?.Incoming?.Dispose();
+            _groups[group] = new GroupSnapshots(group, []);
+        }
+
+        try
+        {
+            Directory.DeleteAll(group);
+        }
+        catch (Exception exception) when (IsDiskError(exception))
+        {
+            throw Warn($"the snapshots of a removed replica of group {group} cannot be deleted: {exception.Message}", exception);
+        }
+    }
+
     /// <summary>The header of a snapshot's file.</summary>
     /// <param name="group">The group.</param>
     /// <param name="slot">The slot.</param>

@@ -3,6 +3,7 @@ using Csmr.Client;
 using Csmr.Grains.Administration;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
+using Csmr.Grains.Replicas;
 using Csmr.Grains.Replicas.Membership;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
@@ -136,7 +137,45 @@ public sealed class MembershipTests
         await cluster.UntilEqualAsync("events", 3);
     }
 
-    /// <summary>With the log that it has: its data directory, which has other groups too, is not emptied.</summary>
+    /// <summary>A witness asks for no votes, so no message tells it of a removal that it has missed.</summary>
+    [Fact]
+    public async Task Replicas_AreRemoved_TheirServersDeleteThem_AlsoAWitnessThatWasDown()
+    {
+        await using var cluster = await StartAsync(64 << 10, witnesses: 1);
+        await DoneAsync(cluster, Add("n4"));
+        await UntilVotersAsync(cluster, [.. Plans.Nodes, "n4"]);
+        var load = AppendLoad.Start(cluster);
+        await Until.TrueAsync(() => CountSnapshots("n3") > 0 && CountSnapshots("n4") > 0, "both have a snapshot");
+        await load.StopAsync();
+        await cluster.StopSiloAsync("n3");
+        await DoneAsync(cluster, Remove(2));
+        await DoneAsync(cluster, Remove(3));
+        await cluster.StartSiloAsync("n3");
+        await UntilFreedAsync("n3");
+        await UntilFreedAsync("n4");
+
+        // The manifest has a replica on n3. The server must not form a second group.
+        await cluster.StopSiloAsync("n3");
+        await cluster.StartSiloAsync("n3");
+        await UntilFreedAsync("n3");
+        await DoneAsync(cluster, Add("n3"));
+        await UntilVotersAsync(cluster, Plans.Nodes);
+        await load.CheckAsync();
+        await cluster.UntilEqualAsync("events", 3);
+
+        int CountSnapshots(string node) => Directory.GetFiles(Path.Combine(cluster.DirectoryOf(node), "snapshots"), "events@*").Length;
+
+        async Task UntilFreedAsync(string node)
+        {
+            var (grains, key) = (cluster.ServicesOf(node).GetRequiredService<IGrainFactory>(), ReplicaKey.Of(node, Events));
+            await Until.TrueAsync(
+                async () => await grains.GetGrain<IPaxosLogGrain>(key).StatusAsync(withDigest: false) is { Role: "removed", Replica: -1 },
+                $"{node} has no replica");
+            Assert.Equal((0, Slot.None), (CountSnapshots(node), (await grains.GetGrain<IReplicaGrain>(key).CaptureAsync()).View!.Slot));
+        }
+    }
+
+    /// <summary>Its data directory, which has other groups too, is not emptied.</summary>
     [Theory]
     [InlineData(1 << 30)]
     [InlineData(64 << 10)]

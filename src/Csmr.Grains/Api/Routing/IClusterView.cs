@@ -170,6 +170,14 @@ public sealed record ReplicaStatus
     /// <summary>The code that executes a user's machine here; null for built-in machines and at a witness.</summary>
     [Id(26)]
     public BuildStatus? Code { get; init; }
+
+    /// <summary>The id that the next new member gets, by that configuration; 0 from an older program.</summary>
+    [Id(27)]
+    public int NextReplica { get; init; }
+
+    /// <summary>Whether an operator has put the leadership on the node that has it.</summary>
+    [Id(28)]
+    public bool IsPinned { get; init; }
 }
 
 /// <summary>A member of a group.</summary>

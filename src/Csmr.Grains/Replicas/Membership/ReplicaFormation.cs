@@ -9,8 +9,6 @@ namespace Csmr.Grains.Replicas.Membership;
 internal sealed class ReplicaFormation(
     GroupPlan group, ReplicaPlan? planned, LocalReplicas local, FormationMonitor monitor, IGrainFactory grains, TimeProvider clock)
 {
-    private static readonly TimeSpan DiscoveryPause = TimeSpan.FromSeconds(1);
-
     private Presence _presence;
     private bool _isFormed;
 
@@ -26,10 +24,18 @@ internal sealed class ReplicaFormation(
 
         /// <summary>The silo is a member of the group, but has lost its disk.</summary>
         Lost,
+
+        /// <summary>The silo had a replica, which the group has removed.</summary>
+        Removed,
     }
 
     /// <summary>Whether this silo has no replica of the group. It may get one.</summary>
-    public bool IsAbsent => _presence is Presence.Absent or Presence.Lost;
+    public bool IsAbsent => _presence is Presence.Absent or Presence.Lost or Presence.Removed;
+
+    public bool IsRemoved => _presence == Presence.Removed;
+
+    // A silo that has lost its disk asks about all its groups.
+    private TimeSpan DiscoveryPause => TimeSpan.FromMilliseconds(1000 + (10 * local.Groups.Count));
 
     /// <summary>The nodes that the group waits for before it is formed.</summary>
     public string[] MissingNodes { get; private set; } = [];
@@ -39,21 +45,27 @@ internal sealed class ReplicaFormation(
     {
         Presence.Lost => "outcast",
         Presence.Absent => "none",
+        Presence.Removed => "removed",
         _ => isStopped ? "stopped" : _presence == Presence.Asking ? "forming" : "starting",
     };
 
     public void Join() => _presence = Presence.Present;
+
+    public void Leave() => _presence = Presence.Removed;
 
     /// <summary>Starts the planned replica, unless the group exists. This silo has no data of it.</summary>
     public async Task FormAsync(Func<ReplicaPlan, Task> start)
     {
         _presence = planned is null ? Presence.Absent : Presence.Asking;
         IReadOnlyList<MemberEntry>? members = null;
+
+        // A group in memory begins anew when its last member has gone. A silo that has lost its disk asks until the group has removed it.
+        var mayForm = planned is not null;
         do
         {
             await Task.Delay(members is null ? TimeSpan.Zero : DiscoveryPause, clock);
             members = await GroupDiscovery.FindAsync(group, members ?? [], local, grains, clock, SetMissingNodes);
-            if (_presence == Presence.Present)
+            if (_presence is Presence.Present or Presence.Removed)
             {
                 // A replica has joined the group here meanwhile.
                 return;
@@ -61,11 +73,11 @@ internal sealed class ReplicaFormation(
 
             _presence = members?.Any(member => member.Node == local.Silo) == true ? Presence.Lost : Presence.Absent;
 
-            // A group in memory begins anew when its last member has gone.
+            mayForm &= members is null || group.Durability == Durability.Memory;
         }
-        while (members is not null && planned is not null && group.Durability == Durability.Memory && !local.IsStopping);
+        while (members is not null && (mayForm || _presence == Presence.Lost) && !local.IsStopping);
 
-        if (members is null && planned is { } replica)
+        if (members is null && mayForm && planned is { } replica)
         {
             Join();
             await start(replica);

@@ -20,6 +20,9 @@ internal sealed class SiloSnapshots
     /// <param name="snapshot">The snapshot.</param>
     public void Note(in StoredSnapshot snapshot) => _bytes[snapshot.Group] = snapshot.FileBytes;
 
+    /// <summary>Notes that a replica has no snapshot any more.</summary>
+    public void Forget(GroupId group) => _bytes.TryRemove(group, out _);
+
     /// <summary>
     /// Computes the size of a replica's journal at which it takes a snapshot: the size of all snapshots of the silo. So snapshots write no more than the journal
     /// does, and the disk holds a small multiple of the state.

@@ -33,13 +33,15 @@ internal sealed class SnapshotScheduler(
     private readonly ISnapshotStore _store = local.GetSnapshots(group);
     private readonly Slot _chosenAtStart = node.Status.ChosenUpTo;
     private long _ticks;
-    private bool _isTaking;
     private bool _hasTaken;
     private long? _failedAt;
     private Slot _requested;
 
     /// <summary>Called when a snapshot is on the disk, with the build that it names.</summary>
     public Action<Slot, string?>? Saved { get; set; }
+
+    /// <summary>Completes when no snapshot is being taken.</summary>
+    public Task Taking { get; private set; } = Task.CompletedTask;
 
     /// <summary>
     /// Requests a snapshot for a peer. An idle group would take none by itself. Repeated requests for one slot lead to one snapshot.
@@ -56,7 +58,7 @@ internal sealed class SnapshotScheduler(
     /// <summary>Checks from time to time whether a snapshot is due.</summary>
     public void Tick()
     {
-        if (++_ticks % CheckTicks != 0 || _isTaking || _failedAt is { } at && clock.GetElapsedTime(at) < PauseAfterFailure)
+        if (++_ticks % CheckTicks != 0 || !Taking.IsCompleted || _failedAt is { } at && clock.GetElapsedTime(at) < PauseAfterFailure)
         {
             return;
         }
@@ -94,8 +96,7 @@ internal sealed class SnapshotScheduler(
         else if (newest <= node.Status.ChosenUpTo && local.Snapshots.TryBegin())
         {
             // A snapshot that is ahead of the log was received, and is about to be installed. The log must not begin behind it before that (S1).
-            _isTaking = true;
-            _ = TakeAsync(isDue ? Slot.None : _requested, newest);
+            Taking = TakeAsync(isDue ? Slot.None : _requested, newest);
         }
     }
 
@@ -136,7 +137,6 @@ internal sealed class SnapshotScheduler(
         }
         finally
         {
-            _isTaking = false;
             local.Snapshots.End();
         }
     }

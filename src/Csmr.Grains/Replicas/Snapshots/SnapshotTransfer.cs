@@ -23,6 +23,9 @@ internal sealed class SnapshotTransfer(GroupPlan group, LocalReplicas local, Pee
     private IIncomingSnapshot? _incoming;
     private Slot _incomingSlot;
 
+    /// <summary>Completes when no received part is being written.</summary>
+    public Task Writing => _writing;
+
     /// <summary>Sends a part to a peer.</summary>
     /// <param name="read">The request of the peer.</param>
     public void Send(SnapshotRead read) => _ = SendAsync(read);

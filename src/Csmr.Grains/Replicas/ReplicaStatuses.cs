@@ -1,0 +1,62 @@
+using Csmr.Composition.Plans;
+using Csmr.Grains.Routing;
+using Csmr.Replication.Paxos;
+
+namespace Csmr.Grains.Replicas;
+
+/// <summary>Makes the part of a replica's status that its node and its disk tell.</summary>
+internal static class ReplicaStatuses
+{
+    public static ReplicaStatus Of(PaxosNode node, GroupPlan group, LocalReplicas local)
+    {
+        var (status, configuration, snapshot) = (node.Status, node.Configuration, local.GetSnapshots(group).Find(group.Id));
+        return new ReplicaStatus
+        {
+            Role = RoleNames.Of(status.Role),
+            Replica = node.Options.Self.Ordinal,
+            Configuration = configuration.Number,
+            Members =
+                [.. configuration.Members.Select(static one => new MemberEntry(one.Id.Ordinal, one.Node, one.IsWitness, one.IsLearner))],
+            NextReplica = configuration.NextId,
+            Level = configuration.Level,
+            MachineVersion = configuration.MachineVersion,
+            TimeMs = node.TimeMs,
+            IsServing = status.IsServing,
+            IsLeaving = local.IsLeaving || local.IsStopping,
+            Promised = status.Promised.ToString(),
+            LastSlot = status.Last.Number,
+            ChosenUpTo = status.ChosenUpTo.Number,
+            SnapshotSlot = snapshot?.Slot.Number ?? 0,
+            SnapshotBytes = snapshot?.FileBytes ?? 0,
+            JournalBytes = local.GetJournal(group).HeldBytes(group.Id),
+        };
+    }
+}
+
+/// <summary>The parts of a replica's status that need its whole state.</summary>
+internal sealed record StatusDigest(Slot Slot, string Digest, PendingStatus Pending)
+{
+    // An executor that replays a long log answers late. The status must not wait for it.
+    private static readonly TimeSpan ExecutorLimit = TimeSpan.FromSeconds(3);
+
+    /// <summary>Reads them; null if the executor gives no state in time.</summary>
+    public static async Task<StatusDigest?> ReadAsync(IReplicaGrain executor, PaxosNode node, TimeProvider clock)
+    {
+        var capture = executor.CaptureAsync();
+        capture.Ignore();
+        CapturedState captured;
+        try
+        {
+            captured = await capture.WaitAsync(ExecutorLimit, clock);
+        }
+        catch (TimeoutException)
+        {
+            return null;
+        }
+
+        // A digest takes as long as writing the whole state. So it is computed outside of the turns of both grains.
+        return captured.View is { } view
+            ? new StatusDigest(view.Slot, (await LongWork.RunAsync(view.Digest)).ToString("x16"), await executor.PendingAsync(node.TimeMs))
+            : null;
+    }
+}
