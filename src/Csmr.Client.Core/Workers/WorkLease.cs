@@ -27,6 +27,9 @@ internal sealed class WorkLease : LeaseKeeper
     /// <summary>Cancelled as soon as another worker may have the work.</summary>
     public CancellationToken Lost => _lost.Token;
 
+    /// <summary>True a moment before <see cref="Lost"/> is cancelled, which waits for a thread of the pool.</summary>
+    public bool IsLost => _over.IsCancellationRequested && !_isCompleted;
+
     public bool IsCompleted => _isCompleted;
 
     /// <inheritdoc/>

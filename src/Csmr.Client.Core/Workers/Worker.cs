@@ -89,7 +89,7 @@ internal sealed class Worker(IServiceProvider services, string name, IWorkSource
         {
             await GiveBackAsync(lease).ConfigureAwait(false);
         }
-        else if (lease.Lost.IsCancellationRequested)
+        else if (lease.IsLost)
         {
             Log.LeaseLost(failure is OperationCanceledException ? null : failure, Name, work.Id);
         }
