@@ -48,6 +48,12 @@ public static class ManifestCompiler
             AllowsTransactions = version.Level >= Levels.SecondManifestVersion && root.Transactions != false,
             Operations = [.. operations.Select(operation => operation.ExposeIn(version))],
         };
+        plan = UpkeepChecks.Apply(plan, loader.Files, findings);
+        if (findings.HasError)
+        {
+            return new CompilationResult(null, findings.Sorted(source.Path));
+        }
+
         PlanChecks.CheckReplication(plan);
         PlanChecks.WarnOfUnused(loader.Files, context, findings);
         PlanChecks.WarnOfShares(plan, root, findings);

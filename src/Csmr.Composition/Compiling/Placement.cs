@@ -40,7 +40,8 @@ internal sealed class Placement
     }
 
     /// <summary>Reports errors in a service's placement.</summary>
-    public void Check(ServiceNode service, GroupSize shape, int groups)
+    /// <param name="mayListMore">Whether other groups, or the balancer, can use further nodes.</param>
+    public void Check(ServiceNode service, GroupSize shape, bool mayListMore)
     {
         if (service.Placement is null)
         {
@@ -74,7 +75,7 @@ internal sealed class Placement
         }
 
         var listed = service.Placement.Value.Count;
-        if (listed < shape.Replicas || (listed > shape.Replicas && groups == 1))
+        if (listed < shape.Replicas || (listed > shape.Replicas && !mayListMore))
         {
             _findings.Add(
                 FindingCodes.WrongPlacement,

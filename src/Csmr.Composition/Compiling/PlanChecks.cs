@@ -83,7 +83,7 @@ internal static class PlanChecks
     /// <summary>Warns of nodes without replicas, and of very different numbers of replicas per node.</summary>
     public static void WarnOfShares(Plan plan, ManifestFile root, FindingList findings)
     {
-        if (root.Nodes is null)
+        if (root.Nodes is null || plan.Balance is { MovesReplicas: true })
         {
             return;
         }

@@ -49,12 +49,13 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
         nodes = placement.Nodes;
         foreach (var draft in _drafts)
         {
-            placement.Check(draft.Node, draft.Shape, draft.Groups.Count);
+            var mayListMore = draft.Groups.Count + draft.Spares.Count > 1 || root.Balance is { Settings.MovesReplicas: true };
+            placement.Check(draft.Node, draft.Shape, mayListMore);
             context.Add(Offer(draft));
         }
 
         var groups = new List<GroupPlan>();
-        var named = _drafts.SelectMany(static draft => draft.Groups.Select((id, part) => (draft, id, part)));
+        var named = _drafts.SelectMany(static draft => draft.Groups.Concat(draft.Spares).Select((id, part) => (draft, id, part)));
         foreach (var ((draft, id, part), position) in named.OrderBy(static entry => entry.id.Name, StringComparer.Ordinal).Select(static (entry, i) => (entry, i)))
         {
             if (draft.Machine is null || draft.Definition is null || draft.Settings is null)
@@ -67,6 +68,8 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
                 Id = id,
                 Service = draft.Node.Name.Value,
                 Part = part,
+                IsSpare = part >= draft.Groups.Count,
+                AllowedNodes = draft.Node.Placement?.Value.Select(static node => node.Value).ToArray(),
                 Function = draft.Function,
                 Machine = draft.Machine,
                 Definition = draft.Definition,
@@ -220,5 +223,11 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
             ? [new GroupId(Node.Name.Value)]
             : [.. Enumerable.Range(0, PartitionFunctions.Count(Node.Partitions))
                 .Select(part => new GroupId(string.Create(CultureInfo.InvariantCulture, $"{Node.Name.Value}.{part}")))];
+
+        public IReadOnlyList<GroupId> Spares { get; } =
+        [
+            .. Enumerable.Range(0, Node.Spares?.Value ?? 0)
+                .Select(spare => new GroupId(string.Create(CultureInfo.InvariantCulture, $"{Node.Name.Value}.spare{spare}"))),
+        ];
     }
 }

@@ -84,6 +84,8 @@ public static class FindingCodes
     public static readonly FindingCode UnknownSetting = Error("CSMR1307", "A machine has no such setting");
     public static readonly FindingCode BadSetting = Error("CSMR1308", "A setting has a wrong value");
     public static readonly FindingCode MixedDurability = Error("CSMR1309", "An atomic operation calls groups that do not lose their state together");
+    public static readonly FindingCode BadSpares = Error("CSMR1310", "A service has spare groups, but its keys cannot be moved");
+    public static readonly FindingCode BadBalance = Error("CSMR1311", "The balancer cannot do what the manifest says");
 
     // ---- Warnings ----
     public static readonly FindingCode UnusedService = Warning("CSMR2001", "A service is not used");

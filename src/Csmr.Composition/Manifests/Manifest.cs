@@ -41,9 +41,21 @@ public sealed record ManifestFile
     /// <summary>The stores whose changes clients may follow.</summary>
     public IReadOnlyList<Located<string>> Changes { get; init; } = [];
 
+    public Located<VerifySettings>? Verify { get; init; }
+
+    public BalanceNode? Balance { get; init; }
+
     /// <summary>Whether some definitions could not be read.</summary>
     public bool IsPartial { get; init; }
 }
+
+/// <summary>The key <c>balance</c>.</summary>
+/// <param name="Settings">Its numbers and switches. The names of nodes are not checked yet, so they are beside them.</param>
+public sealed record BalanceNode(
+    Position Position,
+    BalanceSettings Settings,
+    IReadOnlyList<Located<string>> Drain,
+    IReadOnlyList<(string Zone, Located<string> Node)> Zones);
 
 /// <summary>The defaults for the services and operations of a file.</summary>
 /// <param name="F">The number of replicas of a group that may fail.</param>
@@ -77,6 +89,9 @@ public sealed record ServiceNode
     public IReadOnlyList<YamlEntry> Settings { get; init; } = [];
 
     public PartitionNode? Partitions { get; init; }
+
+    /// <summary>The number of further groups that begin empty. The balancer moves keys into them.</summary>
+    public Located<int>? Spares { get; init; }
 
     /// <summary>Whether its partitions could not be read.</summary>
     public bool IsBroken { get; init; }

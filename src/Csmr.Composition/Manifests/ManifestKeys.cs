@@ -8,13 +8,24 @@ public static class ManifestKeys
     public const string Kind = "Composition";
 
     public static readonly MapKeys Root = new(
-        "manifest", ["apiVersion", "kind", "metadata", "nodes", "include", "assemblies", "defaults", "services", "compose", "expose"]) { SecondVersion = ["transactions", "changes"] };
+        "manifest", ["apiVersion", "kind", "metadata", "nodes", "include", "assemblies", "defaults", "services", "compose", "expose"])
+    {
+        SecondVersion = ["transactions", "changes"],
+        ThirdVersion = ["verify", "balance"],
+    };
+
+    public static readonly MapKeys Verify = new("verify", ["minutes", "repair"]);
+    public static readonly MapKeys Balance = new(
+        "balance", ["replicas", "leaders", "deadMinutes", "splitMib", "hotCalls", "hotMinutes", "drain", "zones"]);
 
     public static readonly MapKeys Metadata = new("metadata", ["name", "version"]);
     public static readonly MapKeys Defaults = new("defaults", ["f", "durability", "consistency"]) { SecondVersion = ["onRefusal"] };
 
     public static readonly MapKeys Service = new(
-        "service", ["machine", "f", "replicas", "witnesses", "placement", "durability", "settings", "partitions"]);
+        "service", ["machine", "f", "replicas", "witnesses", "placement", "durability", "settings", "partitions"])
+    {
+        ThirdVersion = ["spares"],
+    };
 
     public static readonly MapKeys Placement = new("placement", ["nodes"]);
 
@@ -54,7 +65,7 @@ public static class ManifestKeys
     public static IReadOnlyList<MapKeys> All { get; } =
     [
         Root, Metadata, Defaults, Service, Placement, Partitions, GroupRange, GroupPrefix, GroupHash, Composition, Partition, Range, Prefix,
-        Hash, Operation, Argument, Step, Added, Removed, Condition,
+        Hash, Operation, Argument, Step, Added, Removed, Condition, Verify, Balance,
     ];
 }
 

@@ -9,6 +9,7 @@ internal sealed class ManifestReader
 {
     private const int FMax = 10;
     private const int ReplicasMax = (2 * FMax) + 1;
+    private const int SparesMax = 256;
 
     private static readonly Dictionary<string, Durability> Durabilities =
         new(StringComparer.OrdinalIgnoreCase) { ["fsync"] = Durability.Fsync, ["memory"] = Durability.Memory };
@@ -69,6 +70,8 @@ internal sealed class ManifestReader
             Expose = Expose(root, isRoot),
             Transactions = root.Bool("transactions"),
             Changes = root.NameList("changes") ?? [],
+            Verify = UpkeepReader.ReadVerify(OpenFilled(root, "verify", ManifestKeys.Verify)),
+            Balance = UpkeepReader.ReadBalance(OpenFilled(root, "balance", ManifestKeys.Balance)),
             IsPartial = root.Node("services") is not null and not YamlMap || root.Node("compose") is not null and not YamlMap,
         };
     }
@@ -160,7 +163,8 @@ internal sealed class ManifestReader
     private ServiceNode? Service(MapReader root, YamlEntry entry)
     {
         var name = root.CheckName(new Located<string>(entry.Key, entry.KeyPosition));
-        var service = root.Open(entry.Value is YamlMap map ? RemoveEmpty(map, ManifestKeys.Service.Keys) : entry.Value, ManifestKeys.Service);
+        var filled = entry.Value is YamlMap map ? RemoveEmpty(map, ManifestKeys.Service.In(root.Version)) : entry.Value;
+        var service = root.Open(filled, ManifestKeys.Service);
         if (name is null || service is null)
         {
             return name is null ? null : new ServiceNode { Name = name, IsBroken = true };
@@ -177,6 +181,7 @@ internal sealed class ManifestReader
             Placement = OpenFilled(service, "placement", ManifestKeys.Placement) is { } placement ? Nodes(placement, "nodes") : null,
             Durability = service.Choice("durability", Durabilities)?.Value,
             Settings = service.Map("settings")?.Entries ?? [],
+            Spares = service.Integer("spares", 0, SparesMax),
             Partitions = partitions is null ? null : _partitions.ReadGroups(partitions),
         };
         return node with { IsBroken = service.IsBroken || partitions is { IsBroken: true } };

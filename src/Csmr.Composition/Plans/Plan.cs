@@ -53,6 +53,12 @@ public sealed record Plan
     /// <summary>The stores whose changes clients can follow.</summary>
     public IReadOnlyList<FollowedStore> Followed { get; init; } = [];
 
+    /// <summary>Null if replicas are compared only on demand.</summary>
+    public VerifySettings? Verify { get; init; }
+
+    /// <summary>Null if only commands change members and move keys.</summary>
+    public BalanceSettings? Balance { get; init; }
+
     /// <summary>The compositions, in the manifest's order. For people who look at them.</summary>
     public IReadOnlyList<CompositionShape> Compositions { get; init; } = [];
 
@@ -64,6 +70,12 @@ public sealed record Plan
     /// <returns>The plan.</returns>
     public Plan GetOffered(Func<GroupId, int> versionOf) =>
         this with { Operations = [.. Operations.Where(operation => operation.Versions.All(taken => versionOf(taken.Group) >= taken.Version))] };
+
+    /// <summary>Tells why the balancer cannot empty nodes; null if it can.</summary>
+    public string? FindDrainObstacle(IReadOnlyCollection<string> drained) =>
+        Groups.FirstOrDefault(group => (group.AllowedNodes ?? Nodes).Except(drained).Count() < group.Replicas.Count) is { } crowded
+            ? $"group '{crowded.Id}' needs {crowded.Replicas.Count} nodes, but fewer are left without {string.Join(", ", drained)}"
+            : null;
 
     /// <summary>Finds a group.</summary>
     /// <param name="id">Its name.</param>
@@ -88,6 +100,12 @@ public sealed record GroupPlan
 
     /// <summary>Its position among the service's partitions, starting at 0.</summary>
     public int Part { get; init; }
+
+    /// <summary>Whether it has no keys of its own, and takes those that the balancer moves out of the service's other groups.</summary>
+    public bool IsSpare { get; init; }
+
+    /// <summary>The nodes on which the balancer may place its replicas; null for all.</summary>
+    public IReadOnlyList<string>? AllowedNodes { get; init; }
 
     /// <summary>Assigns the service's keys to its partitions; null if the service has a single group.</summary>
     public PartitionFunction? Function { get; init; }

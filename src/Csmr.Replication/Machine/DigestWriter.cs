@@ -2,26 +2,21 @@ using System.Buffers;
 
 namespace Csmr.Replication.Machine;
 
-/// <summary>Computes a digest (FNV-1a, 64 bits) of the written bytes without storing them.</summary>
-internal sealed class DigestWriter : IBufferWriter<byte>
+/// <summary>Passes the written bytes to a hash function without storing them.</summary>
+internal sealed class DigestWriter(Action<ReadOnlySpan<byte>> append) : IBufferWriter<byte>
 {
     private const int BufferBytes = 16 << 10;
 
     private byte[] _buffer = new byte[BufferBytes];
 
-    /// <summary>The digest of all bytes so far.</summary>
-    public ulong Digest { get; private set; } = 0xCBF29CE484222325UL;
+    /// <summary>The number of bytes so far.</summary>
+    public long Bytes { get; private set; }
 
     /// <inheritdoc/>
     public void Advance(int count)
     {
-        var hash = Digest;
-        foreach (var part in _buffer.AsSpan(0, count))
-        {
-            hash = (hash ^ part) * 0x100000001B3UL;
-        }
-
-        Digest = hash;
+        append(_buffer.AsSpan(0, count));
+        Bytes += count;
     }
 
     /// <inheritdoc/>

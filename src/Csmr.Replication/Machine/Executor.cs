@@ -27,10 +27,15 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     /// <summary>Called for each update that is taken back. Not part of the replicated state.</summary>
     public Action<Invocation>? TakenBack { get; set; }
 
-    /// <summary>The state cuts that were made and not taken yet (see <see cref="TransferOperations.Cut"/>). Not part of the replicated state.</summary>
+    /// <inheritdoc cref="StateTransfer.Cuts"/>
     public List<StateCut> Cuts => _transfer.Cuts;
 
+    /// <inheritdoc cref="StateTransfer.Verifications"/>
+    public List<string> Verifications => _transfer.Verifications;
+
     public WriteHistory Writes { get; } = new();
+
+    public CallCounter? Counter { get; set; }
 
     public KeyLocations Locations { get; } = new(self, factory.Create, retentionMs);
 
@@ -60,7 +65,11 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
 
         // Watches must not change the outcome, since other replicas may have none.
         var outcome = Run(invocation, originalGroup, context, isRead, AsksForRemainingKeys(packed, invocation, originalGroup));
-        if (IsGroupOperation(invocation) && outcome.IsDone)
+        if (!IsGroupOperation(invocation))
+        {
+            Counter?.Count(originalGroup, invocation, packed.Length);
+        }
+        else if (outcome.IsDone)
         {
             NoteGroupOperation(invocation);
         }
@@ -187,6 +196,8 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     /// <summary>Captures the machine's state. Any thread may write it.</summary>
     public IStateView Capture() => _machine.Capture();
 
+    public KeySurvey SurveyKeys() => new(self, _machine, Locations, Counter);
+
     /// <summary>Captures the state that is being restored; null if there is none.</summary>
     public StagedView? CaptureStaged() => _transfer.Capture();
 
@@ -244,8 +255,8 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         : Locations.IsEmpty || GetKey(invocation) is not null || Locations.HasAllOwnKeys ? _machine
         : null;
 
-    // Null if the invocation has several keys, or none.
-    private static string? GetKey(Invocation invocation) =>
+    /// <summary>Null if the invocation has several keys, or none.</summary>
+    public static string? GetKey(Invocation invocation) =>
         invocation.Operation.KeyParameters is [var only] && invocation[only] is { IsNull: false } key ? key.ToString() : null;
 
     private Invocation? Read(ReadOnlyMemory<byte> packed, out GroupId originalGroup) => _reader.Read(packed, out originalGroup);

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Security.Cryptography;
 using Csmr.Replication.Keys;
 
 namespace Csmr.Replication.Machine;
@@ -47,8 +48,27 @@ public sealed class MachineView
     /// <returns>64 bits (FNV-1a over the bytes that <see cref="Write"/> writes).</returns>
     public ulong Digest()
     {
-        var writer = new DigestWriter();
+        var digest = 0xCBF29CE484222325UL;
+        Write(new DigestWriter(bytes => digest = AddToDigest(digest, bytes)));
+        return digest;
+    }
+
+    /// <summary>Computes the SHA-256 of the snapshot, and its size.</summary>
+    public (string Hash, long Bytes) ComputeHash()
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var writer = new DigestWriter(hash.AppendData);
         Write(writer);
-        return writer.Digest;
+        return (Convert.ToHexStringLower(hash.GetHashAndReset()), writer.Bytes);
+    }
+
+    private static ulong AddToDigest(ulong digest, ReadOnlySpan<byte> bytes)
+    {
+        foreach (var part in bytes)
+        {
+            digest = (digest ^ part) * 0x100000001B3UL;
+        }
+
+        return digest;
     }
 }

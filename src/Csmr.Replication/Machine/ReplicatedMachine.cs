@@ -3,6 +3,7 @@ using Csmr.Replication.Keys;
 using Csmr.Replication.Multicast;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
+using Csmr.Replication.Verifying;
 
 namespace Csmr.Replication.Machine;
 
@@ -83,6 +84,9 @@ public sealed class ReplicatedMachine
     /// <summary>The memory that pending composite operations take, and commands that wait for them, in bytes.</summary>
     public long PendingBytes => _multicast.PendingBytes;
 
+    /// <inheritdoc cref="StateProof"/>
+    public StateProof Proof { get; private set; } = new(isProven: true);
+
     /// <summary>The number of commands that met a defect of the state machine.</summary>
     public long Faults => _executor.Faults;
 
@@ -91,6 +95,13 @@ public sealed class ReplicatedMachine
     {
         get => _executor.Failed;
         set => _executor.Failed = value;
+    }
+
+    /// <summary>Counts the calls; null if no balancer needs them.</summary>
+    public CallCounter? Counter
+    {
+        get => _executor.Counter;
+        set => _executor.Counter = value;
     }
 
     /// <summary>Called for each update that is taken back. Not part of the replicated state.</summary>
@@ -232,17 +243,10 @@ public sealed class ReplicatedMachine
     public void ListOutgoing(List<(GroupId To, long Oldest, long Newest)> into) => _multicast.Channels.ListOutgoing(into);
 
     /// <summary>Takes the state cuts made since the last call (R1). They are not part of the replicated state: each replica has its own.</summary>
-    public IReadOnlyList<StateCut> TakeCuts()
-    {
-        if (_executor.Cuts.Count == 0)
-        {
-            return [];
-        }
+    public IReadOnlyList<StateCut> TakeCuts() => Take(_executor.Cuts);
 
-        StateCut[] cuts = [.. _executor.Cuts];
-        _executor.Cuts.Clear();
-        return cuts;
-    }
+    /// <summary>Takes the ids of the verifications since the last call (<see cref="TransferOperations.Verify"/>).</summary>
+    public IReadOnlyList<string> TakeVerifications() => Take(_executor.Verifications);
 
     /// <summary>Packs messages to another group, as a proposal for that group's log.</summary>
     /// <param name="after">The number of the last message that it is known to have received.</param>
@@ -279,6 +283,9 @@ public sealed class ReplicatedMachine
             head, _sessions.Capture(Level), writer, _executor.CaptureStaged(), _executor.Locations.Capture(), _executor.Capture());
     }
 
+    /// <summary>Captures the keys, to be read by another thread.</summary>
+    public KeySurvey SurveyKeys() => _executor.SurveyKeys();
+
     /// <summary>Replaces the whole state by a captured one.</summary>
     /// <param name="snapshot">The output of <see cref="MachineView.Write"/>.</param>
     /// <exception cref="WireFormatException">The bytes are no snapshot of such a machine. The instance must not be used again.</exception>
@@ -295,10 +302,18 @@ public sealed class ReplicatedMachine
         _executor.Restore(snapshot, ref reader, head.HasKeyLocations);
         (AppliedUpTo, TimeMs) = (head.Slot, head.TimeMs);
         Writes.Restart(AppliedUpTo, TimeMs);
+        Proof = new StateProof(isProven: false);
     }
 
     /// <summary>A digest of the whole replicated state: equal at equal applied slots on all replicas (A4).</summary>
     public ulong Digest() => Capture().Digest();
+
+    private static T[] Take<T>(List<T> made)
+    {
+        T[] taken = [.. made];
+        made.Clear();
+        return taken;
+    }
 
     private (SessionTable Sessions, AtomicMulticast Multicast) CreateState()
     {
@@ -369,9 +384,3 @@ public sealed class ReplicatedMachine
         }
     }
 }
-
-/// <summary>A composite operation that is not exposed yet, as seen by one of its groups.</summary>
-/// <param name="SinceMs">The group's time when the operation arrived.</param>
-/// <param name="IsFinal">Whether all groups have proposed timestamps.</param>
-/// <param name="IsExecuted">Whether this group's steps are done.</param>
-public readonly record struct PendingComposite(RequestId Id, IReadOnlyList<GroupId> Destinations, long SinceMs, bool IsFinal, bool IsExecuted);

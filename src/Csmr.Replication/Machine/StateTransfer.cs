@@ -14,6 +14,9 @@ internal sealed class StateTransfer(MachineFactory factory)
     /// <summary>The state cuts that were made and not taken yet. Not part of the replicated state.</summary>
     public List<StateCut> Cuts { get; } = [];
 
+    /// <summary>The ids of the verifications that were executed and not taken yet. Not part of the replicated state.</summary>
+    public List<string> Verifications { get; } = [];
+
     /// <summary>Computes the footprint of an invocation.</summary>
     public static Footprint GetFootprint(Invocation invocation) => invocation.Operation.Name switch
     {
@@ -22,6 +25,7 @@ internal sealed class StateTransfer(MachineFactory factory)
 
         // G1: no step of an atomic operation is executed by one build and taken back by another.
         BuildSwitch.Operation => Footprint.Everything,
+        TransferOperations.Verify => Footprint.None,
         _ => Staging,
     };
 
@@ -40,6 +44,9 @@ internal sealed class StateTransfer(MachineFactory factory)
                 Cuts.Add(StateCut.Make(id, slot, machine, locations));
                 Value[] writtenBy = factory.Level >= Levels.StagesVersions ? [Value.Of(factory.Version)] : [];
                 return Outcome.Done([Value.Of(slot.Number), .. locations.All.SelectMany(static location => new[] { Value.Of(location.OriginalGroup.Name), location.Range.ToValue() }), .. writtenBy]);
+            case TransferOperations.Verify:
+                Verifications.Add(id);
+                return Outcome.Done(Value.Of(slot.Number));
             case TransferOperations.Ready when !locations.HasAllOwnKeys:
                 return Outcome.Refused(
                     TransferOperations.KeysMoved, $"Keys of this group live in {string.Join(", ", locations.ReceivingGroups)}: what is restored would not take their place. Move them back first (docs/moves.md).");

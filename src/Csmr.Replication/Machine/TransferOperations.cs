@@ -16,6 +16,9 @@ public static class TransferOperations
     /// </summary>
     public const string Cut = "$cut";
 
+    /// <summary>Has each replica capture its whole state at the end of the entry, to compare digests (K1). Answers the slot.</summary>
+    public const string Verify = "$verify";
+
     /// <summary>Starts a restore. A restore that was in progress is dropped.</summary>
     public const string Stage = "$stage";
 
@@ -70,6 +73,7 @@ public static class TransferOperations
         Of(Discard, Id),
         Of(BuildSwitch.Operation, new("from", ValueType.String, "The last build."), new("to", ValueType.String, "The next build."))
             with { Since = Levels.NamesBuilds },
+        Of(Verify, Id) with { Since = Levels.VerifiesReplicas },
         Of(Note, new ParameterDefinition("stay", ValueType.Json, "Where they live; the bytes are no JSON.")),
         Of(Locate, Range),
         Of(Export, [.. Range, new ParameterDefinition("into", ValueType.String, "The other group.")]),

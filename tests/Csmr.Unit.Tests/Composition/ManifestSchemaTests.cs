@@ -36,7 +36,7 @@ public sealed class ManifestSchemaTests
     public void Keys_OfEveryMap_AreThoseOfTheReader(string version)
     {
         using var schema = JsonDocument.Parse(Texts[version]);
-        foreach (var keys in ManifestKeys.All)
+        foreach (var keys in MapsOf(version))
         {
             var map = keys == ManifestKeys.Root ? schema.RootElement : schema.RootElement.GetProperty("definitions").GetProperty(keys.Name);
             Assert.Equal(
@@ -54,7 +54,7 @@ public sealed class ManifestSchemaTests
         var names = schema.RootElement.GetProperty("definitions").EnumerateObject().Select(static property => property.Name);
 
         Assert.Equal(
-            ManifestKeys.All.Skip(1).Select(static keys => keys.Name).Append("type").Order(StringComparer.Ordinal),
+            MapsOf(version).Skip(1).Select(static keys => keys.Name).Append("type").Order(StringComparer.Ordinal),
             names.Order(StringComparer.Ordinal));
     }
 
@@ -81,6 +81,10 @@ public sealed class ManifestSchemaTests
             Assert.NotEmpty((await schema.Value).Validate(Json(Path.Combine(Folder, $"{name}.yaml"), version)));
         }
     }
+
+    // A map that is the value of a newer key of the root is not in older versions.
+    private static IEnumerable<MapKeys> MapsOf(string version) => ManifestKeys.All.ExceptBy(
+        ManifestKeys.Root.In(ApiVersion.Newest).Except(ManifestKeys.Root.In(ApiVersion.Find(version)!)), static keys => keys.Name);
 
     private static string Json(string file, string version)
     {

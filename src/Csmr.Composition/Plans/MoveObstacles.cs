@@ -1,0 +1,57 @@
+namespace Csmr.Composition.Plans;
+
+/// <summary>Tells why keys cannot be moved.</summary>
+public static class MoveObstacles
+{
+    /// <summary>Tells why a group cannot hold the keys of another one; null if it can.</summary>
+    public static string? FindDifference(GroupPlan home, GroupPlan into)
+    {
+        var machine = home.Machine.Definition;
+        if (Compiling.PlanChecks.TryCreateMachine(home) is not IDivisibleStateMachine)
+        {
+            return $"the keys of a {machine.Name} cannot be moved: its machine does not hand them out (IDivisibleStateMachine)";
+        }
+
+        if (!string.Equals(machine.Name, into.Machine.Definition.Name, StringComparison.Ordinal))
+        {
+            return $"group '{home.Id}' is a {machine.Name}, '{into.Id}' is a {into.Machine.Definition.Name}";
+        }
+
+        if (machine.Settings.FirstOrDefault(setting => home.Settings[setting.Name] != into.Settings[setting.Name]) is { } other)
+        {
+            return $"group '{home.Id}' has {other.Name} {home.Settings[other.Name]}, '{into.Id}' has {into.Settings[other.Name]}: "
+                + "keys can be moved between groups with equal settings";
+        }
+
+        return home.Durability == Durability.Fsync && into.Durability == Durability.Fsync
+            ? null
+            : "groups with durability memory forget what they have, and where it went: no keys are moved from or to them";
+    }
+
+    /// <summary>Tells why the keys of a group must stay in it; null if they may leave.</summary>
+    public static string? FindTie(Plan plan, GroupPlan home)
+    {
+        if (home.IsFollowed)
+        {
+            return $"clients can follow the changes of group '{home.Id}', and would miss those of keys that are elsewhere. "
+                + "Take its store out of 'changes' in the manifest first";
+        }
+
+        foreach (var operation in plan.Operations)
+        {
+            if (operation.Steps.FirstOrDefault(step => step.Router.Groups.Contains(home.Id) && !IsAboutOneKey(step)) is { } step)
+            {
+                return $"operation '{operation.UniqueName}' calls {step.Service}.{step.Operation.Name}, "
+                    + "which is not about one key that is known when the call begins: "
+                    + "it would miss what is elsewhere. Leave it out of the composition first";
+            }
+        }
+
+        return null;
+    }
+
+    private static bool IsAboutOneKey(StepPlan step) =>
+        step.Operation.KeyParameters is [var only]
+        && step.Operation.Parameters[step.Operation.IndexOf(only)] is { IsOptional: false, Type.Carrier: ValueKind.String }
+        && step.Arguments[step.Operation.IndexOf(only)].IsKnownAtStart();
+}

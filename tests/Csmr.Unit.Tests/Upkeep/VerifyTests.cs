@@ -1,0 +1,57 @@
+using Csmr.Replication.Paxos;
+using Csmr.Replication.Verifying;
+
+namespace Csmr.Unit.Tests.Upkeep;
+
+/// <summary>The rules K1 to K3.</summary>
+public sealed class VerifyTests
+{
+    [Fact]
+    public void Replicas_UnderFaultsAndCopies_AreReplacedOnlyIfWrong()
+    {
+        var runs = Enumerable.Range(1, 300).Select(static seed => new VerifySimulation((ulong)seed)).ToArray();
+        Array.ForEach(runs, static run => run.Run(steps: 120));
+
+        Assert.InRange(runs.Sum(static run => run.Removals), 100, int.MaxValue);
+        Assert.InRange(runs.Sum(static run => run.Alarms), 100, int.MaxValue);
+        Assert.InRange(runs.Sum(static run => run.Refusals), 10, int.MaxValue);
+    }
+
+    /// <summary>A letter is a state. A capital one is proven, and a dash is silent.</summary>
+    [Theory]
+    [InlineData("A", VerdictKind.Equal, "")]
+    [InlineData("Aaa", VerdictKind.Equal, "")]
+    [InlineData("AA-", VerdictKind.Incomplete, "")]
+    [InlineData("AAB", VerdictKind.Outvoted, "r2")]
+    [InlineData("bAAb-", VerdictKind.Outvoted, "r0 r3")]
+    [InlineData("AB", VerdictKind.Undecided, "")]
+    [InlineData("Aab", VerdictKind.Undecided, "")]
+    [InlineData("AABB-", VerdictKind.Undecided, "")]
+    [InlineData("ABC", VerdictKind.Undecided, "")]
+    public void Verdict_OfStates_IsAsTheRulesSay(string states, VerdictKind kind, string wrong)
+    {
+        var digests = states.Index().Where(static state => state.Item != '-').Select(static state =>
+            new ReplicaDigest(new ReplicaId(state.Index), new Slot(7), $"{char.ToLowerInvariant(state.Item)}", char.IsUpper(state.Item)));
+        var verdict = Verdict.Of([.. states.Select(static (_, index) => new ReplicaId(index))], new Slot(7), digests);
+
+        Assert.Equal((kind, wrong), (verdict.Kind, string.Join(' ', verdict.Wrong)));
+    }
+
+    [Fact]
+    public void Guard_CountsOnlyVotersThatAnswer_AndOnlyForTheSeenConfiguration()
+    {
+        var three = GroupConfiguration.Initial([.. Enumerable.Range(0, 3).Select(static i => new Member(new ReplicaId(i), Node: $"n{i}"))]);
+        var learning = three.With("n3", isWitness: false);
+        var four = learning.WithVoter(new ReplicaId(3));
+
+        Assert.Null(Remove(four, silent: -1));
+        Assert.Null(Remove(three, silent: 0));
+        Assert.Equal("only 2 other replicas vote and answer, and 3 are wanted", Remove(four, silent: 1));
+        Assert.Equal("only 2 other replicas vote and answer, and 3 are wanted", Remove(learning, silent: -1));
+        Assert.Equal("the group was changed meanwhile", new ChangeGuard(learning.Number, 3)
+            .FindObstacle(four, four.With("n4", false), static _ => true));
+
+        static string? Remove(GroupConfiguration group, int silent) =>
+            new ChangeGuard(group.Number, 3).FindObstacle(group, group.Without(new ReplicaId(0)), id => id.Ordinal != silent);
+    }
+}
