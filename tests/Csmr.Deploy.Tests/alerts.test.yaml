@@ -192,3 +192,49 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: shop, group: store, silo: n2}
             exp_annotations: {summary: 'The replica of group store at n2 holds 2 GB of the journal for an hour: it takes no snapshots.'}
+
+  - name: the balancer moves a replica to another node
+    interval: 1m
+    input_series:
+      - {series: 'csmr_replica_participating{namespace="shop", group="store", silo="n1"}', values: '1x100'}
+      - {series: 'csmr_replica_participating{namespace="shop", group="store", silo="n2"}', values: '1x70 _x30'}
+      - {series: 'csmr_replica_participating{namespace="shop", group="store", silo="n3"}', values: '_x69 1x31'}
+    alert_rule_test:
+      - {eval_time: 95m, alertname: CsmrReplicaGone, exp_alerts: []}
+
+  - name: a wrong replica is replaced in one group, and stays in another
+    interval: 1m
+    input_series:
+      - {series: 'csmr_verify_differences_total{namespace="shop", group="locks"}', values: '0x5 1x30'}
+      - {series: 'csmr_replica_differing{namespace="shop", group="locks", silo="n1"}', values: '0x5 1 0x30'}
+      - {series: 'csmr_replica_differing{namespace="shop", group="store", silo="n1"}', values: '0x5 1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: CsmrReplicaWasWrong
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, group: locks}
+            exp_annotations: {summary: 'A verification has found a wrong replica in group locks.'}
+      - eval_time: 20m
+        alertname: CsmrReplicasDiffer
+        exp_alerts:
+          - exp_labels: {severity: critical, namespace: shop, group: store}
+            exp_annotations: {summary: 'The replicas of group store have different states: answers may be wrong.'}
+
+  - name: a node is dead, no other one has room, and a store uses up its spare groups
+    interval: 1m
+    input_series:
+      - {series: 'csmr_balance_obstacles{namespace="shop", silo="n1"}', values: '0x5 2x40'}
+      - {series: 'csmr_balance_empty_spares{namespace="shop", service="store"}', values: '2x20 1x25'}
+    alert_rule_test:
+      - {eval_time: 25m, alertname: CsmrBalanceBlocked, exp_alerts: []}
+      - {eval_time: 25m, alertname: CsmrSparesLow, exp_alerts: []}
+      - eval_time: 40m
+        alertname: CsmrBalanceBlocked
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop}
+            exp_annotations: {summary: 'The balancer in shop cannot take a step.'}
+      - eval_time: 40m
+        alertname: CsmrSparesLow
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, service: store}
+            exp_annotations: {summary: 'Service store has at most one empty spare group.'}

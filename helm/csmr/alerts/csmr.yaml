@@ -21,7 +21,7 @@ groups:
         annotations:
           summary: 'The replica of group {{ $labels.group }} at {{ $labels.silo }} takes no part: another loss may take the majority.'
       - alert: CsmrReplicaGone
-        expr: max by (namespace, job, silo, group) (last_over_time(csmr_replica_participating[1h])) unless max by (namespace, job, silo, group) (csmr_replica_participating)
+        expr: max by (namespace, job, silo, group) (last_over_time(csmr_replica_participating[1h])) unless max by (namespace, job, silo, group) (csmr_replica_participating) unless on (namespace, job, group) (count by (namespace, job, group) (csmr_replica_participating) >= count by (namespace, job, group) (csmr_replica_participating offset 1h))
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -61,6 +61,29 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The time of group {{ $labels.group }}, led by {{ $labels.silo }}, differs by more than a minute.'
+      - alert: CsmrReplicasDiffer
+        expr: max by (namespace, job, group) (csmr_replica_differing) == 1
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The replicas of group {{ $labels.group }} have different states: answers may be wrong.'
+      - alert: CsmrReplicaWasWrong
+        expr: sum by (namespace, job, group) (increase(csmr_verify_differences_total[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'A verification has found a wrong replica in group {{ $labels.group }}.'
+      - alert: CsmrBalanceBlocked
+        expr: max by (namespace, job) (csmr_balance_obstacles) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The balancer in {{ $labels.namespace }} cannot take a step.'
+      - alert: CsmrSparesLow
+        expr: min by (namespace, job, service) (csmr_balance_empty_spares) <= 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Service {{ $labels.service }} has at most one empty spare group.'
       - alert: CsmrAccessFileFaulty
         expr: max by (namespace, pod) (csmr_access_faulty) == 1
         for: 5m

@@ -11,6 +11,7 @@ using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Moves;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Upgrades;
+using Csmr.Grains.Upkeep;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
@@ -62,6 +63,11 @@ public static class CsmrRestExtensions
         if (app.Services.GetService<IClusterUpgrade>() is { } upgrade)
         {
             UpgradeRoutes.Map(app, upgrade, view);
+        }
+
+        if (app.Services.GetService<IClusterUpkeep>() is { } upkeep)
+        {
+            UpkeepRoutes.Map(app, plan, upkeep);
         }
 
         var (moves, checkpoints) = (app.Services.GetRequiredService<IKeyMoves>(), app.Services.GetRequiredService<IClusterCheckpoints>());

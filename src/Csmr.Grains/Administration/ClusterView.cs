@@ -61,6 +61,9 @@ internal sealed class ClusterView(
     public async Task<GroupStatus?> GetGroupAsync(GroupId group, CancellationToken cancellationToken = default) =>
         plan.Group(group) is { } found ? await AskAsync(found, withDigest: true, cancellationToken) : null;
 
+    /// <summary>Asks the replicas of one group, without digests.</summary>
+    internal Task<GroupStatus> AskAsync(GroupPlan group) => AskAsync(group, withDigest: false, CancellationToken.None);
+
     /// <summary>Notes which groups this silo reaches.</summary>
     /// <param name="isServing">For each group whether it has a serving leader that this silo reaches.</param>
     /// <param name="isAnswering">Whether any replica of any group answers. Without a leader it still reads, and only this gateway can tell callers that their writes are not done.</param>

@@ -3,6 +3,7 @@ using Csmr.Grains.Administration;
 using Csmr.Grains.Administration.Checkpoints;
 using Csmr.Grains.Administration.Moves;
 using Csmr.Grains.Administration.Upgrades;
+using Csmr.Grains.Administration.Upkeep;
 using Csmr.Grains.Calls;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Groups;
@@ -12,6 +13,7 @@ using Csmr.Grains.Replicas;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
 using Csmr.Grains.Upgrades;
+using Csmr.Grains.Upkeep;
 using Csmr.Replication.Ports;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -46,6 +48,7 @@ public static class CsmrSiloBuilderExtensions
         silo.Services.AddSingleton<UpgradeCountdown>();
         silo.Services.AddHostedService<UpgradeWatch>();
         silo.Services.AddHostedService<EarlyManifestWatch>();
+        AddUpkeep(silo.Services, ports.Plan);
         silo.Services.AddSingleton<LocalReplicas>();
         silo.Services.AddSingleton<FormationMonitor>();
         silo.Services.AddSingleton<ICompositeLanguage, CompositeLanguage>();
@@ -87,6 +90,8 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton<CheckpointKeeper>();
         services.TryAddSingleton<IClusterCheckpoints, ClusterCheckpoints>();
         services.TryAddSingleton<IKeyMoves, KeyMover>();
+        services.TryAddSingleton<Verifier>();
+        services.TryAddSingleton<IClusterUpkeep, ClusterUpkeep>();
         services.TryAddSingleton<GroupDigests>();
         services.TryAddSingleton<ClusterUpgrade>();
         services.TryAddSingleton<IClusterUpgrade>(static provider => provider.GetRequiredService<ClusterUpgrade>());
@@ -105,6 +110,21 @@ public static class CsmrSiloBuilderExtensions
     {
         silo.Services.Configure(configure);
         return silo;
+    }
+
+    // Without these settings no timer runs. The balancer still tells what it would do.
+    private static void AddUpkeep(IServiceCollection services, Plan plan)
+    {
+        services.AddSingleton<DrainedNodes>().AddSingleton<ClusterObserver>().AddSingleton<BalanceActions>().AddSingleton<Balancer>();
+        if (plan.Balance is not null)
+        {
+            services.AddHostedService(static provider => provider.GetRequiredService<Balancer>());
+        }
+
+        if (plan.Balance is not null || plan.Verify is not null)
+        {
+            services.AddHostedService<VerifyWatch>();
+        }
     }
 
     private static void AddPinning(ISiloBuilder silo)

@@ -1,5 +1,6 @@
 using Csmr.Grains.Groups;
 using Csmr.Grains.Routing;
+using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
@@ -7,7 +8,7 @@ using Csmr.Replication.Ports;
 namespace Csmr.Grains.Replicas;
 
 /// <summary>
-/// The executing half of a replica, which owns the replicated state. Only the log grain with the same key calls it, so calls stay within one silo.
+/// The executing half of a replica, which owns the replicated state. Only grains of the same silo call it.
 /// </summary>
 [Alias("csmr.IReplicaGrain")]
 internal interface IReplicaGrain : IGrainWithStringKey
@@ -41,6 +42,10 @@ internal interface IReplicaGrain : IGrainWithStringKey
     /// <returns>The state, or the reason why there is none.</returns>
     [Alias("Capture"), ResponseTimeout("01:00:00")]
     Task<CapturedState> CaptureAsync();
+
+    /// <summary>Captures the keys for the balancer. Another thread can read them while this grain goes on executing.</summary>
+    [Alias("SurveyKeys"), ResponseTimeout("00:01:00")]
+    Task<CapturedKeys> SurveyKeysAsync();
 }
 
 /// <summary>A batch of work for the replica grain. Both grains are in one silo, so it is passed by reference and never serialized.</summary>
@@ -142,4 +147,12 @@ internal sealed class CapturedState
 
     [Id(0)]
     public string? Failure { get; init; }
+}
+
+/// <summary>The keys of a replica at one slot. Passed by reference within one silo.</summary>
+[GenerateSerializer, Immutable, Alias("csmr.CapturedKeys")]
+internal sealed class CapturedKeys
+{
+    [field: NonSerialized]
+    public required KeySurvey Survey { get; init; }
 }

@@ -27,6 +27,9 @@ internal sealed class LeaderPlacement(
     private string? _pinned;
     private int _ticksToCheck = CheckTicks;
 
+    /// <summary>False if the balancer spreads the leaders. Then this only knows the pinned one.</summary>
+    public bool Gathers { get; init; } = true;
+
     public bool IsPinned => _leader is not null && string.Equals(_leader, _pinned, StringComparison.Ordinal);
 
     /// <summary>Pins the leadership to a node until that node loses it. A pinned leader attracts no other leaders.</summary>
@@ -47,7 +50,7 @@ internal sealed class LeaderPlacement(
         {
             (_preferred, _ticksToCheck) = (null, CheckTicks);
         }
-        else if (--_ticksToCheck <= 0 && status.IsServing && !IsPinned)
+        else if (--_ticksToCheck <= 0 && status.IsServing && !IsPinned && Gathers)
         {
             _ticksToCheck = CheckTicks;
             Check();

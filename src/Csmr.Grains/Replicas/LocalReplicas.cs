@@ -3,6 +3,7 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Replicas.Snapshots;
 using Csmr.Grains.Silos;
+using Csmr.Replication.Keys;
 using Csmr.Replication.Ports;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -28,6 +29,10 @@ internal sealed partial class LocalReplicas
     public LocalReplicas(ILocalSiloDetails silo, ReplicaPorts ports, IOptions<ReplicaOptions> options, TimeProvider clock, ILogger<LocalReplicas> logger)
     {
         Cuts = new CutStore(clock);
+        Verifications = new VerificationStore(clock);
+        Counters = ports.Plan.Balance is { } balance && (balance.SpreadsLeaders || ports.Plan.Groups.Any(static group => group.IsSpare))
+            ? ports.Plan.Groups.ToDictionary(static group => group.Id, static _ => new CallCounter())
+            : new Dictionary<GroupId, CallCounter>();
         _ports = ports;
         _logger = logger;
         Silo = silo.Name;
@@ -63,6 +68,13 @@ internal sealed partial class LocalReplicas
 
     /// <summary>The cuts of states for checkpoints and moves.</summary>
     public CutStore Cuts { get; }
+
+    public VerificationStore Verifications { get; }
+
+    /// <summary>The calls of each group; none if no balancer needs them.</summary>
+    public IReadOnlyDictionary<GroupId, CallCounter> Counters { get; }
+
+    public bool SpreadsLeaders => _ports.Plan.Balance is { SpreadsLeaders: true };
 
     /// <summary>The replicas that have stopped until the process restarts, with the reasons.</summary>
     public IReadOnlyDictionary<GroupId, string> Stopped => _stopped;

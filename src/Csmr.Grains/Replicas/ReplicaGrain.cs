@@ -74,6 +74,11 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
                 local.Cuts.Add(_group.Id, cut);
             }
 
+            foreach (var id in _machine.TakeVerifications())
+            {
+                local.Verifications.Capture(_group.Id, id, _machine);
+            }
+
             for (var i = 0; i < delivery.Tokens.Count; i++)
             {
                 result.Answers.Add((delivery.Tokens[i], _replies[i]));
@@ -153,6 +158,8 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         }
     }
 
+    public Task<CapturedKeys> SurveyKeysAsync() => Task.FromResult(new CapturedKeys { Survey = _machine.SurveyKeys() });
+
     private void Begin()
     {
         _machine = NewMachine();
@@ -162,7 +169,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
     private ReplicatedMachine NewMachine()
     {
         var machine = new ReplicatedMachine(_group.Machine, _group.Settings, _group.Id, language, local.FindBuilds(_group));
-        machine.Failed = _faults.Note;
+        (machine.Failed, machine.Counter) = (_faults.Note, local.Counters.GetValueOrDefault(_group.Id));
         machine.Writes.Changes = _group.IsFollowed ? new ChangeHistory() : null;
         return machine;
     }

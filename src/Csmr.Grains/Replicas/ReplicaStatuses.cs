@@ -28,6 +28,7 @@ internal static class ReplicaStatuses
             ChosenUpTo = status.ChosenUpTo.Number,
             SnapshotSlot = snapshot?.Slot.Number ?? 0,
             SnapshotBytes = snapshot?.FileBytes ?? 0,
+            Verification = local.Verifications.FindLast(group.Id),
             JournalBytes = local.GetJournal(group).HeldBytes(group.Id),
         };
     }

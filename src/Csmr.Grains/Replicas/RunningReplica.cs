@@ -68,8 +68,11 @@ internal sealed class RunningReplica
         // A heartbeat may be late by two ticks.
         var heartbeatLimit = TimeSpan.FromMilliseconds((local.Options.HeartbeatTicks + 2) * local.Options.TickMs);
         _leaderCheck = new LeaderCheck(_peers, heartbeatLimit, replica => Step(node => node.Suspect(replica)));
-        _placement = new LeaderPlacement(group.Id, node, local.Leaders, _peers, next => _ = HandOverAsync(next, PlacementLimit), clock);
-        _members = new MemberChanges(node, group, grains, _pending, Step, Now);
+        _placement = new LeaderPlacement(group.Id, node, local.Leaders, _peers, next => _ = HandOverAsync(next, PlacementLimit), clock)
+        {
+            Gathers = !local.SpreadsLeaders,
+        };
+        _members = new MemberChanges(node, group, _peers, grains, _pending, Step, Now);
         _levelRaiser = new LevelRaiser(node, group, levels, _pending, Step, Now, () => _execution.Build.Code?.Type.Definition.Version);
         if (!IsWitness && local.FindBuilds(group) is { } builds)
         {
@@ -180,7 +183,9 @@ internal sealed class RunningReplica
     /// <summary>Describes the replica; null if it has stopped meanwhile.</summary>
     public async Task<ReplicaStatus?> DescribeAsync(bool withDigest)
     {
-        var digest = withDigest && !IsWitness && _execution.MissingBuild is null ? await StatusDigest.ReadAsync(_executor, Node, _clock) : null;
+        var digest = withDigest && !IsWitness && _execution.MissingBuild is null
+            ? await StatusDigest.ReadAsync(_executor, Node, _clock)
+            : null;
         return IsStopped ? null : ReplicaStatuses.Of(Node, _group, _local) with
         {
             Code = _switcher?.Describe(),

@@ -17,6 +17,9 @@ internal static class ReplicaKey
     /// <summary>The grain type of the grain that has a silo's checkpoints and jobs.</summary>
     public const string KeeperGrainType = "csmr-keeper";
 
+    /// <summary>The grain type of the grain that answers the verifier and the balancer.</summary>
+    public const string UpkeepGrainType = "csmr-upkeep";
+
     /// <summary>Makes the key of a silo's own grains, by its name.</summary>
     /// <param name="silo">The silo's name.</param>
     /// <returns>The key.</returns>
@@ -58,5 +61,6 @@ internal static class ReplicaKey
         id.Type.Value.AsSpan().SequenceEqual("csmr-log"u8)
         || id.Type.Value.AsSpan().SequenceEqual("csmr-replica"u8)
         || id.Type.Value.AsSpan().SequenceEqual("csmr-silo"u8)
-        || id.Type.Value.AsSpan().SequenceEqual("csmr-keeper"u8);
+        || id.Type.Value.AsSpan().SequenceEqual("csmr-keeper"u8)
+        || id.Type.Value.AsSpan().SequenceEqual("csmr-upkeep"u8);
 }

@@ -24,6 +24,9 @@ internal sealed class SiloMap(IServiceProvider services)
     /// <returns>Its address; null if no silo of that name takes calls.</returns>
     public SiloAddress? Find(string name) => Current().ByName.GetValueOrDefault(name);
 
+    /// <summary>Finds the first node by name that takes calls. It does the work that one server does for the cluster.</summary>
+    public string? FindFirst(IEnumerable<string> nodes) => nodes.Where(node => Find(node) is not null).Min(StringComparer.Ordinal);
+
     /// <summary>Tells whether replicas may send messages to a silo: it takes calls, and has answered the check of this silo's disk.</summary>
     /// <param name="name">Its name.</param>
     /// <returns>Whether they may.</returns>

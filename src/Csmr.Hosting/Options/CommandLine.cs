@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Csmr.Composition.Plans;
 using Csmr.Gateway.Hosting;
 using Csmr.Grains.Hosting;
 using Csmr.UserCode.Builds;
@@ -34,6 +35,9 @@ internal static class CommandLine
           --dead-after-seconds N       vote that another server is dead if it has not answered for N seconds; default: 8, and 50 with --role all
           --finish-upgrade-hours N|never   finish an upgrade N hours after the last process of the old version has stopped; afterwards the old
                                        version cannot start again; default: 24
+          --balance on|off             replace and spread replicas, if the manifest has no 'balance' (docs/operate/balance.md); default: off
+          --verify-minutes N           compare and repair replicas every N minutes, if the manifest has no 'verify'; default: 0, never
+          --zone NAME                  the zone of this server, if the manifest names none for it; default: unknown
           --checkpoints DIR            the directory for a gateway's checkpoints, not shared with other processes; default: 'checkpoints' below
                                        --data with --role all, else none
           --checkpoints-kept N         keep only the newest N checkpoints; default: all
@@ -71,7 +75,8 @@ internal static class CommandLine
         """;
 
     private static readonly string[] Flags =
-        ["role", "manifest", "data", "urls", "default-urls", "name", "cluster", "clustering", "postgres", "postgres-file", "silo-port", "gateway-port", "advertise", "startup-seconds", "snapshot-journal-mib", "drain-seconds", "finish-upgrade-hours", "checkpoints", "checkpoints-kept", "checkpoint-days", "log",
+        ["balance", "verify-minutes", "zone",
+         "role", "manifest", "data", "urls", "default-urls", "name", "cluster", "clustering", "postgres", "postgres-file", "silo-port", "gateway-port", "advertise", "startup-seconds", "snapshot-journal-mib", "drain-seconds", "finish-upgrade-hours", "checkpoints", "checkpoints-kept", "checkpoint-days", "log",
          "access", "hosts", "audit", "requests-per-second", "requests-at-once", "connections", "idle-seconds", "body-kib", "tls", "silo-tls", "otlp", "trace-percent", "log-format", "orleans-dashboard", "console", "tuning", "accept-older-data",
          "dead-after-seconds", "replace-build"];
 
@@ -112,6 +117,9 @@ internal static class CommandLine
             DrainSeconds = given.Number("drain-seconds", 0, 3600, 0),
             DeadAfterSeconds = given.Get("dead-after-seconds") is null ? null : given.Number("dead-after-seconds", 5, 3600, 0),
             FinishUpgradeHours = string.Equals(given.Get("finish-upgrade-hours")?.Trim(), "never", StringComparison.OrdinalIgnoreCase) ? null : given.Number("finish-upgrade-hours", 0, 8760, 24),
+            Balance = given.Choice<Toggle>("balance"),
+            VerifyMinutes = given.Number("verify-minutes", 0, VerifySettings.MinutesMax, 0),
+            Zone = given.Get("zone")?.Trim() is { Length: > 0 } zone ? zone : null,
             Checkpoints = given.Path("checkpoints"),
             CheckpointsKept = given.Number("checkpoints-kept", 0, 1_000_000, 0),
             CheckpointDays = given.Number("checkpoint-days", 0, 36_500, 0),
@@ -222,6 +230,11 @@ internal static class CommandLine
         if (options.Role == ServerRole.All && options.DrainSeconds != 0)
         {
             throw SettingsReader.Refusal($"{given.DescribeSource("drain-seconds")} works only with --role replica and --role gateway, because no other process can take over from --role all");
+        }
+
+        if (options.Role == ServerRole.All && options.Zone is not null)
+        {
+            throw SettingsReader.Refusal($"{given.DescribeSource("zone")} does not work with --role all. Name the zones under 'balance' in the manifest");
         }
 
         if (options.Role == ServerRole.All && (options.Name is not null || options.SiloPort != 0))

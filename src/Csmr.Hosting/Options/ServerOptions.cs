@@ -110,6 +110,15 @@ internal sealed record ServerOptions
     /// <summary>The hours after which an upgrade is finished automatically; null for never.</summary>
     public int? FinishUpgradeHours { get; init; } = 24;
 
+    /// <summary>Whether the balancer runs although the manifest has no <c>balance</c>.</summary>
+    public Toggle Balance { get; init; }
+
+    /// <summary>The minutes between two verifications if the manifest has no <c>verify</c>; 0 for none.</summary>
+    public int VerifyMinutes { get; init; }
+
+    /// <summary>The zone of this server; null if it is not known.</summary>
+    public string? Zone { get; init; }
+
     /// <summary>The directory for checkpoints. Null for the role's default: <c>checkpoints</c> below the data for <see cref="ServerRole.All"/>, otherwise none.</summary>
     public string? Checkpoints { get; init; }
 

@@ -9,6 +9,9 @@ namespace Csmr.Hosting.Options;
 /// </summary>
 internal sealed partial class SettingsReader
 {
+    // Kubernetes gives an empty text for a label that a host does not have.
+    private const string MayBeEmpty = "zone";
+
     private readonly Dictionary<string, string> _flags = new(StringComparer.Ordinal);
     private readonly Func<string, string?> _environment;
 
@@ -33,7 +36,7 @@ internal sealed partial class SettingsReader
             // If a value is missing, for example because a shell variable is not set, the next flag must not be used as the value.
             var isNext = parts.Length == 1 && i + 1 < arguments.Count && !arguments[i + 1].StartsWith("--", StringComparison.Ordinal);
             var value = (parts.Length == 2 ? parts[1] : isNext ? arguments[++i] : "").TrimEnd('\r', '\n');
-            if (string.IsNullOrWhiteSpace(value))
+            if (string.IsNullOrWhiteSpace(value) && (flag != MayBeEmpty || parts.Length == 1))
             {
                 throw Refusal($"--{flag} needs a value");
             }
@@ -73,7 +76,9 @@ internal sealed partial class SettingsReader
         }
 
         text = EnvironmentVariables.RemoveQuotes(text);
-        return text.Length > 0 ? text : throw Refusal($"{name} in the environment is empty. Set a value or remove it");
+        return text.Length > 0 || flag == MayBeEmpty
+            ? text
+            : throw Refusal($"{name} in the environment is empty. Set a value or remove it");
     }
 
     /// <summary>Returns a value that is a file or a directory.</summary>

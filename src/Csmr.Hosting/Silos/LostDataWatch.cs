@@ -31,7 +31,7 @@ internal sealed partial class LostDataWatch(IClusterView view, SiloSettings silo
                 told = outcasts;
                 if (told.Length > 0)
                 {
-                    LogLostData(silo.Name, told, silo.Directory!, GetHint(silo.Directory!));
+                    LogLostData(silo.Name, told, silo.Directory!, GetHint(silo.Directory!, silo.Plan.Balance is { MovesReplicas: true }));
                 }
             }
 
@@ -40,8 +40,10 @@ internal sealed partial class LostDataWatch(IClusterView view, SiloSettings silo
         }
     }
 
-    private static string GetHint(string directory) => Path.GetDirectoryName(directory) is { } above && File.Exists(Path.Combine(above, "identity"))
+    private static string GetHint(string directory, bool isRepaired) =>
+        Path.GetDirectoryName(directory) is { } above && File.Exists(Path.Combine(above, "identity"))
         ? $"{above} is itself the data directory of a silo: --data may be one level too deep"
+        : isRepaired ? "The balancer replaces these replicas"
         : "If --data named another directory before, start the server with that one. If the disk was lost, replace the replicas (csmr remove-replica, csmr add-replica)";
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Silo} does not take part in {Groups}: these groups exist already, but {Directory} has no data of them. {Hint}.")]

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Upgrades;
+using Csmr.Grains.Upkeep;
 using Csmr.Hosting.Options;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
@@ -48,6 +49,7 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
         silo.AddCsmrReplicas(ports, options => (options.Cluster, options.SnapshotJournalBytes, options.AcceptsOlderData) =
             (settings.Cluster, settings.SnapshotJournalBytes, settings.AcceptsOlderData));
         silo.Configure<UpgradeOptions>(options => options.FinishAfter = settings.FinishUpgradeAfter);
+        silo.Configure<UpkeepOptions>(options => options.Zone = settings.Zone);
         silo.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<LostDataWatch>(services, settings));
         silo.Configure<NameCheckOptions>(options =>
         {

@@ -21,6 +21,7 @@ internal static class SiloPlanner
         ServerOptions options, Plan plan, TextWriter output, CancellationToken cancellationToken)
     {
         CheckName(options, plan);
+        plan = AddUpkeep(options, plan);
         options = options.AdvertisedName is { } advertised ? options with { Advertised = await OwnAddress.FindAsync(advertised, cancellationToken), AdvertisedName = null } : options;
         var cluster = options.Cluster ?? plan.Name;
         CheckDepth(options, plan);
@@ -58,6 +59,7 @@ internal static class SiloPlanner
                 ? silo => silo.ConfigureCsmrMembership(tuning => tuning.MissedProbesMax = Math.Max(1, seconds * 1000 / tuning.ProbeTimeoutMs))
                 : null,
             AcceptsOlderData = options.AcceptOlderData == Toggle.On,
+            Zone = options.Zone,
             HasAllNodes = options.Role == ServerRole.All,
             ReplacedBuilds = options.ReplacedBuilds,
             FinishUpgradeAfter = options.FinishUpgradeHours is { } hours ? TimeSpan.FromHours(hours) : null,
@@ -67,6 +69,13 @@ internal static class SiloPlanner
             Urls = plan.Nodes.Contains(name) && options.Role != ServerRole.Replica ? null : GetUrls(options),
         })];
     }
+
+    private static Plan AddUpkeep(ServerOptions options, Plan plan) => plan with
+    {
+        Balance = plan.Balance ?? (options.Balance == Toggle.On ? BalanceSettings.For(plan) : null),
+        Verify = plan.Verify
+            ?? (options.VerifyMinutes > 0 ? new VerifySettings { Period = TimeSpan.FromMinutes(options.VerifyMinutes) } : null),
+    };
 
     private static string? GetUrls(ServerOptions options) =>
         options.Urls ?? (options.Role == ServerRole.Replica ? null : ServerOptions.DefaultUrls);

@@ -62,6 +62,9 @@ internal sealed record SiloSettings
     /// <summary>Whether the silo starts with an older copy of its data, although other silos remember a later state.</summary>
     public bool AcceptsOlderData { get; init; }
 
+    /// <inheritdoc cref="ServerOptions.Zone"/>
+    public string? Zone { get; init; }
+
     /// <inheritdoc cref="ReplicaPorts.HasAllNodes"/>
     public bool HasAllNodes { get; init; }
 

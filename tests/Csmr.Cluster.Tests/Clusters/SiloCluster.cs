@@ -37,6 +37,8 @@ internal sealed class SiloCluster : IAsyncDisposable
     /// <summary>The plan of the silos that are started from now on.</summary>
     public Plan Plan { get; set; }
 
+    private Func<SiloSettings, SiloSettings> Adjust { get; init; } = static settings => settings;
+
     public EmbeddedCluster Membership { get; } = new();
 
     /// <summary>Enters calls at the gateway silo.</summary>
@@ -69,6 +71,16 @@ internal sealed class SiloCluster : IAsyncDisposable
         return cluster;
     }
 
+    /// <summary>Starts a cluster with long time-outs, whose silos differ in their settings.</summary>
+    public static async Task<SiloCluster> StartAdjustedAsync(
+        Plan plan, Func<SiloSettings, SiloSettings> adjust, Action<ISiloBuilder>? further = null)
+    {
+        var cluster = new SiloCluster(plan, BePatient + further, journal: null, clock: null) { Adjust = adjust };
+        await Task.WhenAll(plan.Nodes.Append("gateway").Select(cluster.StartSiloAsync));
+        await cluster.UntilReadyAsync();
+        return cluster;
+    }
+
     /// <summary>Starts some of the silos, and does not wait until they serve.</summary>
     public static async Task<SiloCluster> StartSomeAsync(Plan plan, params string[] silos)
     {
@@ -91,7 +103,7 @@ internal sealed class SiloCluster : IAsyncDisposable
 
     public async Task StartSiloAsync(string name)
     {
-        var node = SiloNode.Open(SettingsOf(name));
+        var node = SiloNode.Open(Adjust(SettingsOf(name)));
         lock (_nodes)
         {
             _nodes[name] = node;

@@ -7,6 +7,7 @@ using Csmr.Gateway.Hosting;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Moves;
 using Csmr.Grains.Routing;
+using Csmr.Grains.Upkeep;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -76,6 +77,11 @@ public sealed class RestHost : IAsyncLifetime
         builder.Services.AddSingleton(Cluster?.ServicesOf(Silo).GetRequiredService<ICheckpoints>() ?? Checkpoints);
         builder.Services.AddSingleton(Cluster?.ServicesOf(Silo).GetRequiredService<IClusterCheckpoints>() ?? Checkpoints);
         builder.Services.AddSingleton(Cluster?.ServicesOf(Silo).GetRequiredService<IKeyMoves>() ?? new FakeMoves());
+        if (Cluster is not null)
+        {
+            builder.Services.AddSingleton(Cluster.ServicesOf(Silo).GetRequiredService<IClusterUpkeep>());
+        }
+
         builder.Services.AddCsmrRest(Plan, Options);
         _app = builder.Build();
         _app.MapCsmrRest();

@@ -1,5 +1,7 @@
 using System.Text.RegularExpressions;
 using Csmr.Cluster.Tests.Gateway;
+using Csmr.Composition.Plans;
+using Csmr.Grains.Upkeep;
 using Csmr.Harness;
 using Csmr.Hosting.Silos;
 using Csmr.TestKit.Checking;
@@ -21,7 +23,10 @@ public sealed partial class MetricsTests
     [Fact]
     public async Task Metrics_OfACluster_AreThoseOfTheDocument()
     {
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store());
+        var plan = Plans.Store() with { Balance = new BalanceSettings() };
+        await using var cluster = await SiloCluster.StartAsync(
+            plan with { Groups = [.. plan.Groups, plan.Groups[^1] with { Id = new GroupId("kv.spare0"), IsSpare = true }] },
+            static silo => silo.Configure<UpkeepOptions>(static options => options.Period = TimeSpan.FromMilliseconds(250)));
         using var port = PortReservation.Hold();
         var url = new Uri($"http://127.0.0.1:{PortReservation.GetPort(port)}");
         await using var gateway = SiloNode.Open(cluster.SettingsOf("metrics") with { Urls = url.OriginalString });

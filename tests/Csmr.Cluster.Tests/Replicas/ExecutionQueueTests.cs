@@ -78,5 +78,7 @@ public sealed class ExecutionQueueTests
         public Task<PendingStatus> PendingAsync(long nowMs) => throw new NotSupportedException();
 
         public Task<CapturedState> CaptureAsync() => throw new NotSupportedException();
+
+        public Task<CapturedKeys> SurveyKeysAsync() => throw new NotSupportedException();
     }
 }

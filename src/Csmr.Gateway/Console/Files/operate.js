@@ -1,6 +1,7 @@
-// What operators do: checkpoints, members of groups, moves of keys, the end of an upgrade. This file has the page; each task has its own.
+// What operators do: checkpoints, members of groups, the balancer, moves of keys, the end of an upgrade. This file has the page; each task has its own.
 import { html, nothing } from './lit.js';
 import { Poll, gatewayTime, isGone, read, readAllGroups, send } from './api.js';
+import { showBalance } from './balance.js';
 import { showCheckpoints } from './checkpoints.js';
 import { follow, listJobs } from './jobs.js';
 import { showMembers } from './members.js';
@@ -39,10 +40,11 @@ class Operate extends Part {
   }
 
   async #load() {
-    const [now, composition, upgrade, moves, { jobs }, { checkpoints, unreachable }] = await Promise.all([
+    const [now, composition, upgrade, balance, moves, { jobs }, { checkpoints, unreachable }] = await Promise.all([
       readAllGroups(),
       this.composition ?? read('/v1/composition'),
       read('/v1/upgrade'),
+      read('/v1/cluster/balance').catch(cause => cause.message),
 
       // During an upgrade, a gateway of an older release may answer. It does not have this route.
       read('/v1/moves').catch(cause => [404, 405].includes(cause.status) ? this.moves ?? { sets: [], moved: [] } : Promise.reject(cause)),
@@ -50,7 +52,7 @@ class Operate extends Part {
       this.mayKeep ? read('/v1/checkpoints').catch(cause => ({ checkpoints: cause.message })) : {},
     ]);
     this.group ??= now.groups.map(group => group.group).sort()[0];
-    Object.assign(this, { now, composition, upgrade, moves, jobs, checkpoints, unreachable, readAt: Date.now() });
+    Object.assign(this, { now, composition, upgrade, balance, moves, jobs, checkpoints, unreachable, readAt: Date.now() });
   }
 
   /** Sends a change and tells how it ended. @param {string} done the notice after a success; empty for none @param {() => Promise<unknown>} change */
@@ -94,6 +96,7 @@ class Operate extends Part {
       <div class=${this.fault ? 'stale' : ''}>
         ${this.mayKeep ? html`${showCheckpoints(this)}${listJobs(this.jobs, gatewayTime())}` : nothing}
         <div class="columns">${showMembers(this)}<div>${showMoves(this)}${showUpgrade(this)}</div></div>
+        ${showBalance(this)}
       </div>`;
   }
 }

@@ -57,8 +57,7 @@ internal sealed partial class UpgradeWatch(
         }
     }
 
-    private bool IsFirst() =>
-        string.Equals(plan.Nodes.Where(node => silos.Find(node) is not null).Order(StringComparer.Ordinal).FirstOrDefault(), self.Name, StringComparison.Ordinal);
+    private bool IsFirst() => silos.FindFirst(plan.Nodes) == self.Name;
 
     /// <summary>Checks the cluster, and finishes an upgrade if it can.</summary>
     /// <returns>Whether to check again soon.</returns>

@@ -65,8 +65,15 @@ public sealed record GroupStatus(GroupId Id, string? Leader, IReadOnlyList<Repli
     public long TimeMs => Replicas.Select(static replica => replica.Status).OfType<ReplicaStatus>()
         .OrderByDescending(static status => status.IsServing).ThenByDescending(static status => status.TimeMs).FirstOrDefault()?.TimeMs ?? 0;
 
+    /// <summary>Whether the newest verification that a replica knows has found different states.</summary>
+    public bool Differs => Replicas.Select(static replica => replica.Status?.Verification).MinBy(static last => last?.Age)?.Differs
+        ?? false;
+
     /// <summary>How many replicas may be down while the group serves. Only replicas that vote now count.</summary>
     public int F => (Replicas.Count(static replica => replica.Status?.Role != "learner") - 1) / 2;
+
+    /// <summary>Finds the status of the leader; null if none serves.</summary>
+    public ReplicaStatus? FindLeader() => Replicas.FirstOrDefault(static replica => replica.Status is { IsServing: true })?.Status;
 }
 
 /// <summary>One replica at one moment.</summary>
@@ -178,7 +185,19 @@ public sealed record ReplicaStatus
     /// <summary>Whether an operator has put the leadership on the node that has it.</summary>
     [Id(28)]
     public bool IsPinned { get; init; }
+
+    /// <summary>The last verification that its server has taken part in; null if there was none since its start.</summary>
+    [Id(29)]
+    public VerificationEntry? Verification { get; init; }
 }
+
+/// <summary>A past verification of a group.</summary>
+/// <param name="Differs">Whether the replicas had different states.</param>
+/// <param name="Slot">The slot at which this replica's state was measured; 0 if it was not.</param>
+/// <param name="Bytes">The size of that state.</param>
+[GenerateSerializer, Immutable, Alias("csmr.VerificationEntry")]
+public sealed record VerificationEntry(
+    [property: Id(0)] TimeSpan Age, [property: Id(1)] bool Differs, [property: Id(2)] long Slot, [property: Id(3)] long Bytes);
 
 /// <summary>A member of a group.</summary>
 /// <param name="Id">Its id.</param>

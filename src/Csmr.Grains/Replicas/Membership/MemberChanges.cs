@@ -11,12 +11,14 @@ namespace Csmr.Grains.Replicas.Membership;
 /// </summary>
 /// <param name="node">The node.</param>
 /// <param name="group">Its group.</param>
+/// <param name="peers">Knows which replicas answer.</param>
 /// <param name="grains">Creates references to grains.</param>
 /// <param name="pending">The replies that are still to be sent.</param>
 /// <param name="step">Runs a step of the node and performs its effects.</param>
 /// <param name="now">Reads the clocks.</param>
 internal sealed class MemberChanges(
-    PaxosNode node, GroupPlan group, IGrainFactory grains, PendingReplies pending, Action<Action<PaxosNode>> step, Func<HostTime> now)
+    PaxosNode node, GroupPlan group, PeerLinks peers, IGrainFactory grains, PendingReplies pending, Action<Action<PaxosNode>> step,
+    Func<HostTime> now)
 {
     /// <summary>More than a reachable voter may miss: so the node knows about a voter that has gone just before the request.</summary>
     private const int HeartbeatsWaited = 5;
@@ -26,6 +28,8 @@ internal sealed class MemberChanges(
 
     /// <summary>Ticks between two checks whether a learner may vote.</summary>
     private const int CheckTicks = 20;
+
+    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(1);
 
     private readonly List<(int Tick, TaskCompletionSource Over)> _waiting = [];
     private int _ticks;
@@ -49,7 +53,7 @@ internal sealed class MemberChanges(
             var members = string.Join(", ", current.Members.Select(static member => $"{member.Id} on {member.Node}"));
             return current.Find(id) is null ? Refused($"the group has no replica {id}; it has {members}")
                 : current.Members.All(member => member.Id == id) ? Refused($"{id} is the last replica of the group, and has its only data: add another one first")
-                : await ProposeAsync(current.Without(id), removed);
+                : await ProposeAsync(change, current.Without(id), removed);
         }
 
         if (current.Members.FirstOrDefault(member => string.Equals(member.Node, change.Node, StringComparison.Ordinal)) is { } known)
@@ -67,7 +71,8 @@ internal sealed class MemberChanges(
         {
             _isAdding = true;
             var next = current.With(change.Node!, change.IsWitness);
-            return (next.FindExcess() ?? FindBrokenRule(next)) is { } reason || (reason = await JoinAsync(change, current.NextId)) is not null ? Refused(reason) : await ProposeAsync(next, current.NextId);
+            var reason = next.FindExcess() ?? FindBrokenRule(next) ?? FindObstacle(change, next) ?? await JoinAsync(change, current.NextId);
+            return reason is null ? await ProposeAsync(change, next, current.NextId) : Refused(reason);
         }
         finally
         {
@@ -109,6 +114,11 @@ internal sealed class MemberChanges(
 
     private static ChangeReply Refused(string reason) => new(ChangeOutcome.Refused, reason);
 
+    private string? FindObstacle(MemberChange change, GroupConfiguration next) => change.Configuration is { } seen
+        ? new ChangeGuard(seen, change.VotersKept)
+            .FindObstacle(node.Configuration, next, id => id == node.Options.Self || peers.GetSilence(id) <= SilenceMax)
+        : null;
+
     private async Task<string?> JoinAsync(MemberChange change, int id)
     {
         try
@@ -135,7 +145,7 @@ internal sealed class MemberChanges(
         return over.Task;
     }
 
-    private async Task<ChangeReply> ProposeAsync(GroupConfiguration next, int replica)
+    private async Task<ChangeReply> ProposeAsync(MemberChange change, GroupConfiguration next, int replica)
     {
         if (FindBrokenRule(next) is { } rule)
         {
@@ -148,7 +158,7 @@ internal sealed class MemberChanges(
         {
             // The node counts the silence of a voter in ticks, and a busy machine has fewer ticks in the same time.
             await WaitTicksAsync(HeartbeatsWaited * node.Options.HeartbeatTicks);
-            step(node => reason = node.Change(token, next, now()));
+            step(node => reason = FindObstacle(change, next) ?? node.Change(token, next, now()));
         }
 
         if (reason is not null)

@@ -43,6 +43,7 @@ internal sealed class ReplicaRemoval(
         await replica.DiscardAsync();
         await WriteRecordAsync();
         await ClearSnapshotsAsync();
+        local.Verifications.ForgetLast(group.Id);
         local.ReportFreed(group.Id, replica.Node.Options.Self);
     }
 

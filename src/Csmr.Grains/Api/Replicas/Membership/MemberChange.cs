@@ -8,7 +8,16 @@ namespace Csmr.Grains.Replicas.Membership;
 public sealed record MemberChange(
     [property: Id(0)] string? Node,
     [property: Id(1)] bool IsWitness,
-    [property: Id(2)] int? Removed);
+    [property: Id(2)] int? Removed)
+{
+    /// <summary>Z1: the change is refused unless the group has the configuration with this number; null for no conditions.</summary>
+    [Id(3)]
+    public long? Configuration { get; init; }
+
+    /// <summary>Z1: with <see cref="Configuration"/>, a voter that answers is removed only if so many others answer.</summary>
+    [Id(4)]
+    public int VotersKept { get; init; }
+}
 
 /// <summary>The result of a change.</summary>
 public enum ChangeOutcome : byte

@@ -1,0 +1,64 @@
+using System.CommandLine;
+using Csmr.Composition.Status;
+
+namespace Csmr.Cli.Commands;
+
+/// <summary><c>csmr verify [GROUP]</c> (docs/operate/verify.md).</summary>
+internal static class VerifyCommand
+{
+    // A repair copies the whole state.
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(20);
+
+    public static Command Create(Screen screen)
+    {
+        var group = TypedArguments.RequireName(
+            new Argument<string?>("GROUP") { Description = "A group. By default, all groups.", Arity = ArgumentArity.ZeroOrOne });
+        var url = GatewayAddress.Option();
+        var repair = new Option<bool>("--repair") { Description = "Replace a wrong replica, even if the manifest says 'repair: false'." };
+        var noRepair = new Option<bool>("--no-repair") { Description = "Only report a wrong replica." };
+        var command = new Command(
+            "verify", "Compares the states of the replicas, and replaces a wrong one. The exit code is 1 unless all are equal at the end.")
+        {
+            group, repair, noRepair, url,
+        };
+        command.SetAction((result, cancellation) =>
+        {
+            var (isYes, isNo) = (result.GetValue(repair), result.GetValue(noRepair));
+            return isYes && isNo
+                ? Task.FromResult(screen.Refuse("--repair and --no-repair exclude each other"))
+                : RunAsync(screen, result.GetRequiredValue(url), result.GetValue(group), isYes || isNo ? isYes : null, cancellation);
+        });
+        return command;
+    }
+
+    private static async Task<int> RunAsync(Screen screen, string url, string? only, bool? repair, CancellationToken cancellation)
+    {
+        var (answer, cluster) = await Gateway.AskAsync<ClusterAnswer>(screen, url, GatewayRequest.Get("/v1/cluster"), cancellation);
+        if (cluster is null)
+        {
+            return answer.Tell(screen);
+        }
+
+        var worst = ExitCode.Good;
+        foreach (var group in only is null ? cluster.Groups.Select(static one => one.Group) : [TypedArguments.NormaliseName(only)])
+        {
+            var request = GatewayRequest.Post($"/v1/groups/{Uri.EscapeDataString(group)}/verify", new { repair }) with { Limit = Limit };
+            (answer, var found) = await Gateway.AskAsync<VerifyAnswer>(screen, url, request, cancellation);
+            if (found is not null)
+            {
+                screen.Print($"{found.Group} at slot {found.Slot}: {found.Detail}");
+            }
+
+            var isOpen = found is { Result: not (VerifyAnswer.Equal or VerifyAnswer.Repaired) };
+            worst = Math.Max(worst, isOpen ? ExitCode.Bad : answer.Tell(screen));
+
+            // If this group has no leader, the next one may have one. Any other failure would come again.
+            if (found is null && answer.Status != System.Net.HttpStatusCode.ServiceUnavailable)
+            {
+                break;
+            }
+        }
+
+        return worst;
+    }
+}

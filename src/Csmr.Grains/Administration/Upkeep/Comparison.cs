@@ -1,0 +1,48 @@
+using Csmr.Composition.Status;
+using Csmr.Replication.Paxos;
+using Csmr.Replication.Verifying;
+
+namespace Csmr.Grains.Administration.Upkeep;
+
+/// <summary>One comparison of a group's replicas, and its words for people.</summary>
+/// <param name="Executing">The voters with a state.</param>
+internal sealed record Comparison(IReadOnlyList<Member> Executing, Slot Slot, Verdict Verdict, RepairPlan Repair)
+{
+    public string Result => Verdict.Kind switch
+    {
+        VerdictKind.Equal => VerifyAnswer.Equal,
+        VerdictKind.Incomplete => VerifyAnswer.Incomplete,
+        _ => VerifyAnswer.Different,
+    };
+
+    public string Describe(bool repairs)
+    {
+        var answered = Verdict.Compared.Select(static digest => digest.Replica).ToArray();
+        var alike = Verdict.Compared.GroupBy(static digest => digest.Hash, static digest => digest.Replica);
+        return Verdict.Kind switch
+        {
+            VerdictKind.Equal => answered.Length == 1
+                ? "the only replica has none to be compared with."
+                : $"{answered.Length} replicas are equal.",
+            VerdictKind.Incomplete =>
+                $"no digest from {Name(Executing.Select(static member => member.Id).Except(answered))}. The others do not differ.",
+            VerdictKind.Undecided => $"the replicas differ: {string.Join(" against ", alike.Select(Name))}. "
+                + "Too few of them are proven to say which is right, so nothing is changed. See docs/operate/verify.md.",
+            _ => $"{Name(Verdict.Wrong)} {(Verdict.Wrong.Count == 1 ? "differs" : "differ")} from {Name(answered.Except(Verdict.Wrong))}."
+                + (!repairs ? " Nothing is changed, because repair is off."
+                    : Repair.Begun.Count > 0 ? ""
+                    : " The replica there was replaced less than 24 hours ago, so it stays. Is the state machine deterministic?"),
+        };
+    }
+
+    public VerifyAnswer ToAnswer(GroupId group, string result, string detail) => new(group.Name, Slot.Number, result, detail,
+    [
+        .. from member in Executing
+           let digest = Verdict.Compared.FirstOrDefault(one => one.Replica == member.Id)
+           let isWrong = Verdict.Wrong.Contains(member.Id)
+           select new VerifiedReplica($"{member.Id}", member.Node, digest?.Hash, digest?.IsProven ?? false, isWrong),
+    ]);
+
+    private string Name(IEnumerable<ReplicaId> replicas) =>
+        string.Join(" and ", Executing.IntersectBy(replicas, static one => one.Id).Select(static one => $"{one.Id}@{one.Node}"));
+}

@@ -1,0 +1,161 @@
+using Csmr.Composition.Plans;
+using Csmr.Composition.Status;
+using Csmr.Grains.Replicas;
+using Csmr.Grains.Silos;
+using Csmr.Grains.Upkeep;
+using Csmr.Replication.Keys;
+using Csmr.Replication.Verifying;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Concurrency;
+using Orleans.GrainDirectory;
+
+namespace Csmr.Grains.Administration.Upkeep;
+
+/// <summary>
+/// Answers the verifier and the balancer for one silo. It is asked only from <see cref="Levels.VerifiesReplicas"/> on. A silo without
+/// replicas only describes itself.
+/// </summary>
+[Alias("csmr.IUpkeepGrain"), GrainInterfaceType("csmr.IUpkeepGrain")]
+internal interface IUpkeepGrain : IGrainWithStringKey
+{
+    /// <inheritdoc cref="VerificationStore.Expect"/>
+    [Alias("Expect"), ResponseTimeout("00:00:05")]
+    Task<RepairNote[]> ExpectAsync(string group, string id);
+
+    /// <inheritdoc cref="VerificationStore.GetAsync"/>
+    [Alias("GetDigest"), ResponseTimeout("00:05:00")]
+    Task<StateDigest?> GetDigestAsync(string group, string id);
+
+    /// <summary>Tells the result of a verification, before any repair.</summary>
+    /// <param name="verdict">A <see cref="VerdictKind"/>.</param>
+    [Alias("Conclude"), ResponseTimeout("00:00:05")]
+    Task ConcludeAsync(string group, string id, int verdict, RepairNote[] begun);
+
+    [Alias("Describe"), ResponseTimeout("00:00:03")]
+    Task<SiloReport> DescribeAsync();
+
+    [Alias("Survey"), ResponseTimeout("00:02:00")]
+    Task<KeyReport> SurveyAsync(string group);
+
+    /// <summary>Notes drained nodes.</summary>
+    /// <param name="nodes">The nodes to drain; none to end all drains.</param>
+    [Alias("Drain"), ResponseTimeout("00:00:03")]
+    Task DrainAsync(string[] nodes);
+
+    /// <summary>Asks the balancer of this silo.</summary>
+    /// <returns>A <see cref="BalanceAnswer"/> as JSON.</returns>
+    [Alias("DescribeBalance"), ResponseTimeout("00:00:30")]
+    Task<byte[]> DescribeBalanceAsync();
+}
+
+/// <inheritdoc cref="PastRepair"/>
+[GenerateSerializer, Immutable, Alias("csmr.RepairNote")]
+internal sealed record RepairNote(
+    [property: Id(0)] string Node, [property: Id(1)] int Wrong, [property: Id(2)] int NextReplica, [property: Id(3)] TimeSpan Age)
+{
+    public static RepairNote Of(PastRepair repair) => new(repair.Node, repair.Wrong.Ordinal, repair.NextReplica, repair.Age);
+
+    public PastRepair ToRepair() => new(Node, new ReplicaId(Wrong), NextReplica, Age);
+}
+
+/// <summary>What the balancer needs to know of a silo.</summary>
+/// <param name="Layout">Equal at silos whose manifests agree in all that the balancer uses (<see cref="PlanLayout"/>).</param>
+/// <param name="Calls">By the names of the groups.</param>
+[GenerateSerializer, Immutable, Alias("csmr.SiloReport")]
+internal sealed record SiloReport(
+    [property: Id(0)] string Layout, [property: Id(1)] string? Zone, [property: Id(2)] Dictionary<string, CallTotals> Calls);
+
+/// <inheritdoc cref="CallCounter"/>
+[GenerateSerializer, Immutable, Alias("csmr.CallTotals")]
+internal sealed record CallTotals([property: Id(0)] long Calls, [property: Id(1)] long Bytes);
+
+/// <inheritdoc cref="Composition.Balancing.KeysView"/>
+[GenerateSerializer, Immutable, Alias("csmr.KeyReport")]
+internal sealed record KeyReport(
+    [property: Id(0)] long Bytes,
+    [property: Id(1)] bool HasReceived,
+    [property: Id(2)] KeyRangeReport? HalfOfBytes,
+    [property: Id(3)] KeyRangeReport? HalfOfCalls);
+
+/// <inheritdoc cref="KeyShare"/>
+[GenerateSerializer, Immutable, Alias("csmr.KeyRangeReport")]
+internal sealed record KeyRangeReport(
+    [property: Id(0)] string Home, [property: Id(1)] string From, [property: Id(2)] string? To, [property: Id(3)] double Share);
+
+/// <summary>See <see cref="IUpkeepGrain"/>.</summary>
+[GrainType(ReplicaKey.UpkeepGrainType), Pinned, GrainDirectory(PinnedDirectory.Name), Reentrant]
+internal sealed class UpkeepGrain(Plan plan, IOptions<UpkeepOptions> options) : SiloOnlyGrain, IUpkeepGrain
+{
+    private readonly string _layout = PlanLayout.Of(plan);
+
+    private LocalReplicas Local => ServiceProvider.GetRequiredService<LocalReplicas>();
+
+    public Task<RepairNote[]> ExpectAsync(string group, string id) =>
+        Task.FromResult(Array.ConvertAll(Local.Verifications.Expect(new GroupId(group), id), RepairNote.Of));
+
+    public Task<StateDigest?> GetDigestAsync(string group, string id) => Local.Verifications.GetAsync(new GroupId(group), id);
+
+    public Task ConcludeAsync(string group, string id, int verdict, RepairNote[] begun)
+    {
+        Local.Verifications.Conclude(new GroupId(group), id, (VerdictKind)verdict, begun.Select(static note => note.ToRepair()));
+        return Task.CompletedTask;
+    }
+
+    public Task<SiloReport> DescribeAsync()
+    {
+        var counters = ServiceProvider.GetService<LocalReplicas>()?.Counters.AsEnumerable() ?? [];
+        var calls = counters.ToDictionary(static group => group.Key.Name, static group =>
+            new CallTotals(group.Value.Calls, group.Value.Bytes));
+        return Task.FromResult(new SiloReport(_layout, options.Value.Zone, calls));
+    }
+
+    public async Task<KeyReport> SurveyAsync(string group)
+    {
+        var survey = (await GrainFactory.GetGrain<IReplicaGrain>(ReplicaKey.Of(Local.Silo, new GroupId(group))).SurveyKeysAsync()).Survey;
+        var (bytes, half) = await LongWork.RunAsync(survey.HalveBytes);
+        return new KeyReport(bytes, survey.HasReceivedKeys, Pack(half), Pack(survey.HalveCalls()));
+    }
+
+    public Task DrainAsync(string[] nodes)
+    {
+        ServiceProvider.GetRequiredService<DrainedNodes>().Set(nodes);
+        return Task.CompletedTask;
+    }
+
+    public Task<byte[]> DescribeBalanceAsync()
+    {
+        var balancer = ServiceProvider.GetRequiredService<Balancer>();
+        return Task.Run(async () => StatusJson.Write(await balancer.DescribeAsync()));
+    }
+
+    private static KeyRangeReport? Pack(KeyShare? keys) =>
+        keys is null ? null : new(keys.OriginalGroup.Name, keys.From, keys.To, keys.Share);
+}
+
+internal static class UpkeepGrains
+{
+    public static IUpkeepGrain GetUpkeep(this IGrainFactory grains, string silo) => grains.GetGrain<IUpkeepGrain>(ReplicaKey.OfSilo(silo));
+
+    /// <summary>Asks a silo; null if it does not answer.</summary>
+    public static async Task<T?> TryAskAsync<T>(this IGrainFactory grains, string silo, Func<IUpkeepGrain, Task<T>> ask)
+        where T : class?
+    {
+        try
+        {
+            return await ask(grains.GetUpkeep(silo));
+        }
+        catch (Exception)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Tells silos something. A silo that does not answer misses it.</summary>
+    public static Task TellAsync(this IGrainFactory grains, IEnumerable<string> silos, Func<IUpkeepGrain, Task> tell) =>
+        Task.WhenAll(silos.Select(silo => grains.TryAskAsync(silo, async grain =>
+        {
+            await tell(grain);
+            return silo;
+        })));
+}

@@ -1,0 +1,159 @@
+using Csmr.Calls;
+using Csmr.Composition.Plans;
+using Csmr.Composition.Status;
+using Csmr.Grains.Administration.Checkpoints;
+using Csmr.Grains.Checkpoints;
+using Csmr.Grains.Groups;
+using Csmr.Grains.Replicas.Membership;
+using Csmr.Grains.Routing;
+using Csmr.Replication.Machine;
+using Csmr.Replication.Paxos;
+using Csmr.Replication.Verifying;
+using Microsoft.Extensions.Logging;
+
+namespace Csmr.Grains.Administration.Upkeep;
+
+/// <summary>Compares the states of a group's replicas at one slot, and replaces those that are outvoted (K1 to K3).</summary>
+internal sealed partial class Verifier(
+    GroupClient groups, ClusterView view, IClusterAdmin admin, IGrainFactory grains, TimeProvider clock, ILogger<Verifier> logger)
+{
+    private static readonly TimeSpan ChangeLimit = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan CopyLimit = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+
+    private readonly TransferClient _calls = new(groups);
+
+    /// <summary>Verifies a group.</summary>
+    /// <exception cref="JobRefusedException">The group has no leader, or an older level.</exception>
+    public async Task<VerifyAnswer> VerifyAsync(GroupPlan group, bool repairs)
+    {
+        var found = await CompareAsync(group, repairs);
+        if (found.Verdict.Kind.IsDifference())
+        {
+            UpkeepMeter.Differences.Add(group.Id.Name);
+            LogDifference(group.Id.Name, found.Slot.Number, found.Describe(repairs));
+        }
+
+        if (found.Repair.Steps.Count == 0)
+        {
+            return found.ToAnswer(group.Id, found.Result, found.Describe(repairs));
+        }
+
+        var (result, news) = await RepairAsync(group, found.Repair);
+        LogRepair(group.Id.Name, news);
+        return found.ToAnswer(group.Id, result, $"{found.Describe(repairs)} {news}");
+    }
+
+    private async Task<Comparison> CompareAsync(GroupPlan group, bool repairs)
+    {
+        var (configuration, name, id) = (await GetMembersAsync(group), group.Id.Name, new GatewaySession().Id);
+        var nodes = configuration.Members.Select(static member => member.Node).ToArray();
+        var notes = await Task.WhenAll(nodes.Select(node => grains.TryAskAsync(node, silo => silo.ExpectAsync(name, id.ToString()))));
+        var slot = await EnterAsync(group.Id, id);
+
+        Member[] executing = [.. configuration.Members.Where(static member => member is { IsWitness: false, IsLearner: false })];
+        var digests = await Task.WhenAll(executing.Select(async member =>
+            notes[Array.IndexOf(nodes, member.Node)] is not null
+            && await grains.TryAskAsync(member.Node, silo => silo.GetDigestAsync(name, id.ToString())) is { } digest
+                ? new ReplicaDigest(member.Id, new Slot(digest.Slot), digest.Hash, digest.IsProven)
+                : null));
+        var verdict = Verdict.Of([.. executing.Select(static member => member.Id)], slot, digests.OfType<ReplicaDigest>());
+
+        PastRepair[] past =
+            [.. notes.SelectMany(static known => known ?? []).DistinctBy(static note => note.Wrong).Select(static note => note.ToRepair())];
+        var repair = repairs ? RepairPlan.Of(verdict, configuration, past) : RepairPlan.None;
+        await grains.TellAsync(nodes, silo =>
+            silo.ConcludeAsync(name, id.ToString(), (int)verdict.Kind, [.. repair.Begun.Select(RepairNote.Of)]));
+        return new Comparison(executing, slot, verdict, repair);
+    }
+
+    private async Task<GroupConfiguration> GetMembersAsync(GroupPlan group)
+    {
+        // A group elects within seconds, for example after its leader was removed.
+        var (status, end) = (await view.AskAsync(group), Deadline.After(ClusterAdmin.Patience, clock));
+        for (; status.Leader is null && !end.IsOver; status = await view.AskAsync(group))
+        {
+            await Task.Delay(Pause, clock, groups.Stopping);
+        }
+
+        var leader = status.FindLeader()
+            ?? throw new JobRefusedException(JobRefusal.Unreachable, $"group '{group.Id}' has no leader. {status.Trouble}".TrimEnd());
+        return leader.Level < Levels.VerifiesReplicas
+            ? throw ClusterUpkeep.NotEnabled()
+            : new GroupConfiguration(
+                leader.Configuration,
+                leader.NextReplica,
+                [.. leader.Members.Select(static one => new Member(new ReplicaId(one.Id), one.IsWitness, one.IsLearner, one.Node))]);
+    }
+
+    private async Task<Slot> EnterAsync(GroupId group, SessionId id)
+    {
+        try
+        {
+            var call = TransferOperations.Pack(TransferOperations.Verify, Value.Of(id.ToString()));
+            return new Slot((await _calls.ExecuteAsync(group, new RequestId(id, 1), call)).Fields[0].AsLong());
+        }
+        catch (NotDoneException cause)
+        {
+            throw new JobRefusedException(JobRefusal.Unreachable, cause.Message);
+        }
+    }
+
+    private async Task<(string Result, string News)> RepairAsync(GroupPlan group, RepairPlan repair)
+    {
+        foreach (var step in repair.Steps)
+        {
+            if (await ChangeAsync(group, step) is { } reason)
+            {
+                var task = step.Removed is { } wrong ? $"remove {wrong}" : $"add a replica on {step.Node}";
+                return (VerifyAnswer.Different, $"The group could not {task}: {reason.TrimEnd('.')}. The next verification tries again.");
+            }
+        }
+
+        var nodes = string.Join(" and ", repair.Steps.Select(static step => step.Node).Distinct());
+        for (var end = Deadline.After(CopyLimit, clock); !await AllVoteAsync(); await Task.Delay(Pause, clock, groups.Stopping))
+        {
+            if (end.IsOver)
+            {
+                return (VerifyAnswer.Incomplete, $"The new replica on {nodes} still copies the state. Verify again when it votes.");
+            }
+        }
+
+        var again = await CompareAsync(group, repairs: false);
+        return again.Verdict.Kind == VerdictKind.Equal
+            ? (VerifyAnswer.Repaired, $"The replica on {nodes} is replaced, and all are equal now.")
+            : (again.Result, $"The replica on {nodes} is replaced. At slot {again.Slot}: {again.Describe(repairs: true)}");
+
+        async Task<bool> AllVoteAsync() =>
+            (await view.AskAsync(group)).FindLeader()?.Members.All(static member => !member.IsLearner) == true;
+    }
+
+    /// <summary>Asks for a change until the members show it. The leader may move meanwhile, or another verifier may make it.</summary>
+    /// <returns>The last refusal; null if the change is made.</returns>
+    private async Task<string?> ChangeAsync(GroupPlan group, RepairStep step)
+    {
+        var change = step.Removed is { } wrong ? new MemberChange(null, false, wrong.Ordinal) : new MemberChange(step.Node, false, null);
+        for (var end = Deadline.After(ChangeLimit, clock); ; await Task.Delay(Pause, clock, groups.Stopping))
+        {
+            var reply = await admin.ChangeAsync(group.Id, change, groups.Stopping);
+            if (reply.Outcome == ChangeOutcome.Done || ((await view.AskAsync(group)).FindLeader() is { } leader && IsMade(leader.Members)))
+            {
+                return null;
+            }
+
+            if (end.IsOver)
+            {
+                return reply.Reason ?? "its leader does not answer";
+            }
+        }
+
+        bool IsMade(IReadOnlyList<MemberEntry> members) =>
+            step.Removed is null ? members.Any(one => one.Node == step.Node) : members.All(one => one.Id != change.Removed);
+    }
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "Group {Group} at slot {Slot}: {Finding}")]
+    private partial void LogDifference(string group, long slot, string finding);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Group {Group}: {News}")]
+    private partial void LogRepair(string group, string news);
+}

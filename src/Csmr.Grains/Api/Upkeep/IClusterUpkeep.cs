@@ -1,0 +1,32 @@
+using Csmr.Composition.Status;
+using Csmr.Grains.Checkpoints;
+
+namespace Csmr.Grains.Upkeep;
+
+/// <summary>Verifies replicas, and asks the balancer. Safe for concurrent use.</summary>
+/// <remarks>Each method throws <see cref="JobRefusedException"/> if it cannot begin.</remarks>
+public interface IClusterUpkeep
+{
+    /// <summary>Compares the replicas of a group (<c>docs/operate/verify.md</c>).</summary>
+    /// <param name="repairs">Whether a wrong replica is replaced; null for the manifest's setting, or else yes.</param>
+    Task<VerifyAnswer> VerifyAsync(GroupId group, bool? repairs);
+
+    /// <summary>Tells what the balancer has done and will do (<c>docs/operate/balance.md</c>).</summary>
+    Task<BalanceAnswer> GetBalanceAsync();
+
+    /// <summary>Has the balancer empty nodes, for the next 15 minutes.</summary>
+    Task<DrainAnswer> DrainAsync(IReadOnlyList<string> nodes);
+
+    /// <summary>Ends all drains that <see cref="DrainAsync"/> has begun.</summary>
+    Task EndDrainsAsync();
+}
+
+/// <summary>The settings of a server for the balancer.</summary>
+public sealed class UpkeepOptions
+{
+    /// <summary>The zone of this server; null if it is not known.</summary>
+    public string? Zone { get; set; }
+
+    /// <summary>The time between two looks at all groups.</summary>
+    public TimeSpan Period { get; set; } = TimeSpan.FromSeconds(10);
+}

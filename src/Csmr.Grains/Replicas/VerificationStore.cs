@@ -1,0 +1,144 @@
+using Csmr.Calls;
+using Csmr.Grains.Routing;
+using Csmr.Replication.Machine;
+using Csmr.Replication.Verifying;
+
+namespace Csmr.Grains.Replicas;
+
+/// <summary>The digest of a state, with its size.</summary>
+[GenerateSerializer, Immutable, Alias("csmr.StateDigest")]
+internal sealed record StateDigest(
+    [property: Id(0)] long Slot, [property: Id(1)] string Hash, [property: Id(2)] bool IsProven, [property: Id(3)] long Bytes);
+
+/// <summary>
+/// The part of this silo in verifications. A verifier announces each one before it enters the log, so a replica that replays its log
+/// computes no digests. Thread-safe.
+/// </summary>
+internal sealed class VerificationStore(TimeProvider clock)
+{
+    /// <summary>How long a replica may take to reach the slot.</summary>
+    private static readonly TimeSpan LagLimit = TimeSpan.FromSeconds(30);
+
+    // The verifier has died by then.
+    private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(10);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(GroupId Group, string Id), Expected> _expected = [];
+    private readonly Dictionary<GroupId, (VerificationEntry Entry, long At)> _last = [];
+    private readonly List<(GroupId Group, PastRepair Repair, long At)> _repairs = [];
+
+    /// <summary>Announces a verification.</summary>
+    /// <returns>The repairs of the group that this silo remembers (K3).</returns>
+    public PastRepair[] Expect(GroupId group, string id)
+    {
+        lock (_lock)
+        {
+            foreach (var (key, _) in _expected.Where(static one => one.Value.End.IsOver))
+            {
+                _expected.Remove(key);
+            }
+
+            _expected[(group, id)] = new Expected(Deadline.After(Lifetime, clock));
+            _repairs.RemoveAll(one => clock.GetElapsedTime(one.At) >= RepairPlan.Pause);
+            return [.. _repairs.Where(one => one.Group == group).Select(one => one.Repair with { Age = clock.GetElapsedTime(one.At) })];
+        }
+    }
+
+    /// <summary>
+    /// Captures the state of a replica that has executed a verification, if that was announced. Another thread hashes it.
+    /// </summary>
+    public void Capture(GroupId group, string id, ReplicatedMachine machine)
+    {
+        if (Find(group, id) is not { Digest.Task.IsCompleted: false } expected)
+        {
+            return;
+        }
+
+        var isProven = machine.Proof.IsProven;
+        expected.Proof = machine.Proof;
+        try
+        {
+            var view = machine.Capture();
+            expected.Digest.SetResult(LongWork.RunAsync(() => Hash(view, isProven)));
+        }
+        catch (Exception)
+        {
+            // A user's machine may throw anything. It fails at each snapshot too, and the log says why.
+            expected.Digest.SetResult(Task.FromResult<StateDigest?>(null));
+        }
+    }
+
+    /// <summary>Waits for a digest; null if the replica does not reach the slot in time, or gives no state.</summary>
+    public async Task<StateDigest?> GetAsync(GroupId group, string id)
+    {
+        try
+        {
+            return Find(group, id) is { } expected ? expected.Result = await await expected.Digest.Task.WaitAsync(LagLimit, clock) : null;
+        }
+        catch (Exception)
+        {
+            return null;
+        }
+    }
+
+    public void Conclude(GroupId group, string id, VerdictKind verdict, IEnumerable<PastRepair> begun)
+    {
+        lock (_lock)
+        {
+            _expected.Remove((group, id), out var expected);
+            if (verdict == VerdictKind.Equal && expected?.Result is not null)
+            {
+                expected.Proof!.Prove();
+            }
+
+            var digest = expected?.Result;
+            var entry = new VerificationEntry(TimeSpan.Zero, verdict.IsDifference(), digest?.Slot ?? 0, digest?.Bytes ?? 0);
+            _last[group] = (entry, clock.GetTimestamp());
+            _repairs.AddRange(begun.Select(repair => (group, repair, clock.GetTimestamp())));
+        }
+    }
+
+    public VerificationEntry? FindLast(GroupId group)
+    {
+        lock (_lock)
+        {
+            return _last.TryGetValue(group, out var last) ? last.Entry with { Age = clock.GetElapsedTime(last.At) } : null;
+        }
+    }
+
+    /// <summary>The replica is gone. Its repairs are still remembered.</summary>
+    public void ForgetLast(GroupId group)
+    {
+        lock (_lock)
+        {
+            _last.Remove(group);
+        }
+    }
+
+    private static StateDigest? Hash(MachineView view, bool isProven)
+    {
+        var (hash, bytes) = view.ComputeHash();
+        return new StateDigest(view.Slot.Number, hash, isProven, bytes);
+    }
+
+    private Expected? Find(GroupId group, string id)
+    {
+        lock (_lock)
+        {
+            return _expected.GetValueOrDefault((group, id));
+        }
+    }
+
+    private sealed class Expected(Deadline end)
+    {
+        public Deadline End => end;
+
+        /// <summary>Completes when the state is captured.</summary>
+        public TaskCompletionSource<Task<StateDigest?>> Digest { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>That of the captured state. A snapshot that the replica loads afterwards has another one.</summary>
+        public StateProof? Proof { get; set; }
+
+        public StateDigest? Result { get; set; }
+    }
+}

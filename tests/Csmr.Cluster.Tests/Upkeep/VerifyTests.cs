@@ -1,0 +1,99 @@
+using System.Collections.Concurrent;
+using Csmr.Cli;
+using Csmr.Client;
+using Csmr.Cluster.Tests.Gateway;
+using Csmr.Composition.Plans;
+using Csmr.Grains.Upkeep;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Csmr.Cluster.Tests.Upkeep;
+
+/// <summary>A replica's state is changed behind the back of its log (<c>docs/operate/verify.md</c>).</summary>
+public sealed class VerifyTests
+{
+    private static readonly GroupId Events = new("events");
+
+    private readonly ConcurrentQueue<(string Node, string Group, IStateMachine Machine)> _machines = [];
+    private readonly Plan _plan = Plans.Store();
+
+    [Fact]
+    public async Task WrongReplica_IsReplacedOnDemand_ButOnlyOnceInADay()
+    {
+        await using var cluster = await StartAsync(_plan);
+        await using var rest = await RestHost.OverAsync(cluster);
+        await rest.RequireAsync(ExitCode.Good, @"^events at slot \d+: 3 replicas are equal.\nkv at slot \d+: 3 replicas are equal.\n$",
+            "verify");
+
+        // The wrong state gets into a snapshot, which the next replica on that node must not find.
+        var wrong = Plans.Nodes.Except([await cluster.LeaderAsync("events")]).First();
+        Corrupt(wrong, "events", "append", Value.OfJson("0"u8.ToArray()));
+        var load = AppendLoad.Start(cluster, workers: 4);
+        await Until.TrueAsync(
+            async () => (await cluster.View.GetGroupAsync(Events))!.Replicas.Single(one => one.Node == wrong).Status?.SnapshotSlot > 0,
+                "it has a snapshot");
+        await rest.RequireAsync(ExitCode.Bad, $@"r\d@{wrong} differs from r\d@n\d and r\d@n\d. Nothing is changed, because repair is off",
+            "verify", "events", "--no-repair");
+        Assert.True((await cluster.View.GetGroupAsync(Events))!.Differs);
+        await rest.RequireAsync(ExitCode.Good, $"The replica on {wrong} is replaced, and all are equal now", "verify", "events");
+        Assert.False((await cluster.View.GetGroupAsync(Events))!.Differs);
+        await load.UntilMoreAsync(20);
+        await load.StopAsync();
+        await load.CheckAsync();
+        await cluster.UntilEqualAsync("events", 3);
+
+        Corrupt(wrong, "events", "append", Value.OfJson("0"u8.ToArray()));
+        await rest.RequireAsync(ExitCode.Bad, $"r3@{wrong} differs .* replaced less than 24 hours ago", "verify", "events");
+
+        Corrupt("n1", "kv", "put", Value.Of("a"), Value.OfJson("1"u8.ToArray()));
+        Corrupt("n2", "kv", "put", Value.Of("a"), Value.OfJson("2"u8.ToArray()));
+        await rest.RequireAsync(ExitCode.Bad, "the replicas differ: r0@n1 against r1@n2 against r2@n3. Too few", "verify", "kv");
+        await rest.RequireAsync(ExitCode.Bad, "no group 'kw'; did you mean 'kv'", "verify", "kw");
+    }
+
+    [Fact]
+    public async Task WrongLeader_IsReplacedWithoutACommand()
+    {
+        await using var cluster = await StartAsync(_plan with { Verify = new VerifySettings { Period = TimeSpan.FromSeconds(1) } });
+        Corrupt(await cluster.LeaderAsync("kv"), "kv", "put", Value.Of("a"), Value.OfJson("8"u8.ToArray()));
+
+        await Until.TrueAsync(
+            async () => await cluster.View.GetGroupAsync(new GroupId("kv")) is { Differs: false, Replicas: [_, _, { Id.Ordinal: 3 }] },
+            "the group has a new replica, and is verified again");
+        var reply = await cluster.CallAsync("get", """{"key": "a"}""");
+        Assert.Equal(CallStatus.Done, reply.Status);
+        Assert.StartsWith("""{"result":null""", System.Text.Encoding.UTF8.GetString(reply.Body), StringComparison.Ordinal);
+        await cluster.UntilEqualAsync("kv", 3);
+    }
+
+    private Task<SiloCluster> StartAsync(Plan plan) => SiloCluster.StartAdjustedAsync(
+        plan,
+        silo => silo with
+        {
+            SnapshotJournalBytes = 64 << 10,
+            Plan = plan with { Groups = [.. plan.Groups.Select(group => group with { Machine = new Watched(this, silo.Name, group) })] },
+        },
+        static silo => silo.Services.Configure<UpkeepOptions>(static options => options.Period = TimeSpan.FromMilliseconds(100)));
+
+    // No call is under way, so the replica does not use its machine now.
+    private void Corrupt(string node, string group, string operation, params Value[] arguments)
+    {
+        var definition = _plan.Group(new GroupId(group))!.Machine.Definition.Find(operation)!;
+        var invocation = new Invocation(definition, [.. arguments, .. new Value[definition.Parameters.Count - arguments.Length]]);
+        foreach (var (_, _, machine) in _machines.Where(made => made.Node == node && made.Group == group))
+        {
+            Assert.True(machine.Apply(invocation, new ApplyContext(new Slot(1), 1, SessionId.None)).IsDone);
+        }
+    }
+
+    private sealed class Watched(VerifyTests test, string node, GroupPlan group) : IStateMachineType
+    {
+        public MachineDefinition Definition => group.Machine.Definition;
+
+        public IStateMachine Create(MachineSettings settings)
+        {
+            var machine = group.Machine.Create(settings);
+            test._machines.Enqueue((node, group.Id.Name, machine));
+            return machine;
+        }
+    }
+}
