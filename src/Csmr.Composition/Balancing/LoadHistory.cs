@@ -8,7 +8,7 @@ public sealed class LoadHistory
     // A group is hot if it alone has so many times the load that a node should have.
     private const double HotFactor = 1.3;
 
-    private static readonly TimeSpan Smoothing = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Smoothing = TimeSpan.FromMinutes(2);
 
     // Two counts that are closer give a noisy load.
     private static readonly TimeSpan SpanMin = TimeSpan.FromSeconds(1);
