@@ -4,6 +4,7 @@ using System.Runtime.InteropServices;
 using Csmr.Composition.Plans;
 using Csmr.Hosting.Options;
 using Csmr.Hosting.Plans;
+using Csmr.Hosting.Seeds;
 using Csmr.Hosting.Silos;
 using Csmr.UserCode.Entities;
 
@@ -77,15 +78,33 @@ internal static class ServerProgram
     {
         var plan = PlanReader.Read(options.Manifest, log.Warnings, program);
         await WriteBuildsAsync(options, plan, log);
-        var drainLimit = TimeSpan.FromSeconds(options.DrainSeconds);
         var planned = await SiloPlanner.MakeAsync(options, plan, log.Warnings, stop);
-        await using var silos = new SiloSet([.. planned.Select(silo => ProgramServices.AddTo(silo, program, options.LogLevel is null))])
+        planned = [.. planned.Select(silo => ProgramServices.AddTo(silo, program, options.LogLevel is null))];
+        if (options.Seeds is null)
+        {
+            await RunSilosAsync(options, planned, seeds: null, log, stop);
+            return;
+        }
+
+        await using var seeds = new SeedMembership(SiloPlanner.MakeSeeds(options, options.Seeds, planned[0], log));
+        await seeds.StartAsync(stop);
+        await RunSilosAsync(options, [planned[0] with { Clustering = seeds.Use }], seeds, log, stop);
+        await seeds.LeaveAsync();
+    }
+
+    private static async Task RunSilosAsync(
+        ServerOptions options, IReadOnlyList<SiloSettings> planned, SeedMembership? seeds, ServerLog log, CancellationToken stop)
+    {
+        var drainLimit = TimeSpan.FromSeconds(options.DrainSeconds);
+        await using var silos = new SiloSet(planned)
         {
             DrainLimit = drainLimit,
             Fail = log.Fail,
+            Failed = seeds?.Failed,
+            CannotSignOff = seeds?.GivenUp ?? CancellationToken.None,
         };
         await silos.StartAsync(stop);
-        await StartupMessage.WriteAsync(options, plan, silos, log.Information, stop);
+        await StartupMessage.WriteAsync(options, planned[0].Plan, silos, log.Information, stop);
         log.Run();
         using var expiry = new CertificateExpiry(options, log.Warnings.WriteLine, TimeProvider.System);
         await silos.WaitForStopAsync(stop);

@@ -23,12 +23,14 @@ internal static class CommandLine
           --default-urls URL[;URL]     the default of --urls for --role all and --role gateway; the container image sets it
           --name NAME                  the silo's name; for a replica, a node of the manifest
           --cluster NAME               the cluster's name; default: the composition's name
-          --clustering embedded|postgres   how silos find each other; default: embedded, which works only with --role all
+          --clustering embedded|seeds|postgres   how silos find each other; default: embedded, which works only with --role all
+          --seeds NAME=HOST:PORT[,...]   the 1, 3 or 5 servers that keep the list of silos; the same text at every server; a server whose
+                                       --name is in it listens on its port
           --postgres CONNECTION        the database's connection string
           --postgres-file FILE         a file that contains the connection string, such as a mounted secret
           --silo-port N                the port for other silos; default: a free one
           --gateway-port N             the port for Orleans clients; default: 30000 with --role all, if it is free; else a free one
-          --startup-seconds N          the longest wait for the database at the start; default: 60
+          --startup-seconds N          the longest wait for the seeds or the database at the start; default: 60
           --snapshot-journal-mib N     the smallest journal of a replica that causes a snapshot; default: 64
           --drain-seconds N            after a signal to stop, continue to serve calls for at most N seconds: a gateway for the whole time, a
                                        replica until its groups have a majority without it; default: 0
@@ -75,8 +77,8 @@ internal static class CommandLine
         """;
 
     private static readonly string[] Flags =
-        ["balance", "verify-minutes", "zone",
-         "role", "manifest", "data", "urls", "default-urls", "name", "cluster", "clustering", "postgres", "postgres-file", "silo-port", "gateway-port", "advertise", "startup-seconds", "snapshot-journal-mib", "drain-seconds", "finish-upgrade-hours", "checkpoints", "checkpoints-kept", "checkpoint-days", "log",
+        ["role", "manifest", "data", "urls", "default-urls", "name", "cluster", "clustering", "postgres", "postgres-file", "silo-port", "gateway-port", "advertise", "startup-seconds", "snapshot-journal-mib", "drain-seconds", "finish-upgrade-hours", "checkpoints", "checkpoints-kept", "checkpoint-days", "log",
+         "seeds", "balance", "verify-minutes", "zone",
          "access", "hosts", "audit", "requests-per-second", "requests-at-once", "connections", "idle-seconds", "body-kib", "tls", "silo-tls", "otlp", "trace-percent", "log-format", "orleans-dashboard", "console", "tuning", "accept-older-data",
          "dead-after-seconds", "replace-build"];
 
@@ -110,6 +112,7 @@ internal static class CommandLine
             Cluster = given.Get("cluster"),
             Clustering = given.Choice<ClusteringKind>("clustering"),
             Postgres = Postgres(given),
+            Seeds = ReadSeeds(given, role),
             SiloPort = given.Number("silo-port", 0, 65535, 0),
             GatewayPort = given.Get("gateway-port") is null ? null : given.Number("gateway-port", 0, 65535, 0),
             StartupSeconds = given.Number("startup-seconds", 1, 86_400, 60),
@@ -201,7 +204,9 @@ internal static class CommandLine
 
         if (options.Role != ServerRole.All && options.Clustering == ClusteringKind.Embedded)
         {
-            throw SettingsReader.Refusal($"{given.DescribeSource("role")} {options.Role.ToString().ToLowerInvariant()} needs --clustering postgres, because embedded clustering works only within one process");
+            throw SettingsReader.Refusal(
+                $"{given.DescribeSource("role")} {options.Role.ToString().ToLowerInvariant()} needs --clustering seeds or postgres, "
+                + "because embedded clustering works only within one process");
         }
 
         if (options.Rest.AuditFile is { } audit && new[] { options.Rest.AccessFile, options.Manifest }.Any(file => file is not null && Path.GetFullPath(file) == Path.GetFullPath(audit)))
@@ -241,6 +246,20 @@ internal static class CommandLine
         {
             throw SettingsReader.Refusal($"{given.DescribeSource(options.Name is null ? "silo-port" : "name")} works only with --role replica and --role gateway");
         }
+    }
+
+    private static SeedList? ReadSeeds(SettingsReader given, ServerRole role)
+    {
+        var (clustering, seeds) = (given.DescribeSource("clustering"), given.DescribeSource("seeds"));
+        return (given.Choice<ClusteringKind>("clustering") == ClusteringKind.Seeds, given.Get("seeds")) switch
+        {
+            (false, null) => null,
+            (false, _) => throw SettingsReader.Refusal($"{seeds} needs --clustering seeds"),
+            (true, _) when role == ServerRole.All =>
+                throw SettingsReader.Refusal($"{clustering} seeds works only with --role replica and --role gateway"),
+            (true, null) => throw SettingsReader.Refusal($"{clustering} seeds needs --seeds NAME=HOST:PORT,... (or CSMR_SEEDS)"),
+            (true, { } text) => SeedList.Parse(text, seeds),
+        };
     }
 
     private static string? Postgres(SettingsReader given)

@@ -25,6 +25,9 @@ internal enum ClusteringKind
 
     /// <summary>In a table of a PostgreSQL database.</summary>
     Postgres = 1,
+
+    /// <summary>In a table that some of the servers keep.</summary>
+    Seeds = 2,
 }
 
 /// <summary>A setting that is on or off.</summary>
@@ -74,6 +77,9 @@ internal sealed record ServerOptions
     /// <summary>The database's connection string.</summary>
     public string? Postgres { get; init; }
 
+    /// <summary>The seeds; null unless <see cref="Clustering"/> uses them.</summary>
+    public SeedList? Seeds { get; init; }
+
     /// <summary>The manifest's file; null for the sample.</summary>
     public string? Manifest { get; init; }
 
@@ -95,7 +101,7 @@ internal sealed record ServerOptions
     /// <summary>The host name of this address, or <see cref="Silos.OwnAddress.Auto"/>; null if the address is known.</summary>
     public string? AdvertisedName { get; init; }
 
-    /// <summary>The longest wait for the database at the start, in seconds.</summary>
+    /// <summary>The longest wait for the seeds or the database at the start, in seconds.</summary>
     public int StartupSeconds { get; init; } = 60;
 
     /// <summary>The smallest journal of a replica that causes a snapshot, in MiB.</summary>

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Csmr.Hosting.Options;
+using Csmr.Hosting.Silos;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 using Orleans.Hosting;

@@ -105,7 +105,12 @@ internal static class PortReservation
     /// <returns>The port.</returns>
     public static int GetPort(Socket socket) => ((IPEndPoint)socket.LocalEndPoint!).Port;
 
-    private static TcpListener Listen(IPEndPoint place, string flag)
+    /// <summary>Listens on a port.</summary>
+    /// <param name="place">The address and the port.</param>
+    /// <param name="flag">The flag that sets them.</param>
+    /// <returns>The listener.</returns>
+    /// <exception cref="StartException">The port is in use, or the address belongs to another machine.</exception>
+    public static TcpListener Listen(IPEndPoint place, string flag)
     {
         var listener = new TcpListener(place);
         try

@@ -3,6 +3,7 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Hosting;
 using Csmr.Hosting.Options;
 using Csmr.Hosting.Postgres;
+using Csmr.Hosting.Seeds;
 using Orleans.Hosting;
 
 namespace Csmr.Hosting.Silos;
@@ -10,7 +11,7 @@ namespace Csmr.Hosting.Silos;
 /// <summary>Derives the silos of this process and their settings from the options.</summary>
 internal static class SiloPlanner
 {
-    /// <summary>Creates the settings of the silos. If a database is used, prepares it.</summary>
+    /// <summary>Creates the settings of the silos. If a database is used, prepares it. The caller adds seeds.</summary>
     /// <param name="options">The options.</param>
     /// <param name="plan">The plan.</param>
     /// <param name="output">Receives messages about waits.</param>
@@ -76,6 +77,27 @@ internal static class SiloPlanner
         Verify = plan.Verify
             ?? (options.VerifyMinutes > 0 ? new VerifySettings { Period = TimeSpan.FromMinutes(options.VerifyMinutes) } : null),
     };
+
+    /// <summary>Creates the settings with which a silo uses the seeds.</summary>
+    /// <exception cref="StartException">The other servers could not reach this seed.</exception>
+    public static SeedSettings MakeSeeds(ServerOptions options, SeedList seeds, SiloSettings silo, ServerLog log)
+    {
+        var listening = PortReservation.GetListeningAddress(silo.Advertised);
+        if (IPAddress.IsLoopback(listening) && IPAddress.TryParse(seeds.Find(silo.Name)?.Host, out var listed) && !listed.Equals(listening))
+        {
+            throw new StartException(
+                StartException.Usage, $"--seeds has {silo.Name} at {listed}, but it listens only on {listening}. Set --advertise {listed}");
+        }
+
+        return new SeedSettings(silo.Cluster, silo.Name, seeds, Path.GetFullPath(Path.Combine(options.DataDirectory, silo.Name, "seeds")))
+        {
+            Listening = listening,
+            TlsDirectory = options.SiloTlsDirectory,
+            StartLimit = TimeSpan.FromSeconds(options.StartupSeconds),
+            Inform = text => log.Information.WriteLine(text),
+            Warn = text => log.Warnings.WriteLine(text),
+        };
+    }
 
     private static string? GetUrls(ServerOptions options) =>
         options.Urls ?? (options.Role == ServerRole.Replica ? null : ServerOptions.DefaultUrls);
@@ -150,6 +172,11 @@ internal static class SiloPlanner
         if (options.Clustering == ClusteringKind.Embedded)
         {
             return new EmbeddedCluster().Use;
+        }
+
+        if (options.Clustering == ClusteringKind.Seeds)
+        {
+            return static _ => { };
         }
 
         return await PostgresMembership.PrepareAsync(

@@ -38,6 +38,12 @@ internal sealed partial class SiloSet : IAsyncDisposable
     /// <summary>Reports an abnormal end of the process.</summary>
     public Action<string> Fail { get; init; } = static message => Console.Error.WriteLine($"csmr: {message}");
 
+    /// <summary>Completes with the cause when something outside of the silos ends the process; null for nothing.</summary>
+    public Task<Exception>? Failed { get; init; }
+
+    /// <summary>Cancelled if a stopping silo cannot sign off. Orleans would try for minutes, so the silo is left behind.</summary>
+    public CancellationToken CannotSignOff { get; init; }
+
     /// <summary>The services of the silo that serves REST, or of the first silo if none does.</summary>
     public IServiceProvider Services => (_nodes.Find(static node => node.Settings.Urls is not null) ?? _nodes[0]).Host.Services;
 
@@ -58,7 +64,13 @@ internal sealed partial class SiloSet : IAsyncDisposable
 
         try
         {
-            await Task.WhenAll(_nodes.Select(node => node.StartAsync(cancellationToken)));
+            var start = Task.WhenAll(_nodes.Select(node => node.StartAsync(cancellationToken)));
+            if (Failed is { } failed && await Task.WhenAny(start, failed) == failed)
+            {
+                throw await failed;
+            }
+
+            await start;
             _hasStarted = true;
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
@@ -84,7 +96,7 @@ internal sealed partial class SiloSet : IAsyncDisposable
     {
         var signal = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = stop.Register(signal.SetResult);
-        var failures = _nodes.Select(static node => node.Failed).ToArray();
+        var failures = _nodes.Select(static node => node.Failed).Append(Failed).OfType<Task<Exception>>().ToArray();
         var endings = _nodes.Select(static node => WaitForStoppingAsync(node)).ToArray();
         var first = await Task.WhenAny([signal.Task, .. failures, .. endings]);
         var rounds = _nodes.Select(static node => node.Settings.Directory is null).Distinct().Count();
@@ -179,7 +191,11 @@ internal sealed partial class SiloSet : IAsyncDisposable
     {
         try
         {
-            await node.DisposeAsync().AsTask().WaitAsync(StopLimit);
+            await node.DisposeAsync().AsTask().WaitAsync(StopLimit, CannotSignOff);
+        }
+        catch (OperationCanceledException) when (CannotSignOff.IsCancellationRequested)
+        {
+            // The silo has handed over its leaderships. Acknowledged writes are on the disk.
         }
         catch (TimeoutException)
         {

@@ -14,8 +14,8 @@ public sealed partial class MetricsTests
 {
     private static readonly string[] Documented = [.. File.ReadLines(Repository.At("docs", "operate", "metrics.md")).Select(static line => Row().Match(line)).Where(static row => row.Success).Select(static row => row.Groups["metric"].Value)];
 
-    // It is there with a certificate.
-    private static readonly string[] Rare = ["csmr_certificate_remaining_seconds"];
+    // They are there with a certificate, and with seeds.
+    private static readonly string[] Rare = ["csmr_certificate_remaining_seconds", "csmr_seed_voting"];
 
     // A member of tokens, in an example.
     private static readonly string[] Claims = ["csmr_roles"];

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Runtime;
 
-namespace Csmr.Hosting.Postgres;
+namespace Csmr.Hosting.Silos;
 
 /// <summary>
 /// The identity of a silo. It differs from Orleans' own in the generation, which Orleans takes from the machine's clock. If two silos have the same address or name, the one with the

@@ -1,0 +1,138 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Csmr.Hosting.Options;
+using Csmr.Replication.Seeds;
+
+namespace Csmr.Hosting.Seeds;
+
+/// <summary>Reads and changes the table. It asks the seeds in turn until the leader answers. Thread-safe.</summary>
+/// <param name="settings">The settings.</param>
+/// <param name="links">The ways to all seeds.</param>
+/// <param name="fail">Called if the seeds no longer have the table that this server knows.</param>
+internal sealed class SeedClient(SeedSettings settings, IReadOnlyList<SeedLink> links, Action<Exception> fail) : IMembersStore, IDisposable
+{
+    // Orleans retries after an exception, but with pauses that grow to a minute.
+    private static readonly TimeSpan CallLimit = TimeSpan.FromSeconds(30);
+
+    private readonly Lock _lock = new();
+    private readonly ConcurrentDictionary<SeedLink, SeedStage?> _stages = new();
+    private readonly CancellationTokenSource _givenUp = new();
+    private TableAnswer? _newest;
+    private int _leader;
+    private bool _isSilent;
+    private volatile bool _isSigningOff;
+
+    /// <summary>Cancelled when the silo cannot sign off. Its stop need not wait for that.</summary>
+    public CancellationToken GivenUp => _givenUp.Token;
+
+    /// <summary>The seeds that vote, by the leader's last answer; none while the seeds do not answer.</summary>
+    public IReadOnlyList<string> Voting { get; private set; } = [];
+
+    /// <summary>The silo has finished its work, and begins to sign off.</summary>
+    public void BeginSignOff() => _isSigningOff = true;
+
+    public async Task<MembersView> ReadAsync(CancellationToken cancellationToken)
+    {
+        var answer = await CallAsync(command: null, cancellationToken);
+        return new MembersView(answer.Version, answer.Rows);
+    }
+
+    public async Task<bool> ExecuteAsync(MembersCommand command, CancellationToken cancellationToken) =>
+        (await CallAsync(command, cancellationToken)).IsDone;
+
+    /// <summary>Asks each seed once, the last leader first.</summary>
+    /// <returns>The leader's answer; null if there is none.</returns>
+    /// <exception cref="StartException">The seeds no longer have the table that this server knows.</exception>
+    public async Task<TableAnswer?> TryAsync(MembersCommand? command, CancellationToken cancellationToken)
+    {
+        var first = Volatile.Read(ref _leader);
+        foreach (var place in Enumerable.Range(first, links.Count).Select(turn => turn % links.Count))
+        {
+            var known = Volatile.Read(ref _newest);
+            var reply = await links[place].AskAsync(new TableRequest(known?.Table ?? 0, command), cancellationToken);
+            _stages[links[place]] = (reply as NotLeading)?.Stage;
+            if (reply is TableAnswer answer)
+            {
+                await RequireSameTableAsync(known, answer);
+                Note(place, answer);
+                return answer;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Says of each seed why it has given no answer.</summary>
+    public string DescribeSeeds() => string.Join("; ", links.Select(link => (link.Problem, _stages.GetValueOrDefault(link)) switch
+    {
+        ({ } problem, _) => $"{link.Seed.Name} at {link.Seed.Address}: {problem.Text}",
+        (_, null) => $"{link.Seed.Name} at {link.Seed.Address} does not answer",
+        (_, SeedStage.Member) => $"{link.Seed.Name} waits for a majority",
+        _ => $"{link.Seed.Name} has no data and waits for the others",
+    }));
+
+    public void Dispose() => _givenUp.Dispose();
+
+    private async Task<TableAnswer> CallAsync(MembersCommand? command, CancellationToken cancellationToken)
+    {
+        var watch = Stopwatch.StartNew();
+        while (!_givenUp.IsCancellationRequested && watch.Elapsed < CallLimit)
+        {
+            if (await TryAsync(command, cancellationToken) is { } answer)
+            {
+                return answer;
+            }
+
+            if (watch.Elapsed >= settings.SilenceLimit)
+            {
+                NoteSilence();
+                await GiveUpSignOffAsync();
+            }
+
+            await Task.Delay(settings.Tick * (watch.Elapsed < settings.SilenceLimit ? 1 : 10), cancellationToken);
+        }
+
+        throw new TimeoutException($"The seeds do not answer: {DescribeSeeds()}");
+    }
+
+    // Y2: Orleans would ignore a table with a lower version, so this silo would not see the others.
+    private async Task RequireSameTableAsync(TableAnswer? known, TableAnswer answer)
+    {
+        if (known is not null && (answer.Table != known.Table || answer.Version < known.Version))
+        {
+            var failure = new StartException(
+                StartException.Trouble,
+                "the seeds have lost the membership table that this server knows, and have begun another one. Start the server again");
+            fail(failure);
+            await GiveUpSignOffAsync();
+            throw failure;
+        }
+    }
+
+    private Task GiveUpSignOffAsync() => _isSigningOff ? _givenUp.CancelAsync() : Task.CompletedTask;
+
+    private void Note(int leader, TableAnswer answer)
+    {
+        lock (_lock)
+        {
+            (_leader, Voting, _newest) = (leader, answer.Voting, _newest?.Version > answer.Version ? _newest : answer);
+            if (_isSilent)
+            {
+                _isSilent = false;
+                settings.Inform("The seeds answer again.");
+            }
+        }
+    }
+
+    private void NoteSilence()
+    {
+        lock (_lock)
+        {
+            if (!_isSilent)
+            {
+                (_isSilent, Voting) = (true, []);
+                settings.Warn($"The seeds do not answer, so no server can join or leave. Calls go on. {DescribeSeeds()}.");
+            }
+        }
+    }
+}
