@@ -5,7 +5,7 @@ using Csmr.Harness;
 namespace Csmr.EndToEnd.Tests;
 
 /// <summary>
-/// Real replica and gateway processes on PostgreSQL membership, under load and faults one after the other; judged by their disks and
+/// Real replica and gateway processes with seeds or PostgreSQL, under load and faults one after the other; judged by their disks and
 /// by a search (docs/inside/reliability.md). The long run is <c>tests/Csmr.Chaos</c>'s command.
 /// </summary>
 [Collection(AloneCollection.Name)]
@@ -20,7 +20,8 @@ public sealed class ChaosTests(ITestOutputHelper output)
     [InlineData(102, 3, "kill-all,double-name,pause-leader-long,stop-postgres", Traits = ["Long", "chaos"])]
     public async Task Cluster_UnderLoadAndFaults_KeepsItsPromises(int seed, int replicas, string faults)
     {
-        Assert.SkipWhen(PostgresServer.WhyNot is not null, PostgresServer.WhyNot ?? "");
+        var usesSeeds = !faults.Contains("postgres", StringComparison.Ordinal);
+        Assert.SkipWhen(!usesSeeds && PostgresServer.WhyNot is not null, PostgresServer.WhyNot ?? "");
         var report = await ChaosRun.RunAsync(
             new RunOptions
             {
@@ -28,6 +29,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
                 IsScripted = true,
                 Seed = seed,
                 Replicas = replicas,
+                UsesSeeds = usesSeeds,
                 Faults = faults.Split(','),
                 Log = output.WriteLine,
                 Load = Light,

@@ -21,8 +21,14 @@ public sealed class WorkerKillTests
     [Fact]
     public async Task Handlers_WhoseServersAreKilled_GoOn_AndEachJobWritesOnce()
     {
-        Assert.SkipWhen(PostgresServer.WhyNot is not null, PostgresServer.WhyNot ?? "");
-        var options = new ServerClusterOptions { Gateways = 1, ReplicasServeHttp = true, IsArchived = false, Manifest = WriteManifest };
+        var options = new ServerClusterOptions
+        {
+            UsesSeeds = true,
+            Gateways = 1,
+            ReplicasServeHttp = true,
+            IsArchived = false,
+            Manifest = WriteManifest,
+        };
         await using var cluster = await ServerCluster.StartAsync(options, Stop);
         await cluster.WaitWholeAsync(Limit, Stop);
         ClusterServer[] victims = [(await cluster.LeaderOfAsync("jobs", Stop))!, cluster.Gateways[0]];

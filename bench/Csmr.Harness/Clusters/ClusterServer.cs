@@ -180,10 +180,13 @@ public sealed class ClusterServer : IAsyncDisposable
     private List<string> Arguments(string? dataParent, Uri? url, int siloPort, int gatewayPort)
     {
         var culture = CultureInfo.InvariantCulture;
+        string[] clustering = _cluster.UsesSeeds
+            ? ["--clustering", "seeds", "--seeds", _cluster.Seeds]
+            : ["--clustering", "postgres", "--postgres", _cluster.Postgres.ConnectionString];
         List<string> arguments =
         [
             "--role", IsReplica ? "replica" : "gateway", "--name", Name, "--manifest", _cluster.ManifestFile,
-            "--clustering", "postgres", "--postgres", _cluster.Postgres.ConnectionString, "--advertise", Place.Address,
+            .. clustering, "--advertise", Place.Address,
             "--silo-port", siloPort.ToString(culture), "--gateway-port", gatewayPort.ToString(culture),
             "--log", _cluster.Options.ServerLog,
         ];

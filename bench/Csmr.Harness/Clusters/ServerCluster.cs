@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Csmr.Harness.Clusters;
 
 /// <summary>
-/// Real replica and gateway processes that meet in a PostgreSQL database of their own. Everything of it, processes first, is
+/// Real replica and gateway processes that meet at seeds, or in a PostgreSQL database of their own. Everything of it, processes first, is
 /// gone when it is disposed of, and the processes at the latest when the harness ends.
 /// </summary>
 public sealed class ServerCluster : IAsyncDisposable
@@ -23,6 +23,9 @@ public sealed class ServerCluster : IAsyncDisposable
         ManifestFile = Sub("manifest.yaml");
         Replicas = [.. options.ReplicaNames.Select(name => new ClusterServer(this, name, isReplica: true, options.PlaceOf(name)))];
         Gateways = [.. options.GatewayNames.Select(name => new ClusterServer(this, name, isReplica: false, options.PlaceOf(name)))];
+        var seeds = Replicas.Take(Replicas.Count switch { < 3 => 1, < 5 => 3, _ => 5 });
+        Seeds = string.Join(',', seeds.Select(static seed => $"{seed.Name}={seed.Place.Address}:{PortAllocator.Next()}"));
+        UsesSeeds = options.UsesSeeds;
     }
 
     public ServerClusterOptions Options { get; }
@@ -33,6 +36,13 @@ public sealed class ServerCluster : IAsyncDisposable
     /// <summary>The directory of data, logs and histories.</summary>
     public string Directory => _directory;
 
+    /// <summary>Whether the next processes use <see cref="Seeds"/>, and not the database.</summary>
+    public bool UsesSeeds { get; set; }
+
+    /// <summary>The value of the flag <c>--seeds</c>.</summary>
+    public string Seeds { get; }
+
+    /// <summary>The database. A cluster that begins with seeds has none.</summary>
     public PostgresServer Postgres { get; private set; } = null!;
 
     /// <summary>All segments of the replicas' journals, also those that are deleted.</summary>
@@ -59,7 +69,11 @@ public sealed class ServerCluster : IAsyncDisposable
         try
         {
             await File.WriteAllTextAsync(cluster.ManifestFile, options.Manifest(options.ReplicaNames), cancellationToken);
-            cluster.Postgres = await PostgresServer.StartAsync(options.PlaceOf(ServerClusterOptions.Postgres));
+            if (!options.UsesSeeds)
+            {
+                cluster.Postgres = await PostgresServer.StartAsync(options.PlaceOf(ServerClusterOptions.Postgres));
+            }
+
             cluster.Archive = SegmentArchive.Start(options.IsArchived ? cluster.Replicas.Select(static replica => (replica.Name, replica.Directory)) : []);
             foreach (var member in cluster.Members)
             {

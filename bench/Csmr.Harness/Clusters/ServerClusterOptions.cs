@@ -12,6 +12,11 @@ public sealed class ServerClusterOptions
     /// <summary>How many gateway processes.</summary>
     public int Gateways { get; init; } = 2;
 
+    /// <summary>
+    /// Whether the first 1, 3 or 5 replicas keep the membership. Otherwise a PostgreSQL database does, which servers of the releases need.
+    /// </summary>
+    public bool UsesSeeds { get; init; }
+
     /// <summary>MiB of journal behind which a replica takes a snapshot: little, so that there are some in every run.</summary>
     public int SnapshotJournalMib { get; set; } = 2;
 

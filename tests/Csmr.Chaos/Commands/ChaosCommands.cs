@@ -54,13 +54,22 @@ internal static class ChaosCommands
         var faults = FaultsOption("Which faults may come, parted by commas; all where left out. See the command 'faults'.");
         var (seed, keep, log) = (SeedOption(), KeepOption(), LogOption());
         var figures = new Option<FileInfo?>("--figures") { Description = "A file for the numbers of the run, in Markdown." };
-        var command = new Command("run", "Runs faults drawn by a seed for a time. Exit code 1 where a promise was broken.") { minutes, replicas, faults, seed, keep, log, figures };
+        var clustering = new Option<string>("--clustering")
+        {
+            Description = "How the servers find each other. With seeds, the faults of the database are left out.",
+            DefaultValueFactory = static _ => "postgres",
+        }.AcceptOnlyFromAmong("postgres", "seeds");
+        var command = new Command("run", "Runs faults drawn by a seed for a time. Exit code 1 where a promise was broken.")
+        {
+            minutes, replicas, clustering, faults, seed, keep, log, figures,
+        };
         command.SetAction((result, cancellation) => RunAsync(
             ChaosRun.RunAsync,
             new RunOptions
             {
                 Duration = TimeSpan.FromMinutes(result.GetValue(minutes)),
                 Replicas = result.GetValue(replicas),
+                UsesSeeds = result.GetValue(clustering) == "seeds",
                 Faults = NamesOf(result.GetValue(faults)) is { Count: > 0 } names ? names : FaultCatalog.Names,
                 Seed = result.GetValue(seed) ?? Random.Shared.Next(1, 1_000_000),
                 IsKept = result.GetValue(keep),
@@ -195,7 +204,11 @@ internal static class ChaosCommands
     private static async Task<int> RunAsync(
         Func<RunOptions, CancellationToken, Task<RunReport>> run, RunOptions options, FileInfo? figures, CancellationToken cancellation)
     {
-        RequirePostgres();
+        if (!options.UsesSeeds)
+        {
+            RequirePostgres();
+        }
+
         options.Log($"seed {options.Seed}");
         var report = await run(options, cancellation);
         Console.WriteLine();

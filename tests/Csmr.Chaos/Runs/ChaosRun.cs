@@ -35,7 +35,15 @@ public sealed class ChaosRun
     {
         // A cluster that begins with a release has a manifest that the release understands.
         var takesBack = _options.Release is not { Level: < Levels.TakesStepsBack };
-        var clusterOptions = new ServerClusterOptions { Manifest = takesBack ? ChaosManifest.TextThatTakesBack : ChaosManifest.Text, Replicas = _options.Replicas, IsKept = _options.IsKept, ServerLog = _options.ServerLog, Log = _options.Log };
+        var clusterOptions = new ServerClusterOptions
+        {
+            Manifest = takesBack ? ChaosManifest.TextThatTakesBack : ChaosManifest.Text,
+            Replicas = _options.Replicas,
+            UsesSeeds = _options.UsesSeeds,
+            IsKept = _options.IsKept,
+            ServerLog = _options.ServerLog,
+            Log = _options.Log,
+        };
         if (_options.Release is { } release)
         {
             ReleasedServer.Prepare(clusterOptions, release);

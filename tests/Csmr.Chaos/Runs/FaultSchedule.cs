@@ -36,7 +36,7 @@ public sealed class FaultSchedule
         foreach (var name in options.Faults)
         {
             var fault = FaultCatalog.Make(name) ?? throw new ArgumentException($"there is no fault '{name}'", nameof(options));
-            if (fault.WhyNot is { } reason)
+            if ((options.UsesSeeds && fault is StopDatabase ? "the cluster has no database" : fault.WhyNot) is { } reason)
             {
                 skipped[name] = reason;
                 continue;

@@ -16,6 +16,9 @@ public sealed record RunOptions
     /// <summary>Three or five replica processes.</summary>
     public int Replicas { get; init; } = 3;
 
+    /// <inheritdoc cref="Harness.Clusters.ServerClusterOptions.UsesSeeds"/>
+    public bool UsesSeeds { get; init; }
+
     /// <summary>The names of the faults that may come.</summary>
     public IReadOnlyList<string> Faults { get; init; } = FaultCatalog.Names;
 
