@@ -91,6 +91,9 @@ public static class Levels
     /// <summary>A group of a user's machine names the build that executes its log. Entities need this.</summary>
     public const int NamesBuilds = 8;
 
+    /// <summary>A group stores the identity of its cluster. Backups and the restore at the start need this.</summary>
+    public const int KeepsIdentity = 8;
+
     /// <summary>All gateways take an idempotency key with a number. No replica answers differently for it.</summary>
     public const int NumberedKeys = 8;
 

@@ -33,6 +33,13 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     /// <inheritdoc cref="StateTransfer.Verifications"/>
     public List<string> Verifications => _transfer.Verifications;
 
+    /// <inheritdoc cref="StateTransfer.Identity"/>
+    public string? Identity
+    {
+        get => _transfer.Identity;
+        set => _transfer.Identity = value;
+    }
+
     public WriteHistory Writes { get; } = new();
 
     public CallCounter? Counter { get; set; }
@@ -54,6 +61,11 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     {
         var invocation = Read(packed, out var originalGroup);
         _reader.Forget();
+        if (invocation is null && isRead && packed.Span.SequenceEqual(TransferOperations.UsageQuery.Span))
+        {
+            return _transfer.ReadUsage(_machine, Locations);
+        }
+
         if (invocation is null || (isRead && invocation.Operation.Access != OperationAccess.Read))
         {
             return factory.Definition.IsEntity

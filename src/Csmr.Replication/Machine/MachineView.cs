@@ -24,7 +24,7 @@ public sealed class MachineView
     public string? Build => _head.Build;
 
     /// <summary>
-    /// Writes the snapshot: format, slot, time, configuration and build; sessions; the order of composite operations, rounds and channels;
+    /// Writes the snapshot: the head; sessions; the order of composite operations, rounds and channels;
     /// what is staged for a restore; the locations and items of moved keys, if there are any; last, the machine's state. Any thread may
     /// call this, one at a time.
     /// </summary>

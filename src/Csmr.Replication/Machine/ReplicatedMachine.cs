@@ -278,7 +278,7 @@ public sealed class ReplicatedMachine
     {
         var writer = new WireWriter(1024);
         _multicast.Snapshot(writer, Level);
-        var head = new ViewHead(AppliedUpTo, TimeMs, _configuration.Packed) { Level = Level, Build = Build };
+        var head = new ViewHead(AppliedUpTo, TimeMs, _configuration.Packed) { Level = Level, Build = Build, Identity = _executor.Identity };
         return new MachineView(
             head, _sessions.Capture(Level), writer, _executor.CaptureStaged(), _executor.Locations.Capture(), _executor.Capture());
     }
@@ -300,7 +300,7 @@ public sealed class ReplicatedMachine
         _sessions.Restore(ref reader, Level);
         _multicast.Restore(ref reader, Level);
         _executor.Restore(snapshot, ref reader, head.HasKeyLocations);
-        (AppliedUpTo, TimeMs) = (head.Slot, head.TimeMs);
+        (AppliedUpTo, TimeMs, _executor.Identity) = (head.Slot, head.TimeMs, head.Identity);
         Writes.Restart(AppliedUpTo, TimeMs);
         Proof = new StateProof(isProven: false);
     }

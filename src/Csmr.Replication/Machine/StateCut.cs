@@ -24,7 +24,11 @@ public sealed class StateCut
 
     /// <summary>Cuts the state of a group: first that of its machine, then the received keys. A part with the original group's name comes before the keys of each group.</summary>
     internal static StateCut Make(string id, Slot slot, IStateMachine machine, KeyLocations locations) =>
-        new(id, slot, machine is IItemizedStateMachine itemized ? Pack(itemized.CaptureItems()).Concat(Pack(locations.CaptureReceivedItems())) : Slice(machine.Capture()));
+        new(id, slot, ListParts(machine).Concat(machine is IItemizedStateMachine ? Pack(locations.CaptureReceivedItems()) : []));
+
+    /// <summary>Whether two machines have the same state. Items are read only up to the first difference.</summary>
+    internal static bool AreEqual(IStateMachine machine, IStateMachine other) =>
+        ListParts(machine).SequenceEqual(ListParts(other), EqualityComparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceEqual(b)));
 
     /// <summary>Whether a part names the original group of the keys in the next parts.</summary>
     /// <param name="part">The part.</param>
@@ -59,6 +63,9 @@ public sealed class StateCut
         writer.Value(Value.Of(item.Key));
         writer.Bytes(item.Body.Span);
     }
+
+    private static IEnumerable<byte[]> ListParts(IStateMachine machine) =>
+        machine is IItemizedStateMachine itemized ? Pack(itemized.CaptureItems()) : Slice(machine.Capture());
 
     private static IEnumerable<byte[]> Pack(IReadOnlyList<(GroupId OriginalGroup, IEnumerable<StateItem> Items)> received)
     {

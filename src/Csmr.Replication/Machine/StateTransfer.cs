@@ -17,6 +17,9 @@ internal sealed class StateTransfer(MachineFactory factory)
     /// <summary>The ids of the verifications that were executed and not taken yet. Not part of the replicated state.</summary>
     public List<string> Verifications { get; } = [];
 
+    /// <summary>The identity of the group's cluster; null before its first backup or its restore at the start. It never changes.</summary>
+    public string? Identity { get; set; }
+
     /// <summary>Computes the footprint of an invocation.</summary>
     public static Footprint GetFootprint(Invocation invocation) => invocation.Operation.Name switch
     {
@@ -37,6 +40,12 @@ internal sealed class StateTransfer(MachineFactory factory)
     /// <returns>The outcome.</returns>
     public Outcome Execute(Invocation invocation, Slot slot, ref IStateMachine machine, KeyLocations locations)
     {
+        if (invocation.Operation.Name == TransferOperations.Identify)
+        {
+            Identify(invocation[0]);
+            return Outcome.Done(Value.Of(Identity));
+        }
+
         var id = invocation[0].AsString();
         switch (invocation.Operation.Name)
         {
@@ -47,6 +56,9 @@ internal sealed class StateTransfer(MachineFactory factory)
             case TransferOperations.Verify:
                 Verifications.Add(id);
                 return Outcome.Done(Value.Of(slot.Number));
+            case TransferOperations.Ready when !invocation[2].IsNull && IsUsed(machine, locations):
+                return Outcome.Refused(
+                    TransferOperations.Used, "The group has data, or has had some. Only a new cluster restores at its start.");
             case TransferOperations.Ready when !locations.HasAllOwnKeys:
                 return Outcome.Refused(
                     TransferOperations.KeysMoved, $"Keys of this group live in {string.Join(", ", locations.ReceivingGroups)}: what is restored would not take their place. Move them back first (docs/moves.md).");
@@ -62,10 +74,23 @@ internal sealed class StateTransfer(MachineFactory factory)
             case TransferOperations.Ready:
                 return Check(id, invocation[1].AsLong());
             case TransferOperations.Commit:
-                return Commit(id, slot, ref machine);
+                return Commit(id, invocation[1], slot, ref machine);
             default:
                 _staged = _staged?.Id == id ? null : _staged;
                 return Outcome.Done();
+        }
+    }
+
+    /// <summary>Answers <see cref="TransferOperations.UsageQuery"/>. A defect of the machine must not stop the replica.</summary>
+    public Outcome ReadUsage(IStateMachine machine, KeyLocations locations)
+    {
+        try
+        {
+            return Outcome.Done(Value.Of(Identity), Value.Of(IsUsed(machine, locations)));
+        }
+        catch (Exception exception) when (exception is not InvariantBrokenException)
+        {
+            return Outcome.Fault("machine-failed", $"The state of the machine cannot be read: {exception.GetType().Name}.");
         }
     }
 
@@ -77,6 +102,12 @@ internal sealed class StateTransfer(MachineFactory factory)
     public void Restore(ref WireReader reader) => _staged = reader.Bool() ? StagedState.Read(ref reader, factory) : null;
 
     private static int ParseVersion(Value version) => version.IsNull ? MachineDefinition.FirstVersion : (int)Math.Max(version.AsLong(), MachineDefinition.FirstVersion);
+
+    private void Identify(Value identity) => Identity ??= identity.IsNull || identity.AsString().Length == 0 ? null : identity.AsString();
+
+    /// <summary>R4: whether the group has an identity, or another state than a new one.</summary>
+    private bool IsUsed(IStateMachine machine, KeyLocations locations) =>
+        Identity is not null || !locations.IsEmpty || !StateCut.AreEqual(machine, factory.Create());
 
     private Outcome Load(string id, long part, byte[] bytes)
     {
@@ -114,7 +145,7 @@ internal sealed class StateTransfer(MachineFactory factory)
         }
     }
 
-    private Outcome Commit(string id, Slot slot, ref IStateMachine machine)
+    private Outcome Commit(string id, Value identity, Slot slot, ref IStateMachine machine)
     {
         if (_staged?.Id != id)
         {
@@ -124,6 +155,7 @@ internal sealed class StateTransfer(MachineFactory factory)
         var next = _staged.Build();
         (next as IItemizedStateMachine)?.Succeed(machine);
         (machine, _staged) = (next, null);
+        Identify(identity);
         return Outcome.Done(Value.Of(slot.Number));
     }
 

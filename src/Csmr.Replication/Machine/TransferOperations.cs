@@ -34,6 +34,12 @@ public static class TransferOperations
     /// <summary>Cancels a restore.</summary>
     public const string Discard = "$discard";
 
+    /// <summary>Gives the group the identity of its cluster, unless it has one. Answers the one that it has.</summary>
+    public const string Identify = "$identify";
+
+    /// <summary>The code of a refusal: the restore is for a new cluster, and the group is used (R4).</summary>
+    public const string Used = "restore.used";
+
     /// <summary>Finds the location of keys, and the part of them that one move can take (<see cref="Keys.KeyLocations.Locate"/>).</summary>
     public const string Locate = "$locate";
 
@@ -62,14 +68,18 @@ public static class TransferOperations
     private static readonly ParameterDefinition Packed = new("packed", ValueType.Json, "What was exported; the bytes are no JSON.") { IsOptional = true };
     private static readonly ParameterDefinition Id = new("id", ValueType.String, "What it is brought, or cut, for.");
 
+    private static readonly ParameterDefinition Identity =
+        new("identity", ValueType.String, "The identity that a new cluster gets.") { IsOptional = true, Since = Levels.KeepsIdentity };
+
     /// <summary>The definition with which their invocations are read.</summary>
     internal static MachineDefinition Definition { get; } = new("$group", "What every group can do.",
     [
         Of(Cut, Id),
         Of(Stage, Id, new ParameterDefinition("version", ValueType.Long, "The version of the machine that has written the state.") { IsOptional = true, Since = Levels.StagesVersions }),
         Of(Load, Id, new ParameterDefinition("part", ValueType.Long, "Its number, from 0."), new ParameterDefinition("bytes", ValueType.Json, "The part; the bytes are no JSON.")),
-        Of(Ready, Id, new ParameterDefinition("parts", ValueType.Long, "How many there are.")),
-        Of(Commit, Id),
+        Of(Ready, Id, new ParameterDefinition("parts", ValueType.Long, "How many there are."), Identity),
+        Of(Commit, Id, Identity),
+        Of(Identify, Identity) with { Since = Levels.KeepsIdentity },
         Of(Discard, Id),
         Of(BuildSwitch.Operation, new("from", ValueType.String, "The last build."), new("to", ValueType.String, "The next build."))
             with { Since = Levels.NamesBuilds },
@@ -84,6 +94,11 @@ public static class TransferOperations
         Version = Levels.Newest,
         IsPartOfPlatform = true,
     };
+
+    /// <summary>
+    /// A read at any level. It answers the cluster's identity, or null, and whether the group is used: it has an identity or data.
+    /// </summary>
+    public static ReadOnlyMemory<byte> UsageQuery { get; } = Pack("$usage");
 
     /// <summary>Whether an operation moves keys.</summary>
     /// <param name="operation">Its name.</param>

@@ -20,6 +20,9 @@ public readonly record struct ViewHead(Slot Slot, long TimeMs, ReadOnlyMemory<by
     /// <summary>The build that the group has named; null if it has not.</summary>
     public string? Build { get; init; }
 
+    /// <inheritdoc cref="StateTransfer.Identity"/>
+    public string? Identity { get; init; }
+
     /// <summary>The size of a head, at most.</summary>
     public const int BytesMax = 64 << 10;
 
@@ -45,6 +48,7 @@ public readonly record struct ViewHead(Slot Slot, long TimeMs, ReadOnlyMemory<by
         SnapshotRules.Require(level > Levels.First == isAbove, $"a snapshot of level {level} has format {format}");
         head = head with { Level = level, HasKeyLocations = format is ReplicatedMachine.MovedKeysSnapshotFormat or ReplicatedMachine.MovedKeysSnapshotFormat + AboveFirstLevel };
         head = head with { Build = level >= Levels.NamesBuilds && reader.String() is { Length: > 0 } build ? build : null };
+        head = head with { Identity = level >= Levels.KeepsIdentity && reader.String() is { Length: > 0 } identity ? identity : null };
         SnapshotRules.Require(head.TimeMs >= 0, "the time of a snapshot is before all time");
         return head;
     }
@@ -58,6 +62,11 @@ public readonly record struct ViewHead(Slot Slot, long TimeMs, ReadOnlyMemory<by
         if (Level >= Levels.NamesBuilds)
         {
             writer.String(Build ?? "");
+        }
+
+        if (Level >= Levels.KeepsIdentity)
+        {
+            writer.String(Identity ?? "");
         }
     }
 }
