@@ -60,6 +60,8 @@ internal static class CallReplies
     public static CallReply TooManyWait(int callsMax) =>
         Overloaded($"{callsMax} calls wait for a change at this silo already. Try again after a while, or at another one.", RetryLaterMs);
 
+    public static CallReply NotRestored(string reason) => Unavailable(reason);
+
     public static CallReply EarlierTriesUnread() =>
         Unavailable("The call's time was too short to learn what its earlier tries have got. Repeat it with more time.", RetrySoonMs);
 

@@ -85,6 +85,7 @@ public static class CommandLine
             ReadyCommand.Create(screen),
             NewKeyCommand.Create(screen),
             CheckpointCommands.Create(screen),
+            BackupCommands.Create(screen),
             CompletionCommand.Create(screen),
             GatewayAddress.LeadingOption(),
         };

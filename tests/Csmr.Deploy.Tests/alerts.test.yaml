@@ -238,3 +238,29 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: shop, service: store}
             exp_annotations: {summary: 'Service store has at most one empty spare group.'}
+
+  - name: the bucket of one cluster refuses, the server of a second one has gone, and a third one failed once
+    interval: 1m
+    input_series:
+      - {series: 'csmr_backup_overdue_seconds{namespace="shop", job="refused", silo="b"}', values: '0x10 0+60x80'}
+      - {series: 'csmr_backup_failures_total{namespace="shop", job="refused", silo="b"}', values: '0x10 0+1x80'}
+      - {series: 'csmr_backup_overdue_seconds{namespace="shop", job="gone", silo="b"}', values: '0x30'}
+      - {series: 'csmr_backup_overdue_seconds{namespace="shop", job="well", silo="b"}', values: '0x10 60 0x80'}
+      - {series: 'csmr_backup_failures_total{namespace="shop", job="well", silo="b"}', values: '0x10 1x80'}
+    alert_rule_test:
+      - {eval_time: 60m, alertname: CsmrBackupOverdue, exp_alerts: []}
+      - eval_time: 80m
+        alertname: CsmrBackupOverdue
+        exp_alerts:
+          - exp_labels: {severity: critical, namespace: shop, job: refused}
+            exp_annotations: {summary: 'A backup of refused has been due for more than an hour.'}
+      - eval_time: 80m
+        alertname: CsmrBackupsFail
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, job: refused}
+            exp_annotations: {summary: 'Backups of refused have failed more than once in two hours.'}
+      - eval_time: 80m
+        alertname: CsmrBackupsGone
+        exp_alerts:
+          - exp_labels: {severity: critical, namespace: shop, job: gone}
+            exp_annotations: {summary: 'No server of gone makes backups any more.'}

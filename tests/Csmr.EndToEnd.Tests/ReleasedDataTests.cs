@@ -27,6 +27,25 @@ public sealed class ReleasedDataTests
         }
     }
 
+    /// <summary>The groups of a release cannot say whether they have data.</summary>
+    [Theory]
+    [Trait("Long", "upgrade")]
+    [MemberData(nameof(Commits))]
+    public async Task RestoreAtTheStart_LeavesReleasedDataAlone_AndTakesAReleasedCheckpoint(string commit)
+    {
+        var (release, manifest) = Open(commit);
+        using var folder = new TemporaryDirectory();
+        release.UnpackData(folder.Path);
+        foreach (var (data, line) in new[] { ("data", "--restore-from has no effect"), ("empty", "Restored backup whole") })
+        {
+            await using var server = await ServerProcess.StartReadyAsync(
+                "--manifest", manifest, "--data", folder.Sub(data), "--restore-from", folder.Sub("data/checkpoints/whole.checkpoint"));
+            await CheckAnswersAsync(server.Http, release);
+            Assert.Contains(line, server.Output, StringComparison.Ordinal);
+            Assert.DoesNotContain("AWSSDK", await File.ReadAllTextAsync($"/proc/{server.Id}/maps", TestContext.Current.CancellationToken));
+        }
+    }
+
     /// <summary>A new cluster has the newest level, so the release refuses its directory.</summary>
     [Theory]
     [Trait("Long", "upgrade")]

@@ -102,3 +102,19 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The state of group {{ $labels.group }} has {{ $value | humanize1024 }}B; at 2 GiB no snapshot can be taken.'
+      - alert: CsmrBackupOverdue
+        expr: min by (namespace, job) (csmr_backup_overdue_seconds) > 3600
+        labels: {severity: critical}
+        annotations:
+          summary: 'A backup of {{ $labels.job }} has been due for more than an hour.'
+      - alert: CsmrBackupsFail
+        expr: sum by (namespace, job) (increase(csmr_backup_failures_total[2h])) > 1.5
+        labels: {severity: warning}
+        annotations:
+          summary: 'Backups of {{ $labels.job }} have failed more than once in two hours.'
+      - alert: CsmrBackupsGone
+        expr: max by (namespace, job) (last_over_time(csmr_backup_overdue_seconds[1d])) unless max by (namespace, job) (csmr_backup_overdue_seconds)
+        for: 30m
+        labels: {severity: critical}
+        annotations:
+          summary: 'No server of {{ $labels.job }} makes backups any more.'

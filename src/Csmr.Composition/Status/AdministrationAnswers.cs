@@ -40,6 +40,12 @@ public sealed record CheckpointAnswer(
 
 public sealed record SavedGroup(string Group, string Service, string Machine, long Slot, long Parts, long Bytes);
 
+/// <summary>A backup with another identity is from another cluster of the same name.</summary>
+public sealed record BackupsAnswer(
+    string Place, string? Identity, string? NextAt, string? Failure, [property: JsonRequired] IReadOnlyList<BackupAnswer> Backups);
+
+public sealed record BackupAnswer([property: JsonRequired] string Backup, string Identity, string VerifiedAt, long Bytes);
+
 public sealed record JobsAnswer(IReadOnlyList<JobAnswer> Jobs, IReadOnlyList<string>? Unreachable);
 
 public sealed record JobAnswer(

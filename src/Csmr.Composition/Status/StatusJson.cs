@@ -49,6 +49,7 @@ public sealed class UntypedAttribute : Attribute;
 [JsonSerializable(typeof(OperationsAnswer))]
 [JsonSerializable(typeof(ReplicationSetAnswer))]
 [JsonSerializable(typeof(CheckpointsAnswer))]
+[JsonSerializable(typeof(BackupsAnswer))]
 [JsonSerializable(typeof(JobsAnswer))]
 [JsonSerializable(typeof(OverviewAnswer))]
 [JsonSerializable(typeof(CompositionAnswer))]

@@ -15,6 +15,14 @@ internal static class CheckpointAnswers
     public static CheckpointsAnswer Of(ClusterList<KeptCheckpoint> all) =>
         new([.. all.Items.Select(static kept => Of(kept.Checkpoint, kept.Silo))], all.Silent.Count > 0 ? all.Silent : null);
 
+    public static BackupsAnswer Of(BackupList all) => new(
+        all.Place,
+        all.Identity,
+        all.NextAt is { } next ? Text(next.ToUnixTimeMilliseconds()) : null,
+        all.Failure,
+        [.. all.Backups.Select(static backup =>
+            new BackupAnswer(backup.Id, backup.Identity, Text(backup.VerifiedAt.ToUnixTimeMilliseconds()), backup.Bytes))]);
+
     public static JobsAnswer Of(ClusterList<JobStatus> all) => new([.. all.Items.Select(Of)], all.Silent.Count > 0 ? all.Silent : null);
 
     public static CheckpointAnswer Of(StoredCheckpoint checkpoint, string? silo) => new(

@@ -97,7 +97,8 @@ internal static class CheckpointRoutes
     private static Task FindAsync(HttpContext context, IClusterCheckpoints checkpoints, Func<KeptCheckpoint, Task> serve) =>
         ServeAsync(context, async () => await serve(await checkpoints.FindAsync(GetId(context))));
 
-    private static async Task ServeAsync(HttpContext context, Func<Task> serve)
+    /// <summary>Serves a request, and answers a refusal as a problem document.</summary>
+    public static async Task ServeAsync(HttpContext context, Func<Task> serve)
     {
         try
         {

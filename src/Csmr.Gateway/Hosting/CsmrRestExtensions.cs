@@ -73,6 +73,11 @@ public static class CsmrRestExtensions
         var (moves, checkpoints) = (app.Services.GetRequiredService<IKeyMoves>(), app.Services.GetRequiredService<IClusterCheckpoints>());
         MoveRoutes.Map(app, plan, moves);
         CheckpointRoutes.Map(app, checkpoints, app.Services.GetRequiredService<ICheckpoints>());
+        if (app.Services.GetService<IClusterBackups>() is { } backups)
+        {
+            BackupRoutes.Map(app, backups);
+        }
+
         var options = app.Services.GetRequiredService<RestOptions>();
         new ChangeRoutes(plan, invoker, view, app.Services.GetService<AccessControl>(), app.Services.GetService<AuditLog>(), app.Lifetime.ApplicationStopping)
             .Map(app, options, app.Services.GetRequiredService<ILogger<InvocationEndpoint>>());

@@ -11,7 +11,7 @@ namespace Csmr.Gateway.Status;
 /// <summary>
 /// The health checks of an orchestrator. A process is alive if it answers, independently of other silos. A silo with replicas is ready
 /// if each of them takes part in its group and has nearly all chosen slots. A silo without replicas is ready if it accepts calls
-/// (<see cref="IClusterView.TakesCalls"/>). No process with a stopped replica is ready.
+/// (<see cref="IClusterView.TakesCalls"/>). No process with a stopped replica is ready, and none that waits for a restore.
 /// </summary>
 internal static class HealthRoutes
 {
@@ -25,6 +25,7 @@ internal static class HealthRoutes
         health.MapRead("/live", static context => JsonAnswer.WriteAsync(context, Live));
         health.MapRead("/ready", context =>
             state.IsDraining ? AnswerAsync(context, "This silo is stopping.", [])
+            : view.AwaitedRestore is { } reason ? AnswerAsync(context, reason, [])
             : context.Request.Query["groups"] == "all" ? AnswerGroupsAsync(context, view)
             : state.FindStoppedReplicas().ToArray() is { Length: > 0 } stopped ? AnswerStoppedAsync(context, stopped)
             : view.LocalReplicas is { } replicas ? AnswerReplicaAsync(context, replicas)

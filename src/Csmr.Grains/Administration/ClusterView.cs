@@ -1,5 +1,6 @@
 using Csmr.Composition.Plans;
 using Csmr.Grains.Administration.Upgrades;
+using Csmr.Grains.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Replicas;
@@ -18,7 +19,8 @@ internal sealed class ClusterView(
     IClusterMembershipService membership,
     IGrainFactory grains,
     IOptions<GatewayOptions> options,
-    TimeProvider clock) : IClusterView
+    TimeProvider clock,
+    RestoreGate? gate = null) : IClusterView
 {
     private static readonly TimeSpan DigestTimeout = TimeSpan.FromSeconds(10);
 
@@ -32,15 +34,17 @@ internal sealed class ClusterView(
 
     public bool IsReady
     {
-        get => _isReady;
+        get => _isReady && AwaitedRestore is null;
         private set => _isReady = value;
     }
 
     public bool TakesCalls
     {
-        get => _takesCalls;
+        get => _takesCalls && AwaitedRestore is null;
         private set => _takesCalls = value;
     }
+
+    public string? AwaitedRestore => gate?.Reason;
 
     public LocalReplicaStatus? LocalReplicas { get; internal set; }
 

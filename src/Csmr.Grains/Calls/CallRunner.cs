@@ -30,6 +30,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     private readonly OfferedPlan _offered;
     private readonly GroupReads _reads;
     private readonly ChangeCalls _changes;
+    private readonly RestoreGate? _gate;
     private Description? _description;
 
     public CallRunner(
@@ -39,9 +40,10 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         IOptions<GatewayOptions> options,
         TimeProvider clock,
         ISiloLevel level,
-        ClientWaits? clients = null)
+        ClientWaits? clients = null,
+        RestoreGate? gate = null)
     {
-        (_plan, _options, _clock, _level) = (plan, options.Value, clock, level);
+        (_plan, _options, _clock, _level, _gate) = (plan, options.Value, clock, level, gate);
         _binder = new CallBinder(plan, locations, _options.Limits, clock);
         _steps = new StepRunner(groups);
         _waiting = new WaitingCalls(groups, _options, clock, clients);
@@ -49,7 +51,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         _builds = new BuildCheck(groups, clock);
         _offered = new OfferedPlan(plan, groups);
         _reads = new GroupReads(plan);
-        _changes = new ChangeCalls(plan, groups, _levels, clock);
+        _changes = new ChangeCalls(plan, groups, _levels, gate, clock);
     }
 
     public ValueTask<InvocationReply> InvokeAsync(
@@ -106,6 +108,11 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     private async ValueTask<InvocationReply> RunAsync(Call call, string? traceParent, long begunAt)
     {
         using var span = CallTrace.StartCall(call.Plan, traceParent);
+        if (_gate?.Refusal is { } closed)
+        {
+            return Report(call.Plan, closed, begunAt, span);
+        }
+
         if (LevelCheck.IsNeeded(call.Plan) && await _levels.RefuseAsync(call) is { } refusal)
         {
             return Report(call.Plan, refusal, begunAt, span);

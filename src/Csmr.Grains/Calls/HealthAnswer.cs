@@ -15,7 +15,8 @@ internal static class HealthAnswer
     {
         // Usually this reads only a field. Otherwise it asks all replicas.
         var groups = view.IsReady ? [] : (await view.GetStatusAsync()).Groups;
-        string[] missing = [.. groups.Where(static group => group.Leader is null).Select(static group => group.Id.Name)];
+        string[] missing = [..
+            groups.Where(group => group.Leader is null || view.AwaitedRestore is not null).Select(static group => group.Id.Name)];
         return new InvocationReply
         {
             Status = CallStatus.Done,

@@ -1,5 +1,6 @@
 using Csmr.Composition.Plans;
 using Csmr.Grains.Administration;
+using Csmr.Grains.Administration.Backups;
 using Csmr.Grains.Administration.Checkpoints;
 using Csmr.Grains.Administration.Moves;
 using Csmr.Grains.Administration.Upgrades;
@@ -88,7 +89,14 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton<CheckpointService>();
         services.TryAddSingleton<ICheckpoints>(static provider => provider.GetRequiredService<CheckpointService>());
         services.TryAddSingleton<CheckpointKeeper>();
-        services.TryAddSingleton<IClusterCheckpoints, ClusterCheckpoints>();
+        services.TryAddSingleton<ClusterCheckpoints>();
+        services.TryAddSingleton<IClusterCheckpoints>(static provider => provider.GetRequiredService<ClusterCheckpoints>());
+        services.TryAddSingleton(new BackupOptions());
+        services.TryAddSingleton<RestoreGate>();
+        services.TryAddSingleton<ClusterIdentity>();
+        services.TryAddSingleton<BackupMaker>();
+        services.TryAddSingleton<ClusterBackups>();
+        services.TryAddSingleton<IClusterBackups>(static provider => provider.GetRequiredService<ClusterBackups>());
         services.TryAddSingleton<IKeyMoves, KeyMover>();
         services.TryAddSingleton<Verifier>();
         services.TryAddSingleton<IClusterUpkeep, ClusterUpkeep>();
@@ -102,6 +110,23 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddEnumerable(ServiceDescriptor.Singleton<Microsoft.Extensions.Hosting.IHostedService, ClusterWatch>());
         services.TryAddSingleton<StopReason>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<Microsoft.Extensions.Hosting.IHostedService, NameWatcher>());
+        return silo;
+    }
+
+    /// <summary>Lets a silo make backups, or wait for the restore of a new cluster.</summary>
+    public static ISiloBuilder AddCsmrBackups(this ISiloBuilder silo, BackupOptions options)
+    {
+        silo.Services.Replace(ServiceDescriptor.Singleton(options));
+        if (options.Target is not null)
+        {
+            silo.Services.AddHostedService<BackupSchedule>();
+        }
+
+        if (options.AwaitsRestore)
+        {
+            silo.Services.AddHostedService<StartRestore>();
+        }
+
         return silo;
     }
 

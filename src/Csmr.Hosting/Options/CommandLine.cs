@@ -3,6 +3,7 @@ using System.Net;
 using Csmr.Composition.Plans;
 using Csmr.Gateway.Hosting;
 using Csmr.Grains.Hosting;
+using Csmr.Hosting.Backups;
 using Csmr.UserCode.Builds;
 using Microsoft.Extensions.Logging;
 
@@ -44,6 +45,15 @@ internal static class CommandLine
                                        --data with --role all, else none
           --checkpoints-kept N         keep only the newest N checkpoints; default: all
           --checkpoint-days N          delete checkpoints after N days; default: never
+          --backup-to DIR|s3://BUCKET/PREFIX   make backups by schedule, in a folder there with the cluster's name
+                                       (docs/operate/backups.md); default: none
+          --backup-schedule CRON       the times of backups, in UTC; default: '0 * * * *', each hour
+          --backups-kept N             keep only the newest N backups; default: 48
+          --restore-from SOURCE        restore a new cluster before it takes calls: latest or a backup's name in --backup-to, another
+                                       folder or file, or wait if another server restores it; default: none
+          --s3-endpoint URL            the address of an S3 service other than Amazon's
+          --s3-region NAME             the bucket's region; default: AWS_REGION, and us-east-1 with --s3-endpoint
+          --s3-credentials FILE        a file with the keys for S3, in the form of ~/.aws/credentials; default: the variables of AWS
           --log quiet|error|warning|information|debug   default: quiet (warnings, and the start and stop of the server)
           --log-format line|json       default: line; json writes one object for each message, with group, silo and trace
           --tls DIR                    a directory with tls.crt and tls.key for https:// in --urls; renewed files need no restart
@@ -79,6 +89,7 @@ internal static class CommandLine
     private static readonly string[] Flags =
         ["role", "manifest", "data", "urls", "default-urls", "name", "cluster", "clustering", "postgres", "postgres-file", "silo-port", "gateway-port", "advertise", "startup-seconds", "snapshot-journal-mib", "drain-seconds", "finish-upgrade-hours", "checkpoints", "checkpoints-kept", "checkpoint-days", "log",
          "seeds", "balance", "verify-minutes", "zone",
+         .. BackupFlags.Names,
          "access", "hosts", "audit", "requests-per-second", "requests-at-once", "connections", "idle-seconds", "body-kib", "tls", "silo-tls", "otlp", "trace-percent", "log-format", "orleans-dashboard", "console", "tuning", "accept-older-data",
          "dead-after-seconds", "replace-build"];
 
@@ -126,6 +137,7 @@ internal static class CommandLine
             Checkpoints = given.Path("checkpoints"),
             CheckpointsKept = given.Number("checkpoints-kept", 0, 1_000_000, 0),
             CheckpointDays = given.Number("checkpoint-days", 0, 36_500, 0),
+            Backups = BackupFlags.Read(given),
             LogLevel = Log(given),
             Rest = ReadRestOptions(given),
             LogFormat = given.Choice<LogFormat>("log-format"),

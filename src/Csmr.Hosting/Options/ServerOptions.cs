@@ -1,5 +1,6 @@
 using System.Net;
 using Csmr.Gateway.Hosting;
+using Csmr.Hosting.Backups;
 using Microsoft.Extensions.Logging;
 
 namespace Csmr.Hosting.Options;
@@ -133,6 +134,9 @@ internal sealed record ServerOptions
 
     /// <summary>The number of days after which a checkpoint is deleted; 0 for never.</summary>
     public int CheckpointDays { get; init; }
+
+    /// <summary>The settings of backups and of the restore at the start.</summary>
+    public BackupFlags Backups { get; init; } = new();
 
     /// <summary>The lowest level of the log; null for the quiet default.</summary>
     public LogLevel? LogLevel { get; init; }

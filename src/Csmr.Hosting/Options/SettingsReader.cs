@@ -81,6 +81,9 @@ internal sealed partial class SettingsReader
             : throw Refusal($"{name} in the environment is empty. Set a value or remove it");
     }
 
+    /// <summary>Returns a variable that other programs use too; null if it is missing or empty.</summary>
+    public string? GetForeign(string variable) => _environment(variable) is { Length: > 0 } value ? value : null;
+
     /// <summary>Returns a value that is a file or a directory.</summary>
     /// <param name="flag">The flag's name.</param>
     /// <returns>The path; null if none is given.</returns>

@@ -248,6 +248,8 @@ internal sealed partial class SiloNode : IAsyncDisposable
             _storage.AddReplicas(silo);
         }
 
+        silo.AddCsmrBackups(Settings.Backups);
+
         // REST and Orleans share this limit, so it must cover the largest body of REST. It never falls below the default for Orleans clients.
         silo.Configure<Csmr.Grains.Hosting.GatewayOptions>(options =>
         {

@@ -53,6 +53,7 @@ internal static class SiloPlanner
             Directory = plan.Nodes.Contains(name) ? Path.GetFullPath(Path.Combine(options.DataDirectory, name)) : null,
             CheckpointDirectory = plan.Nodes.Contains(name) && options.Role != ServerRole.Replica ? null : GetCheckpointDirectory(options),
             Retention = kept => (kept.KeptMax, kept.KeptDays) = (options.CheckpointsKept, options.CheckpointDays),
+            Backups = options.Backups.ToOptions(cluster, doesTheWork: index == siloNames.Length - 1),
             SnapshotJournalBytes = (long)options.SnapshotJournalMib << 20,
             Rest = options.Rest,
             Traces = options.Otlp is { } collector && index == siloNames.Length - 1 ? services => Telemetry.AddTraces(services, collector, options.TracePercent) : null,

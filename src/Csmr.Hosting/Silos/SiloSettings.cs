@@ -80,6 +80,9 @@ internal sealed record SiloSettings
     /// <summary>Sets the number and age of the checkpoints that are kept.</summary>
     public Action<CheckpointOptions> Retention { get; init; } = static _ => { };
 
+    /// <summary>The silo's part in backups.</summary>
+    public BackupOptions Backups { get; init; } = new();
+
     /// <summary>The minimum size of a replica's journal, in bytes, before it takes a snapshot.</summary>
     public long SnapshotJournalBytes { get; init; } = (long)ServerOptions.DefaultSnapshotJournalMib << 20;
 

@@ -41,6 +41,7 @@ internal static class StartupMessage
 
         var state = options.Role == ServerRole.Replica ? "is running"
             : view.IsReady ? "is ready"
+            : view.AwaitedRestore is not null ? "is waiting for its restore"
             : options.Role == ServerRole.All ? "is still starting"
             : "is waiting for a quorum of replicas";
         await output.WriteLineAsync($"Composition {plan.Name}, version {plan.Version}, {state}.");

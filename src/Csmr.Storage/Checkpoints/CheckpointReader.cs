@@ -61,7 +61,8 @@ internal sealed class CheckpointReader(IJournalFile file, string name)
         }
     }
 
-    private (CheckpointHead Head, long Offset) ReadHead()
+    /// <summary>Reads the head, and says where the first part begins.</summary>
+    public (CheckpointHead Head, long Offset) ReadHead()
     {
         var opening = new byte[CheckpointFrame.OpeningBytes];
         if (CheckpointFrame.CheckOpening(opening.AsSpan(0, Read(opening, 0)), out var format) is { } flaw)

@@ -39,6 +39,9 @@ internal sealed class SiloCluster : IAsyncDisposable
 
     private Func<SiloSettings, SiloSettings> Adjust { get; init; } = static settings => settings;
 
+    /// <summary>The part in backups of the silos that are started from now on, by their names.</summary>
+    public Func<string, BackupOptions> Backups { get; set; } = static _ => new();
+
     public EmbeddedCluster Membership { get; } = new();
 
     /// <summary>Enters calls at the gateway silo.</summary>
@@ -128,6 +131,7 @@ internal sealed class SiloCluster : IAsyncDisposable
         },
         Journal = own => _journal(name, own),
         SegmentBytes = SegmentBytes,
+        Backups = Backups(name),
     };
 
     public Task StopSiloAsync(string name) => StopAsync(Forget(name));

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Csmr.Gateway.Checkpoints;
 using Csmr.Gateway.Console;
 using Csmr.Gateway.Hosting;
 using Csmr.Gateway.Status;
@@ -39,6 +40,7 @@ public sealed partial class NamedRouteTests(RestHost host) : IClassFixture<RestH
         // The gateway has these if its cluster can be upgraded, and tells its history.
         IEndpointRouteBuilder upgrade = WebApplication.CreateSlimBuilder().Build();
         UpgradeRoutes.Map(upgrade, null!, null!);
+        BackupRoutes.Map(upgrade, null!);
         ConsoleRoutes.Map(upgrade, host.Plan, null!, null!, null!, null!, new RestOptions(), TimeProvider.System);
         DataRoutes.Map(upgrade, host.Plan, null!, null!, new RestOptions());
         return host.Endpoints.Concat(upgrade.DataSources.SelectMany(static source => source.Endpoints)).OfType<RouteEndpoint>()

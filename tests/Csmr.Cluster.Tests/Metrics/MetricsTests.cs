@@ -3,6 +3,7 @@ using Csmr.Cluster.Tests.Gateway;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Upkeep;
 using Csmr.Harness;
+using Csmr.Hosting.Backups;
 using Csmr.Hosting.Silos;
 using Csmr.TestKit.Checking;
 using Csmr.TestKit.Documents;
@@ -29,7 +30,8 @@ public sealed partial class MetricsTests
             static silo => silo.Configure<UpkeepOptions>(static options => options.Period = TimeSpan.FromMilliseconds(250)));
         using var port = PortReservation.Hold();
         var url = new Uri($"http://127.0.0.1:{PortReservation.GetPort(port)}");
-        await using var gateway = SiloNode.Open(cluster.SettingsOf("metrics") with { Urls = url.OriginalString });
+        var backups = new BackupFlags { Target = cluster.DirectoryOf("backups") }.ToOptions("store", doesTheWork: true);
+        await using var gateway = SiloNode.Open(cluster.SettingsOf("metrics") with { Urls = url.OriginalString, Backups = backups });
         await gateway.StartAsync(TestContext.Current.CancellationToken);
         using var http = new HttpClient { BaseAddress = url };
         using var answer = await http.PostAsync("/v1/put", Bodies.Json("""{"key": "a", "value": 1}"""), TestContext.Current.CancellationToken);

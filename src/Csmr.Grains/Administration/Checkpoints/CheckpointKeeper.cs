@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Csmr.Grains.Administration.Backups;
 using Csmr.Grains.Calls;
 using Csmr.Grains.Checkpoints;
 using Csmr.Replication.Ports;
@@ -43,6 +44,15 @@ internal enum KeeperSubject
 
     /// <summary>A restore that saves the present state first. It has its own subject, so that a silo of an older release refuses it.</summary>
     SaveAndRestore = 9,
+
+    /// <summary>The silo's part in backups (<see cref="BackupDuty"/>).</summary>
+    BackupDuty = 20,
+
+    /// <summary>The backups in the silo's folder.</summary>
+    Backups = 21,
+
+    /// <summary>A backup outside of the schedule.</summary>
+    CreateBackup = 22,
 }
 
 /// <summary>A silo's answer.</summary>
@@ -78,18 +88,20 @@ internal sealed record KeeperAnswer(
 /// <summary>Answers for this silo: to its own gateway directly, and to other gateways through <see cref="KeeperGrain"/>.</summary>
 /// <param name="own">The checkpoints and jobs of this silo.</param>
 /// <param name="calls">Its calls.</param>
-internal sealed class CheckpointKeeper(CheckpointService own, CallRunner calls)
+/// <param name="backups">Its backups.</param>
+internal sealed class CheckpointKeeper(CheckpointService own, CallRunner calls, BackupMaker backups)
 {
     private const int PieceBytes = 1 << 20;
 
-    /// <summary>Answers a question. Reads and writes files before it returns.</summary>
+    /// <summary>Answers a question. Reads and writes files before it returns its task.</summary>
     /// <param name="question">The question.</param>
     /// <returns>The answer.</returns>
-    public KeeperAnswer Answer(KeeperQuestion question)
+    public async Task<KeeperAnswer> AnswerAsync(KeeperQuestion question)
     {
         try
         {
-            return new KeeperAnswer(own.Store is not null, Do(question));
+            var content = question.About == KeeperSubject.Backups ? KeeperAnswer.Pack([await backups.ListAsync()]) : Do(question);
+            return new KeeperAnswer(own.Store is not null, content);
         }
         catch (JobRefusedException cause)
         {
@@ -112,6 +124,8 @@ internal sealed class CheckpointKeeper(CheckpointService own, CallRunner calls)
         KeeperSubject.Restore => KeeperAnswer.Pack([own.Restore(question.Id!, question.Into, question.Key)]),
         KeeperSubject.SaveAndRestore => KeeperAnswer.Pack([own.Restore(question.Id!, question.Into, question.Key, savesFirst: true)]),
         KeeperSubject.Delete => own.Delete(question.Id!) ? [] : throw NotThere(question.Id!),
+        KeeperSubject.BackupDuty => KeeperAnswer.Pack([backups.Duty]),
+        KeeperSubject.CreateBackup => KeeperAnswer.Pack([backups.Create()]),
         KeeperSubject.Calls => CallHistory.OfProcess.Pack(),
         KeeperSubject.Waiters => KeeperAnswer.Pack(calls.FindWaiters(new GroupId(question.Id!), question.Key!)),
         KeeperSubject.Read => Read(question.Id!, question.Sha256, question.Offset),

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
@@ -12,19 +13,32 @@ namespace Csmr.Grains.Administration.Checkpoints;
 /// <param name="plan">The plan.</param>
 /// <param name="calls">Sends operations.</param>
 /// <param name="cuts">Reads cuts.</param>
-/// <param name="store">Keeps the checkpoint.</param>
 /// <param name="clock">The time.</param>
-internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader cuts, ICheckpointStore store, TimeProvider clock)
+internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader cuts, TimeProvider clock)
 {
     private static readonly TimeSpan RaisePause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan HoldPeriod = TimeSpan.FromSeconds(20);
+
+    /// <summary>Makes a checkpoint in a store.</summary>
+    public Task MakeAsync(Job job, string id, IReadOnlyList<GroupPlan> groups, ICheckpointStore store) =>
+        MakeAsync(job, id, groups, async content =>
+        {
+            using var writer = store.Create(content.Head);
+            await foreach (var part in content.Parts)
+            {
+                writer.Write(part.Group, part.Bytes.Span);
+            }
+
+            writer.Publish();
+        });
 
     /// <summary>Makes a checkpoint.</summary>
     /// <param name="job">Is told about the progress.</param>
     /// <param name="id">Its name.</param>
     /// <param name="groups">The groups.</param>
+    /// <param name="keep">Reads the content and keeps it.</param>
     /// <returns>Completes when it is kept.</returns>
-    public async Task MakeAsync(Job job, string id, IReadOnlyList<GroupPlan> groups)
+    public async Task MakeAsync(Job job, string id, IReadOnlyList<GroupPlan> groups, Func<CheckpointContent, Task> keep)
     {
         job.Begin("cut");
         var (cut, byName, steps) = await CutAsync(groups);
@@ -32,33 +46,42 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
         await using var holding = clock.CreateTimer(_ => cuts.Hold(names, cut, isWanted: true), state: null, HoldPeriod, HoldPeriod);
         try
         {
-            using var writer = store.Create(MakeHead(id, groups, name => steps[Array.IndexOf(names, name)]));
-            job.Begin("read");
-            foreach (var group in groups.Concat(byName.Except(groups)))
-            {
-                var (position, isItemized) = (FindPosition(groups, group.Id), IsItemized(group));
-                await foreach (var part in cuts.ReadAsync(group.Id, cut))
-                {
-                    if (isItemized && StateCut.IsOriginalGroup(part, out var home))
-                    {
-                        // The next items are keys that were moved there. They belong to the state of their original group.
-                        position = FindPosition(groups, home);
-                    }
-                    else if (position >= 0)
-                    {
-                        writer.Write(position, part);
-                        job.Advance(part.Length);
-                    }
-                }
-            }
-
-            job.Begin("write");
-            writer.Publish();
+            var head = MakeHead(id, groups, name => steps[Array.IndexOf(names, name)]);
+            await keep(new CheckpointContent(head, ReadAsync(job, cut, groups, byName.Except(groups))));
         }
         finally
         {
             cuts.Hold(names, cut, isWanted: false);
         }
+    }
+
+    private async IAsyncEnumerable<CheckpointPart> ReadAsync(
+        Job job,
+        string cut,
+        IReadOnlyList<GroupPlan> groups,
+        IEnumerable<GroupPlan> others,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        job.Begin("read");
+        foreach (var group in groups.Concat(others))
+        {
+            var (position, isItemized) = (FindPosition(groups, group.Id), IsItemized(group));
+            await foreach (var part in cuts.ReadAsync(group.Id, cut, cancellationToken))
+            {
+                if (isItemized && StateCut.IsOriginalGroup(part, out var home))
+                {
+                    // The next items are keys that were moved there. They belong to the state of their original group.
+                    position = FindPosition(groups, home);
+                }
+                else if (position >= 0)
+                {
+                    yield return new CheckpointPart(position, part);
+                    job.Advance(part.Length);
+                }
+            }
+        }
+
+        job.Begin("write");
     }
 
     /// <summary>Cuts groups, together with all groups that have keys of theirs. The original group knows where its keys went first, and each group that had them knows where they went next.</summary>

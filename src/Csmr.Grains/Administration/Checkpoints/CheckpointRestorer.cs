@@ -9,7 +9,7 @@ using Csmr.Replication.Ports;
 namespace Csmr.Grains.Administration.Checkpoints;
 
 /// <summary>Restores checkpoints. It first brings the states to their groups, part by part, unseen by clients. Then one composite operation puts all in place (R2).</summary>
-internal sealed class CheckpointRestorer(TransferClient calls, ICheckpointStore store, TimeProvider clock)
+internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider clock)
 {
     private const int RaiseTries = 20;
     private static readonly TimeSpan RaisePause = TimeSpan.FromMilliseconds(250);
@@ -17,19 +17,34 @@ internal sealed class CheckpointRestorer(TransferClient calls, ICheckpointStore 
     /// <summary>Restores a checkpoint that was verified.</summary>
     /// <param name="plan">Says to which groups the states go.</param>
     /// <param name="key">Makes a repetition the same request; null for none.</param>
-    public async Task RestoreAsync(Job job, StoredCheckpoint checkpoint, RestorePlan plan, string? key)
+    public Task RestoreAsync(Job job, ICheckpointStore store, StoredCheckpoint checkpoint, RestorePlan plan, string? key)
     {
-        var restore = MakeSession(key, checkpoint);
+        job.Begin("load", checkpoint.Totals.Sum(static total => total.Bytes));
+        var content = new CheckpointContent(checkpoint.Head!, store.Read(checkpoint.Id).ToAsyncEnumerable());
+        return RestoreAsync(job, content, plan, key is null ? null : MakeSession(key, checkpoint), identity: null);
+    }
+
+    /// <summary>Restores a checkpoint into a new cluster (R4), which gets an identity. It is verified while it is loaded.</summary>
+    public Task RestoreFirstAsync(Job job, CheckpointContent content, RestorePlan plan, string identity)
+    {
+        job.Begin("load");
+        return RestoreAsync(job, content, plan, key: null, identity);
+    }
+
+    private async Task RestoreAsync(Job job, CheckpointContent content, RestorePlan plan, SessionId? key, string? identity)
+    {
+        var restore = key ?? new GatewaySession().Id;
         var targets = plan.Targets.ToDictionary(
             static group => group.Id,
-            group => new Target(calls, clock, group, restore.ToString(), VersionFor(group, checkpoint.Head!, plan)));
+            group => new Target(calls, clock, group, restore.ToString(), VersionFor(group, content.Head, plan)));
         try
         {
             await Task.WhenAll(targets.Values.Select(static target => target.StageAsync()));
-            await LoadAsync(job, checkpoint, plan, targets);
+            await LoadAsync(job, content, plan, targets);
             job.Begin("commit");
             GroupId[] names = [.. plan.Targets.Select(static group => group.Id)];
-            var program = TransferPrograms.Commit([.. plan.Targets.Select(group => (group, targets[group.Id].Parts))], restore.ToString());
+            var program = TransferPrograms.Commit(
+                [.. plan.Targets.Select(group => (group, targets[group.Id].Parts))], restore.ToString(), identity);
             var steps = await calls.MulticastAsync(names, new RequestId(restore, 1, 0), program);
 
             // The first slots are those at which the groups said that they were ready.
@@ -59,7 +74,7 @@ internal sealed class CheckpointRestorer(TransferClient calls, ICheckpointStore 
     }
 
     /// <summary>Reads a checkpoint from its beginning to its end.</summary>
-    public void Verify(Job job, StoredCheckpoint checkpoint)
+    public static void Verify(Job job, ICheckpointStore store, StoredCheckpoint checkpoint)
     {
         job.Begin("verify", checkpoint.Totals.Sum(static total => total.Bytes));
         foreach (var part in store.Read(checkpoint.Id))
@@ -68,12 +83,11 @@ internal sealed class CheckpointRestorer(TransferClient calls, ICheckpointStore 
         }
     }
 
-    private async Task LoadAsync(Job job, StoredCheckpoint checkpoint, RestorePlan plan, Dictionary<GroupId, Target> targets)
+    private static async Task LoadAsync(Job job, CheckpointContent content, RestorePlan plan, Dictionary<GroupId, Target> targets)
     {
-        job.Begin("load", checkpoint.Totals.Sum(static total => total.Bytes));
-        foreach (var part in store.Read(checkpoint.Id))
+        await foreach (var part in content.Parts)
         {
-            if (plan.BySource[part.Group] is [var only, ..] && !checkpoint.Head!.Groups[part.Group].IsItemized)
+            if (plan.BySource[part.Group] is [var only, ..] && !content.Head.Groups[part.Group].IsItemized)
             {
                 await targets[only.Id].SendAsync(part.Bytes.ToArray());
             }
@@ -110,9 +124,8 @@ internal sealed class CheckpointRestorer(TransferClient calls, ICheckpointStore 
     private static int VersionFor(GroupPlan target, CheckpointHead head, RestorePlan plan) =>
         head.Groups.Where((_, source) => plan.BySource[source].Contains(target)).Max(static group => group.MachineVersion);
 
-    private static SessionId MakeSession(string? key, StoredCheckpoint checkpoint) => key is null
-        ? new GatewaySession().Id
-        : MakeSession(SHA256.HashData(Encoding.UTF8.GetBytes($"csmr-restore\0{checkpoint.Id}\0{checkpoint.Sha256}\0{key}")));
+    private static SessionId MakeSession(string key, StoredCheckpoint checkpoint) =>
+        MakeSession(SHA256.HashData(Encoding.UTF8.GetBytes($"csmr-restore\0{checkpoint.Id}\0{checkpoint.Sha256}\0{key}")));
 
     private static SessionId MakeSession(byte[] hash) => new(BitConverter.ToUInt64(hash, 0), BitConverter.ToUInt64(hash, 8));
 
@@ -155,7 +168,11 @@ internal sealed class CheckpointRestorer(TransferClient calls, ICheckpointStore 
             }
         }
 
-        public Task DiscardAsync() => ExecuteAsync(TransferOperations.Discard, Value.Of(id));
+        public async Task DiscardAsync()
+        {
+            await _sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ExecuteAsync(TransferOperations.Discard, Value.Of(id));
+        }
 
         public async Task AddAsync(StateItem item)
         {

@@ -20,8 +20,6 @@ internal sealed class CheckpointService : ICheckpoints
     private readonly TimeProvider _clock;
     private readonly CheckpointOptions _options;
     private readonly JobList _jobs;
-    private readonly TransferClient _calls;
-    private readonly CutReader _cuts;
 
     // A job begins either before a deletion, which then leaves its checkpoint alone, or after it.
     private readonly Lock _deleting = new();
@@ -34,9 +32,16 @@ internal sealed class CheckpointService : ICheckpoints
     {
         (_plan, _clock, _options, _jobs) = (plan, clock, options.Value, jobs);
         Store = services.GetService<ICheckpointStore>();
-        _calls = new TransferClient(groups);
-        _cuts = new CutReader(plan, groups, silos, grains, clock);
+        Calls = new TransferClient(groups);
+        Maker = new CheckpointMaker(plan, Calls, new CutReader(plan, groups, silos, grains, clock), clock);
+        Restorer = new CheckpointRestorer(Calls, clock);
     }
+
+    public TransferClient Calls { get; }
+
+    public CheckpointMaker Maker { get; }
+
+    public CheckpointRestorer Restorer { get; }
 
     public ICheckpointStore? Store { get; }
 
@@ -58,10 +63,9 @@ internal sealed class CheckpointService : ICheckpoints
         }
 
         var groups = FindGroups(services);
-        var maker = new CheckpointMaker(_plan, _calls, _cuts, store, _clock);
         return _jobs.Start(new JobStatus { Kind = "create", Checkpoint = name }, async job =>
         {
-            await maker.MakeAsync(job, name, groups);
+            await Maker.MakeAsync(job, name, groups, store);
             foreach (var outdated in _options.ListOutdated(store, _clock.GetUtcNow()))
             {
                 lock (_deleting)
@@ -82,7 +86,7 @@ internal sealed class CheckpointService : ICheckpoints
             var (store, checkpoint) = Require(id);
             return _jobs.Start(new JobStatus { Kind = "verify", Checkpoint = id }, job =>
             {
-                new CheckpointRestorer(_calls, store, _clock).Verify(job, checkpoint);
+                CheckpointRestorer.Verify(job, store, checkpoint);
                 return Task.CompletedTask;
             });
         }
@@ -104,10 +108,9 @@ internal sealed class CheckpointService : ICheckpoints
                 new JobStatus { Kind = "restore", Checkpoint = id, SavedAs = savedAs },
                 async job =>
                 {
-                    var restorer = new CheckpointRestorer(_calls, store, _clock);
-                    restorer.Verify(job, checkpoint);
+                    CheckpointRestorer.Verify(job, store, checkpoint);
                     await (savedAs is null ? Task.CompletedTask : SaveAsync(job, store, savedAs, plan));
-                    await restorer.RestoreAsync(job, checkpoint, plan, key);
+                    await Restorer.RestoreAsync(job, store, checkpoint, plan, key);
                     if (savedAs is not null && key is not null)
                     {
                         KeepFirstSaved(job, store, savedAs, mark);
@@ -153,7 +156,7 @@ internal sealed class CheckpointService : ICheckpoints
     {
         try
         {
-            await new CheckpointMaker(_plan, _calls, _cuts, store, _clock).MakeAsync(job, name, FindGroups([.. plan.Targets.Select(static group => group.Service)]));
+            await Maker.MakeAsync(job, name, FindGroups([.. plan.Targets.Select(static group => group.Service)]), store);
         }
         catch (Exception cause) when (cause is NotDoneException or OutcomeUnknownException or CheckpointException)
         {
@@ -183,7 +186,14 @@ internal sealed class CheckpointService : ICheckpoints
         }
     }
 
-    private GroupPlan[] FindGroups(IReadOnlyList<string>? services)
+    /// <summary>Lists the groups of a checkpoint of all services. It leaves out those that may lose their state in a restart.</summary>
+    public static GroupPlan[] ListLasting(IReadOnlyList<GroupPlan> groups) =>
+        groups.Where(static group => group.Durability != Durability.Memory).ToArray() is { Length: > 0 } lasting ? lasting : [.. groups];
+
+    /// <summary>Finds the groups of a checkpoint.</summary>
+    /// <param name="services">Its services; null for all.</param>
+    /// <exception cref="JobRefusedException">They cannot be in one checkpoint.</exception>
+    public GroupPlan[] FindGroups(IReadOnlyList<string>? services)
     {
         var known = _plan.Groups.Select(static group => group.Service).ToHashSet(StringComparer.Ordinal);
         if (services?.FirstOrDefault(service => !known.Contains(service)) is { } unknown)
@@ -199,12 +209,7 @@ internal sealed class CheckpointService : ICheckpoints
                 .OrderBy(static group => group.Service, StringComparer.Ordinal)
                 .ThenBy(static group => group.Part),
         ];
-        if (services is null && Array.Exists(groups, static group => group.Durability != Durability.Memory))
-        {
-            // Groups that may lose their state in a restart are left out, unless the request names them.
-            groups = Array.FindAll(groups, static group => group.Durability != Durability.Memory);
-        }
-
+        groups = services is null ? ListLasting(groups) : groups;
         RequireAlike(groups);
         return groups.Length is > 0 and <= MulticastCall.DestinationsMax
             ? groups

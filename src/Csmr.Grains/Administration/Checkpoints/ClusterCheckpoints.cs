@@ -122,7 +122,8 @@ internal sealed class ClusterCheckpoints(CheckpointKeeper own, ILocalSiloDetails
     private async Task<JobStatus> BeginRestoreAsync(KeeperSubject about, string id, IReadOnlyDictionary<string, string>? services, string? key) =>
         await BeginAsync((await FindAsync(id)).Silo, new KeeperQuestion(about, id, Into: services?.ToDictionary(StringComparer.Ordinal), Key: key));
 
-    private async Task<JobStatus> BeginAsync(string silo, KeeperQuestion question)
+    /// <summary>Has a silo begin a job.</summary>
+    public async Task<JobStatus> BeginAsync(string silo, KeeperQuestion question)
     {
         try
         {
@@ -134,7 +135,9 @@ internal sealed class ClusterCheckpoints(CheckpointKeeper own, ILocalSiloDetails
         }
     }
 
-    private async Task<(IReadOnlyList<(string Silo, KeeperAnswer Answer)> Answers, IReadOnlyList<string> Silent)> AskAllAsync(KeeperQuestion question)
+    /// <summary>Asks all silos, and names those that do not answer.</summary>
+    public async Task<(IReadOnlyList<(string Silo, KeeperAnswer Answer)> Answers, IReadOnlyList<string> Silent)> AskAllAsync(
+        KeeperQuestion question)
     {
         var answers = await Task.WhenAll(Silos().Select(silo => TryAskAsync(silo, question)));
         return (
@@ -161,8 +164,9 @@ internal sealed class ClusterCheckpoints(CheckpointKeeper own, ILocalSiloDetails
         }
     }
 
-    private async Task<KeeperAnswer> AskAsync(string silo, KeeperQuestion question) => Require(await (IsSelf(silo)
-        ? Task.Run(() => own.Answer(question))
+    /// <summary>Asks one silo.</summary>
+    public async Task<KeeperAnswer> AskAsync(string silo, KeeperQuestion question) => Require(await (IsSelf(silo)
+        ? Task.Run(() => own.AnswerAsync(question))
         : grains.GetGrain<IKeeperGrain>(ReplicaKey.OfSilo(silo)).AskAsync(question)));
 
     private static KeeperAnswer Require(KeeperAnswer answer) => answer.Refusal is { } reason ? throw new JobRefusedException(reason, answer.Message) : answer;

@@ -63,6 +63,19 @@ internal sealed class JobList(TimeProvider clock)
         return job.Status;
     }
 
+    /// <summary>Does a job that the silo has begun itself. Unlike <see cref="Start"/>, it throws the job's exception.</summary>
+    public async Task RunAsync(JobStatus wanted, Func<Job, Task> run)
+    {
+        var begun = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Start(wanted, job =>
+        {
+            var work = Task.Run(() => run(job));
+            begun.SetResult(work);
+            return work;
+        });
+        await await begun.Task;
+    }
+
     /// <summary>Makes a name that sorts by time and that no other silo makes.</summary>
     public string NewId() => string.Create(CultureInfo.InvariantCulture, $"{clock.GetUtcNow():yyyyMMdd-HHmmss}-{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(3))}");
 }
@@ -120,6 +133,9 @@ internal sealed class Job(TimeProvider clock, JobStatus begun)
 
     /// <summary>Names the checkpoint with the state before the restore; null if there is none.</summary>
     public void NameSaved(string? checkpoint) => _status = _status with { SavedAs = checkpoint };
+
+    /// <summary>Names the checkpoint, if that was not known at the beginning.</summary>
+    public void Name(string checkpoint) => _status = _status with { Checkpoint = checkpoint };
 
     private void End(JobState state, string? error) =>
         _status = _status with { State = state, Error = error, EndedAtMs = clock.GetUtcNow().ToUnixTimeMilliseconds() };

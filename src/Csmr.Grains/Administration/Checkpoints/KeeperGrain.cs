@@ -21,5 +21,6 @@ internal interface IKeeperGrain : IGrainWithStringKey
 internal sealed class KeeperGrain(CheckpointKeeper keeper) : SiloOnlyGrain, IKeeperGrain
 {
     /// <inheritdoc/>
-    public Task<KeeperAnswer> AskAsync(KeeperQuestion question) => Task.Run(() => keeper.Answer(question)); // It reads files, so it must not be a turn of the grain.
+    public Task<KeeperAnswer> AskAsync(KeeperQuestion question) =>
+        Task.Run(() => keeper.AnswerAsync(question)); // It reads files, so it must not be a turn of the grain.
 }

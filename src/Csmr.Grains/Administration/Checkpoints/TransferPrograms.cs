@@ -17,12 +17,20 @@ internal static class TransferPrograms
     /// <summary>R2: first each group says that it has all parts, which may be refused. Then each replaces its state, which cannot be refused.</summary>
     /// <param name="groups">The groups, in order of their names, each with the number of its parts.</param>
     /// <param name="id">The name under which the states are staged.</param>
+    /// <param name="identity">R4: the identity that a new cluster gets, which a used group refuses; null for any cluster.</param>
     /// <returns>The program.</returns>
-    public static CompositeProgram Commit(IReadOnlyList<(GroupPlan Group, long Parts)> groups, string id) => new(groups.Count,
-    [
-        .. groups.Select((target, position) => Step(target.Group, position, TransferOperations.Ready, mayBeRefused: true, Value.Of(id), Value.Of(target.Parts))),
-        .. groups.Select((target, position) => Step(target.Group, position, TransferOperations.Commit, mayBeRefused: false, Value.Of(id))),
-    ]);
+    public static CompositeProgram Commit(IReadOnlyList<(GroupPlan Group, long Parts)> groups, string id, string? identity = null)
+    {
+        Value[] last = identity is null ? [] : [Value.Of(identity)];
+        return new(groups.Count,
+        [
+            .. groups.Select((target, position) =>
+                Step(target.Group, position, TransferOperations.Ready, mayBeRefused: true,
+                    [Value.Of(id), Value.Of(target.Parts), .. last])),
+            .. groups.Select((target, position) =>
+                Step(target.Group, position, TransferOperations.Commit, mayBeRefused: false, [Value.Of(id), .. last])),
+        ]);
+    }
 
     /// <summary>A move of keys: one group packs them, the other takes them, and then the first one drops them. If the other group refuses them, they stay.</summary>
     /// <param name="home">The group that the plan leads the keys to.</param>

@@ -17,6 +17,9 @@ public interface IClusterView
     /// </summary>
     bool TakesCalls { get; }
 
+    /// <summary>Why the silo takes no calls, if it waits for the restore of a new cluster; else null. This only reads a field.</summary>
+    string? AwaitedRestore => null;
+
     /// <summary>The replicas of this silo that do not take part, as of a moment ago; null if the silo has no replicas. This only reads a field.</summary>
     LocalReplicaStatus? LocalReplicas { get; }
 

@@ -9,7 +9,7 @@ namespace Csmr.Grains.Calls.Changes;
 
 /// <summary>Answers a client's request for the next changes of a store, and waits if there are none. Thread-safe.</summary>
 /// <param name="levels">Knows whether the groups answer such requests.</param>
-internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck levels, TimeProvider clock)
+internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck levels, RestoreGate? gate, TimeProvider clock)
 {
     // The answer must reach the client within the call's time.
     private static readonly TimeSpan AnswerTime = TimeSpan.FromMilliseconds(500);
@@ -33,7 +33,8 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
 
         var (store, deadline) = (request.Store, Deadline.After(timeout, clock));
         var wait = request.Wait < timeout - AnswerTime ? request.Wait : timeout - AnswerTime;
-        var failure = await levels.RefuseBelowAsync(Levels.StreamsChanges, "changes", store.Groups, deadline, cancellationToken)
+        var failure = gate?.Refusal
+            ?? await levels.RefuseBelowAsync(Levels.StreamsChanges, "changes", store.Groups, deadline, cancellationToken)
             ?? await (wait > TimeSpan.Zero
                 ? WaitAsync(follower, store, wait, deadline, cancellationToken)
                 : ReadAsync(follower, store, mayLag: false, deadline, cancellationToken));

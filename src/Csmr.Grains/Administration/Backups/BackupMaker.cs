@@ -1,0 +1,151 @@
+using Csmr.Grains.Administration.Checkpoints;
+using Csmr.Grains.Checkpoints;
+using Csmr.Grains.Hosting;
+using Csmr.Replication.Ports;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Orleans.Runtime;
+
+namespace Csmr.Grains.Administration.Backups;
+
+/// <summary>
+/// What a silo does for backups. Silos tell it each other, so that only one works at a time. No invariant depends on that.
+/// </summary>
+/// <param name="Makes">Whether it makes backups.</param>
+/// <param name="Restores">Whether it would restore a new cluster.</param>
+/// <param name="IsBusy">Whether it makes or restores a backup at this moment.</param>
+internal sealed record BackupDuty(bool Makes, bool Restores, bool IsBusy);
+
+/// <summary>Makes the backups of this silo, one at a time. Thread-safe.</summary>
+internal sealed partial class BackupMaker(
+    BackupOptions options,
+    CheckpointService checkpoints,
+    ClusterIdentity identity,
+    JobList jobs,
+    ILocalSiloDetails self,
+    IHostApplicationLifetime lifetime,
+    TimeProvider clock,
+    ILogger<BackupMaker> logger) : IDisposable
+{
+    private const string Kind = "backup";
+
+    // Another silo waits five seconds for the answer.
+    private static readonly TimeSpan ListPatience = TimeSpan.FromSeconds(4);
+
+    private readonly SemaphoreSlim _turn = new(1);
+    private volatile string? _failure;
+
+    public BackupDuty Duty => new(
+        options.Target is not null,
+        options.Source is not null,
+        jobs.All.Any(static job => job is { State: JobState.Running, Kind: Kind or StartRestore.Kind }));
+
+    /// <summary>The numbers of this silo for the metrics.</summary>
+    public BackupGauges Gauges { get; } = new(self.Name, clock);
+
+    /// <summary>The latest plausible time of a backup. Later ones were made by a wrong clock, and must not stop the schedule.</summary>
+    private DateTimeOffset Horizon => clock.GetUtcNow().AddHours(1);
+
+    private IBackupStore Target => options.Target ?? throw new JobRefusedException(JobRefusal.NotHere, "this silo makes no backups");
+
+    public async Task<BackupList> ListAsync()
+    {
+        using var patience = new CancellationTokenSource(ListPatience, clock);
+        try
+        {
+            var backups = await Target.ListAsync(patience.Token).WaitAsync(patience.Token);
+            return new BackupList(Target.Place, identity.Known, backups, options.FindNext(clock.GetUtcNow()), _failure);
+        }
+        catch (Exception cause) when (cause is IOException or OperationCanceledException)
+        {
+            throw new JobRefusedException(
+                JobRefusal.Fault, cause is IOException ? cause.Message : _failure ?? $"{Target.Place} does not answer");
+        }
+    }
+
+    /// <summary>Finds the newest good backup of a cluster; null if it has none.</summary>
+    public async Task<StoredBackup?> FindNewestAsync(string cluster, CancellationToken cancellationToken)
+    {
+        var newest =
+            (await Target.ListAsync(cancellationToken)).FirstOrDefault(backup => backup.Identity == cluster && backup.DueAt <= Horizon);
+        Gauges.NoteNewest(newest, newest is null ? null : options.FindNext(newest.DueAt) ?? DateTimeOffset.MaxValue);
+        return newest;
+    }
+
+    /// <summary>Begins a backup outside of the schedule.</summary>
+    public JobStatus Create() => jobs.Start(new JobStatus { Kind = Kind }, async job =>
+    {
+        try
+        {
+            await MakeAsync(job, dueAt: null);
+        }
+        catch (Exception cause)
+        {
+            NoteFailure(cause);
+            throw;
+        }
+    });
+
+    /// <summary>Makes the backup for a due time.</summary>
+    public Task MakeAsync(DateTimeOffset dueAt) => jobs.RunAsync(new JobStatus { Kind = Kind }, job => MakeAsync(job, dueAt));
+
+    public void NoteFailure(Exception cause)
+    {
+        if (!lifetime.ApplicationStopping.IsCancellationRequested)
+        {
+            _failure = cause.Message;
+            Gauges.NoteFailure();
+            LogFailed(cause.Message);
+        }
+    }
+
+    public void Dispose()
+    {
+        Gauges.Forget();
+        _turn.Dispose();
+    }
+
+    private async Task MakeAsync(Job job, DateTimeOffset? dueAt)
+    {
+        var stopping = lifetime.ApplicationStopping;
+        await _turn.WaitAsync(stopping);
+        try
+        {
+            var cluster = await identity.FindAsync() ?? throw new NotDoneException("the cluster has no data yet, so it makes no backup");
+
+            // If the folder is full, a lower number must make room. The pruning behind the backup reports failures.
+            await Target.PruneAsync(cluster, options.KeptMax, Horizon, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var id = await Target.BeginAsync(cluster, self.Name, dueAt ?? clock.GetUtcNow(), stopping);
+            job.Name(id);
+            await checkpoints.Maker.MakeAsync(
+                job, id, checkpoints.FindGroups(services: null), content => Target.WriteAsync(content, stopping));
+            _failure = null;
+            LogMade(id, Target.Place);
+            await PruneAsync(job, cluster, stopping);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    private async Task PruneAsync(Job job, string cluster, CancellationToken cancellationToken)
+    {
+        job.Begin("prune");
+        try
+        {
+            await FindNewestAsync(cluster, cancellationToken);
+            await Target.PruneAsync(cluster, options.KeptMax, Horizon, cancellationToken);
+        }
+        catch (IOException cause)
+        {
+            NoteFailure(new IOException($"the new backup is good, but old ones are not deleted: {cause.Message}", cause));
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Backup {Backup} is in {Place}, and was verified")]
+    private partial void LogMade(string backup, string place);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Backups have a problem: {Reason}")]
+    private partial void LogFailed(string reason);
+}

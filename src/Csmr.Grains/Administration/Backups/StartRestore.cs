@@ -1,0 +1,142 @@
+using Csmr.Composition.Plans;
+using Csmr.Grains.Administration.Checkpoints;
+using Csmr.Grains.Administration.Upgrades;
+using Csmr.Grains.Calls;
+using Csmr.Grains.Checkpoints;
+using Csmr.Grains.Hosting;
+using Csmr.Replication.Ports;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Csmr.Grains.Administration.Backups;
+
+/// <summary>
+/// Restores a backup into a new cluster, and opens the gate when the cluster has data. The groups refuse a second restore (R4), so any silo
+/// may try again at any time.
+/// </summary>
+internal sealed partial class StartRestore(
+    Plan plan,
+    BackupOptions options,
+    RestoreGate gate,
+    ClusterIdentity identity,
+    ClusterBackups cluster,
+    CheckpointService checkpoints,
+    ClusterUpgrade upgrade,
+    JobList jobs,
+    TimeProvider clock,
+    ILogger<StartRestore> logger) : BackgroundService
+{
+    /// <summary>The kind of its job.</summary>
+    public const string Kind = "restore-backup";
+
+    private const int StartPausesInOne = 10;
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        var wasNew = false;
+        for (var pauses = 1; ;)
+        {
+            var isUsed = await IsUsedAsync().WaitAsync(stoppingToken);
+            if (isUsed == true)
+            {
+                gate.Open();
+                LogOpen(wasNew ? "The cluster is restored" : "The cluster has data, so --restore-from has no effect");
+                return;
+            }
+
+            if (isUsed == false && !wasNew)
+            {
+                wasNew = true;
+                LogWaiting(options.Source?.Place ?? "the folder of another server");
+            }
+
+            try
+            {
+                if (isUsed == false && options.Source is { } source && await TryAsync(source, stoppingToken).WaitAsync(stoppingToken))
+                {
+                    continue;
+                }
+            }
+            catch (Exception cause) when (!stoppingToken.IsCancellationRequested)
+            {
+                gate.NoteFailure();
+                LogFailed(cause.Message);
+                pauses = Math.Min(2 * pauses, BackupSchedule.PausesMax / 4);
+            }
+
+            // While the groups elect their leaders, a cluster with data waits here too.
+            await Task.Delay(isUsed is null ? options.Pause / StartPausesInOne : pauses * options.Pause, clock, stoppingToken);
+        }
+    }
+
+    private async Task<bool?> IsUsedAsync()
+    {
+        try
+        {
+            return await identity.IsUsedAsync();
+        }
+        catch (NotDoneException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Restores the backup, if it is this silo's turn.</summary>
+    private async Task<bool> TryAsync(IBackupStore source, CancellationToken cancellationToken)
+    {
+        if (!await cluster.HasTurnAsync(static duty => duty.Restores))
+        {
+            return false;
+        }
+
+        // After a restart in its first moments, a cluster does not raise its level at once. It has no data to go back with.
+        if (!identity.HasLevel)
+        {
+            var status = await upgrade.FinishAsync(cancellationToken);
+            if (!status.IsFinished)
+            {
+                throw new NotDoneException(string.Join("; ", status.Obstacles));
+            }
+        }
+
+        string[] ids = options.SourceId is { } named
+            ? [named]
+            : [.. (await source.ListAsync(cancellationToken)).Select(static backup => backup.Id)];
+        foreach (var (position, id) in ids.Index())
+        {
+            try
+            {
+                await jobs.RunAsync(new JobStatus { Kind = Kind, Checkpoint = id }, async job =>
+                {
+                    var content = await source.OpenAsync(id, cancellationToken);
+                    var targets = RestorePlan.Make(plan, content.Head, services: null);
+                    await checkpoints.Restorer.RestoreFirstAsync(job, content, targets, ClusterIdentity.MakeNew());
+                });
+                LogRestored(id, source.Place);
+                return true;
+            }
+            catch (CheckpointException cause) when (position < ids.Length - 1)
+            {
+                // Only damage leads to an older backup. After any other failure, the next try may restore this one.
+                LogSkipped(cause.Message);
+            }
+        }
+
+        throw new NotDoneException($"{source.Place} has no backup. Correct --restore-from, or remove it to start without data");
+    }
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "The cluster is new. It takes no calls until it is restored from {Place}")]
+    private partial void LogWaiting(string place);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Restored backup {Backup} from {Place}")]
+    private partial void LogRestored(string backup, string place);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "{State}. This server takes calls")]
+    private partial void LogOpen(string state);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Trying the next older backup, because {Reason}")]
+    private partial void LogSkipped(string reason);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The backup is not restored yet, and the server tries again: {Reason}")]
+    private partial void LogFailed(string reason);
+}
