@@ -41,6 +41,7 @@ internal static class CommandLine
           --balance on|off             replace and spread replicas, if the manifest has no 'balance' (docs/operate/balance.md); default: off
           --verify-minutes N           compare and repair replicas every N minutes, if the manifest has no 'verify'; default: 0, never
           --zone NAME                  the zone of this server, if the manifest names none for it; default: unknown
+          --zone-from-service NAME     without --zone, read the zone of this pod from the endpoints of this Kubernetes service
           --checkpoints DIR            the directory for a gateway's checkpoints, not shared with other processes; default: 'checkpoints' below
                                        --data with --role all, else none
           --checkpoints-kept N         keep only the newest N checkpoints; default: all
@@ -88,7 +89,7 @@ internal static class CommandLine
 
     private static readonly string[] Flags =
         ["role", "manifest", "data", "urls", "default-urls", "name", "cluster", "clustering", "postgres", "postgres-file", "silo-port", "gateway-port", "advertise", "startup-seconds", "snapshot-journal-mib", "drain-seconds", "finish-upgrade-hours", "checkpoints", "checkpoints-kept", "checkpoint-days", "log",
-         "seeds", "balance", "verify-minutes", "zone",
+         "seeds", "balance", "verify-minutes", "zone", "zone-from-service",
          .. BackupFlags.Names,
          "access", "hosts", "audit", "requests-per-second", "requests-at-once", "connections", "idle-seconds", "body-kib", "tls", "silo-tls", "otlp", "trace-percent", "log-format", "orleans-dashboard", "console", "tuning", "accept-older-data",
          "dead-after-seconds", "replace-build"];
@@ -134,6 +135,7 @@ internal static class CommandLine
             Balance = given.Choice<Toggle>("balance"),
             VerifyMinutes = given.Number("verify-minutes", 0, VerifySettings.MinutesMax, 0),
             Zone = given.Get("zone")?.Trim() is { Length: > 0 } zone ? zone : null,
+            ZoneService = given.Get("zone-from-service")?.Trim(),
             Checkpoints = given.Path("checkpoints"),
             CheckpointsKept = given.Number("checkpoints-kept", 0, 1_000_000, 0),
             CheckpointDays = given.Number("checkpoint-days", 0, 36_500, 0),
@@ -249,9 +251,9 @@ internal static class CommandLine
             throw SettingsReader.Refusal($"{given.DescribeSource("drain-seconds")} works only with --role replica and --role gateway, because no other process can take over from --role all");
         }
 
-        if (options.Role == ServerRole.All && options.Zone is not null)
+        if (options.Role == ServerRole.All && (options.Zone ?? options.ZoneService) is not null)
         {
-            throw SettingsReader.Refusal($"{given.DescribeSource("zone")} does not work with --role all. Name the zones under 'balance' in the manifest");
+            throw SettingsReader.Refusal($"{given.DescribeSource(options.Zone is null ? "zone-from-service" : "zone")} does not work with --role all. Name the zones under 'balance' in the manifest");
         }
 
         if (options.Role == ServerRole.All && (options.Name is not null || options.SiloPort != 0))

@@ -126,6 +126,9 @@ internal sealed record ServerOptions
     /// <summary>The zone of this server; null if it is not known.</summary>
     public string? Zone { get; init; }
 
+    /// <summary>The Kubernetes service whose endpoints have the zone of this pod; null for none.</summary>
+    public string? ZoneService { get; init; }
+
     /// <summary>The directory for checkpoints. Null for the role's default: <c>checkpoints</c> below the data for <see cref="ServerRole.All"/>, otherwise none.</summary>
     public string? Checkpoints { get; init; }
 
