@@ -234,7 +234,6 @@ metadata:
     app.kubernetes.io/version: "1.1.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: csmr-1.1.0
-# The pods never speak to the Kubernetes API: they have no token, and the account no rights.
 automountServiceAccountToken: false
 ---
 # Source: csmr/templates/manifest.yaml
@@ -314,7 +313,7 @@ metadata:
     helm.sh/chart: csmr-1.1.0
     app.kubernetes.io/component: replica
 spec:
-  # Gives the pods stable names. Silos find each other by the database, also before they are ready.
+  # Gives the pods stable names, also before they are ready.
   clusterIP: None
   publishNotReadyAddresses: true
   selector:

@@ -38,8 +38,47 @@ manifest:
   # -- For `helm template` and kubectl, which run no hooks. Helm does not check the composition then, and cannot roll back to an earlier one.
   withoutHooks: false
 
+membership:
+  # -- Who keeps the list of servers: `seeds` or `postgres`. `auto`: seeds in a new installation, unless `postgres` names a secret.
+  kind: auto
+  # -- The number of seeds: 1, 3 or 5. They are the first replica pods. `auto`: 3, or 1 with fewer than three pods.
+  seeds: auto
+
+upkeep:
+  # -- Whether the cluster replaces lost replicas, and spreads them over pods and zones. `balance` in the composition sets the details. `auto`: yes in a new installation.
+  balance: auto
+  # -- The minutes between two comparisons of a group's replicas, if the composition has no `verify`. 0: never. `auto`: 10 in a new installation.
+  verifyMinutes: auto
+
+backup:
+  # -- Whether a pod makes backups. It has the settings of a gateway pod. `auto`: yes in a new installation, or if `to` is given.
+  enabled: auto
+  # -- A bucket for them: `s3://BUCKET/PREFIX`. Default: a volume, which stays after `helm uninstall`.
+  to: ""
+  # -- A cron expression, in UTC.
+  schedule: "0 * * * *"
+  # -- The number of backups that stay, the newest. 0: all.
+  kept: 48
+  # -- The size of the volume.
+  storageSize: 20Gi
+  # -- Its storage class. Default: that of the Kubernetes cluster. Fixed after installation.
+  storageClass: ""
+  # -- A claim of your own, instead of that volume.
+  existingClaim: ""
+  # -- The backup that a cluster without data restores at its start: `latest`, a backup's name, or the folder of another cluster's backups. Default: none.
+  restoreFrom: ""
+  s3:
+    # -- The address of the service, such as `https://s3.example.com`. Default: Amazon S3.
+    endpoint: ""
+    # -- The bucket's region.
+    region: ""
+    # -- A secret with the file of keys (`docs/operate/backups.md`). Default: Amazon's SDK looks for keys as usual.
+    secret: ""
+    # -- The key in that secret.
+    key: credentials
+
 postgres:
-  # -- A secret with the connection string of a PostgreSQL database for the list of servers. Default: the chart installs a small PostgreSQL for trials.
+  # -- A secret with the connection string of a PostgreSQL database for the list of servers. Without it, `membership.kind: postgres` installs a small PostgreSQL for trials.
   existingSecret: ""
   # -- The key in that secret. The value looks like `Host=…;Username=…;Password=…;Database=…;SSL Mode=VerifyFull`. Without `SSL Mode`, the connection is encrypted only if the database offers TLS.
   connectionKey: connection-string
@@ -70,13 +109,13 @@ replica:
   snapshotJournalMib: 64
   # -- The number of checkpoints that a pod keeps, the newest. 0: all, until the volume is full.
   checkpointsKept: 0
-  # -- The time in seconds for a start: waiting for the database and reading the log. After that Kubernetes starts the pod again.
+  # -- The time in seconds for a start: waiting for the seeds or the database, and reading the log. After that Kubernetes starts the pod again.
   startupSeconds: 3600
   # -- The time in seconds for which a stopping pod goes on, at most, until its groups have a majority without it.
   drainSeconds: 60
   # -- `required`: each replica pod needs a host of its own. `preferred`: pods share a host if there are too few. Use `required` if you have enough hosts.
   spreadOverHosts: preferred
-  # -- `required`, `preferred` or `off`: replica pods are spread evenly over zones. Groups know no zones: `docs/operate/kubernetes.md`, *Zones*.
+  # -- `required`, `preferred` or `off`: replica pods are spread evenly over zones. With `upkeep.balance`, so are the replicas of each group. With `off`, the pods do not read their zones.
   spreadOverZones: preferred
   # -- The requests and limits of each pod. Set no limit for cpu: a limited replica loses elections and flushes late.
   resources:
@@ -88,6 +127,8 @@ replica:
   tolerations: []
   # -- The priority class of the pods.
   priorityClassName: ""
+  # -- Other labels of the pods.
+  podLabels: {}
   # -- Annotations of the pods.
   podAnnotations: {}
   # -- Other flags of the server (`docs/operate/configuration.md`), such as `--checkpoint-days=30`.
@@ -116,6 +157,8 @@ gateway:
   tolerations: []
   # -- The priority class of the pods.
   priorityClassName: ""
+  # -- Other labels of the pods.
+  podLabels: {}
   # -- Annotations of the pods.
   podAnnotations: {}
   # -- Other flags of the server (`docs/operate/configuration.md`).
@@ -154,10 +197,24 @@ gateway:
     # -- The wanted load, in percent of the requested cpu.
     cpuPercent: 70
 
+securityContext:
+  # -- The security context of the pods, in place of the chart's: user and group 1654, and seccomp. On OpenShift, give `{runAsNonRoot: true}`.
+  pod: {}
+  # -- The security context of their containers, in place of the chart's: a read-only root, and no capabilities.
+  container: {}
+
 tls:
-  # -- A secret with the certificate for REST: `tls.crt`, `tls.key`, and for `helm test` its authority `ca.crt`. The certificate needs the name of the gateways' service. Default: plain HTTP.
+  # -- Whether the servers use TLS among each other, with a certificate that the chart provides. `auto`: yes in a new installation, if the network policy lets in no Orleans clients.
+  betweenServers: auto
+  # -- Whether REST uses TLS, with a certificate that the chart provides.
+  rest: false
+  # -- An issuer of cert-manager for these certificates. It must put `ca.crt` into the secret. Default: the chart signs them with an authority of its own, for ten years.
+  issuer: ""
+  # -- `Issuer` or `ClusterIssuer`.
+  issuerKind: Issuer
+  # -- A secret with your own certificate for REST: `tls.crt`, `tls.key`, and for `helm test` its authority `ca.crt`. The certificate needs the name of the gateways' service.
   secret: ""
-  # -- A secret with the certificate that the servers show each other: `tls.crt` with the name `silo.` and the cluster's name, `tls.key`, `ca.crt`. All pods have it or none. Default: plain connections.
+  # -- A secret with your own certificate that the servers show each other: `tls.crt` with the name `silo.` and the cluster's name, `tls.key`, `ca.crt`.
   siloSecret: ""
 
 access:
@@ -223,6 +280,8 @@ networkPolicy:
   postgres: []
   # -- The database's port.
   postgresPort: 5432
+  # -- Where replica pods reach the Kubernetes API to read their zones: a list of NetworkPolicy egress rules. Default: any address, at the ports 443, 6443 and 8443.
+  kubernetesApi: []
   # -- Other addresses that the pods may reach: a list of NetworkPolicy egress rules. Token keys at an address need `- ports: [{protocol: TCP, port: 443}]`, with or without `to`.
   egress: []
 
@@ -233,7 +292,9 @@ upgrade:
 checks:
   # -- Annotations of the pods that check an upgrade, and of the pod of `helm test`. These pods get the tolerations of replicas and gateways, and the gateways' node selector, or else the replicas'.
   podAnnotations: {}
-  # -- A secret with an API key for the check before scaling down, if there is an access file. Its principal needs `administer: [status]`.
+  # -- Other labels of these pods.
+  podLabels: {}
+  # -- A secret with an API key for scaling down, if there is an access file. Its principal needs `administer: [members]`, or `[status]` without `upkeep.balance`.
   keySecret: ""
   # -- The key in that secret.
   keyName: key

@@ -8,7 +8,8 @@ namespace Csmr.Deploy.Tests;
 /// <summary>The chart with every file of values: read strictly, and its objects held against each other.</summary>
 public sealed class ChartTests
 {
-    public static TheoryData<string> Values => ["minimal", "production", "external-database", "five-replicas", "existing-manifest", "tls"];
+    public static TheoryData<string> Values =>
+        ["minimal", "production", "external-database", "five-replicas", "existing-manifest", "tls", "no-database"];
 
     [Fact]
     public void Values_EveryFile_IsTested() => Assert.Equal(
@@ -151,6 +152,12 @@ public sealed class ChartTests
     [InlineData("clusterName=a b", "clusterName")]
     [InlineData("fullnameOverride=Csmr", "fullnameOverride")]
     [InlineData("log=loud", "log")]
+    [InlineData("membership.seeds=2", "membership/seeds")]
+    [InlineData("membership.kind=seeds,membership.seeds=5", "the first 5 replica pods are the seeds")]
+    [InlineData("backup.to=/mnt/backups", "backup/to")]
+    [InlineData("backup.enabled=false,backup.restoreFrom=latest", "needs the backup pod")]
+    [InlineData("tls.rest=true", "it would make other certificates each time")]
+    [InlineData("replica.podLabels.app\\.kubernetes\\.io/name=mine", "by which the chart finds its pods")]
     [InlineData("tls.enabled=true", "tls")]
     [InlineData("tls.secret=My Secret", "tls/secret")]
     [InlineData("access.requestsPerSecond=-1", "requestsPerSecond")]

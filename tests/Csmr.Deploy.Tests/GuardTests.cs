@@ -9,10 +9,13 @@ namespace Csmr.Deploy.Tests;
 /// <summary>Upgrades that would stop a group, or end half done, are refused before anything is changed.</summary>
 public sealed class GuardTests
 {
-    [Fact]
-    public async Task ScalingDown_AsksTheRunningGatewaysAboutThePodsThatGo()
+    [Theory]
+    [InlineData("upkeep.balance=false", "verify-empty", "--allow-unknown")]
+    [InlineData("upkeep.balance=auto", "drain", "--wait-seconds=86400")]
+    public async Task ScalingDown_AsksTheRunningGatewaysAboutThePodsThatGo(string balance, string command, string flag)
     {
-        await using var kubernetes = await InstallAsync("v35", "replica.count=4,tls.secret=rest,access.secret=access");
+        await using var kubernetes =
+            await InstallAsync("v35", $"replica.count=4,tls.secret=rest,access.secret=access,membership.seeds=1,{balance}");
         await UpgradeAsync(kubernetes, "replica.count=5");
         await RefusedAsync(kubernetes, "replica.count=3", "give its secret as checks.keySecret");
         Assert.Empty(ScaleChecks());
@@ -21,7 +24,7 @@ public sealed class GuardTests
         var job = Assert.Single(ScaleChecks());
         var pod = job.Spec.Template.Spec;
         Assert.Equal("pre-upgrade", job.Metadata.Annotations["helm.sh/hook"]);
-        Assert.Equal(["verify-empty", "csmr-replica-3,csmr-replica-4", "--allow-unknown", "--url", "https://csmr-gateway:80"], pod.Containers[0].Args);
+        Assert.Equal([command, "csmr-replica-3,csmr-replica-4", flag, "--url", "https://csmr-gateway:80"], pod.Containers[0].Args);
         Assert.Equal(["rest", "operator"], pod.Volumes.Select(static volume => volume.Secret?.SecretName).OfType<string>());
 
         // The number of a revision holds for this revision alone.
@@ -96,8 +99,9 @@ public sealed class GuardTests
     }
 
     [Theory]
-    [InlineData("replica.count=5,replica.spreadOverZones=required", true)]
-    [InlineData("replica.count=3,replica.spreadOverZones=required", false)]
+    [InlineData("replica.count=5,replica.spreadOverZones=required,upkeep.balance=false", true)]
+    [InlineData("replica.count=3,replica.spreadOverZones=required,upkeep.balance=false", false)]
+    [InlineData("replica.count=5,replica.spreadOverZones=required", false)]
     public async Task Notes_WarnOfZones_AndWaitForTheReplicas(string values, bool warns)
     {
         Assert.SkipWhen(HelmTool.WhyNot is not null, HelmTool.WhyNot ?? "");

@@ -88,7 +88,9 @@ internal static class ObjectChecks
     /// <summary>Secrets, config maps and accounts that are named are part of the rendering, or the values name them.</summary>
     public static void ReferencesExist(RenderedChart chart)
     {
-        string[] given = ["membership-database", "database-app", "trial-database", "compositions", "csmr-tls", "registry", "rest-certificate", "silo-certificate", "access"];
+        string[] given = ["membership-database", "database-app", "trial-database", "compositions", "csmr-tls", "registry",
+            "rest-certificate", "silo-certificate", "access", "bucket-keys",
+            .. chart.Of<Certificate>().Select(static certificate => certificate.Spec.SecretName)];
         foreach (var pod in chart.Pods)
         {
             foreach (var volume in (pod.Spec.Volumes ?? []).Where(static volume => volume.Secret is not null))
@@ -166,7 +168,20 @@ internal static class ObjectChecks
         }
 
         Assert.All(chart.Of<V1ServiceAccount>(), static account => Assert.False(account.AutomountServiceAccountToken));
-        Assert.Empty(chart.Objects.Where(static candidate => candidate.Kind.Contains("Role", StringComparison.Ordinal)));
+        Assert.DoesNotContain(chart.Objects, static candidate => candidate.Kind.StartsWith("ClusterRole", StringComparison.Ordinal));
+
+        // The only right is that for the zone, and only the pods that read it have a token.
+        var readers = Servers(chart)
+            .Where(static server => server.Container.Args.Any(static flag => flag.StartsWith("--zone-from", StringComparison.Ordinal)))
+            .Select(static server => server.Pod.Name)
+            .ToArray();
+        Assert.Equal(
+            readers.Select(static _ => "list endpointslices"),
+            chart.Of<V1Role>().SelectMany(static role => role.Rules)
+                .Select(static rule => string.Join(' ', rule.Verbs.Concat(rule.Resources))));
+        Assert.Equal(
+            readers, chart.Pods.Where(static pod => pod.Spec.Volumes.Any(static volume => volume.Projected is not null))
+                .Select(static pod => pod.Name));
     }
 
     /// <summary>Probes ask what the server serves; being alive does not rest on others, and a start has the time that the values give.</summary>
@@ -201,14 +216,17 @@ internal static class ObjectChecks
             var isReplica = pod.Owner is V1StatefulSet;
             using var secret = new Csmr.Harness.TemporaryDirectory();
             File.WriteAllText(secret.Sub("connection-string"), "Host=database");
+            File.WriteAllText(secret.Sub("credentials"), "[default]\naws_access_key_id = a\naws_secret_access_key = b\n");
             var arguments = container.Args.Select(argument => argument
                 .Replace("$(POD_NAME)", "pod-0", StringComparison.Ordinal).Replace("$(POD_IP)", "10.1.2.3", StringComparison.Ordinal)
+                .Replace("/etc/csmr-s3", secret.Path, StringComparison.Ordinal)
                 .Replace("/etc/csmr-postgres", secret.Path, StringComparison.Ordinal)).ToArray();
             Assert.All(arguments, static argument => Assert.DoesNotContain("$(", argument, StringComparison.Ordinal));
             Assert.Equal(["POD_IP", "POD_NAME"], container.Env.Where(static variable => variable.ValueFrom is not null).Select(static variable => variable.Name).Order());
             var options = CommandLine.Read(arguments, name => container.Env.SingleOrDefault(variable => variable.Name == name)?.Value);
             Assert.Equal(isReplica ? ServerRole.Replica : ServerRole.Gateway, options.Role);
-            Assert.Equal(("pod-0", "10.1.2.3", "Host=database"), (options.Name, options.Advertised.ToString(), options.Postgres));
+            var database = options.Seeds is null ? "Host=database" : null;
+            Assert.Equal(("pod-0", "10.1.2.3", database), (options.Name, options.Advertised.ToString(), options.Postgres));
             Assert.Equal(Port(container, "silo"), options.SiloPort);
             Assert.Equal(Port(container, "orleans"), options.GatewayPort);
             var scheme = container.LivenessProbe.HttpGet.Scheme.ToLowerInvariant();
@@ -252,7 +270,10 @@ internal static class ObjectChecks
             Assert.Equal(["Ingress", "Egress"], policy.Spec.PolicyTypes);
             var ports = policy.Spec.Ingress.SelectMany(static rule => rule.Ports).Select(static port => port.Port.Value).ToArray();
             Assert.Contains("silo", ports);
-            Assert.Equal(pod.Owner is V1Deployment || chart.Of<ServiceMonitor>().Any(), ports.Contains("http"));
+            var hasSeeds = container.Args.Contains("--clustering=seeds");
+            Assert.Equal(hasSeeds && pod.Owner is V1StatefulSet, ports.Contains("seeds"));
+            Assert.Equal(hasSeeds, policy.Spec.Egress[0].Ports.Any(static port => port.Port.Value == "11112"));
+            Assert.Equal(ReferenceEquals(pod.Owner, chart.Gateways) || chart.Of<ServiceMonitor>().Any(), ports.Contains("http"));
             Assert.All(ports, port => Assert.Contains(container.Ports, candidate => candidate.Name == port));
             foreach (var (_, other) in Servers(chart).Select(static server => (server.Container, server.Pod)))
             {
@@ -262,7 +283,8 @@ internal static class ObjectChecks
 
             // The test of the chart calls the gateways, whoever else may.
             var test = chart.Pods.Single(static candidate => candidate.Owner is V1Pod);
-            Assert.True(pod.Owner is not V1Deployment || policy.Spec.Ingress.Where(static rule => rule.Ports.Any(static port => port.Port.Value == "http"))
+            Assert.True(!ReferenceEquals(pod.Owner, chart.Gateways)
+                || policy.Spec.Ingress.Where(static rule => rule.Ports.Any(static port => port.Port.Value == "http"))
                 .SelectMany(static rule => rule.FromProperty).Any(peer => peer is { PodSelector: not null, NamespaceSelector: null } && test.HasLabels(peer.PodSelector.MatchLabels)));
 
             Assert.Contains(policy.Spec.Egress.SelectMany(static rule => rule.Ports), static port => port.Port.Value == "53");
@@ -273,7 +295,9 @@ internal static class ObjectChecks
         Assert.All(policies.SelectMany(static policy => policy.Spec.Ingress).SelectMany(static rule => rule.Ports), static port => Assert.Equal("TCP", port.Protocol));
     }
 
-    /// <summary>A monitor finds the services of both kinds of pods, asks where they listen, as they speak, and shows a key where one is wanted.</summary>
+    /// <summary>
+    /// A monitor finds the services of all servers, asks where they listen, as they speak, and shows a key where one is wanted.
+    /// </summary>
     public static void MetricsAreFound(RenderedChart chart)
     {
         foreach (var monitor in chart.Of<ServiceMonitor>())
@@ -282,7 +306,7 @@ internal static class ObjectChecks
             Assert.Equal("In", expression.OperatorProperty);
             var services = chart.Of<V1Service>().Where(service =>
                 monitor.Spec.Selector.MatchLabels.All(label => service.Metadata.Labels[label.Key] == label.Value) && expression.Values.Contains(service.Metadata.Labels[expression.Key])).ToArray();
-            Assert.Equal(2, services.Length);
+            Assert.Equal(Servers(chart).Count(), services.Length);
             var endpoint = Assert.Single(monitor.Spec.Endpoints);
             Assert.All(services, service => Assert.Contains(service.Spec.Ports, port => port.Name == endpoint.Port));
             Assert.Equal("/metrics", endpoint.Path);

@@ -71,16 +71,24 @@ public sealed class ReleaseTests
     [InlineData("v35", "replica.storageSize=30Gi", "made with '10Gi'")]
     [InlineData("v35", "replica.storageClass=fast", "made with ''")]
     [InlineData("v35", "replica.accessMode=ReadWriteOncePod", "made with 'ReadWriteOnce'")]
-    [InlineData("v35", "postgres.trial.storageSize=2Gi", "made with '1Gi'")]
+    [InlineData("v35", "postgres.trial.storageSize=2Gi", "made with '1Gi'", "membership.kind=postgres")]
+    [InlineData("v35", "membership.kind=seeds", "can only change while the cluster is stopped", "membership.kind=postgres")]
+    [InlineData("v35", "membership.kind=postgres", "can only change while the cluster is stopped")]
+    [InlineData("v35", "replica.count=5,membership.seeds=5", "can only change while the cluster is stopped")]
+    [InlineData("v35", "replica.count=2", "the first 3 replica pods are the seeds")]
+    [InlineData("v35", "tls.siloSecret=silos", "deployment/csmr-gateway deployment/csmr-backup --replicas=0", "tls.betweenServers=true")]
+    [InlineData("v35", "tls.siloSecret=renewed", null, "tls.siloSecret=silos")]
     [InlineData("v35", "clusterName=other", "the cluster is called 'csmr-csmr'")]
-    [InlineData("v35", "tls.siloSecret=silos", "scale statefulset/csmr-replica deployment/csmr-gateway --replicas=0")]
+    [InlineData("v35", "tls.siloSecret=silos", "scale statefulset/csmr-replica deployment/csmr-gateway --replicas=0",
+        "backup.enabled=false")]
     [InlineData("v35", "replica.storageSize=10240Mi", null)]
     [InlineData("v32", "clusterName=csmr-csmr", null)]
-    public async Task Upgrade_ThatCannotBeFinished_ChangesNothing(string version, string setting, string? reason)
+    public async Task Upgrade_ThatCannotBeFinished_ChangesNothing(
+        string version, string setting, string? reason, string installed = "log=quiet")
     {
         Assert.SkipWhen(HelmTool.WhyNot is not null, HelmTool.WhyNot ?? "");
         await using var kubernetes = await FakeKubernetes.StartAsync();
-        await kubernetes.HelmAsync(version, "install", "csmr", HelmTool.Chart);
+        await kubernetes.HelmAsync(version, "install", "csmr", HelmTool.Chart, "--set", $"tls.betweenServers=false,{installed}");
         var upgrade = kubernetes.HelmAsync(version, "upgrade", "csmr", HelmTool.Chart, "--reuse-values", "--set", $"image.tag=0.1.2,{setting}");
         if (reason is null)
         {

@@ -24,9 +24,18 @@
 {{- fail (printf "the cluster is called '%s', and its volumes belong to it: set clusterName to that again. Nothing was changed" (trimPrefix "--cluster=" .)) -}}
 {{- end }}{{ end -}}
 {{- end -}}
-{{- if and (gt (int .spec.replicas) 0) (ne (has "--silo-tls=/etc/csmr-silo-tls" $args) (ne $.Values.tls.siloSecret "")) -}}
-{{- fail (printf "tls.siloSecret can only be given or left out while the cluster stands still: silos with TLS and silos without it do not find together. Nothing was changed. Run 'kubectl --namespace %s scale statefulset/%s-replica deployment/%s-gateway --replicas=0' and then upgrade" $.Release.Namespace (include "csmr.fullname" $) (include "csmr.fullname" $)) -}}
 {{- end -}}
+{{- $setup := include "csmr.setup" . | fromJson -}}
+{{- $has := $setup.running -}}
+{{- $secret := $has.siloSecret | default "" -}}
+{{- $changed := "" -}}
+{{- $areOwn := and $secret $setup.siloSecret (not (include "csmr.isSecretOfChart" (list . $secret))) (not (include "csmr.isSecretOfChart" (list . $setup.siloSecret))) -}}
+{{- if and (ne $secret $setup.siloSecret) (not $areOwn) }}{{ $changed = "TLS between servers (tls.betweenServers, tls.issuer, tls.siloSecret)" }}{{ end -}}
+{{- if ne ($has.seeds | default "") (ternary (include "csmr.seeds" .) "" (eq $setup.kind "seeds")) }}{{ $changed = "membership.kind or membership.seeds" }}{{ end -}}
+{{- if and $changed $has.isRunning -}}
+{{- $name := include "csmr.fullname" . -}}
+{{- $backup := ternary "" (printf " deployment/%s-backup" $name) (empty (lookup "apps/v1" "Deployment" .Release.Namespace (printf "%s-backup" $name))) -}}
+{{- fail (printf "%s can only change while the cluster is stopped, because old and new pods would not find each other. Nothing was changed. Run 'kubectl --namespace %s scale statefulset/%s-replica deployment/%s-gateway%s --replicas=0' and then upgrade" $changed .Release.Namespace $name $name $backup) -}}
 {{- end -}}
 {{- end -}}
 

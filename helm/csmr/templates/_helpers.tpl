@@ -34,6 +34,18 @@ app.kubernetes.io/name: {{ .Chart.Name }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
+{{/* The labels of a pod. It gets the root, the component and the user's labels. */}}
+{{- define "csmr.podLabels" -}}
+{{ include "csmr.selector" .root }}
+app.kubernetes.io/component: {{ .component }}
+{{- range $name, $value := .labels }}
+{{- if has $name (list "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/component") }}
+{{- fail (printf "podLabels has %s, by which the chart finds its pods: leave it out" $name) }}
+{{- end }}
+{{ $name | quote }}: {{ $value | quote }}
+{{- end }}
+{{- end -}}
+
 {{- define "csmr.replicaNames" -}}
 {{- $names := list -}}
 {{- range $i := until (int .Values.replica.count) -}}
@@ -189,6 +201,9 @@ resources:
 {{- end -}}
 
 {{- define "csmr.podSecurity" -}}
+{{- with (.Values.securityContext).pod -}}
+{{ toYaml . }}
+{{- else -}}
 runAsNonRoot: true
 runAsUser: 1654
 runAsGroup: 1654
@@ -196,11 +211,16 @@ fsGroup: 1654
 fsGroupChangePolicy: OnRootMismatch
 seccompProfile: {type: RuntimeDefault}
 {{- end -}}
+{{- end -}}
 
 {{- define "csmr.containerSecurity" -}}
+{{- with (.Values.securityContext).container -}}
+{{ toYaml . }}
+{{- else -}}
 allowPrivilegeEscalation: false
 readOnlyRootFilesystem: true
 capabilities: {drop: [ALL]}
+{{- end -}}
 {{- end -}}
 
 {{/* The init step: what the server would not run with never gets as far as the server. */}}
@@ -215,19 +235,30 @@ capabilities: {drop: [ALL]}
 
 {{/* What replicas and gateways are told alike. */}}
 {{- define "csmr.sharedArgs" -}}
+{{- $setup := include "csmr.setup" . | fromJson -}}
 - --name=$(POD_NAME)
 - --cluster={{ include "csmr.clusterName" . }}
 - --manifest=/etc/csmr/{{ .Values.manifest.key }}
-- --clustering=postgres
+- --clustering={{ $setup.kind }}
+{{- if $setup.seeds }}
+- --seeds={{ include "csmr.seeds" . }}
+{{- else }}
 - --postgres-file=/etc/csmr-postgres/connection-string
+{{- end }}
+{{- if $setup.balances }}
+- --balance=on
+{{- end }}
+{{- with $setup.verifyMinutes }}
+- --verify-minutes={{ int64 . }}
+{{- end }}
 - --advertise=$(POD_IP)
 - --silo-port=11111
 - --gateway-port=30000
 - --urls={{ include "csmr.scheme" . }}://*:8080;{{ include "csmr.scheme" . }}://*:8081
-{{- if .Values.tls.secret }}
+{{- if $setup.restSecret }}
 - --tls=/etc/csmr-tls
 {{- end }}
-{{- if .Values.tls.siloSecret }}
+{{- if $setup.siloSecret }}
 - --silo-tls=/etc/csmr-silo-tls
 {{- end }}
 {{- if .Values.access.secret }}
@@ -266,7 +297,7 @@ capabilities: {drop: [ALL]}
 {{- $service := printf "%s-gateway" (include "csmr.fullname" .) -}}
 {{- $inNamespace := printf "%s.%s" $service .Release.Namespace -}}
 {{- $ingress := ternary .Values.gateway.ingress.hosts list .Values.gateway.ingress.enabled -}}
-{{- concat .Values.rest.hosts $ingress (list $service $inNamespace (printf "%s.svc" $inNamespace) (printf "%s.svc.cluster.local" $inNamespace)) | uniq | toJson -}}
+{{- concat ((.Values.rest).hosts | default list) $ingress (list $service $inNamespace (printf "%s.svc" $inNamespace) (printf "%s.svc.cluster.local" $inNamespace)) | uniq | toJson -}}
 {{- end -}}
 
 {{/* The server takes no flag twice: what the chart gives has a value of its own. */}}
@@ -311,7 +342,7 @@ capabilities: {drop: [ALL]}
 {{- end -}}
 
 {{- define "csmr.scheme" -}}
-{{ ternary "https" "http" (ne .Values.tls.secret "") }}
+{{ ternary "https" "http" (ne (include "csmr.restSecret" .) "") }}
 {{- end -}}
 
 {{- define "csmr.podEnvironment" -}}
@@ -353,12 +384,15 @@ readinessProbe:
 {{- end -}}
 
 {{- define "csmr.volumeMounts" -}}
+{{- $setup := include "csmr.setup" . | fromJson -}}
 - {name: manifest, mountPath: /etc/csmr, readOnly: true}
+{{- if not $setup.seeds }}
 - {name: postgres, mountPath: /etc/csmr-postgres, readOnly: true}
-{{- if .Values.tls.secret }}
+{{- end }}
+{{- if $setup.restSecret }}
 - {name: tls, mountPath: /etc/csmr-tls, readOnly: true}
 {{- end }}
-{{- if .Values.tls.siloSecret }}
+{{- if $setup.siloSecret }}
 - {name: silo-tls, mountPath: /etc/csmr-silo-tls, readOnly: true}
 {{- end }}
 {{- if .Values.access.secret }}
@@ -369,16 +403,19 @@ readinessProbe:
 
 {{/* Secrets are mounted as directories, so that what is changed in them reaches the running pods. */}}
 {{- define "csmr.volumes" -}}
+{{- $setup := include "csmr.setup" . | fromJson -}}
 - name: manifest
   configMap:
     name: {{ include "csmr.manifestConfigMap" . | quote }}
+{{- if not $setup.seeds }}
 - name: postgres
   secret:
     secretName: {{ include "csmr.postgresSecret" . | quote }}
     defaultMode: 0440
     items:
       - {key: {{ include "csmr.postgresKey" . | quote }}, path: connection-string}
-{{- with .Values.tls.secret }}
+{{- end }}
+{{- with $setup.restSecret }}
 - name: tls
   secret:
     secretName: {{ . | quote }}
@@ -387,7 +424,7 @@ readinessProbe:
       - {key: tls.crt, path: tls.crt}
       - {key: tls.key, path: tls.key}
 {{- end }}
-{{- with .Values.tls.siloSecret }}
+{{- with $setup.siloSecret }}
 - name: silo-tls
   secret:
     secretName: {{ . | quote }}

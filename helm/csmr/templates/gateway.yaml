@@ -58,72 +58,7 @@ spec:
       {{- include "csmr.selector" . | nindent 6 }}
       app.kubernetes.io/component: gateway
   template:
-    metadata:
-      labels:
-        {{- include "csmr.selector" . | nindent 8 }}
-        app.kubernetes.io/component: gateway
-      {{- with .Values.gateway.podAnnotations }}
-      annotations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-    spec:
-      serviceAccountName: {{ include "csmr.fullname" . | quote }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      {{- include "csmr.pullSecrets" . | trim | nindent 6 }}
-      # The drain, and what the stop itself is allowed.
-      terminationGracePeriodSeconds: {{ add .Values.gateway.drainSeconds 75 }}
-      {{- with .Values.gateway.priorityClassName }}
-      priorityClassName: {{ . | quote }}
-      {{- end }}
-      {{- with .Values.gateway.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.gateway.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      topologySpreadConstraints:
-        {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
-        - topologyKey: {{ . }}
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              {{- include "csmr.selector" $ | nindent 14 }}
-              app.kubernetes.io/component: gateway
-        {{- end }}
-      securityContext:
-        {{- include "csmr.podSecurity" . | nindent 8 }}
-      initContainers:
-        {{- include "csmr.manifestCheck" . | nindent 8 }}
-      containers:
-        - name: gateway
-          image: {{ include "csmr.image" . | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
-          command: [/app/Csmr.Server]
-          args:
-            {{- include "csmr.allArgs" (dict "args" (include "csmr.gatewayArgs" .) "pod" .Values.gateway "name" "gateway") | nindent 12 }}
-          env:
-            {{- include "csmr.podEnvironment" .Values.gateway | nindent 12 }}
-          ports:
-            {{- include "csmr.ports" . | nindent 12 }}
-          {{- include "csmr.probes" (dict "root" . "pod" .Values.gateway) | nindent 10 }}
-          resources:
-            {{- include "csmr.resources" .Values.gateway.resources | trim | nindent 12 }}
-          securityContext:
-            {{- include "csmr.containerSecurity" . | nindent 12 }}
-          volumeMounts:
-            {{- include "csmr.volumeMounts" . | nindent 12 }}
-            {{- with .Values.gateway.extraVolumeMounts }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
-      volumes:
-        {{- include "csmr.volumes" . | nindent 8 }}
-        {{- with .Values.gateway.extraVolumes }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+    {{- include "csmr.gatewayPod" (dict "root" . "component" "gateway" "args" (include "csmr.gatewayArgs" .)) | nindent 4 }}
 {{- if .Values.gateway.autoscaling.enabled }}
 {{- if gt (int .Values.gateway.autoscaling.min) (int .Values.gateway.autoscaling.max) }}
 {{- fail "gateway.autoscaling.min is greater than gateway.autoscaling.max" }}
@@ -191,4 +126,7 @@ spec:
 {{- include "csmr.sharedArgs" . | nindent 0 }}
 - --startup-seconds={{ int64 .Values.gateway.startupSeconds }}
 - --drain-seconds={{ int64 .Values.gateway.drainSeconds }}
+{{- if (.Values.backup).restoreFrom }}
+- --restore-from=wait
+{{- end }}
 {{- end -}}

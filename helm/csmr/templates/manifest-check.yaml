@@ -19,8 +19,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "csmr.selector" . | nindent 8 }}
-        app.kubernetes.io/component: manifest-check
+        {{- include "csmr.podLabels" (dict "root" . "component" "manifest-check" "labels" (.Values.checks).podLabels) | nindent 8 }}
       {{- with (.Values.checks).podAnnotations }}
       annotations:
         {{- toYaml . | nindent 8 }}

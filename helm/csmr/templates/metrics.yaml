@@ -11,18 +11,18 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  # Replicas and gateways: both services have a port of this name.
+  # All these services have a port of this name.
   selector:
     matchLabels:
       {{- include "csmr.selector" . | nindent 6 }}
     matchExpressions:
-      - {key: app.kubernetes.io/component, operator: In, values: [replica, gateway]}
+      - {key: app.kubernetes.io/component, operator: In, values: [{{ include "csmr.components" . }}]}
   endpoints:
     - port: http
       path: /metrics
       interval: {{ .Values.metrics.serviceMonitor.interval }}
       scheme: {{ include "csmr.scheme" . }}
-      {{- if .Values.tls.secret }}
+      {{- if include "csmr.restSecret" . }}
       # Pods are asked by their addresses, which the certificate does not have.
       tlsConfig: {insecureSkipVerify: true}
       {{- end }}

@@ -1,5 +1,6 @@
 {{- if .Values.networkPolicy.enabled }}
-{{- range $component := list "replica" "gateway" }}
+{{- $setup := include "csmr.setup" . | fromJson }}
+{{- range $component := splitList "," (include "csmr.components" .) }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -21,6 +22,9 @@ spec:
         {{- include "csmr.silos" $ | nindent 8 }}
       ports:
         - {protocol: TCP, port: silo}
+        {{- if and $setup.seeds (eq $component "replica") }}
+        - {protocol: TCP, port: seeds}
+        {{- end }}
     {{- with $.Values.networkPolicy.orleansClients }}
     - from:
         {{- toYaml . | nindent 8 }}
@@ -41,7 +45,7 @@ spec:
         {{- end }}
       ports:
         - {protocol: TCP, port: http}
-    {{- else }}
+    {{- else if eq $component "replica" }}
     # The pod of 'helm test' asks each replica pod whether it is ready.
     - from:
         - podSelector:
@@ -63,6 +67,17 @@ spec:
       ports:
         # By number: some network plugins look a name up among all pods of the cluster, and another application may mean another port by it.
         - {protocol: TCP, port: 11111}
+        {{- if $setup.seeds }}
+        - {protocol: TCP, port: 11112}
+        {{- end }}
+    {{- if and $setup.readsZone (eq $component "replica") }}
+    # The Kubernetes API, for the pod's zone.
+    {{- toYaml ($.Values.networkPolicy.kubernetesApi | default (include "csmr.anyAddress" (list 443 6443 8443) | fromYamlArray)) | nindent 4 }}
+    {{- end }}
+    {{- if and (eq $component "backup") (or (($.Values.backup).to) (hasPrefix "s3://" (($.Values.backup).restoreFrom | default ""))) }}
+    {{- $url := urlParse ((($.Values.backup).s3).endpoint | default "https://s3") }}
+    {{- include "csmr.anyAddress" (list (regexFind ":[0-9]+$" $url.host | trimPrefix ":" | default (ternary 80 443 (eq $url.scheme "http")))) | nindent 4 }}
+    {{- end }}
     {{- with $.Values.traces.otlp }}
     - ports:
         - {protocol: TCP, port: {{ regexFind "[0-9]+$" . }}}
@@ -76,6 +91,7 @@ spec:
         - {protocol: UDP, port: {{ . }}}
         - {protocol: TCP, port: {{ . }}}
         {{- end }}
+    {{- if not $setup.seeds }}
     - ports:
         - {protocol: TCP, port: {{ ternary $.Values.networkPolicy.postgresPort 5432 (ne $.Values.postgres.existingSecret "") | int64 }}}
       {{- if not $.Values.postgres.existingSecret }}
@@ -88,15 +104,21 @@ spec:
       to:
         {{- toYaml $.Values.networkPolicy.postgres | nindent 8 }}
       {{- end }}
+    {{- end }}
 {{- end }}
 {{- end }}
 {{- define "csmr.silos" -}}
+{{- range $i, $component := splitList "," (include "csmr.components" .) -}}
+{{- if $i }}{{ "\n" }}{{ end -}}
 - podSelector:
     matchLabels:
-      {{- include "csmr.selector" . | nindent 6 }}
-      app.kubernetes.io/component: replica
-- podSelector:
-    matchLabels:
-      {{- include "csmr.selector" . | nindent 6 }}
-      app.kubernetes.io/component: gateway
+      {{- include "csmr.selector" $ | nindent 6 }}
+      app.kubernetes.io/component: {{ $component }}
+{{- end -}}
+{{- end -}}
+{{- define "csmr.anyAddress" -}}
+- ports:
+    {{- range . }}
+    - {protocol: TCP, port: {{ . }}}
+    {{- end }}
 {{- end -}}

@@ -1,4 +1,4 @@
-{{- if not .Values.postgres.existingSecret }}
+{{- if (include "csmr.setup" . | fromJson).hasTrial }}
 {{- $name := printf "%s-postgres" (include "csmr.fullname" .) -}}
 {{- $wanted := dict "storageSize" (include "csmr.amount" .Values.postgres.trial.storageSize) "storageClass" .Values.postgres.trial.storageClass -}}
 {{- include "csmr.claimsStay" (dict "root" . "name" $name "path" "postgres.trial" "wanted" $wanted) -}}

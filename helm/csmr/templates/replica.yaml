@@ -1,4 +1,5 @@
 {{- $name := printf "%s-replica" (include "csmr.fullname" .) -}}
+{{- $setup := include "csmr.setup" . | fromJson -}}
 {{- $accessMode := .Values.replica.accessMode | default "ReadWriteOnce" -}}
 {{- $wanted := dict "storageSize" (include "csmr.amount" .Values.replica.storageSize) "storageClass" .Values.replica.storageClass "accessMode" $accessMode -}}
 {{- include "csmr.clusterStays" . -}}
@@ -15,7 +16,7 @@ metadata:
     {{- include "csmr.labels" . | nindent 4 }}
     app.kubernetes.io/component: replica
 spec:
-  # Gives the pods stable names. Silos find each other by the database, also before they are ready.
+  # Gives the pods stable names, also before they are ready.
   clusterIP: None
   publishNotReadyAddresses: true
   selector:
@@ -25,6 +26,9 @@ spec:
     - {name: http, port: 8080, targetPort: http, protocol: TCP}
     - {name: silo, port: 11111, targetPort: silo, protocol: TCP}
     - {name: orleans, port: 30000, targetPort: orleans, protocol: TCP}
+    {{- if $setup.seeds }}
+    - {name: seeds, port: 11112, targetPort: seeds, protocol: TCP}
+    {{- end }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -91,10 +95,10 @@ spec:
           requests:
             storage: {{ $wanted.storageSize | quote }}
 {{- define "csmr.replicaPod" -}}
+{{- $setup := include "csmr.setup" . | fromJson -}}
 metadata:
   labels:
-    {{- include "csmr.selector" . | nindent 4 }}
-    app.kubernetes.io/component: replica
+    {{- include "csmr.podLabels" (dict "root" . "component" "replica" "labels" .Values.replica.podLabels) | nindent 4 }}
   {{- with .Values.replica.podAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
@@ -136,6 +140,21 @@ spec:
                 {{- include "csmr.selector" . | nindent 16 }}
                 app.kubernetes.io/component: replica
       {{- end }}
+      {{- if and (gt (int $setup.seeds) 1) (ne .Values.replica.spreadOverZones "off") }}
+      {{- if eq .Values.replica.spreadOverHosts "required" }}
+      preferredDuringSchedulingIgnoredDuringExecution:
+      {{- end }}
+        # The seeds in different zones, in whichever order the pods get their hosts.
+        - weight: 100
+          podAffinityTerm:
+            topologyKey: topology.kubernetes.io/zone
+            labelSelector:
+              matchLabels:
+                {{- include "csmr.selector" . | nindent 16 }}
+                app.kubernetes.io/component: replica
+              matchExpressions:
+                - {key: statefulset.kubernetes.io/pod-name, operator: In, values: [{{ include "csmr.seedNames" . }}]}
+      {{- end }}
   {{- if ne .Values.replica.spreadOverZones "off" }}
   topologySpreadConstraints:
     - topologyKey: topology.kubernetes.io/zone
@@ -161,6 +180,9 @@ spec:
         {{- include "csmr.podEnvironment" .Values.replica | nindent 8 }}
       ports:
         {{- include "csmr.ports" . | nindent 8 }}
+        {{- if $setup.seeds }}
+        - {name: seeds, containerPort: 11112, protocol: TCP}
+        {{- end }}
       {{- include "csmr.probes" (dict "root" . "pod" .Values.replica) | nindent 6 }}
       resources:
         {{- include "csmr.resources" .Values.replica.resources | trim | nindent 8 }}
@@ -172,15 +194,34 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
         - {name: data, mountPath: /var/lib/csmr}
+        {{- if $setup.readsZone }}
+        - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+        {{- end }}
   volumes:
     {{- include "csmr.volumes" . | nindent 4 }}
+    {{- if $setup.readsZone }}
+    - name: account
+      projected:
+        defaultMode: 0440
+        sources:
+          - serviceAccountToken: {path: token, expirationSeconds: 3600}
+          - configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}
+          - downwardAPI: {items: [{path: namespace, fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}]}
+    {{- end }}
     {{- with .Values.replica.extraVolumes }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 {{- end -}}
 {{- define "csmr.replicaArgs" -}}
+{{- $setup := include "csmr.setup" . | fromJson -}}
 - --role=replica
 {{- include "csmr.sharedArgs" . | nindent 0 }}
+{{- if $setup.readsZone }}
+- --zone-from-service={{ include "csmr.fullname" . }}-replica
+{{- end }}
+{{- if (.Values.backup).restoreFrom }}
+- --restore-from=wait
+{{- end }}
 - --data=/var/lib/csmr
 - --checkpoints=/var/lib/csmr/checkpoints
 {{- with .Values.replica.checkpointsKept }}

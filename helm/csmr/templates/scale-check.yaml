@@ -1,4 +1,4 @@
-{{- /* Before pods are taken away: the upgrade ends here while one of them has a replica. The job asks the gateways that run, so their port and TLS count. */ -}}
+{{- /* Before pods are taken away, the balancer empties them. The upgrade ends here if a replica is left. The job asks the gateways that run, so their port and TLS count. */ -}}
 {{- $name := include "csmr.fullname" . -}}
 {{- $going := include "csmr.podsThatGo" . -}}
 {{- if and $going (not (include "csmr.isSkipped" (dict "root" . "value" (.Values.checks).skipScaleDown))) }}
@@ -6,10 +6,12 @@
 {{- $port := (first (dig "spec" "ports" (list .Values.gateway.service) $service)).port -}}
 {{- $key := (.Values.checks).keySecret -}}
 {{- $tls := "" -}}
+{{- $drains := eq ((include "csmr.setup" . | fromJson).running.balance | default "") "on" -}}
+{{- $command := ternary "drain" "verify-empty" $drains -}}
 {{- range dig "spec" "template" "spec" "volumes" list (lookup "apps/v1" "Deployment" .Release.Namespace (printf "%s-gateway" $name)) -}}
 {{- if eq .name "tls" }}{{ $tls = dig "secret" "secretName" "" . }}{{ end -}}
 {{- if and (eq .name "access") (not $key) -}}
-{{- fail (printf "this upgrade takes away %s. To check that they have no replicas, the chart needs an API key for the area status: give its secret as checks.keySecret. Or run 'csmr verify-empty %s' yourself, and add --set checks.skipScaleDown=%d. Nothing was changed" $going $going $.Release.Revision) -}}
+{{- fail (printf "this upgrade takes away %s. To see to it that they have no replicas, the chart needs an API key for the area %s: give its secret as checks.keySecret. Or run 'csmr %s %s' yourself, and add --set checks.skipScaleDown=%d. Nothing was changed" $going (ternary "members" "status" $drains) $command $going $.Release.Revision) -}}
 {{- end -}}
 {{- end }}
 apiVersion: batch/v1
@@ -26,13 +28,12 @@ metadata:
     helm.sh/hook-output-log-policy: hook-failed
 spec:
   backoffLimit: 0
-  activeDeadlineSeconds: 300
+  activeDeadlineSeconds: {{ ternary 86700 300 $drains }}
   template:
     metadata:
       labels:
-        {{- include "csmr.selector" . | nindent 8 }}
         # The network policy of each release of the chart lets this component call the gateways.
-        app.kubernetes.io/component: test
+        {{- include "csmr.podLabels" (dict "root" . "component" "test" "labels" (.Values.checks).podLabels) | nindent 8 }}
       {{- with (.Values.checks).podAnnotations }}
       annotations:
         {{- toYaml . | nindent 8 }}
@@ -40,9 +41,9 @@ spec:
     spec:
       {{- include "csmr.checkPod" . | nindent 6 }}
       containers:
-        - name: verify-empty
+        - name: {{ $command }}
           {{- include "csmr.checkContainer" . | nindent 10 }}
-          args: [verify-empty, {{ $going | quote }}, --allow-unknown, --url, "{{ if $tls }}https{{ else }}http{{ end }}://{{ $name }}-gateway:{{ int64 $port }}"]
+          args: [{{ $command }}, {{ $going | quote }}, {{ ternary "--wait-seconds=86400" "--allow-unknown" $drains }}, --url, "{{ if $tls }}https{{ else }}http{{ end }}://{{ $name }}-gateway:{{ int64 $port }}"]
           {{- if or $tls $key }}
           env:
             {{- if $tls }}

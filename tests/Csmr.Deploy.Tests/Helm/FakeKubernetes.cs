@@ -16,6 +16,7 @@ internal sealed class FakeKubernetes : IAsyncDisposable
     private static readonly ILookup<string, (string Kind, string Plural)> Kinds = new (string Version, string Kind, string Plural)[]
     {
         ("api/v1", "ConfigMap", "configmaps"),
+        ("api/v1", "PersistentVolumeClaim", "persistentvolumeclaims"),
         ("api/v1", "Pod", "pods"),
         ("api/v1", "Secret", "secrets"),
         ("api/v1", "Service", "services"),
@@ -27,6 +28,8 @@ internal sealed class FakeKubernetes : IAsyncDisposable
         ("apis/networking.k8s.io/v1", "Ingress", "ingresses"),
         ("apis/networking.k8s.io/v1", "NetworkPolicy", "networkpolicies"),
         ("apis/policy/v1", "PodDisruptionBudget", "poddisruptionbudgets"),
+        ("apis/rbac.authorization.k8s.io/v1", "Role", "roles"),
+        ("apis/rbac.authorization.k8s.io/v1", "RoleBinding", "rolebindings"),
     }.ToLookup(static kind => kind.Version, static kind => (kind.Kind, kind.Plural));
 
     private readonly WebApplication _server;

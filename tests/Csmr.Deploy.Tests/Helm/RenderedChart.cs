@@ -10,6 +10,7 @@ internal sealed class RenderedChart
     {
         ["monitoring.coreos.com/v1/ServiceMonitor"] = typeof(ServiceMonitor),
         ["monitoring.coreos.com/v1/PrometheusRule"] = typeof(PrometheusRule),
+        ["cert-manager.io/v1/Certificate"] = typeof(Certificate),
     };
 
     private RenderedChart(IReadOnlyList<IKubernetesObject<V1ObjectMeta>> objects) => Objects = objects;
@@ -28,7 +29,7 @@ internal sealed class RenderedChart
 
     public V1StatefulSet Replicas => Of<V1StatefulSet>().Single(static set => set.Name().EndsWith("-replica", StringComparison.Ordinal));
 
-    public V1Deployment Gateways => Of<V1Deployment>().Single();
+    public V1Deployment Gateways => Of<V1Deployment>().Single(static set => set.Name().EndsWith("-gateway", StringComparison.Ordinal));
 
     public static RenderedChart Read(string yaml) =>
         new([.. KubernetesYaml.LoadAllFromString(yaml, Kinds, strict: true).Cast<IKubernetesObject<V1ObjectMeta>>()]);

@@ -7,8 +7,7 @@ metadata:
   name: {{ $name }}-test
   namespace: {{ .Release.Namespace | quote }}
   labels:
-    {{- include "csmr.selector" . | nindent 4 }}
-    app.kubernetes.io/component: test
+    {{- include "csmr.podLabels" (dict "root" . "component" "test" "labels" (.Values.checks).podLabels) | nindent 4 }}
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -26,7 +25,7 @@ spec:
     - name: test
       {{- include "csmr.readyCheck" (dict "root" . "url" (printf "%s://%s-gateway:%d" $scheme $name (int64 .Values.gateway.service.port))) | nindent 6 }}
   volumes:
-    {{- with .Values.tls.secret }}
+    {{- with include "csmr.restSecret" . }}
     {{- include "csmr.authorityVolume" . | nindent 4 }}
     {{- end }}
     - name: tmp
@@ -37,11 +36,11 @@ args: [ready, --url, {{ .url | quote }}, --seconds, "120"]
 env:
   # All pods have the certificate and the host names of the gateways.
   - {name: CSMR_SERVER_NAME, value: {{ include "csmr.fullname" .root }}-gateway}
-  {{- if .root.Values.tls.secret }}
+  {{- if include "csmr.restSecret" .root }}
   - {name: CSMR_CA_FILE, value: /etc/csmr-tls/ca.crt}
   {{- end }}
 volumeMounts:
-  {{- if .root.Values.tls.secret }}
+  {{- if include "csmr.restSecret" .root }}
   - {name: tls, mountPath: /etc/csmr-tls, readOnly: true}
   {{- end }}
   - {name: tmp, mountPath: /tmp}

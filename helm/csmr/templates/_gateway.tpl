@@ -1,0 +1,70 @@
+{{/* A pod with the role gateway. It gets the root, the component, the flags, and any further volumes and mounts. */}}
+{{- define "csmr.gatewayPod" -}}
+{{- with .root -}}
+metadata:
+  labels:
+    {{- include "csmr.podLabels" (dict "root" . "component" $.component "labels" .Values.gateway.podLabels) | nindent 4 }}
+  {{- with .Values.gateway.podAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  serviceAccountName: {{ include "csmr.fullname" . | quote }}
+  automountServiceAccountToken: false
+  enableServiceLinks: false
+  {{- include "csmr.pullSecrets" . | trim | nindent 2 }}
+  # The drain, and what the stop itself is allowed.
+  terminationGracePeriodSeconds: {{ add .Values.gateway.drainSeconds 75 }}
+  {{- with .Values.gateway.priorityClassName }}
+  priorityClassName: {{ . | quote }}
+  {{- end }}
+  {{- with .Values.gateway.nodeSelector }}
+  nodeSelector:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- with .Values.gateway.tolerations }}
+  tolerations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  topologySpreadConstraints:
+    {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+    - topologyKey: {{ . }}
+      maxSkew: 1
+      whenUnsatisfiable: ScheduleAnyway
+      labelSelector:
+        matchLabels:
+          {{- include "csmr.selector" $.root | nindent 10 }}
+          app.kubernetes.io/component: {{ $.component }}
+    {{- end }}
+  securityContext:
+    {{- include "csmr.podSecurity" . | nindent 4 }}
+  initContainers:
+    {{- include "csmr.manifestCheck" . | nindent 4 }}
+  containers:
+    - name: {{ $.component }}
+      image: {{ include "csmr.image" . | quote }}
+      imagePullPolicy: {{ .Values.image.pullPolicy }}
+      command: [/app/Csmr.Server]
+      args:
+        {{- include "csmr.allArgs" (dict "args" $.args "pod" .Values.gateway "name" "gateway") | nindent 8 }}
+      env:
+        {{- include "csmr.podEnvironment" .Values.gateway | nindent 8 }}
+      ports:
+        {{- include "csmr.ports" . | nindent 8 }}
+      {{- include "csmr.probes" (dict "root" . "pod" .Values.gateway) | nindent 6 }}
+      resources:
+        {{- include "csmr.resources" .Values.gateway.resources | trim | nindent 8 }}
+      securityContext:
+        {{- include "csmr.containerSecurity" . | nindent 8 }}
+      volumeMounts:
+        {{- include "csmr.volumeMounts" . | nindent 8 }}
+        {{- with concat ($.mounts | default list) (.Values.gateway.extraVolumeMounts | default list) }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+  volumes:
+    {{- include "csmr.volumes" . | nindent 4 }}
+    {{- with concat ($.volumes | default list) (.Values.gateway.extraVolumes | default list) }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+{{- end -}}
+{{- end -}}

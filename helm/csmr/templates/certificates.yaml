@@ -1,0 +1,62 @@
+{{- /* The certificates that the values ask for and name no secret of: by cert-manager, or signed by an authority of this release. */ -}}
+{{- $setup := include "csmr.setup" . | fromJson -}}
+{{- $wanted := dict -}}
+{{- if ne $setup.siloSecret .Values.tls.siloSecret }}{{ $_ := set $wanted $setup.siloSecret (list (printf "silo.%s" (include "csmr.clusterName" .))) }}{{ end -}}
+{{- if ne $setup.restSecret .Values.tls.secret }}{{ $_ := set $wanted $setup.restSecret (append (include "csmr.hosts" . | fromJsonArray) "localhost" | uniq) }}{{ end -}}
+{{- if .Values.tls.issuer }}
+{{- range $secret, $hosts := $wanted }}
+---
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata:
+  name: {{ $secret }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "csmr.labels" $ | nindent 4 }}
+spec:
+  secretName: {{ $secret }}
+  dnsNames: {{ toJson $hosts }}
+  usages: [digital signature, key encipherment, server auth, client auth]
+  issuerRef: {name: {{ $.Values.tls.issuer | quote }}, kind: {{ $.Values.tls.issuerKind | default "Issuer" }}}
+{{- end }}
+{{- else if $wanted }}
+{{- $name := printf "%s-authority" (include "csmr.fullname" .) -}}
+{{- $days := 3650 -}}
+{{- $authority := "" -}}
+{{- with lookup "v1" "Secret" .Release.Namespace $name }}
+{{- $authority = buildCustomCert (index .data "tls.crt") (index .data "tls.key") -}}
+{{- else }}
+{{- $authority = genCA $name $days -}}
+{{- end }}
+---
+# No pod mounts it.
+{{ include "csmr.certificateSecret" (dict "root" . "name" $name "pair" $authority "authority" $authority "hosts" "") }}
+{{- range $secret, $hosts := $wanted }}
+{{- $known := lookup "v1" "Secret" $.Release.Namespace $secret -}}
+{{- $fits := and (eq (dig "data" "ca.crt" "" $known) (b64enc $authority.Cert)) (eq (dig "metadata" "annotations" "csmr/hosts" "" $known) (join "," $hosts)) -}}
+{{- $pair := "" -}}
+{{- if $fits }}
+{{- $pair = buildCustomCert (index $known.data "tls.crt") (index $known.data "tls.key") -}}
+{{- else }}
+{{- $pair = genSignedCert "csmr" list $hosts $days $authority -}}
+{{- end }}
+---
+{{ include "csmr.certificateSecret" (dict "root" $ "name" $secret "pair" $pair "authority" $authority "hosts" (join "," $hosts)) }}
+{{- end }}
+{{- end }}
+{{- define "csmr.certificateSecret" -}}
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ .name }}
+  namespace: {{ .root.Release.Namespace | quote }}
+  labels:
+    {{- include "csmr.labels" .root | nindent 4 }}
+  annotations:
+    csmr/hosts: {{ .hosts | quote }}
+type: kubernetes.io/tls
+data:
+  tls.crt: {{ b64enc .pair.Cert }}
+  tls.key: {{ b64enc .pair.Key }}
+  ca.crt: {{ b64enc .authority.Cert }}
+{{- end -}}

@@ -1,0 +1,122 @@
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Nodes;
+using Csmr.Deploy.Tests.Helm;
+using Csmr.Harness;
+using k8s.Models;
+
+namespace Csmr.Deploy.Tests;
+
+/// <summary>A new installation looks after itself, and one that exists keeps what it has.</summary>
+public sealed class SetupTests
+{
+    private static readonly string[] OfNewOnes =
+        ["--clustering=seeds", "--balance=on", "--verify-minutes=10", "--silo-tls=/etc/csmr-silo-tls", "--zone-from-service=csmr-replica"];
+
+    public SetupTests() => Assert.SkipWhen(HelmTool.WhyNot is not null, HelmTool.WhyNot ?? "");
+
+    [Theory]
+    [InlineData("v32")]
+    [InlineData("v35")]
+    public async Task Install_GetsEverything_AndAnUpgradeWithoutValuesKeepsIt(string version)
+    {
+        await using var kubernetes = await FakeKubernetes.StartAsync();
+        await kubernetes.HelmAsync(version, "install", "csmr", HelmTool.Chart);
+        var (pod, secret) = (PodOf(kubernetes), kubernetes.Find("secrets", "csmr-silo-tls")!["data"]);
+        Assert.Empty(OfNewOnes.Except(FlagsOf(kubernetes)));
+        Assert.Null(kubernetes.Find("statefulsets", "csmr-postgres"));
+
+        await kubernetes.HelmAsync(version, "upgrade", "csmr", HelmTool.Chart);
+        Assert.True(JsonNode.DeepEquals(pod, PodOf(kubernetes)));
+        Assert.True(JsonNode.DeepEquals(secret, kubernetes.Find("secrets", "csmr-silo-tls")!["data"]));
+        Assert.NotNull(kubernetes.Find("deployments", "csmr-backup"));
+
+        await kubernetes.HelmAsync(version, "uninstall", "csmr");
+        Assert.NotNull(kubernetes.Find("persistentvolumeclaims", "csmr-backups"));
+    }
+
+    [Fact]
+    public async Task Upgrade_OfAReleaseThatHasNothingOfIt_ChangesNoPod()
+    {
+        // Today's templates with the values of an earlier chart.
+        using var copy = new TemporaryDirectory();
+        HelmTool.CopyChart(copy.Sub("csmr"));
+        var values = Repository.At("tests", "Csmr.Deploy.Tests", "Released", "values-0.1.0.yaml");
+        File.Copy(values, Path.Combine(copy.Sub("csmr"), "values.yaml"), overwrite: true);
+        await using var kubernetes = await FakeKubernetes.StartAsync();
+        const string Released =
+            "membership.kind=postgres,upkeep.balance=false,upkeep.verifyMinutes=0,backup.enabled=false,tls.betweenServers=false";
+        await kubernetes.HelmAsync("v35", "install", "csmr", copy.Sub("csmr"), "--set", Released);
+        var pod = PodOf(kubernetes);
+
+        await kubernetes.HelmAsync("v35", "upgrade", "csmr", HelmTool.Chart, "--reset-values");
+        Assert.True(JsonNode.DeepEquals(pod, PodOf(kubernetes)));
+        Assert.Empty(OfNewOnes.Intersect(FlagsOf(kubernetes)));
+        Assert.NotNull(kubernetes.Find("statefulsets", "csmr-postgres"));
+        Assert.Null(kubernetes.Find("deployments", "csmr-backup"));
+
+        // With --reuse-values the new values are missing, and each can be turned on alone.
+        await kubernetes.HelmAsync(
+            "v35", "upgrade", "csmr", copy.Sub("csmr"), "--set", "upkeep.balance=true,backup.enabled=true,tls.rest=true");
+        Assert.Contains("--balance=on", FlagsOf(kubernetes));
+        Assert.NotNull(kubernetes.Find("deployments", "csmr-backup"));
+    }
+
+    [Fact]
+    public async Task Template_WhichCannotSeeTheCluster_StaysOnPostgres()
+    {
+        var chart = await RenderedChart.OfAsync("minimal");
+        Assert.Empty(OfNewOnes.Intersect(chart.Replicas.Spec.Template.Spec.Containers[0].Args));
+        Assert.Single(chart.Of<V1Deployment>());
+        Assert.Empty(OfNewOnes.Except((await RenderedChart.OfAsync("no-database")).Replicas.Spec.Template.Spec.Containers[0].Args));
+    }
+
+    [Theory]
+    [InlineData("postgres.existingSecret=mine", "--clustering=seeds")]
+    [InlineData("networkPolicy.orleansClients[0].podSelector.matchLabels.app=shop", "--silo-tls=/etc/csmr-silo-tls")]
+    public async Task Install_WithValuesThatNeedTheEarlierDefault_GetsAllElse(string values, string missing)
+    {
+        await using var kubernetes = await FakeKubernetes.StartAsync();
+        await kubernetes.HelmAsync("v35", "install", "csmr", HelmTool.Chart, "--set", values);
+        Assert.Equal([missing], OfNewOnes.Except(FlagsOf(kubernetes)));
+    }
+
+    [Fact]
+    public async Task Certificates_OfTheChart_HaveTheNamesOfTheValues_AndOneAuthority()
+    {
+        await using var kubernetes = await FakeKubernetes.StartAsync();
+        await kubernetes.HelmAsync("v35", "install", "csmr", HelmTool.Chart, "--set", "tls.rest=true");
+        using var authority = Read("csmr-rest-tls", "ca.crt");
+        await kubernetes.HelmAsync("v35", "upgrade", "csmr", HelmTool.Chart, "--reuse-values", "--set", "rest.hosts={api.example.com}");
+        foreach (var (secret, host) in new[] { ("silo", "silo.csmr-csmr"), ("rest", "localhost"), ("rest", "api.example.com") })
+        {
+            using var certificate = Read($"csmr-{secret}-tls", "tls.crt");
+            using var chain = new X509Chain();
+            (chain.ChainPolicy.TrustMode, chain.ChainPolicy.RevocationMode) =
+                (X509ChainTrustMode.CustomRootTrust, X509RevocationMode.NoCheck);
+            chain.ChainPolicy.CustomTrustStore.Add(authority);
+            Assert.True(chain.Build(certificate) && certificate.MatchesHostname(host), host);
+        }
+
+        X509Certificate2 Read(string secret, string file) =>
+            X509CertificateLoader.LoadCertificate(Convert.FromBase64String((string)kubernetes.Find("secrets", secret)!["data"]![file]!));
+    }
+
+    [Fact]
+    public async Task Pods_TakeLabelsAndASecurityContext()
+    {
+        var chart = await RenderedChart.OfAsync(
+            "no-database", "--set",
+                "checks.podLabels.team=storage,securityContext.pod.runAsNonRoot=true,securityContext.container.runAsUser=9");
+        Assert.Equal(5, chart.Pods.Count());
+        Assert.All(chart.Pods, static pod =>
+        {
+            Assert.Equal(("storage", null), (pod.Metadata.Labels["team"], pod.Spec.SecurityContext.RunAsUser));
+            Assert.All(pod.Containers, static container => Assert.Equal(9, container.SecurityContext.RunAsUser));
+        });
+    }
+
+    private static JsonNode PodOf(FakeKubernetes kubernetes) => kubernetes.Find("statefulsets", "csmr-replica")!["spec"]!["template"]!;
+
+    private static IEnumerable<string> FlagsOf(FakeKubernetes kubernetes) =>
+        PodOf(kubernetes)["spec"]!["containers"]![0]!["args"]!.AsArray().GetValues<string>();
+}
