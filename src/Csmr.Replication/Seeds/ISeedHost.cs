@@ -65,7 +65,7 @@ public sealed record SeedOptions(string Cluster, string Name, IReadOnlyList<stri
     public static GroupId Group { get; } = new("seeds");
 
     /// <summary>The slots between two snapshots.</summary>
-    public int SnapshotSlots { get; init; } = 4096;
+    public int SnapshotSlots { get; init; } = 512;
 
     /// <summary>The bytes of executed entries that stay in memory.</summary>
     public int RetainedBytes { get; init; } = 64 << 10;

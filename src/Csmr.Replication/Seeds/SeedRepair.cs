@@ -54,6 +54,7 @@ internal static class SeedRepair
             return member.IsLearner || current.Voters.Count == seeds ? current.Without(member.Id) : null;
         }
 
-        return member.IsLearner && Has(report, table, member) ? current.WithVoter(member.Id) : null;
+        var hasCaughtUp = Has(report, table, member) && report.Replica!.Configuration.Number == current.Number;
+        return member.IsLearner && hasCaughtUp ? current.WithVoter(member.Id) : null;
     }
 }

@@ -63,7 +63,11 @@ internal sealed class SeedReplica
     public void Receive(string seed, PeerMessage message)
     {
         // Y2: the ids and ballots of another table mean nothing here. The formation checks its messages itself.
-        if (message.Message is Hello or AgreedTo or FormedBy || (message.Table == Table && message.To == Id))
+        if (message.Message is SnapshotAsk ask && message.Table == Table)
+        {
+            SendSnapshot(seed, message, ask);
+        }
+        else if (message.Message is Hello or AgreedTo or FormedBy || (message.Table == Table && message.To == Id))
         {
             _senders[message.From] = seed;
             Step(() => Node.Receive(message.From, message.Message));
@@ -134,7 +138,6 @@ internal sealed class SeedReplica
         effects.Deliveries.ForEach(Execute);
         effects.ReadyReads.ForEach(token => Answer(token, isDone: false, [.. _machine.Rows]));
         effects.GivenUp.ForEach(GiveUp);
-        effects.SnapshotReads.ForEach(SendSnapshot);
         effects.SnapshotWrites.ForEach(Install);
         effects.Clear();
         if (_applied.Number - _saved.Number >= _options.SnapshotSlots)
@@ -208,10 +211,12 @@ internal sealed class SeedReplica
         });
     }
 
-    private void SendSnapshot(SnapshotRead read)
+    // A new replica knows only the first ids of the seeds, so the answer comes under the id that it has asked. A snapshot is no vote.
+    private void SendSnapshot(string seed, PeerMessage request, SnapshotAsk ask)
     {
-        var bytes = _applied >= read.Ask.AtLeast ? Capture() : [];
-        Send(new Envelope(read.To, new SnapshotPart(bytes.Length > 0 ? _applied : Slot.None, bytes.Length, 0, bytes)));
+        var bytes = _applied >= ask.AtLeast ? Capture() : [];
+        var part = new SnapshotPart(bytes.Length > 0 ? _applied : Slot.None, bytes.Length, 0, bytes);
+        _host.Send(seed, new PeerMessage(Table, request.To, request.From, part));
     }
 
     private void Install(SnapshotPart part)
