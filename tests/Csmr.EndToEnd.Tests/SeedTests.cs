@@ -4,7 +4,7 @@ using Csmr.Harness.Clusters;
 
 namespace Csmr.EndToEnd.Tests;
 
-/// <summary>The failures of <c>docs/operate/seeds.md</c> that need real silos: three replicas, which are the seeds, and a gateway.</summary>
+/// <summary>The failures of <c>docs/operate/seeds.md</c> that need real silos. The three replicas are the seeds.</summary>
 [Collection(AloneCollection.Name)]
 [Trait("Long", "chaos")]
 public sealed class SeedTests(ITestOutputHelper output)

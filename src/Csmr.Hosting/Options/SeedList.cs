@@ -63,8 +63,11 @@ internal sealed record SeedList(IReadOnlyList<Seed> Seeds)
         return Uri.CheckHostName(host) switch
         {
             UriHostNameType.Dns => new Seed(name, host.ToLowerInvariant(), port),
-            UriHostNameType.IPv4 or UriHostNameType.IPv6
-                when (host[0] == '[' || !host.Contains(':')) && IPAddress.TryParse(host, out var ip) => new Seed(name, ip.ToString(), port),
+
+            // Short forms, such as 10.1, are mostly typing errors.
+            UriHostNameType.IPv4 or UriHostNameType.IPv6 when IPAddress.TryParse(host, out var ip)
+                && (host[0] == '[' || (!host.Contains(':') && host == ip.ToString()))
+                && !ip.Equals(IPAddress.Any) && !ip.Equals(IPAddress.IPv6Any) => new Seed(name, ip.ToString(), port),
             _ => null,
         };
     }

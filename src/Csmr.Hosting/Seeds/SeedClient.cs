@@ -20,6 +20,8 @@ internal sealed class SeedClient(SeedSettings settings, IReadOnlyList<SeedLink> 
     private TableAnswer? _newest;
     private int _leader;
     private bool _isSilent;
+    private long _wholeAt = Stopwatch.GetTimestamp();
+    private bool _isMissingLogged;
     private volatile bool _isSigningOff;
 
     /// <summary>Cancelled when the silo cannot sign off. Its stop need not wait for that.</summary>
@@ -121,6 +123,26 @@ internal sealed class SeedClient(SeedSettings settings, IReadOnlyList<SeedLink> 
                 _isSilent = false;
                 settings.Inform("The seeds answer again.");
             }
+
+            NoteMissing([.. links.Select(static link => link.Seed.Name).Except(Voting, StringComparer.Ordinal)]);
+        }
+    }
+
+    private void NoteMissing(string[] seeds)
+    {
+        if (seeds.Length == 0)
+        {
+            if (_isMissingLogged)
+            {
+                settings.Inform("All seeds vote again.");
+            }
+
+            (_wholeAt, _isMissingLogged) = (Stopwatch.GetTimestamp(), false);
+        }
+        else if (!_isMissingLogged && Stopwatch.GetElapsedTime(_wholeAt) > settings.MissingLimit)
+        {
+            _isMissingLogged = true;
+            settings.Warn($"These seeds do not vote: {string.Join(", ", seeds)}. Start them, before another failure costs the majority.");
         }
     }
 

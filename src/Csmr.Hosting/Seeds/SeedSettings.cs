@@ -23,6 +23,9 @@ internal sealed record SeedSettings(string Cluster, string Name, SeedList List, 
     /// <summary>The time without an answer after which the server logs that, and a stopping silo no longer tries to sign off.</summary>
     public TimeSpan SilenceLimit { get; init; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>The time without the vote of a seed after which the server logs that. A restart takes less.</summary>
+    public TimeSpan MissingLimit { get; init; } = TimeSpan.FromMinutes(1);
+
     /// <summary>The time between two ticks of a seed. An election begins after 20 to 40 ticks without a leader.</summary>
     public TimeSpan Tick { get; init; } = TimeSpan.FromMilliseconds(50);
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using Csmr.Client.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -85,7 +86,7 @@ internal sealed class SeedTransport : IDisposable
         {
             problem = new LinkProblem("it does not answer");
         }
-        catch (Exception cause) when (cause is IOException or SocketException or InvalidOperationException)
+        catch (Exception cause) when (cause is IOException or SocketException or AuthenticationException or InvalidOperationException)
         {
             // The other side has gone.
         }

@@ -28,16 +28,20 @@ public sealed class SeedFailureTests
     [Fact]
     public async Task Seed_ThatDies_IsNotNeeded_AndComesBackWithItsDisk()
     {
-        await using var cluster = await SeedCluster.StartWholeAsync();
+        await using var cluster = await SeedCluster.StartWholeAsync(static settings => settings with { MissingLimit = TimeSpan.Zero });
         foreach (var seed in SeedCluster.Seeds)
         {
             await cluster.KillAsync(seed);
             await cluster.JoinAsync();
+            await Until.TrueAsync(
+                async () => await cluster.ReadAsync() is not null && !cluster["gw"].Voting.Contains(seed), "it is missed");
             await cluster.StartAsync(seed);
             await cluster.UntilAllVoteAsync();
         }
 
         Assert.Equal(3, (await cluster.ReadAsync()).Members.Count);
+        Assert.Contains("gw: These seeds do not vote: ", cluster.Log, StringComparison.Ordinal);
+        Assert.Contains("gw: All seeds vote again.", cluster.Log, StringComparison.Ordinal);
         Assert.DoesNotContain("data", cluster.Log, StringComparison.Ordinal);
     }
 

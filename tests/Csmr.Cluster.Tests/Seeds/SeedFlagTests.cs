@@ -20,6 +20,8 @@ public sealed class SeedFlagTests
     [InlineData("n1=a", "'n1=a' must be NAME=HOST:PORT")]
     [InlineData("n1=a:0", "must be NAME=HOST:PORT")]
     [InlineData("n1=a:65536", "must be NAME=HOST:PORT")]
+    [InlineData("n1=0.0.0.0:5", "must be NAME=HOST:PORT")]
+    [InlineData("n1=10.1:5", "must be NAME=HOST:PORT")]
     [InlineData("n1=::1:5", "must be NAME=HOST:PORT")]
     [InlineData("n1=tcp://a:1", "must be NAME=HOST:PORT")]
     [InlineData("n/1=a:1", "must be NAME=HOST:PORT")]
