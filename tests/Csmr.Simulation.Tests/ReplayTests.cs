@@ -2,6 +2,7 @@ using System.Globalization;
 using Csmr.Simulation.Tests.Released;
 using Csmr.TestKit.Multicast;
 using Csmr.TestKit.Released;
+using Csmr.TestKit.Seeds;
 using Csmr.TestKit.Simulation;
 
 namespace Csmr.Simulation.Tests;
@@ -40,6 +41,7 @@ public sealed class ReplayTests(ITestOutputHelper output)
             "multicast" => new MulticastWalk().Run(seed),
             "groups" => GroupsRuns.Run(seed, new Probes()),
             "moving" => new MovingWalk().Run(seed),
+            SeedSimulation.Engine => SeedSimulation.Run(seed, output.WriteLine),
             "released" => ReplayOfARelease(seed),
             _ => new ClocklessWalk(new Probes()).Run(seed),
         };
@@ -49,7 +51,7 @@ public sealed class ReplayTests(ITestOutputHelper output)
             Assert.Fail(engine switch
             {
                 "timed" => Shrinker.ShrinkTimed(outcome),
-                "multicast" or "groups" or "moving" or "released" => outcome.ToString(),
+                "multicast" or "groups" or "moving" or "released" or SeedSimulation.Engine => outcome.ToString(),
                 _ => Shrinker.ShrinkWalk(outcome),
             });
         }

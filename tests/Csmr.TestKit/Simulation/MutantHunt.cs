@@ -1,5 +1,6 @@
 using Csmr.Replication.Paxos;
 using Csmr.TestKit.Multicast;
+using Csmr.TestKit.Seeds;
 
 namespace Csmr.TestKit.Simulation;
 
@@ -66,6 +67,7 @@ public static class MutantHunt
     {
         "walk" => new ClocklessWalk(new Probes()).Run,
         "multicast" => new MulticastWalk().Run,
+        SeedSimulation.Engine => static seed => SeedSimulation.Run(seed),
         "moving" => new MovingWalk().Run,
         "groups" => static seed => GroupsRuns.Run(seed, new Probes()),
         "timed" => static seed => TimedRuns.Run(seed, new Probes()),
