@@ -19,7 +19,6 @@ internal sealed class SeedMembership : ILifecycleParticipant<ISiloLifecycle>, IA
 {
     private static readonly TimeSpan QuietStart = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan RepeatPause = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan RepairLimit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan StayLimit = TimeSpan.FromSeconds(10);
 
     // A stopping silo that was killed keeps its status until the others vote.
@@ -67,7 +66,7 @@ internal sealed class SeedMembership : ILifecycleParticipant<ISiloLifecycle>, IA
         var answer = await WaitForAnswerAsync(cancellationToken);
 
         // In a rolling update, the next server stops when this one is ready. A seed without data should vote again by then.
-        for (var watch = Stopwatch.StartNew(); _voter is { IsVoting: false } && watch.Elapsed < RepairLimit;)
+        for (var watch = Stopwatch.StartNew(); _voter is { IsVoting: false } && watch.Elapsed < _settings.RepairLimit;)
         {
             await Task.Delay(_settings.Tick, cancellationToken);
         }

@@ -20,6 +20,9 @@ internal sealed record SeedSettings(string Cluster, string Name, SeedList List, 
     /// <summary>The longest wait for the seeds at the start.</summary>
     public TimeSpan StartLimit { get; init; } = TimeSpan.FromSeconds(60);
 
+    /// <summary>The longest wait after that until this server's own seed votes.</summary>
+    public TimeSpan RepairLimit { get; init; } = TimeSpan.FromSeconds(10);
+
     /// <summary>The time without an answer after which the server logs that, and a stopping silo no longer tries to sign off.</summary>
     public TimeSpan SilenceLimit { get; init; } = TimeSpan.FromSeconds(5);
 

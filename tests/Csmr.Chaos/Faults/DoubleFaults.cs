@@ -64,8 +64,12 @@ public sealed class DoubleOnName : IFault
         context.Log(first.Name);
         _double = first.StartDouble(context.Cluster.Sub($"double-{context.Turn}"));
         var code = await _double.WaitForExitAsync(ArrivalLimit);
+
+        // On one machine, a second seed ends earlier, because the first one has its port.
+        var (expected, reason) = context.Cluster.UsesSeeds ? (1, "Set another address with --seeds") : (2, "runs already");
         HarnessException.Require(
-            code == 2 && _double.Output.Contains("runs already", StringComparison.Ordinal), () => $"the second process named {first.Name} was not refused:\n{_double.Tail}");
+            code == expected && _double.Output.Contains(reason, StringComparison.Ordinal),
+            () => $"the second process named {first.Name} was not refused:\n{_double.Tail}");
         HarnessException.Require(!process.HasExited, () => $"{first.Name} ended for another process of its name:\n{process.Tail}");
     }
 

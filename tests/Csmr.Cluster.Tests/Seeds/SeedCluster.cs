@@ -49,6 +49,7 @@ internal sealed class SeedCluster : IAsyncDisposable
         var settings = new SeedSettings("test", name, List, DirectoryOf(name))
         {
             Tick = TimeSpan.FromMilliseconds(10),
+            RepairLimit = Until.Limit,
             Inform = line => _log.Enqueue($"{name}: {line}"),
             Warn = line => _log.Enqueue($"{name}: {line}"),
         };

@@ -75,6 +75,17 @@ public sealed class SeedConnectionTests
     }
 
     [Fact]
+    public async Task Seed_WhoseNameAnEmptyServerHasAtAnotherAddress_IsNotReplaced()
+    {
+        await using var cluster = await SeedCluster.StartWholeAsync();
+        await cluster.StartAsync(
+            "twin",
+            static settings => settings with { Name = "n1", Listening = IPAddress.Parse("127.0.0.2"), RepairLimit = 50 * settings.Tick });
+        await cluster.UntilAllVoteAsync();
+        Assert.DoesNotContain("data", cluster.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Seed_ServesALaterReleaseThatKnowsItsProtocol_AndSurvivesWrongBytes()
     {
         await using var cluster = await SeedCluster.StartWholeAsync();
