@@ -3,6 +3,7 @@ using Csmr.Load;
 using Csmr.Load.Compare;
 using Csmr.Load.Compare.Serving;
 using Csmr.Load.Storage;
+using Csmr.Load.Upkeep;
 
 var seconds = new Option<double>("--seconds") { Description = "How long one measurement takes.", DefaultValueFactory = static _ => 4 };
 var rounds = new Option<int>("--rounds") { Description = "How often each is taken, in turn with the others; the median counts.", DefaultValueFactory = static _ => 5 };
@@ -32,7 +33,7 @@ storage.SetAction(async (result, cancellation) =>
 });
 return await new RootCommand("Closed-loop load, measured.")
 {
-    CompareCommand.Make(), VersusCommand.Make(), EntitiesCommand.Make(), composite, storage, ServeCommand.Make(),
+    CompareCommand.Make(), VersusCommand.Make(), EntitiesCommand.Make(), UpkeepCommand.Make(), composite, storage, ServeCommand.Make(),
 }.Parse(args).InvokeAsync();
 
 static async Task TellAsync(string table, FileInfo? file, CancellationToken cancellation)
