@@ -154,6 +154,7 @@ public sealed class ChartTests
     [InlineData("log=loud", "log")]
     [InlineData("membership.seeds=2", "membership/seeds")]
     [InlineData("membership.kind=seeds,membership.seeds=5", "the first 5 replica pods are the seeds")]
+    [InlineData("membership.kind=seeds,replica.count=1", "the first 3 replica pods are the seeds")]
     [InlineData("backup.to=/mnt/backups", "backup/to")]
     [InlineData("backup.enabled=false,backup.restoreFrom=latest", "needs the backup pod")]
     [InlineData("tls.rest=true", "it would make other certificates each time")]

@@ -226,7 +226,8 @@ internal static class ObjectChecks
             var options = CommandLine.Read(arguments, name => container.Env.SingleOrDefault(variable => variable.Name == name)?.Value);
             Assert.Equal(isReplica ? ServerRole.Replica : ServerRole.Gateway, options.Role);
             var database = options.Seeds is null ? "Host=database" : null;
-            Assert.Equal(("pod-0", "10.1.2.3", database), (options.Name, options.Advertised.ToString(), options.Postgres));
+            var silo = pod.Owner.Name() == "csmr-backup" ? "csmr-backup" : "pod-0";
+            Assert.Equal((silo, "10.1.2.3", database), (options.Name, options.Advertised.ToString(), options.Postgres));
             Assert.Equal(Port(container, "silo"), options.SiloPort);
             Assert.Equal(Port(container, "orleans"), options.GatewayPort);
             var scheme = container.LivenessProbe.HttpGet.Scheme.ToLowerInvariant();

@@ -115,6 +115,24 @@ public sealed class SetupTests
         });
     }
 
+    [Theory]
+    [InlineData(false, "true", "drain")]
+    [InlineData(true, "false", "verify-empty")]
+    public async Task ScalingDown_FollowsTheBalanceOfTheComposition_AndKeepsTheBackupsClaim(bool flag, string replicas, string command)
+    {
+        Assert.SkipWhen(HelmTool.WhyNot is not null, HelmTool.WhyNot ?? "");
+        await using var kubernetes = await FakeKubernetes.StartAsync();
+        await kubernetes.HelmAsync(
+            "v35",
+            ["install", "csmr", HelmTool.Chart, $"--set=upkeep.balance={flag},replica.count=4,tls.betweenServers=false",
+                "--set=backup.storageSize=1Ti", $"--set-string=manifest.text=balance:\n  replicas: {replicas}\nservices:\n  s: 1"]);
+        await kubernetes.HelmAsync("v35", "upgrade", "csmr", HelmTool.Chart);
+        var job = kubernetes.Jobs.Single(static job => (string?)job["metadata"]!["name"] == "csmr-scale-check");
+        Assert.Equal(command, (string?)job["spec"]!["template"]!["spec"]!["containers"]![0]!["args"]![0]);
+        var claim = kubernetes.Find("persistentvolumeclaims", "csmr-backups")!;
+        Assert.Equal("1Ti", (string?)claim["spec"]!["resources"]!["requests"]!["storage"]);
+    }
+
     private static JsonNode PodOf(FakeKubernetes kubernetes) => kubernetes.Find("statefulsets", "csmr-replica")!["spec"]!["template"]!;
 
     private static IEnumerable<string> FlagsOf(FakeKubernetes kubernetes) =>

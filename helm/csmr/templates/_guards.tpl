@@ -102,6 +102,17 @@ This checks the fields that 'kubectl scale' and 'kubectl set image' write.
 {{- end -}}
 {{- end -}}
 
+{{/* Whether the servers that run move replicas by themselves. A composition that says so counts before the flag. */}}
+{{- define "csmr.runsBalanced" -}}
+{{- $has := (include "csmr.setup" . | fromJson).running -}}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-replica" (include "csmr.fullname" .)) -}}
+{{- $composition := dict -}}
+{{- range dig "spec" "template" "spec" "volumes" list $running }}{{ if eq .name "manifest" -}}
+{{- $composition = dig "data" (base $has.manifest) "" (lookup "v1" "ConfigMap" $.Release.Namespace .configMap.name) | fromYaml -}}
+{{- end }}{{ end -}}
+{{- if hasKey $composition "balance" }}{{ if ne (toString ($composition.balance).replicas) "false" }}true{{ end }}{{ else if eq ($has.balance | default "") "on" }}true{{ end -}}
+{{- end -}}
+
 {{/* The replica pods that this upgrade takes away, with commas. The pods' check of the manifest names all nodes, also if the StatefulSet was scaled by hand. */}}
 {{- define "csmr.podsThatGo" -}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-replica" (include "csmr.fullname" .)) -}}

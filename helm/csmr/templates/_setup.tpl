@@ -21,7 +21,8 @@ The result is kept in the root object, because each lookup asks Kubernetes.
 
 {{- $seeds := 0 -}}
 {{- if eq $kind "seeds" -}}
-{{- $usual = ternary 3 1 (ge (int .Values.replica.count) 3) -}}
+{{- /* Without a look at the cluster, a number that follows replica.count would change when the cluster grows. */ -}}
+{{- $usual = ternary 1 3 (and $canLook (lt (int .Values.replica.count) 3)) -}}
 {{- with $has.seeds }}{{ $usual = len (splitList "," .) }}{{ end -}}
 {{- $seeds = int (include "csmr.unlessAuto" (list (.Values.membership).seeds $usual)) -}}
 {{- if lt (int .Values.replica.count) $seeds -}}

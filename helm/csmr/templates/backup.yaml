@@ -14,6 +14,10 @@
 {{- $volumes = append $volumes (dict "name" "backups" "persistentVolumeClaim" (dict "claimName" $claim)) -}}
 {{- $mounts = append $mounts (dict "name" "backups" "mountPath" "/var/lib/csmr-backups") -}}
 {{- if not $backup.existingClaim }}
+{{- /* A claim cannot shrink, and a restore installs over the claim of the release before. */ -}}
+{{- $size := include "csmr.amount" ($backup.storageSize | default "20Gi") -}}
+{{- $known := dig "spec" "resources" "requests" "storage" $size (lookup "v1" "PersistentVolumeClaim" .Release.Namespace $claim) | toString -}}
+{{- if gt (include "csmr.bytes" $known | float64) (include "csmr.bytes" $size | float64) }}{{ $size = $known }}{{ end }}
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -32,7 +36,7 @@ spec:
   {{- end }}
   resources:
     requests:
-      storage: {{ include "csmr.amount" ($backup.storageSize | default "20Gi") | quote }}
+      storage: {{ $size | quote }}
 ---
 {{- end }}
 {{- end }}
@@ -78,7 +82,8 @@ spec:
 {{- define "csmr.backupArgs" -}}
 {{- $backup := .Values.backup | default dict -}}
 - --role=gateway
-{{- include "csmr.sharedArgs" . | nindent 0 }}
+{{- /* Under its former name, a new pod deletes at once what a killed one has left half written. */ -}}
+{{- include "csmr.sharedArgs" . | replace "$(POD_NAME)" (printf "%s-backup" (include "csmr.fullname" .)) | nindent 0 }}
 - --startup-seconds={{ int64 .Values.gateway.startupSeconds }}
 - --drain-seconds=0
 - {{ printf "--backup-to=%s" ($backup.to | default "/var/lib/csmr-backups") | quote }}

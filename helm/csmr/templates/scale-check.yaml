@@ -6,7 +6,7 @@
 {{- $port := (first (dig "spec" "ports" (list .Values.gateway.service) $service)).port -}}
 {{- $key := (.Values.checks).keySecret -}}
 {{- $tls := "" -}}
-{{- $drains := eq ((include "csmr.setup" . | fromJson).running.balance | default "") "on" -}}
+{{- $drains := not (empty (include "csmr.runsBalanced" .)) -}}
 {{- $command := ternary "drain" "verify-empty" $drains -}}
 {{- range dig "spec" "template" "spec" "volumes" list (lookup "apps/v1" "Deployment" .Release.Namespace (printf "%s-gateway" $name)) -}}
 {{- if eq .name "tls" }}{{ $tls = dig "secret" "secretName" "" . }}{{ end -}}
