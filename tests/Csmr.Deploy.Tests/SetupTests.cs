@@ -133,6 +133,19 @@ public sealed class SetupTests
         Assert.Equal("1Ti", (string?)claim["spec"]!["resources"]!["requests"]!["storage"]);
     }
 
+    [Fact]
+    public async Task Zone_FromKubernetes135On_ComesFromThePodsLabel()
+    {
+        Assert.SkipWhen(HelmTool.WhyNot is not null, HelmTool.WhyNot ?? "");
+        await using var kubernetes = await FakeKubernetes.StartAsync();
+        kubernetes.Minor = "35";
+        await kubernetes.HelmAsync("v35", "install", "csmr", HelmTool.Chart, "--set=tls.betweenServers=false");
+        var server = kubernetes.Find("statefulsets", "csmr-replica")!["spec"]!["template"]!["spec"]!["containers"]![0]!;
+        var zone = server["env"]!.AsArray().Single(static variable => (string?)variable!["name"] == "CSMR_ZONE")!;
+        Assert.Equal("metadata.labels['topology.kubernetes.io/zone']", (string?)zone["valueFrom"]!["fieldRef"]!["fieldPath"]);
+        Assert.Null(kubernetes.Find("roles", "csmr-zone"));
+    }
+
     private static JsonNode PodOf(FakeKubernetes kubernetes) => kubernetes.Find("statefulsets", "csmr-replica")!["spec"]!["template"]!;
 
     private static IEnumerable<string> FlagsOf(FakeKubernetes kubernetes) =>

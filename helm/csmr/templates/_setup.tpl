@@ -49,7 +49,11 @@ The result is kept in the root object, because each lookup asks Kubernetes.
 
 {{- $setup := dict "running" $has "kind" $kind "seeds" $seeds "balances" $balances "verifyMinutes" (int $minutes) "backsUp" $backsUp -}}
 {{- $_ := set $setup "hasTrial" (and (eq $kind "postgres") (not .Values.postgres.existingSecret)) -}}
-{{- $_ = set $setup "readsZone" (and $balances (ne .Values.replica.spreadOverZones "off")) -}}
+{{- $needsZone := and $balances (ne .Values.replica.spreadOverZones "off") -}}
+{{- /* From 1.35 on, Kubernetes copies a host's zone to its pods. 'helm template' only guesses the version. */ -}}
+{{- $hasLabel := and $canLook (semverCompare ">=1.35.0-0" .Capabilities.KubeVersion.Version) -}}
+{{- $_ = set $setup "hasZoneLabel" (and $needsZone $hasLabel) -}}
+{{- $_ = set $setup "readsZone" (and $needsZone (not $hasLabel)) -}}
 {{- $_ = set $setup "siloSecret" (ternary (printf "%s-silo-%s" $name $suffix) .Values.tls.siloSecret $makesSilo) -}}
 {{- $_ = set $setup "restSecret" (ternary (printf "%s-rest-%s" $name $suffix) .Values.tls.secret $makesRest) -}}
 {{- $_ = set . "setup" (toJson $setup) -}}

@@ -178,6 +178,10 @@ spec:
         {{- include "csmr.allArgs" (dict "args" (include "csmr.replicaArgs" .) "pod" .Values.replica "name" "replica") | nindent 8 }}
       env:
         {{- include "csmr.podEnvironment" .Values.replica | nindent 8 }}
+        {{- if $setup.hasZoneLabel }}
+        - name: CSMR_ZONE
+          valueFrom: {fieldRef: {apiVersion: v1, fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+        {{- end }}
       ports:
         {{- include "csmr.ports" . | nindent 8 }}
         {{- if $setup.seeds }}

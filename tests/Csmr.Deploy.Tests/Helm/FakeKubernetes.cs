@@ -64,6 +64,9 @@ internal sealed class FakeKubernetes : IAsyncDisposable
         }
     }
 
+    /// <summary>The second number of the version of Kubernetes.</summary>
+    public string Minor { get; set; } = "33";
+
     /// <summary>The jobs that Helm has made, also those that it has deleted again.</summary>
     public ConcurrentQueue<JsonObject> Jobs { get; } = new();
 
@@ -129,9 +132,9 @@ internal sealed class FakeKubernetes : IAsyncDisposable
         ? []
         : request.ContentType!.Contains("protobuf", StringComparison.Ordinal) ? ProtobufSecret.Read(body) : JsonNode.Parse(body)!.AsObject();
 
-    private static JsonObject? Discover(string path) => path switch
+    private JsonObject? Discover(string path) => path switch
     {
-        "version" => new JsonObject { ["major"] = "1", ["minor"] = "33", ["gitVersion"] = "v1.33.0" },
+        "version" => new JsonObject { ["major"] = "1", ["minor"] = Minor, ["gitVersion"] = $"v1.{Minor}.0" },
         "api" => new JsonObject { ["kind"] = "APIVersions", ["versions"] = new JsonArray("v1") },
         "apis" => new JsonObject
         {
