@@ -76,6 +76,8 @@ backup:
     secret: ""
     # -- The key in that secret.
     key: credentials
+    # -- A service account of your own for the pod, which your cloud gives access to the bucket, instead of `secret`.
+    serviceAccount: ""
 
 postgres:
   # -- A secret with the connection string of a PostgreSQL database for the list of servers. Without it, `membership.kind: postgres` installs a small PostgreSQL for trials.
@@ -212,6 +214,8 @@ tls:
   issuer: ""
   # -- `Issuer` or `ClusterIssuer`.
   issuerKind: Issuer
+  # -- Whether the chart makes that issuer, with an authority for this release alone.
+  createIssuer: false
   # -- A secret with your own certificate for REST: `tls.crt`, `tls.key`, and for `helm test` its authority `ca.crt`. The certificate needs the name of the gateways' service.
   secret: ""
   # -- A secret with your own certificate that the servers show each other: `tls.crt` with the name `silo.` and the cluster's name, `tls.key`, `ca.crt`.

@@ -146,6 +146,19 @@ public sealed class SetupTests
         Assert.Null(kubernetes.Find("roles", "csmr-zone"));
     }
 
+    [Fact]
+    public async Task Chart_MakesAnIssuerAndAClientsCertificate_AndTakesAnAccountForBackups()
+    {
+        Assert.SkipWhen(HelmTool.WhyNot is not null, HelmTool.WhyNot ?? "");
+        var text = await HelmTool.TemplateAsync(
+            "--set=membership.kind=seeds,tls.betweenServers=true,tls.issuer=own,tls.createIssuer=true,networkPolicy.enabled=false",
+            "--set=backup.to=s3://backups,backup.s3.serviceAccount=writer");
+        Assert.Equal(2, text.Split("\nkind: Issuer\n").Length - 1);
+        Assert.Contains("  ca:\n    secretName: own\n", text, StringComparison.Ordinal);
+        Assert.Contains("secretName: csmr-client-issued\n  dnsNames: [\"client.csmr-csmr\"]", text, StringComparison.Ordinal);
+        Assert.Single(text.Split("\n---\n"), static made => made.Contains("serviceAccountName: \"writer\"", StringComparison.Ordinal));
+    }
+
     private static JsonNode PodOf(FakeKubernetes kubernetes) => kubernetes.Find("statefulsets", "csmr-replica")!["spec"]!["template"]!;
 
     private static IEnumerable<string> FlagsOf(FakeKubernetes kubernetes) =>

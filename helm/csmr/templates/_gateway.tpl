@@ -9,7 +9,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  serviceAccountName: {{ include "csmr.fullname" . | quote }}
+  serviceAccountName: {{ $.account | default (include "csmr.fullname" .) | quote }}
   automountServiceAccountToken: false
   enableServiceLinks: false
   {{- include "csmr.pullSecrets" . | trim | nindent 2 }}

@@ -77,7 +77,7 @@ spec:
       {{- include "csmr.selector" . | nindent 6 }}
       app.kubernetes.io/component: backup
   template:
-    {{- include "csmr.gatewayPod" (dict "root" . "component" "backup" "args" (include "csmr.backupArgs" .) "volumes" $volumes "mounts" $mounts) | nindent 4 }}
+    {{- include "csmr.gatewayPod" (dict "root" . "component" "backup" "args" (include "csmr.backupArgs" .) "volumes" $volumes "mounts" $mounts "account" ($backup.s3).serviceAccount) | nindent 4 }}
 {{- end }}
 {{- define "csmr.backupArgs" -}}
 {{- $backup := .Values.backup | default dict -}}

@@ -2,8 +2,33 @@
 {{- $setup := include "csmr.setup" . | fromJson -}}
 {{- $wanted := dict -}}
 {{- if ne $setup.siloSecret .Values.tls.siloSecret }}{{ $_ := set $wanted $setup.siloSecret (list (printf "silo.%s" (include "csmr.clusterName" .))) }}{{ end -}}
+{{- if and (ne $setup.siloSecret .Values.tls.siloSecret) (or .Values.networkPolicy.orleansClients (not .Values.networkPolicy.enabled)) -}}
+{{- $_ := set $wanted (regexReplaceAll "-silo-([a-z]+)$" $setup.siloSecret "-client-${1}") (list (printf "client.%s" (include "csmr.clusterName" .))) -}}
+{{- end -}}
+{{- if and .Values.tls.createIssuer (not .Values.tls.issuer | or (eq (.Values.tls.issuerKind | default "") "ClusterIssuer")) -}}
+{{- fail "tls.createIssuer needs a name in tls.issuer, and makes an Issuer: leave tls.issuerKind out" -}}
+{{- end -}}
 {{- if ne $setup.restSecret .Values.tls.secret }}{{ $_ := set $wanted $setup.restSecret (append (include "csmr.hosts" . | fromJsonArray) "localhost" | uniq) }}{{ end -}}
 {{- if .Values.tls.issuer }}
+{{- if .Values.tls.createIssuer }}
+{{- $name := .Values.tls.issuer }}
+{{- $signer := printf "%s-self-signed" $name }}
+{{- /* With another key, the pods would not trust each other until all have new certificates. */ -}}
+{{- $key := dict "rotationPolicy" "Never" }}
+{{- $authority := dict "secretName" $name "commonName" "csmr authority" "isCA" true "duration" "262800h" "privateKey" $key "issuerRef" (dict "name" $signer "kind" "Issuer") }}
+{{- range list (list "Issuer" $signer (dict "selfSigned" dict)) (list "Certificate" $name $authority) (list "Issuer" $name (dict "ca" (dict "secretName" $name))) }}
+---
+apiVersion: cert-manager.io/v1
+kind: {{ index . 0 }}
+metadata:
+  name: {{ index . 1 | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "csmr.labels" $ | nindent 4 }}
+spec:
+  {{- toYaml (index . 2) | nindent 2 }}
+{{- end }}
+{{- end }}
 {{- range $secret, $hosts := $wanted }}
 ---
 apiVersion: cert-manager.io/v1
