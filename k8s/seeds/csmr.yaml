@@ -1,0 +1,922 @@
+---
+# Source: csmr/templates/networkpolicy.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: csmr-replica
+  namespace: "csmr"
+  labels:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: csmr-1.1.0
+    app.kubernetes.io/component: replica
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: csmr
+      app.kubernetes.io/instance: "csmr"
+      app.kubernetes.io/component: replica
+  policyTypes: [Ingress, Egress]
+  ingress:
+    # Silos among each other. Probes come from the host, which network policies let through.
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: replica
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: gateway
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: backup
+      ports:
+        - {protocol: TCP, port: silo}
+        - {protocol: TCP, port: seeds}
+    # The pod of 'helm test' asks each replica pod whether it is ready.
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: test
+      ports:
+        - {protocol: TCP, port: probes}
+  egress:
+    - to:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: replica
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: gateway
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: backup
+      ports:
+        # By number: some network plugins look a name up among all pods of the cluster, and another application may mean another port by it.
+        - {protocol: TCP, port: 11111}
+        - {protocol: TCP, port: 11112}
+    # The Kubernetes API, for the pod's zone.
+    - ports:
+      - port: 443
+        protocol: TCP
+      - port: 6443
+        protocol: TCP
+      - port: 8443
+        protocol: TCP
+    # DNS. The pods of OpenShift's listen at 5353, and policies see the pod's port.
+    - ports:
+        - {protocol: UDP, port: 53}
+        - {protocol: TCP, port: 53}
+        - {protocol: UDP, port: 5353}
+        - {protocol: TCP, port: 5353}
+---
+# Source: csmr/templates/networkpolicy.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: csmr-gateway
+  namespace: "csmr"
+  labels:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: csmr-1.1.0
+    app.kubernetes.io/component: gateway
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: csmr
+      app.kubernetes.io/instance: "csmr"
+      app.kubernetes.io/component: gateway
+  policyTypes: [Ingress, Egress]
+  ingress:
+    # Silos among each other. Probes come from the host, which network policies let through.
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: replica
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: gateway
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: backup
+      ports:
+        - {protocol: TCP, port: silo}
+    - from:
+        - podSelector: {}
+      ports:
+        - {protocol: TCP, port: http}
+  egress:
+    - to:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: replica
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: gateway
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: backup
+      ports:
+        # By number: some network plugins look a name up among all pods of the cluster, and another application may mean another port by it.
+        - {protocol: TCP, port: 11111}
+        - {protocol: TCP, port: 11112}
+    # DNS. The pods of OpenShift's listen at 5353, and policies see the pod's port.
+    - ports:
+        - {protocol: UDP, port: 53}
+        - {protocol: TCP, port: 53}
+        - {protocol: UDP, port: 5353}
+        - {protocol: TCP, port: 5353}
+---
+# Source: csmr/templates/networkpolicy.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: csmr-backup
+  namespace: "csmr"
+  labels:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: csmr-1.1.0
+    app.kubernetes.io/component: backup
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: csmr
+      app.kubernetes.io/instance: "csmr"
+      app.kubernetes.io/component: backup
+  policyTypes: [Ingress, Egress]
+  ingress:
+    # Silos among each other. Probes come from the host, which network policies let through.
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: replica
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: gateway
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: backup
+      ports:
+        - {protocol: TCP, port: silo}
+  egress:
+    - to:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: replica
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: gateway
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: backup
+      ports:
+        # By number: some network plugins look a name up among all pods of the cluster, and another application may mean another port by it.
+        - {protocol: TCP, port: 11111}
+        - {protocol: TCP, port: 11112}
+    # DNS. The pods of OpenShift's listen at 5353, and policies see the pod's port.
+    - ports:
+        - {protocol: UDP, port: 53}
+        - {protocol: TCP, port: 53}
+        - {protocol: UDP, port: 5353}
+        - {protocol: TCP, port: 5353}
+---
+# Source: csmr/templates/gateway.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: csmr-gateway
+  namespace: "csmr"
+  labels:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: csmr-1.1.0
+    app.kubernetes.io/component: gateway
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: csmr
+      app.kubernetes.io/instance: "csmr"
+      app.kubernetes.io/component: gateway
+---
+# Source: csmr/templates/replica.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: csmr-replica
+  namespace: "csmr"
+  labels:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: csmr-1.1.0
+    app.kubernetes.io/component: replica
+spec:
+  # One at a time, whatever the number of pods: a group of three on five pods still has its majority.
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: IfHealthyBudget
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: csmr
+      app.kubernetes.io/instance: "csmr"
+      app.kubernetes.io/component: replica
+---
+# Source: csmr/templates/serviceaccount.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: "csmr"
+  namespace: "csmr"
+  labels:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: csmr-1.1.0
+automountServiceAccountToken: false
+---
+# Source: csmr/templates/manifest.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: "csmr-manifest-b211e4ccf1"
+  namespace: "csmr"
+  labels:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: csmr-1.1.0
+  annotations:
+    # Pods that still run with it find it after an upgrade.
+    helm.sh/resource-policy: keep
+immutable: true
+data:
+  manifest.yaml: "apiVersion: csmr/v1\nkind: Composition\nmetadata: {name: store, version: 1}\ndefaults: {f: 1}\nservices:\n  store: {machine: kv}\n  locks: {machine: lock}\nexpose: [store, locks]\nnodes: [csmr-replica-0, csmr-replica-1, csmr-replica-2]\n"
+---
+# Source: csmr/templates/backup.yaml
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: csmr-backups
+  namespace: "csmr"
+  labels:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: csmr-1.1.0
+    app.kubernetes.io/component: backup
+  annotations:
+    # The backups outlive the release. A new release of this name takes the claim over.
+    helm.sh/resource-policy: keep
+spec:
+  accessModes: [ReadWriteOnce]
+  resources:
+    requests:
+      storage: "20Gi"
+---
+# Source: csmr/templates/serviceaccount.yaml
+# A replica pod reads its zone from the endpoints of its service. Reading its host would need rights in the whole cluster.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: csmr-zone
+  namespace: "csmr"
+  labels:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: csmr-1.1.0
+rules:
+  - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list]}
+---
+# Source: csmr/templates/serviceaccount.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: csmr-zone
+  namespace: "csmr"
+  labels:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: csmr-1.1.0
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: csmr-zone}
+subjects:
+  - {kind: ServiceAccount, name: "csmr", namespace: "csmr"}
+---
+# Source: csmr/templates/backup.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: csmr-backup
+  namespace: "csmr"
+  labels:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: csmr-1.1.0
+    app.kubernetes.io/component: backup
+spec:
+  # Only for metrics.
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/component: backup
+  ports:
+    - {name: http, port: 8080, targetPort: http, protocol: TCP}
+---
+# Source: csmr/templates/gateway.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: csmr-gateway
+  namespace: "csmr"
+  labels:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: csmr-1.1.0
+    app.kubernetes.io/component: gateway
+spec:
+  type: ClusterIP
+  selector:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/component: gateway
+  ports:
+    - {name: http, port: 80, targetPort: http, protocol: TCP, appProtocol: http}
+---
+# Source: csmr/templates/replica.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: csmr-replica
+  namespace: "csmr"
+  labels:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: csmr-1.1.0
+    app.kubernetes.io/component: replica
+spec:
+  # Gives the pods stable names, also before they are ready.
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/component: replica
+  ports:
+    - {name: http, port: 8080, targetPort: http, protocol: TCP}
+    - {name: silo, port: 11111, targetPort: silo, protocol: TCP}
+    - {name: orleans, port: 30000, targetPort: orleans, protocol: TCP}
+    - {name: seeds, port: 11112, targetPort: seeds, protocol: TCP}
+---
+# Source: csmr/templates/backup.yaml
+# A gateway that gets no calls. It alone has the volume or the keys of the backups.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: csmr-backup
+  namespace: "csmr"
+  labels:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: csmr-1.1.0
+    app.kubernetes.io/component: backup
+spec:
+  replicas: 1
+  revisionHistoryLimit: 5
+  # Two pods could not share the volume.
+  strategy: {type: Recreate}
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: csmr
+      app.kubernetes.io/instance: "csmr"
+      app.kubernetes.io/component: backup
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: csmr
+        app.kubernetes.io/instance: "csmr"
+        app.kubernetes.io/component: backup
+    spec:
+      serviceAccountName: "csmr"
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      
+      # The drain, and what the stop itself is allowed.
+      terminationGracePeriodSeconds: 90
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: backup
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: backup
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1654
+        runAsGroup: 1654
+        fsGroup: 1654
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      initContainers:
+        - name: check-manifest
+          image: "csmr-orleans:1.1.0"
+          imagePullPolicy: IfNotPresent
+          command: [/app/csmr]
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          resources:
+            requests: {cpu: 50m, memory: 64Mi}
+            limits: {memory: 256Mi}
+          args: [check, /etc/csmr/manifest.yaml, --nodes, "csmr-replica-0,csmr-replica-1,csmr-replica-2"]
+          volumeMounts:
+            - {name: manifest, mountPath: /etc/csmr, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+      containers:
+        - name: backup
+          image: "csmr-orleans:1.1.0"
+          imagePullPolicy: IfNotPresent
+          command: [/app/Csmr.Server]
+          args:
+            - --role=gateway
+            - --name=csmr-backup
+            - --cluster=csmr-csmr
+            - --manifest=/etc/csmr/manifest.yaml
+            - --clustering=seeds
+            - --seeds=csmr-replica-0=csmr-replica-0.csmr-replica.csmr.svc:11112,csmr-replica-1=csmr-replica-1.csmr-replica.csmr.svc:11112,csmr-replica-2=csmr-replica-2.csmr-replica.csmr.svc:11112
+            - --balance=on
+            - --verify-minutes=10
+            - --advertise=$(POD_IP)
+            - --silo-port=11111
+            - --gateway-port=30000
+            - --urls=http://*:8080;http://*:8081
+            - --log=quiet
+            - --startup-seconds=600
+            - --drain-seconds=0
+            - "--backup-to=/var/lib/csmr-backups"
+            - "--backup-schedule=0 * * * *"
+            - --backups-kept=48
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+            - name: POD_IP
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: status.podIP}}
+          ports:
+            - {name: http, containerPort: 8080, protocol: TCP}
+            - {name: probes, containerPort: 8081, protocol: TCP}
+            - {name: silo, containerPort: 11111, protocol: TCP}
+            - {name: orleans, containerPort: 30000, protocol: TCP}
+          startupProbe:
+            httpGet: {path: /health/live, port: probes, scheme: HTTP}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 120
+          livenessProbe:
+            httpGet: {path: /health/live, port: probes, scheme: HTTP}
+            periodSeconds: 10
+            timeoutSeconds: 10
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /health/ready, port: probes, scheme: HTTP}
+            periodSeconds: 3
+            timeoutSeconds: 3
+            failureThreshold: 2
+          resources:
+            limits:
+              memory: "1Gi"
+            requests:
+              cpu: "250m"
+              memory: "256Mi"
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: manifest, mountPath: /etc/csmr, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+            - mountPath: /var/lib/csmr-backups
+              name: backups
+      volumes:
+        - name: manifest
+          configMap:
+            name: "csmr-manifest-b211e4ccf1"
+        - name: tmp
+          emptyDir: {sizeLimit: 64Mi}
+        - name: backups
+          persistentVolumeClaim:
+            claimName: csmr-backups
+---
+# Source: csmr/templates/gateway.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: csmr-gateway
+  namespace: "csmr"
+  labels:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: csmr-1.1.0
+    app.kubernetes.io/component: gateway
+spec:
+  replicas: 2
+  revisionHistoryLimit: 5
+  # A new pod is ready when every group answers it: one with a composition that the replicas do not have yet waits, and the old ones serve.
+  strategy:
+    type: RollingUpdate
+    rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: csmr
+      app.kubernetes.io/instance: "csmr"
+      app.kubernetes.io/component: gateway
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: csmr
+        app.kubernetes.io/instance: "csmr"
+        app.kubernetes.io/component: gateway
+    spec:
+      serviceAccountName: "csmr"
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      
+      # The drain, and what the stop itself is allowed.
+      terminationGracePeriodSeconds: 90
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: gateway
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: gateway
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1654
+        runAsGroup: 1654
+        fsGroup: 1654
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      initContainers:
+        - name: check-manifest
+          image: "csmr-orleans:1.1.0"
+          imagePullPolicy: IfNotPresent
+          command: [/app/csmr]
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          resources:
+            requests: {cpu: 50m, memory: 64Mi}
+            limits: {memory: 256Mi}
+          args: [check, /etc/csmr/manifest.yaml, --nodes, "csmr-replica-0,csmr-replica-1,csmr-replica-2"]
+          volumeMounts:
+            - {name: manifest, mountPath: /etc/csmr, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+      containers:
+        - name: gateway
+          image: "csmr-orleans:1.1.0"
+          imagePullPolicy: IfNotPresent
+          command: [/app/Csmr.Server]
+          args:
+            - --role=gateway
+            - --name=$(POD_NAME)
+            - --cluster=csmr-csmr
+            - --manifest=/etc/csmr/manifest.yaml
+            - --clustering=seeds
+            - --seeds=csmr-replica-0=csmr-replica-0.csmr-replica.csmr.svc:11112,csmr-replica-1=csmr-replica-1.csmr-replica.csmr.svc:11112,csmr-replica-2=csmr-replica-2.csmr-replica.csmr.svc:11112
+            - --balance=on
+            - --verify-minutes=10
+            - --advertise=$(POD_IP)
+            - --silo-port=11111
+            - --gateway-port=30000
+            - --urls=http://*:8080;http://*:8081
+            - --log=quiet
+            - --startup-seconds=600
+            - --drain-seconds=15
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+            - name: POD_IP
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: status.podIP}}
+          ports:
+            - {name: http, containerPort: 8080, protocol: TCP}
+            - {name: probes, containerPort: 8081, protocol: TCP}
+            - {name: silo, containerPort: 11111, protocol: TCP}
+            - {name: orleans, containerPort: 30000, protocol: TCP}
+          startupProbe:
+            httpGet: {path: /health/live, port: probes, scheme: HTTP}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 120
+          livenessProbe:
+            httpGet: {path: /health/live, port: probes, scheme: HTTP}
+            periodSeconds: 10
+            timeoutSeconds: 10
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /health/ready, port: probes, scheme: HTTP}
+            periodSeconds: 3
+            timeoutSeconds: 3
+            failureThreshold: 2
+          resources:
+            limits:
+              memory: "1Gi"
+            requests:
+              cpu: "250m"
+              memory: "256Mi"
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: manifest, mountPath: /etc/csmr, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+      volumes:
+        - name: manifest
+          configMap:
+            name: "csmr-manifest-b211e4ccf1"
+        - name: tmp
+          emptyDir: {sizeLimit: 64Mi}
+---
+# Source: csmr/templates/replica.yaml
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: csmr-replica
+  namespace: "csmr"
+  labels:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: csmr-1.1.0
+    app.kubernetes.io/component: replica
+  annotations:
+    # Tells the next upgrade whether it replaces the pods.
+    checksum/pod: "95d0fba57309a7af6e1a5f60cb34124882e604788654f26258a7b65fdfb2eab6"
+spec:
+  serviceName: csmr-replica
+  replicas: 3
+  # All at once at the start: a group is formed when all its members are there. One after the other in an update, each when the one before
+  # takes part in all its groups again, and has for a while.
+  podManagementPolicy: Parallel
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate: {maxUnavailable: 1}
+  minReadySeconds: 10
+  revisionHistoryLimit: 5
+  # Volumes outlive pods, scaling down and the release: a replica whose volume is gone does not vote.
+  persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: csmr
+      app.kubernetes.io/instance: "csmr"
+      app.kubernetes.io/component: replica
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: csmr
+        app.kubernetes.io/instance: "csmr"
+        app.kubernetes.io/component: replica
+    spec:
+      serviceAccountName: "csmr"
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      
+      # The drain, and what the stop itself is allowed.
+      terminationGracePeriodSeconds: 135
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: csmr
+                    app.kubernetes.io/instance: "csmr"
+                    app.kubernetes.io/component: replica
+            # The seeds in different zones, in whichever order the pods get their hosts.
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: csmr
+                    app.kubernetes.io/instance: "csmr"
+                    app.kubernetes.io/component: replica
+                  matchExpressions:
+                    - {key: statefulset.kubernetes.io/pod-name, operator: In, values: [csmr-replica-0,csmr-replica-1,csmr-replica-2]}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: csmr
+              app.kubernetes.io/instance: "csmr"
+              app.kubernetes.io/component: replica
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1654
+        runAsGroup: 1654
+        fsGroup: 1654
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      initContainers:
+        - name: check-manifest
+          image: "csmr-orleans:1.1.0"
+          imagePullPolicy: IfNotPresent
+          command: [/app/csmr]
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          resources:
+            requests: {cpu: 50m, memory: 64Mi}
+            limits: {memory: 256Mi}
+          args: [check, /etc/csmr/manifest.yaml, --nodes, "csmr-replica-0,csmr-replica-1,csmr-replica-2"]
+          volumeMounts:
+            - {name: manifest, mountPath: /etc/csmr, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+      containers:
+        - name: replica
+          image: "csmr-orleans:1.1.0"
+          imagePullPolicy: IfNotPresent
+          command: [/app/Csmr.Server]
+          args:
+            - --role=replica
+            - --name=$(POD_NAME)
+            - --cluster=csmr-csmr
+            - --manifest=/etc/csmr/manifest.yaml
+            - --clustering=seeds
+            - --seeds=csmr-replica-0=csmr-replica-0.csmr-replica.csmr.svc:11112,csmr-replica-1=csmr-replica-1.csmr-replica.csmr.svc:11112,csmr-replica-2=csmr-replica-2.csmr-replica.csmr.svc:11112
+            - --balance=on
+            - --verify-minutes=10
+            - --advertise=$(POD_IP)
+            - --silo-port=11111
+            - --gateway-port=30000
+            - --urls=http://*:8080;http://*:8081
+            - --log=quiet
+            - --zone-from-service=csmr-replica
+            - --data=/var/lib/csmr
+            - --checkpoints=/var/lib/csmr/checkpoints
+            - --snapshot-journal-mib=64
+            - --startup-seconds=3600
+            - --drain-seconds=60
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+            - name: POD_IP
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: status.podIP}}
+          ports:
+            - {name: http, containerPort: 8080, protocol: TCP}
+            - {name: probes, containerPort: 8081, protocol: TCP}
+            - {name: silo, containerPort: 11111, protocol: TCP}
+            - {name: orleans, containerPort: 30000, protocol: TCP}
+            - {name: seeds, containerPort: 11112, protocol: TCP}
+          startupProbe:
+            httpGet: {path: /health/live, port: probes, scheme: HTTP}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 720
+          livenessProbe:
+            httpGet: {path: /health/live, port: probes, scheme: HTTP}
+            periodSeconds: 10
+            timeoutSeconds: 10
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /health/ready, port: probes, scheme: HTTP}
+            periodSeconds: 3
+            timeoutSeconds: 3
+            failureThreshold: 2
+          resources:
+            limits:
+              memory: "2Gi"
+            requests:
+              cpu: "500m"
+              memory: "512Mi"
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: manifest, mountPath: /etc/csmr, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+            - {name: data, mountPath: /var/lib/csmr}
+            - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+      volumes:
+        - name: manifest
+          configMap:
+            name: "csmr-manifest-b211e4ccf1"
+        - name: tmp
+          emptyDir: {sizeLimit: 64Mi}
+        - name: account
+          projected:
+            defaultMode: 0440
+            sources:
+              - serviceAccountToken: {path: token, expirationSeconds: 3600}
+              - configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}
+              - downwardAPI: {items: [{path: namespace, fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}]}
+  # Must stay as it is in the life of a release, but for what Kubernetes allows to change: so no labels with versions.
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+        labels:
+          app.kubernetes.io/name: csmr
+          app.kubernetes.io/instance: "csmr"
+          app.kubernetes.io/component: replica
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests:
+            storage: "10Gi"
