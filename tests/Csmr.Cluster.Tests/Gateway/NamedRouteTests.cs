@@ -41,6 +41,7 @@ public sealed partial class NamedRouteTests(RestHost host) : IClassFixture<RestH
         IEndpointRouteBuilder upgrade = WebApplication.CreateSlimBuilder().Build();
         UpgradeRoutes.Map(upgrade, null!, null!);
         BackupRoutes.Map(upgrade, null!);
+        UpkeepRoutes.Map(upgrade, null!, null!);
         ConsoleRoutes.Map(upgrade, host.Plan, null!, null!, null!, null!, new RestOptions(), TimeProvider.System);
         DataRoutes.Map(upgrade, host.Plan, null!, null!, new RestOptions());
         return host.Endpoints.Concat(upgrade.DataSources.SelectMany(static source => source.Endpoints)).OfType<RouteEndpoint>()

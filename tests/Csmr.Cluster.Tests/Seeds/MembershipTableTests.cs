@@ -101,7 +101,7 @@ public sealed class MembershipTableTests
         Assert.True(await _table.UpdateRowAsync(voted, "", (await ReadAsync()).Version.Next(), Cancellation));
         await _table.UpdateIAmAliveAsync(Entry(4), Cancellation);
 
-        await _table.CleanupDefunctSiloEntriesAsync(new DateTimeOffset(_store.Now), Cancellation);
+        await _table.CleanupDefunctSiloEntriesAsync(new DateTimeOffset(_store.Now, TimeSpan.Zero), Cancellation);
         Assert.Equal([2, 3, 4], (await ReadAsync()).Members.Select(static row => row.Item1.SiloAddress.Generation).Order());
     }
 
