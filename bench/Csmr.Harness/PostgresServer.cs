@@ -82,7 +82,8 @@ public sealed class PostgresServer : IAsyncDisposable
     /// <summary>PostgreSQL refuses to run as root: then it runs as another user.</summary>
     private static int? User => Environment.IsPrivilegedProcess ? Nobody : null;
 
-    private static string? FindBinaries()
+    /// <summary>The folder of PostgreSQL's programs; null if it is not installed.</summary>
+    public static string? FindBinaries()
     {
         var debian = Directory.Exists("/usr/lib/postgresql") ? Directory.GetDirectories("/usr/lib/postgresql") : [];
         return Environment.GetEnvironmentVariable("CSMR_POSTGRES_BIN")

@@ -14,12 +14,17 @@ namespace Csmr.Chaos.Loads;
 /// <param name="Key">The caller's API key; null for none.</param>
 public sealed record RestAccess(X509Certificate2Collection Authorities, string? Key)
 {
+    /// <summary>Changes how a client connects: in another network, for example.</summary>
+    public Action<SocketsHttpHandler>? Prepare { get; init; }
+
     /// <summary>Makes a client.</summary>
     public HttpClient Connect()
     {
         var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         trust.CustomTrustStore.AddRange(Authorities);
-        var http = new HttpClient(new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(2), SslOptions = { CertificateChainPolicy = trust } });
+        var handler = new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(2), SslOptions = { CertificateChainPolicy = trust } };
+        Prepare?.Invoke(handler);
+        var http = new HttpClient(handler);
         http.DefaultRequestHeaders.Authorization = Key is null ? null : new AuthenticationHeaderValue("Bearer", Key);
         return http;
     }

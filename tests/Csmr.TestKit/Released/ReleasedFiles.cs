@@ -30,6 +30,9 @@ public sealed class ReleasedFiles(string commit, int level)
     /// <summary>The folder of the release's schemas of manifests.</summary>
     public string Schemas => Path.Combine(Folder, "schemas");
 
+    /// <summary>The release's Helm chart, as an archive. Only the latest release needs one.</summary>
+    public string Chart => Path.Combine(Folder, "chart.tar.gz");
+
     private string Folder { get; } = Repository.At("tests", "Released", commit);
 
     /// <summary>Finds a release.</summary>
