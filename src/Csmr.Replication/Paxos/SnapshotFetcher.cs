@@ -47,6 +47,8 @@ internal sealed class SnapshotFetcher(NodeOptions options, Configurations config
     {
         if (slot <= _needed)
         {
+            // A new replica may know no other member that still exists.
+            _leader = leader ?? _leader;
             return;
         }
 
