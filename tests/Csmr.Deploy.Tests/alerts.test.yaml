@@ -264,3 +264,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, namespace: shop, job: gone}
             exp_annotations: {summary: 'No server of gone makes backups any more.'}
+
+  - name: one seed is down, and one server is cut off from another seed
+    interval: 1m
+    input_series:
+      - {series: 'csmr_seed_voting{namespace="shop", pod="a", seed="n1"}', values: '1x5 0x20'}
+      - {series: 'csmr_seed_voting{namespace="shop", pod="a", seed="n2"}', values: '1x25'}
+      - {series: 'csmr_seed_voting{namespace="shop", pod="b", seed="n2"}', values: '0x25'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: CsmrSeedOut, exp_alerts: []}
+      - eval_time: 20m
+        alertname: CsmrSeedOut
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, seed: n1}
+            exp_annotations: {summary: 'The seed n1 does not vote: without most seeds, no server can start.'}

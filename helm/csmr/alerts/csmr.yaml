@@ -84,6 +84,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Service {{ $labels.service }} has at most one empty spare group.'
+      - alert: CsmrSeedOut
+        expr: max by (namespace, seed) (csmr_seed_voting) == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The seed {{ $labels.seed }} does not vote: without most seeds, no server can start.'
       - alert: CsmrAccessFileFaulty
         expr: max by (namespace, pod) (csmr_access_faulty) == 1
         for: 5m
