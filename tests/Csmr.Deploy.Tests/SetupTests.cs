@@ -126,7 +126,7 @@ public sealed class SetupTests
             "v35",
             ["install", "csmr", HelmTool.Chart, $"--set=upkeep.balance={flag},replica.count=4,tls.betweenServers=false",
                 "--set=backup.storageSize=1Ti", $"--set-string=manifest.text=balance:\n  replicas: {replicas}\nservices:\n  s: 1"]);
-        await kubernetes.HelmAsync("v35", "upgrade", "csmr", HelmTool.Chart);
+        await kubernetes.HelmAsync("v35", "upgrade", "csmr", HelmTool.Chart, "--reset-values");
         var job = kubernetes.Jobs.Single(static job => (string?)job["metadata"]!["name"] == "csmr-scale-check");
         Assert.Equal(command, (string?)job["spec"]!["template"]!["spec"]!["containers"]![0]!["args"]![0]);
         var claim = kubernetes.Find("persistentvolumeclaims", "csmr-backups")!;
