@@ -39,7 +39,7 @@ manifest:
   withoutHooks: false
 
 membership:
-  # -- Who keeps the list of servers: `seeds` or `postgres`. `auto`: seeds in a new installation, unless `postgres` names a secret.
+  # -- The place of the list of servers: `seeds` or `postgres`. `auto`: seeds in a new installation, unless `postgres` names a secret.
   kind: auto
   # -- The number of seeds: 1, 3 or 5. They are the first replica pods. `auto`: 3, or 1 if `helm install` makes fewer than three pods.
   seeds: auto
