@@ -15,7 +15,7 @@ internal sealed class SeedClient(SeedSettings settings, IReadOnlyList<SeedLink> 
     private static readonly TimeSpan CallLimit = TimeSpan.FromSeconds(30);
 
     private readonly Lock _lock = new();
-    private readonly ConcurrentDictionary<SeedLink, SeedStage?> _stages = new();
+    private readonly ConcurrentDictionary<SeedLink, NotLeading?> _refusals = new();
     private readonly CancellationTokenSource _givenUp = new();
     private TableAnswer? _newest;
     private int _leader;
@@ -52,7 +52,7 @@ internal sealed class SeedClient(SeedSettings settings, IReadOnlyList<SeedLink> 
         {
             var known = Volatile.Read(ref _newest);
             var reply = await links[place].AskAsync(new TableRequest(known?.Table ?? 0, command), cancellationToken);
-            _stages[links[place]] = (reply as NotLeading)?.Stage;
+            _refusals[links[place]] = reply as NotLeading;
             if (reply is TableAnswer answer)
             {
                 await RequireSameTableAsync(known, answer);
@@ -65,11 +65,13 @@ internal sealed class SeedClient(SeedSettings settings, IReadOnlyList<SeedLink> 
     }
 
     /// <summary>Says of each seed why it has given no answer.</summary>
-    public string DescribeSeeds() => string.Join("; ", links.Select(link => (link.Problem, _stages.GetValueOrDefault(link)) switch
+    public string DescribeSeeds() => string.Join("; ", links.Select(link => (link.Problem, _refusals.GetValueOrDefault(link)) switch
     {
         ({ } problem, _) => $"{link.Seed.Name} at {link.Seed.Address}: {problem.Text}",
         (_, null) => $"{link.Seed.Name} at {link.Seed.Address} does not answer",
-        (_, SeedStage.Member) => $"{link.Seed.Name} waits for a majority",
+        (_, { Leader: var leader }) when leader == settings.Name => $"{link.Seed.Name} follows another server with the name {leader}",
+        (_, { Leader: { Length: > 0 } leader }) => $"{link.Seed.Name} follows {leader}",
+        (_, { Stage: SeedStage.Member }) => $"{link.Seed.Name} waits for a majority",
         _ => $"{link.Seed.Name} has no data and waits for the others",
     }));
 

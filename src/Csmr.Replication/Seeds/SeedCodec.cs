@@ -54,8 +54,10 @@ public static class SeedCodec
                 WriteTexts(answer.Voting, writer);
                 break;
             default:
+                var refusal = (NotLeading)message;
                 writer.Byte((byte)Kind.NotLeading);
-                writer.Byte((byte)((NotLeading)message).Stage);
+                writer.Byte((byte)refusal.Stage);
+                writer.String(refusal.Leader);
                 break;
         }
     }
@@ -75,7 +77,7 @@ public static class SeedCodec
         Kind.TableRequest => new TableRequest(reader.UInt64(), reader.Bool() ? MembersCommand.Read(ref reader) : null),
         Kind.TableAnswer =>
             new TableAnswer(reader.UInt64(), reader.Number(), reader.Bool(), MemberRow.ReadAll(ref reader), ReadTexts(ref reader)),
-        Kind.NotLeading => new NotLeading(ReadStage(ref reader)),
+        Kind.NotLeading => new NotLeading(ReadStage(ref reader), reader.String()),
         var kind => throw new WireFormatException($"unknown kind {kind} of a seed's message"),
     };
 

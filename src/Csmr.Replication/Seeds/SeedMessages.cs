@@ -70,4 +70,5 @@ public sealed record TableAnswer(ulong Table, long Version, bool IsDone, IReadOn
 
 /// <summary>The seed does not lead, or has stopped leading. A command may have been executed.</summary>
 /// <param name="Stage">The seed's stage.</param>
-public sealed record NotLeading(SeedStage Stage) : SeedMessage;
+/// <param name="Leader">The name of the seed that it follows; empty for none.</param>
+public sealed record NotLeading(SeedStage Stage, string Leader = "") : SeedMessage;

@@ -155,10 +155,12 @@ internal sealed class SeedReplica
         }
     }
 
+    private string? FindSeed(ReplicaId id) =>
+        Node.Configuration.Find(id) is { } member ? SeedRepair.GetSeed(member) : _senders.GetValueOrDefault(id);
+
     private void Send(Envelope envelope)
     {
-        var member = Node.Configuration.Find(envelope.To);
-        if ((member is null ? _senders.GetValueOrDefault(envelope.To) : SeedRepair.GetSeed(member)) is { } seed && seed != _options.Name)
+        if (FindSeed(envelope.To) is { } seed && seed != _options.Name)
         {
             _host.Send(seed, new PeerMessage(Table, Id, envelope.To, envelope.Message));
         }
@@ -191,7 +193,8 @@ internal sealed class SeedReplica
     {
         if (_waiting.Remove(givenUp.Token, out var answer))
         {
-            answer(new NotLeading(Table == 0 ? SeedStage.Beginning : SeedStage.Member));
+            var leader = Node.Status.Leader is { } id && id != Id ? FindSeed(id) : null;
+            answer(new NotLeading(Table == 0 ? SeedStage.Beginning : SeedStage.Member, leader ?? ""));
         }
     }
 

@@ -78,11 +78,29 @@ public sealed class SeedConnectionTests
     public async Task Seed_WhoseNameAnEmptyServerHasAtAnotherAddress_IsNotReplaced()
     {
         await using var cluster = await SeedCluster.StartWholeAsync();
-        await cluster.StartAsync(
-            "twin",
-            static settings => settings with { Name = "n1", Listening = IPAddress.Parse("127.0.0.2"), RepairLimit = 50 * settings.Tick });
+
+        // The twin of the leader asks itself in the leader's place, so it gets no answer. An election may come between two twins.
+        await Until.TrueAsync(
+            async () => Array.Exists(await Task.WhenAll(SeedCluster.Seeds.Select(IsToldOfItsNamesakeAsync)), static isTold => isTold),
+            "the twin of the leader is told why it cannot start",
+            () => Task.FromResult(cluster.Log));
         await cluster.UntilAllVoteAsync();
-        Assert.DoesNotContain("data", cluster.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain(" its data", cluster.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("copies the membership table", cluster.Log, StringComparison.Ordinal);
+
+        async Task<bool> IsToldOfItsNamesakeAsync(string seed)
+        {
+            var failure = await Record.ExceptionAsync(() => cluster.StartAsync($"twin-{seed}", settings => settings with
+            {
+                Name = seed,
+                Listening = IPAddress.Parse("127.0.0.2"),
+                StartLimit = 50 * settings.Tick,
+                RepairLimit = 50 * settings.Tick,
+            }));
+            await cluster.KillAsync($"twin-{seed}");
+            return failure is not null && Assert.IsType<StartException>(failure).Message
+                .Contains($"follows another server with the name {seed}", StringComparison.Ordinal);
+        }
     }
 
     [Fact]
