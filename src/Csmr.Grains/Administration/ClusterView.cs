@@ -20,6 +20,7 @@ internal sealed class ClusterView(
     IGrainFactory grains,
     IOptions<GatewayOptions> options,
     TimeProvider clock,
+    GatewayStart start,
     RestoreGate? gate = null) : IClusterView
 {
     private static readonly TimeSpan DigestTimeout = TimeSpan.FromSeconds(10);
@@ -48,8 +49,7 @@ internal sealed class ClusterView(
 
     public LocalReplicaStatus? LocalReplicas { get; internal set; }
 
-    /// <summary>Whether the start is over: the silo was ready once, or has waited long enough.</summary>
-    internal bool HasStarted { get; private set; }
+    internal bool HasStarted => start.IsOver;
 
     public async Task<ClusterStatus> GetStatusAsync(CancellationToken cancellationToken = default)
     {
@@ -75,7 +75,11 @@ internal sealed class ClusterView(
     internal void Note(bool[] isServing, bool isAnswering, bool isRaising = false)
     {
         IsReady = !isRaising && Array.TrueForAll(isServing, static serves => serves);
-        HasStarted |= IsReady || clock.GetElapsedTime(_startedAt) > StartPatience;
+        if (IsReady || clock.GetElapsedTime(_startedAt) > StartPatience)
+        {
+            start.End();
+        }
+
         TakesCalls = IsReady || (HasStarted && isAnswering);
     }
 

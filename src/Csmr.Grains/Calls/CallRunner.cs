@@ -40,6 +40,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         IOptions<GatewayOptions> options,
         TimeProvider clock,
         ISiloLevel level,
+        GatewayStart start,
         ClientWaits? clients = null,
         RestoreGate? gate = null)
     {
@@ -47,7 +48,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         _binder = new CallBinder(plan, locations, _options.Limits, clock);
         _steps = new StepRunner(groups);
         _waiting = new WaitingCalls(groups, _options, clock, clients);
-        _levels = new LevelCheck(groups, level, clock);
+        _levels = new LevelCheck(groups, level, start, clock);
         _builds = new BuildCheck(groups, clock);
         _offered = new OfferedPlan(plan, groups);
         _reads = new GroupReads(plan);

@@ -8,14 +8,10 @@ namespace Csmr.Grains.Calls;
 /// <summary>
 /// Refuses calls that need a newer level than a group has reached, before any step is executed. During an upgrade, new operations and arguments are not enabled yet.
 /// </summary>
-internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, TimeProvider clock)
+internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, GatewayStart start, TimeProvider clock)
 {
-    // A new cluster is raised in its first moments.
-    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
-
-    private readonly long _startedAt = clock.GetTimestamp();
 
     /// <summary>Whether an operation needs more than the first level.</summary>
     public static bool IsNeeded(OperationPlan operation) =>
@@ -66,7 +62,9 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, TimeProvi
         long? servedSince = null;
         while (!HasReached())
         {
-            var isServed = await leaders.CheckAsync();
+            // A new cluster is raised before its gateways are ready. Until then, a low level is no reason to refuse a call for good.
+            var hasStarted = start.IsOver;
+            var isServed = await leaders.CheckAsync() && hasStarted;
             if (HasReached())
             {
                 break;
@@ -74,7 +72,7 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, TimeProvi
 
             var isOver = deadline.IsOver || groups.Stopping.IsCancellationRequested || cancellationToken.IsCancellationRequested;
             servedSince = isServed ? servedSince ?? clock.GetTimestamp() : null;
-            var isRaising = level.Current.Level > Levels.First || clock.GetElapsedTime(_startedAt) < StartLimit;
+            var isRaising = level.Current.Level > Levels.First;
             if (servedSince is { } since && (isOver || !isRaising || clock.GetElapsedTime(since) > Patience))
             {
                 return false;

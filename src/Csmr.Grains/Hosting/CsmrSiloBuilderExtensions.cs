@@ -81,6 +81,7 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton<GroupClient>();
         services.TryAddSingleton<KnownLocations>();
         services.TryAddSingleton<ClientWaits>();
+        services.TryAddSingleton<GatewayStart>();
         services.TryAddSingleton<CallRunner>();
         services.TryAddSingleton<IInvoker>(static provider => provider.GetRequiredService<CallRunner>());
         services.TryAddSingleton<IServiceReader>(static provider => provider.GetRequiredService<CallRunner>());

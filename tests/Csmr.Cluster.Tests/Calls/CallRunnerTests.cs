@@ -48,7 +48,7 @@ public sealed class CallRunnerTests : IDisposable
         var options = Options.Create(new GatewayOptions { StopGraceMs = 0 });
         var locations = new KnownLocations();
         _groups = new GroupClient(plan, new SiloMap(_services), Scripted.Make<IGrainFactory>((_, _) => leader), locations, options, TimeProvider.System, _ticker, _lifetime);
-        _runner = new CallRunner(plan, _groups, locations, options, TimeProvider.System, new SiloLevelInMemory());
+        _runner = new CallRunner(plan, _groups, locations, options, TimeProvider.System, new SiloLevelInMemory(), new GatewayStart());
     }
 
     public void Dispose()

@@ -29,6 +29,33 @@ public sealed class GatewayTimeTests : IDisposable
 
     public void Dispose() => _gateway.Dispose();
 
+    /// <summary>Clients repeat a call that is unavailable, but none that is not enabled.</summary>
+    [Fact]
+    public async Task NewOperation_WhileASlowNewClusterIsRaised_IsUnavailable_AndOnlyAfterTheStartNotEnabled()
+    {
+        const int PauseMs = 50;
+        using var gateway = new ClockedGateway(
+            """
+            apiVersion: csmr/v2
+            kind: Composition
+            metadata: {name: new}
+            defaults: {f: 0}
+            services: {store: {machine: kv}}
+            expose: [store]
+            """,
+            new GatewayOptions());
+        gateway["store"].Level = Levels.First;
+        gateway.Clock.Advance(60_000);
+
+        var early = gateway.CallAsync("expiry", A, timeoutMs: 10_000);
+        await gateway.Clock.UntilTimerAsync(PauseMs);
+        gateway.Clock.Advance(10_000);
+        Assert.Equal(("unavailable", Certainty.NotDone), ((await early).Code, (await early).Certainty));
+
+        gateway.Start.End();
+        Assert.Equal("not-enabled", (await gateway.CallAsync("expiry", A)).Code);
+    }
+
     [Fact]
     public async Task Wait_EndsWithAChange_AndOneTooManyIsRefused()
     {

@@ -31,10 +31,12 @@ internal sealed class ClockedGateway : IDisposable
         _leaders = plan.Groups.ToDictionary(static group => group.Id, group => new Leader(new MemoryGroup(group, 0, (_, _) => { }), Clock));
         _ticker = new Ticker(Options.Create(new ReplicaOptions()), Clock);
         _groups = FakeReplicas.ClientOf(plan, locations, _ticker, _lifetime, group => _leaders[group], options, Clock);
-        _runner = new CallRunner(plan, _groups, locations, Options.Create(options), Clock, new SiloLevelInMemory());
+        _runner = new CallRunner(plan, _groups, locations, Options.Create(options), Clock, new SiloLevelInMemory(), Start);
     }
 
     public WatchedClock Clock { get; } = new();
+
+    public GatewayStart Start { get; } = new();
 
     public Leader this[string group] => _leaders[new GroupId(group)];
 
@@ -81,6 +83,8 @@ internal sealed class ClockedGateway : IDisposable
         /// <summary>Whether its answers to commands and reads are lost.</summary>
         public bool IsSendAgain { get; set; }
 
+        public int Level { get; set; } = Levels.Newest;
+
         public int Batches => Volatile.Read(ref _batches);
 
         public int Watches => Volatile.Read(ref _watches);
@@ -88,7 +92,7 @@ internal sealed class ClockedGateway : IDisposable
         private long NowMs => clock.GetUtcNow().ToUnixTimeMilliseconds();
 
         public override Task<ReplicaStatus> StatusAsync(bool withDigest) =>
-            Task.FromResult(new ReplicaStatus { Replica = 0, Role = "leader", IsServing = true, Level = Levels.Newest, TimeMs = NowMs });
+            Task.FromResult(new ReplicaStatus { Replica = 0, Role = "leader", IsServing = true, Level = Level, TimeMs = NowMs });
 
         public override Task<GroupReply> ProposeAsync(byte[] batch) => AnswerAsync(() =>
         {

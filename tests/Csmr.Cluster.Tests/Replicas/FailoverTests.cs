@@ -106,7 +106,7 @@ public sealed class FailoverTests
     public void OneGroup_IsGoneWhenTheGatewayStarts_ItTakesCallsOfTheOthersAfterAWhile()
     {
         var time = new SteppedTime();
-        var view = new ClusterView(Plans.Store(), null!, null!, null!, null!, time);
+        var view = new ClusterView(Plans.Store(), null!, null!, null!, null!, time, new Grains.Calls.GatewayStart());
         view.Note([true, false], isAnswering: true);
         Assert.False(view.TakesCalls);
         time.Advance(TimeSpan.FromMinutes(3));
