@@ -119,7 +119,7 @@ internal sealed partial class Leadership
             var peer = _peers[id];
             peer.SilenceTicks++;
             peer.QuietTicks++;
-            if (peer.Next > peer.Reported.Next && ++peer.StuckTicks >= _options.ResendTicks + _options.GetTransferTicks(peer.InFlightBytes))
+            if (peer.Next > peer.Reported.Next && peer.CountStuckTick(_options.ResendTicks + _options.GetTransferTicks(peer.InFlightBytes)))
             {
                 peer.Resend();
             }
@@ -354,8 +354,8 @@ internal sealed partial class Leadership
         while (peer.Next is { } next && next > _acceptor.Log.Base && next <= Last && peer.InFlight.Count < window)
         {
             var entries = Entries(next, out var bytes);
-            peer.Sent(entries.Length, bytes);
             SendAccept(id, next, entries);
+            peer.Sent(entries.Length, bytes, _sentMs);
             sent = true;
         }
 

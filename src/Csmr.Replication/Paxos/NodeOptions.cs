@@ -51,7 +51,7 @@ public sealed record NodeOptions
     /// <summary>How often the time-outs are doubled at most if elections repeat (<see cref="ElectionBackoff"/>).</summary>
     public int ElectionDoublingsMax { get; init; } = 3;
 
-    /// <summary>Ticks without progress after which entries are sent to a peer again.</summary>
+    /// <summary>Ticks without progress after which lost entries are sent to a peer again.</summary>
     public int ResendTicks { get; init; } = 6;
 
     /// <summary>

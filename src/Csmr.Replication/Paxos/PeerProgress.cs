@@ -3,6 +3,11 @@ namespace Csmr.Replication.Paxos;
 /// <summary>A leader's view of one peer: the durable votes in this ballot, and the messages in flight.</summary>
 internal sealed class PeerProgress
 {
+    private const int QueuedPatience = 8;
+
+    // The ticks without an acknowledgment. A tick in which the entries count as lost weighs QueuedPatience.
+    private int _stuck;
+
     /// <summary>The peer's votes: every slot up to here is durable there in the leader's ballot, or chosen. It never decreases.</summary>
     public Slot Voted { get; private set; }
 
@@ -12,8 +17,8 @@ internal sealed class PeerProgress
     /// <summary>The next slot to send; none until the peer was heard.</summary>
     public Slot? Next { get; set; }
 
-    /// <summary>The last slot of each message with entries that is in flight, and the bytes of those.</summary>
-    public Queue<(Slot End, long Bytes)> InFlight { get; } = [];
+    /// <summary>The messages with entries that are in flight: the last slot, the bytes of the entries, and the leader's time.</summary>
+    public Queue<(Slot End, long Bytes, long SentMs)> InFlight { get; } = [];
 
     /// <summary>The bytes of all entries in flight.</summary>
     public long InFlightBytes { get; private set; }
@@ -39,9 +44,6 @@ internal sealed class PeerProgress
     /// <summary>Ticks since the last message to the peer.</summary>
     public int QuietTicks { get; set; }
 
-    /// <summary>Ticks since the report last moved while something was in flight.</summary>
-    public int StuckTicks { get; set; }
-
     /// <summary>After a loss, one message at a time until the peer moves again.</summary>
     public bool IsProbing { get; set; }
 
@@ -53,10 +55,11 @@ internal sealed class PeerProgress
     /// <summary>Entries from <see cref="Next"/> on are sent.</summary>
     /// <param name="count">How many.</param>
     /// <param name="bytes">Their bytes.</param>
-    public void Sent(int count, long bytes)
+    /// <param name="sentMs">The leader's time in the message.</param>
+    public void Sent(int count, long bytes, long sentMs)
     {
         Next = new Slot(Next!.Value.Number + count);
-        InFlight.Enqueue((new Slot(Next.Value.Number - 1), bytes));
+        InFlight.Enqueue((new Slot(Next.Value.Number - 1), bytes, sentMs));
         InFlightBytes += bytes;
     }
 
@@ -73,7 +76,7 @@ internal sealed class PeerProgress
         Reported = accepted.UpTo;
         if (moved)
         {
-            StuckTicks = 0;
+            _stuck = 0;
             IsProbing = false;
         }
 
@@ -97,10 +100,22 @@ internal sealed class PeerProgress
         SendFrom(chosenUpTo.Next);
     }
 
+    /// <summary>
+    /// Counts a tick without an acknowledgment. Entries count as lost once the peer has heard a later message. Until then they may wait in
+    /// a full link, where copies would take the room of new entries. So they get 8 times as long.
+    /// </summary>
+    /// <param name="ticksMax">The ticks after which lost entries are sent again.</param>
+    /// <returns>Whether it is time to send them again.</returns>
+    public bool CountStuckTick(int ticksMax)
+    {
+        _stuck += InFlight.TryPeek(out var oldest) && HeardMs <= oldest.SentMs ? 1 : QueuedPatience;
+        return _stuck >= (long)QueuedPatience * ticksMax;
+    }
+
     /// <summary>The peer has not acknowledged the messages in flight: sends them again, one at a time.</summary>
     public void Resend()
     {
-        StuckTicks = 0;
+        _stuck = 0;
         IsProbing = true;
         SendFrom(Reported.Next);
     }

@@ -9,18 +9,32 @@ public sealed class LargeEntriesTests
     [Theory]
     [InlineData(1000, true)]
     [InlineData(1, false)]
-    public void EntriesWithoutAnAnswer_AreSentAgain_LaterWhereTheyAreLarge(int bytesPerTick, bool isSentAgain)
+    public void LostEntries_AreSentAgain_LaterWhereTheyAreLarge(int bytesPerTick, bool isSentAgain)
     {
         var group = new NodeGroup(adjust: options => options with { BytesPerTick = bytesPerTick });
         group.ElectLeader();
-        group.Loses = static (_, _, message) => message is Accepted;
+        group.Loses = static (_, _, message) => message is Accept { Entries.Length: > 0 };
         group.Propose(group.Leader, new string('x', 200));
         group.Settle();
-        var sent = Sent();
+        var sent = CountSentEntries(group);
         group.Tick(15);
-        Assert.Equal(isSentAgain, Sent() > sent);
+        Assert.Equal(isSentAgain, CountSentEntries(group) > sent);
+    }
 
-        int Sent() => group.Sent.OfType<Accept>().Count(static accept => accept.Entries.Length > 0);
+    /// <summary>A full link holds up the entries and all heartbeats behind them.</summary>
+    [Fact]
+    public void EntriesForASilentPeer_AreSentAgainOnlyAfterEightTimesAsLong()
+    {
+        var group = new NodeGroup(adjust: static options => options with { ElectionTicksMin = 100, ElectionTicksMax = 200 });
+        group.ElectLeader();
+        group.Loses = static (_, _, message) => message is Accept;
+        group.Propose(group.Leader, "x");
+        group.Settle();
+        var sent = CountSentEntries(group);
+        group.Tick((8 * group.Nodes[0].Options.ResendTicks) - 1);
+        Assert.Equal(sent, CountSentEntries(group));
+        group.Tick();
+        Assert.Equal(sent + 2, CountSentEntries(group));
     }
 
     /// <summary>Both ends are busy with it, and nothing is heard meanwhile.</summary>
@@ -41,4 +55,6 @@ public sealed class LargeEntriesTests
         group.TickUntil(() => group.Leader >= 0 && group.Nodes[group.Leader].Status.IsServing, "a leader serves");
         Assert.Equal(isSameLeadership, group.Leader == leader && group.Nodes[leader].Status.Promised == ballot);
     }
+
+    private static int CountSentEntries(NodeGroup group) => group.Sent.OfType<Accept>().Count(static accept => accept.Entries.Length > 0);
 }
