@@ -106,17 +106,26 @@ internal sealed class ReplicaRules
         }
 
         MemberView[] staying = [.. group.Members.Except(leaving.Select(static one => one.Member))];
+
+        // Z5: the manifests may differ in the kinds of the members.
+        if (_view.Disagreement is not null && staying.Length >= group.Plan.Replicas.Count)
+        {
+            return null;
+        }
+
         foreach (var isWitness in (ReadOnlySpan<bool>)[false, true])
         {
             if (staying.Count(member => member.IsWitness == isWitness) is var has && has < CountWanted(group, isWitness))
             {
                 var reason = leaving.FirstOrDefault(one => one.Member.IsWitness == isWitness).Reason
                     ?? $"the group has {has} of {CountWanted(group, isWitness)} {(isWitness ? "witnesses" : "replicas with a state")}";
-                return Add(group, staying, isWitness, reason);
+
+                // A surplus member of the other kind may stand on the only node that is left.
+                return (BalanceStep?)(FindFreeNodes(group).Any() ? null : RemoveSurplus(group)) ?? Add(group, staying, isWitness, reason);
             }
         }
 
-        return _view.Disagreement is null ? RemoveSurplus(group) : null;
+        return RemoveSurplus(group);
     }
 
     private AddStep? Add(GroupView group, MemberView[] staying, bool isWitness, string reason)
@@ -134,7 +143,7 @@ internal sealed class ReplicaRules
     {
         var old = FindRemovable(group).Where(member => HasTooMany(group, member.IsWitness))
             .MinBy(member => (CountZonePairs(NodesWithout(group, member)), -CountReplicas(member.Node), member.Node == group.Leader));
-        return old is null || !group.Members.All(static member => member.Answers)
+        return old is null || _view.Disagreement is not null || !group.Members.All(static member => member.Answers)
             ? null
             : Remove(group, old, $"the group has {group.Members.Count} of {group.Plan.Replicas.Count} replicas, and {Describe(old.Node)}");
     }

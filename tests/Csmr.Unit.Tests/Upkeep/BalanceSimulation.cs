@@ -125,7 +125,10 @@ internal sealed class BalanceSimulation
     private void RequireWhole(Group group)
     {
         var members = group.Members.Members;
-        Assert.Equal(group.Plan.Replicas.Select(static one => one.IsWitness).Order(), members.Select(static one => one.IsWitness).Order());
+        Assert.True(
+            members.Count == group.Plan.Replicas.Count
+                && members.Count(static one => one.IsWitness) == group.Plan.Replicas.Count(static one => one.IsWitness),
+            $"Z3: {group.Plan.Id} stays with {string.Join(", ", members)}");
         Assert.All(members, member => Assert.True(!member.IsLearner && Answers(group, member.Id) && !Find(member.Node).IsDrained));
 
         // Z4: with enough nodes in three zones, the loss of one leaves a majority.

@@ -125,6 +125,18 @@ public sealed class BalanceTests
     }
 
     [Fact]
+    public void DrainedWitness_GetsTheNodeOfASurplusReplica()
+    {
+        var plan = ShippedCompiler.CompileText(Manifest.Replace("spares: 2", "witnesses: 1", StringComparison.Ordinal)).Plan!;
+        NodeView[] nodes = [.. Enumerable.Range(1, 4).Select(static i => new NodeView($"n{i}", IsUp: true, IsDrained: i == 4))];
+        MemberView[] members = [.. nodes.Select(static (node, i) => new MemberView(new ReplicaId(i), node.Name, node.IsDrained))];
+
+        var steps = BalancePlanner.Forecast(new BalanceView(plan.Balance!, nodes, [new GroupView(plan.Groups[0], "n1", 0, members)]));
+
+        Assert.Equal(["verify, then remove r1@n2", "add a witness on n2", "remove r3@n4"], steps.Select(static step => step.Action));
+    }
+
+    [Fact]
     public void Manifest_GivesItsSettings_AndTheDefaults()
     {
         var plan = ShippedCompiler.CompileText(Manifest).Plan!;
