@@ -36,9 +36,13 @@ public sealed partial class MutantTests
         }
     }
 
-    // Source generators do not run here. The tests that catch these mutants read no text and write no status, so they need none.
+    // Source generators do not run here. A regular expression is made from its attribute, and the tests write no status.
     private static string WithoutGenerators(string text) => PartialRegex()
-        .Replace(text, "Regex ${name}() => throw new NotSupportedException();")
+        .Replace(text, """
+            Regex ${name}() => System.Attribute.GetCustomAttribute(
+                System.Reflection.MethodBase.GetCurrentMethod()!, typeof(GeneratedRegexAttribute)) is GeneratedRegexAttribute given
+                ? new Regex(given.Pattern, given.Options) : null!;
+            """)
         .Replace(" : JsonSerializerContext;", " { public static JsonSerializerContext? Default => null; }", StringComparison.Ordinal);
 
     [GeneratedRegex(@"partial Regex (?<name>\w+)\(\);", RegexOptions.ExplicitCapture)]
