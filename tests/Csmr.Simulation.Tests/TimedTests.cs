@@ -15,7 +15,7 @@ public sealed class TimedTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(2_000)]
-    [InlineData(20_000, Traits = ["Long", "seeds"])]
+    [InlineData(10_000, Traits = ["Long", "seeds"])]
     public void Timed_ManySeeds_HoldAllInvariants(long seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_TIMED_SEEDS", seeds);

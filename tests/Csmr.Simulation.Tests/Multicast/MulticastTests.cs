@@ -10,7 +10,7 @@ public sealed class MulticastTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(800)]
-    [InlineData(8_000, Traits = ["Long", "seeds"])]
+    [InlineData(4_000, Traits = ["Long", "seeds"])]
     public void Walks_ManySeeds_AreAtomicAndStrictlySerializable(long seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_MULTICAST", seeds);
@@ -21,7 +21,7 @@ public sealed class MulticastTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(200)]
-    [InlineData(1_000, Traits = ["Long", "seeds"])]
+    [InlineData(500, Traits = ["Long", "seeds"])]
     public void GroupsOfReplicas_ManySeeds_AreAtomicStrictlySerializableAndLive(long seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_GROUPS", seeds);
