@@ -26,7 +26,7 @@ The result is kept in the root object, because each lookup asks Kubernetes.
 {{- with $has.seeds }}{{ $usual = len (splitList "," .) }}{{ end -}}
 {{- $seeds = int (include "csmr.unlessAuto" (list (.Values.membership).seeds $usual)) -}}
 {{- if lt (int .Values.replica.count) $seeds -}}
-{{- fail (printf "replica.count is %d, but the first %d replica pods are the seeds. Keep them, or lower membership.seeds while the cluster is stopped. Nothing was changed" (int .Values.replica.count) $seeds) -}}
+{{- fail (printf "replica.count is %d, but the first %d replica pods are the seeds. Keep them, or set membership.seeds to a lower odd number. An installed cluster must be stopped for that. Nothing was changed" (int .Values.replica.count) $seeds) -}}
 {{- end -}}
 {{- end -}}
 

@@ -71,7 +71,7 @@ internal static class JobFollower
 
     private static int End(Screen screen, JobAnswer job)
     {
-        var text = $"{job.Kind} {job.Checkpoint}{job.Keys}: {job.State}";
+        var text = $"{$"{job.Kind} {job.Checkpoint}{job.Keys}".TrimEnd()}: {job.State}";
         switch (job.State)
         {
             case "done":

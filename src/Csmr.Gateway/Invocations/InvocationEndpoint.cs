@@ -159,7 +159,8 @@ internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions o
         if (problem.Type.Status >= 500 && log.IsEnabled(LogLevel.Information))
         {
             var groups = (problem.Steps ?? []).Select(static step => step.Group).Where(static group => group.Length > 0).Distinct(StringComparer.Ordinal);
-            LogNotServed(operation.UniqueName, problem.RequestId ?? "", problem.Type.Slug, string.Join(", ", groups), problem.Detail);
+            var id = string.IsNullOrEmpty(problem.RequestId) ? "-" : problem.RequestId;
+            LogNotServed(operation.UniqueName, id, problem.Type.Slug, string.Join(", ", groups.DefaultIfEmpty("-")), problem.Detail);
         }
     }
 

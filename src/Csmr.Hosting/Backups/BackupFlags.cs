@@ -1,3 +1,4 @@
+using Csmr.Composition.Plans;
 using Csmr.Grains.Hosting;
 using Csmr.Hosting.Options;
 using Csmr.Replication.Ports;
@@ -58,6 +59,15 @@ internal sealed record BackupFlags
         }
 
         return flags with { S3 = S3Access.Read(given, isNeeded: S3Access.IsBucket(flags.Target) || S3Access.IsBucket(flags.RestoreFrom)) };
+    }
+
+    /// <summary>Throws <see cref="StartException"/> if no backup of the plan could succeed.</summary>
+    public void RequireFit(Plan plan)
+    {
+        if (Target is not null && BackupOptions.FindObstacle(plan) is { } obstacle)
+        {
+            throw SettingsReader.Refusal($"--backup-to cannot work: {obstacle}");
+        }
     }
 
     /// <summary>Makes the options of a silo. It opens no folder and no connection.</summary>

@@ -165,7 +165,10 @@ internal sealed class S3Folder(S3Access access, string bucket, string prefix) : 
             var reason = cause is AmazonServiceException { ErrorCode.Length: > 0 } refusal ? $"{refusal.ErrorCode}: {refusal.Message}"
                 : limit.IsCancellationRequested ? "the service does not answer"
                 : cause.Message;
-            throw new IOException($"cannot {verb} {Place}{(access.Endpoint is { } at ? $" at {at}" : "")}: {reason}", cause);
+            var keys = cause is AmazonServiceException { StatusCode: HttpStatusCode.Forbidden }
+                ? $" (with the keys {(access.CredentialsFile is { } file ? $"in {file}" : "that Amazon's SDK has found")})"
+                : "";
+            throw new IOException($"cannot {verb} {Place}{(access.Endpoint is { } at ? $" at {at}" : "")}: {reason}{keys}", cause);
         }
     }
 

@@ -22,6 +22,7 @@ internal static class SiloPlanner
         ServerOptions options, Plan plan, TextWriter output, CancellationToken cancellationToken)
     {
         CheckName(options, plan);
+        options.Backups.RequireFit(plan);
         plan = AddUpkeep(options, plan);
         options = options.AdvertisedName is { } advertised ? options with { Advertised = await OwnAddress.FindAsync(advertised, cancellationToken), AdvertisedName = null } : options;
         var zone = options is { Zone: null, ZoneService: { } service }

@@ -25,6 +25,9 @@ public interface IBackupStore
     /// <summary>Lists the backups of all clusters, the newest first.</summary>
     Task<IReadOnlyList<StoredBackup>> ListAsync(CancellationToken cancellationToken);
 
+    /// <summary>Writes a small file and deletes it, to see whether a server could make a backup.</summary>
+    Task TryWritingAsync(string server, CancellationToken cancellationToken);
+
     /// <summary>Deletes the files that a server has left unfinished, and returns the name for its next backup.</summary>
     Task<string> BeginAsync(string identity, string server, DateTimeOffset dueAt, CancellationToken cancellationToken);
 

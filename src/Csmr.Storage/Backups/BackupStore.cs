@@ -31,6 +31,15 @@ public sealed class BackupStore(IBackupFolder folder) : IBackupStore
     ];
 
     /// <inheritdoc/>
+    public async Task TryWritingAsync(string server, CancellationToken cancellationToken)
+    {
+        var file = new FolderEntry($"{BackupName.HashServer(server)}.test", 1, default);
+        ReadOnlyMemory<byte>[] content = [new byte[file.Bytes]];
+        await folder.WriteAsync(file.Name, content.ToAsyncEnumerable(), cancellationToken).ConfigureAwait(false);
+        await folder.DeleteAsync(file, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc/>
     public async Task<string> BeginAsync(string identity, string server, DateTimeOffset dueAt, CancellationToken cancellationToken)
     {
         var next =

@@ -84,7 +84,13 @@ public sealed class DirectoryFolder(string path) : IBackupFolder
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or DataDirectoryException)
         {
-            throw new IOException($"{path} cannot be used: {cause.Message}", cause);
+            var reason = cause switch
+            {
+                UnauthorizedAccessException => $"the user {Environment.UserName} has no access. Change its owner or its rights",
+                DataDirectoryException => "a part of this path is a file. Name a directory",
+                _ => cause.Message,
+            };
+            throw new IOException($"{path} cannot be used: {reason}", cause);
         }
     }
 }

@@ -92,6 +92,7 @@ public sealed class BackupTests : IDisposable
     {
         FaultyFolder first = new(_directory.Path), second = new(_directory.Path);
         await using var cluster = await SiloCluster.StartAsync(Shop);
+        await RequireWarningOfAWrongFolderAsync(cluster);
         await PutAsync(cluster, "apple", "1");
         await PutAsync(cluster, "zebra", "0");
         await Task.WhenAll(Enumerable.Range(0, Fillers).Select(i => PutAsync(cluster, $"x{i}", $"\"{new string('x', 60_000)}\"")));
@@ -129,6 +130,21 @@ public sealed class BackupTests : IDisposable
         Assert.Equal([last, due], kept.Select(static backup => backup.DueAt));
         Assert.Equal((4, 0), (Directory.GetFiles(_directory.Path).Length, gauges.OverdueSeconds));
         return [.. kept];
+    }
+
+    /// <summary>The cluster has no data yet.</summary>
+    private async Task RequireWarningOfAWrongFolderAsync(SiloCluster cluster)
+    {
+        var file = _directory.Sub("file");
+        await File.WriteAllTextAsync(file, "", Cancellation);
+        cluster.Backups = _ => Options(new FaultyFolder(Path.Combine(file, "shop")));
+        await cluster.StartSiloAsync("gateway-c");
+        var maker = cluster.ServicesOf("gateway-c").GetRequiredService<BackupMaker>();
+        await Until.TrueAsync(
+            async () => (await maker.ListAsync()).Failure?.EndsWith("is a file. Name a directory", StringComparison.Ordinal) == true,
+            "the list names the failure");
+        await cluster.StopSiloAsync("gateway-c");
+        File.Delete(file);
     }
 
     private BackupOptions Options(FaultyFolder folder) => new()

@@ -1,6 +1,9 @@
 using System.Globalization;
+using Csmr.Cluster.Tests.Gateway;
+using Csmr.Composition.Plans;
 using Csmr.Grains.Administration.Backups;
 using Csmr.Grains.Hosting;
+using Csmr.Hosting.Backups;
 using Csmr.Hosting.Options;
 
 namespace Csmr.Cluster.Tests.Hosting;
@@ -44,6 +47,27 @@ public sealed class BackupFlagTests
         var message = Assert.Throws<StartException>(() => Read(flags)).Message;
         Assert.Contains(reason, message, StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Manifest_WithMoreGroupsThanABackupHolds_IsRefusedAtTheStart()
+    {
+        var flags = new BackupFlags { Target = "/b" };
+        flags.RequireFit(MakePlan(spares: 62));
+        new BackupFlags().RequireFit(MakePlan(spares: 63));
+
+        var refusal = Assert.Throws<StartException>(() => flags.RequireFit(MakePlan(spares: 63)));
+
+        Assert.Contains("64 groups, and the manifest has 65, spare groups included", refusal.Message, StringComparison.Ordinal);
+
+        static Plan MakePlan(int spares) => SamplePlan.OfText($$"""
+            apiVersion: csmr/v3
+            kind: Composition
+            metadata: {name: shop}
+            services:
+              store: {machine: kv, partitions: {hash: {groups: 2} }, spares: {{spares}} }
+            expose: [store]
+            """);
     }
 
     [Theory]

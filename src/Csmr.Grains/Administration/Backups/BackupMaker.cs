@@ -34,6 +34,7 @@ internal sealed partial class BackupMaker(
 
     private readonly SemaphoreSlim _turn = new(1);
     private volatile string? _failure;
+    private bool _hasTriedFolder;
 
     public BackupDuty Duty => new(
         options.Target is not null,
@@ -70,6 +71,16 @@ internal sealed partial class BackupMaker(
             (await Target.ListAsync(cancellationToken)).FirstOrDefault(backup => backup.Identity == cluster && backup.DueAt <= Horizon);
         Gauges.NoteNewest(newest, newest is null ? null : options.FindNext(newest.DueAt) ?? DateTimeOffset.MaxValue);
         return newest;
+    }
+
+    /// <summary>Tries the folder until that succeeds once. So a wrong one shows before the cluster has data to lose.</summary>
+    public async Task TryFolderAsync(CancellationToken cancellationToken)
+    {
+        if (!_hasTriedFolder)
+        {
+            await Target.TryWritingAsync(self.Name, cancellationToken);
+            (_hasTriedFolder, _failure) = (true, null);
+        }
     }
 
     /// <summary>Begins a backup outside of the schedule.</summary>

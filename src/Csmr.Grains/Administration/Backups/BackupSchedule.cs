@@ -62,6 +62,7 @@ internal sealed class BackupSchedule(
         if ((identity.Known ?? await identity.FindAsync()) is not { } known)
         {
             maker.Gauges.NoteNewCluster();
+            await maker.TryFolderAsync(cancellationToken);
             return NewClusterPauses * options.Pause;
         }
 

@@ -120,9 +120,15 @@ internal sealed partial class StartRestore(
                 // Only damage leads to an older backup. After any other failure, the next try may restore this one.
                 LogSkipped(cause.Message);
             }
+            catch (JobRefusedException cause) when (cause.Reason == JobRefusal.Invalid)
+            {
+                throw new NotDoneException($"backup {id} does not fit the manifest: {cause.Message}. Start with the backup's manifest");
+            }
         }
 
-        throw new NotDoneException($"{source.Place} has no backup. Correct --restore-from, or remove it to start without data");
+        throw new NotDoneException(
+            $"{source.Place} has no backup: no pair of files NAME.checkpoint and NAME.verified. Backups are in a folder with the "
+            + "cluster's name. Correct --restore-from, or remove it to start without data");
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "The cluster is new. It takes no calls until it is restored from {Place}")]
