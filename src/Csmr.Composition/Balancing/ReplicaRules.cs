@@ -100,9 +100,10 @@ internal sealed class ReplicaRules
         }
 
         if (leaving.Where(one => HasTooMany(group, one.Member.IsWitness)).ToArray() is [var replaced, ..]
-            && (!replaced.Member.Answers || group.Members.Count > group.Plan.Replicas.Count))
+            && (!replaced.Member.Answers || group.Members.Count > group.Plan.Replicas.Count)
+            && Remove(group, replaced.Member, replaced.Reason!) is { } removal)
         {
-            return Remove(group, replaced.Member, replaced.Reason!);
+            return removal;
         }
 
         MemberView[] staying = [.. group.Members.Except(leaving.Select(static one => one.Member))];
@@ -125,7 +126,7 @@ internal sealed class ReplicaRules
             }
         }
 
-        return RemoveSurplus(group);
+        return leaving.Length == 0 ? RemoveSurplus(group) : null;
     }
 
     private AddStep? Add(GroupView group, MemberView[] staying, bool isWitness, string reason)

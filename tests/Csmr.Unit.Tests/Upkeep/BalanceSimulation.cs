@@ -147,7 +147,8 @@ internal sealed class BalanceSimulation
 
     // No balancer can help a group that has lost its majority for good.
     private bool MayLose(Node node) => Array.TrueForAll(_groups, group =>
-        group.Members.Members.Count == group.Plan.Replicas.Count && group.Members.Members.All(member => Answers(group, member.Id))
+        group.Members.Members.Count == group.Plan.Replicas.Count
+        && group.Members.Members.All(member => !member.IsLearner && Answers(group, member.Id))
         && IsUp(node.Name) && Array.TrueForAll(_balancers, static balancer => balancer.Step is null));
 
     private bool MaySpare(Node node) => Array.TrueForAll(_groups, group => group.Plan.Replicas.Count <= _nodes.Count(other =>
@@ -234,10 +235,11 @@ internal sealed class BalanceSimulation
         else if (step is RemoveStep { Member: { Answers: true, IsLearner: false } old } removal)
         {
             Assert.True(old.IsWitness || removal.NeedsVerification, "Z6: a state is deleted without a verification");
-            var zones = group.Members.Select(one => Find(one.Node).Zone ?? one.Node).ToList();
-            var before = Math.Min(zones.Distinct().Count(), wanted);
-            zones.Remove(Find(old.Node).Zone ?? old.Node);
-            Assert.True(Find(old.Node).IsDrained || zones.Distinct().Count() >= before, $"Z4: {step.Action} costs a zone");
+            int CountZonesWithout(MemberView gone) =>
+                Math.Min(group.Members.Where(one => one != gone).DistinctBy(one => Find(one.Node).Zone ?? one.Node).Count(), wanted);
+            var best = group.Members.Where(one => one.IsWitness == old.IsWitness && !(group.IsPinned && group.Leader == one.Node))
+                .Append(old).Max(CountZonesWithout);
+            Assert.True(Find(old.Node).IsDrained || CountZonesWithout(old) == best, $"Z4: {step.Action} costs a zone");
             Assert.True(Find(old.Node).IsDrained
                 || !(group.IsPinned && group.Leader == old.Node), $"Z4: {step.Action} moves a pinned leader");
         }

@@ -137,6 +137,19 @@ public sealed class BalanceTests
     }
 
     [Fact]
+    public void DeadWitness_IsReplaced_WhileADrainedReplicaWaitsForIt()
+    {
+        var plan = ShippedCompiler.CompileText(Manifest.Replace("spares: 2", "witnesses: 1", StringComparison.Ordinal)).Plan!;
+        NodeView[] nodes = [.. Enumerable.Range(1, 5).Select(static i => new NodeView($"n{i}", IsUp: i != 4, IsDrained: i == 3))];
+        MemberView[] members = [.. nodes[..4].Select(static (node, i) => new MemberView(new ReplicaId(i), node.Name))];
+        members[3] = members[3] with { IsWitness = true, SilentFor = plan.Balance!.DeadAfter };
+
+        var steps = BalancePlanner.Forecast(new BalanceView(plan.Balance, nodes, [new GroupView(plan.Groups[0], "n1", 0, members)]));
+
+        Assert.Equal(["add a witness on n5", "remove r3@n4", "verify, then remove r2@n3"], steps.Select(static step => step.Action));
+    }
+
+    [Fact]
     public void Manifest_GivesItsSettings_AndTheDefaults()
     {
         var plan = ShippedCompiler.CompileText(Manifest).Plan!;
