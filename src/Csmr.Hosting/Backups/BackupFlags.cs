@@ -64,7 +64,7 @@ internal sealed record BackupFlags
     /// <summary>Throws <see cref="StartException"/> if no backup of the plan could succeed.</summary>
     public void RequireFit(Plan plan)
     {
-        if (Target is not null && BackupOptions.FindObstacle(plan) is { } obstacle)
+        if (Target is not null && BackupLimit.FindObstacle(plan) is { } obstacle)
         {
             throw SettingsReader.Refusal($"--backup-to cannot work: {obstacle}");
         }

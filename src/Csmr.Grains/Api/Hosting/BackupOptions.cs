@@ -1,6 +1,3 @@
-using Csmr.Composition.Plans;
-using Csmr.Grains.Administration.Checkpoints;
-using Csmr.Replication.Multicast;
 using Csmr.Replication.Ports;
 
 namespace Csmr.Grains.Hosting;
@@ -28,11 +25,4 @@ public sealed record BackupOptions
 
     /// <summary>The pause before a silo looks again whether it must work. After failures it doubles, up to 64 times its length.</summary>
     public TimeSpan Pause { get; init; } = TimeSpan.FromSeconds(2);
-
-    /// <summary>Says why a plan can have no backups; null if it can.</summary>
-    public static string? FindObstacle(Plan plan) =>
-        CheckpointService.ListLasting(plan.Groups).Length is > MulticastCall.DestinationsMax and var count
-            ? $"a backup can have {MulticastCall.DestinationsMax} groups, and the manifest has {count}, spare groups included. "
-                + "Lower 'spares' or 'partitions', or turn backups off and make checkpoints of some services at a time"
-            : null;
 }
