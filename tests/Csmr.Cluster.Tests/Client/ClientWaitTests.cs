@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Csmr.Client;
 using Csmr.Cluster.Tests.Gateway;
+using Csmr.Grains.Calls;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Csmr.Cluster.Tests.Client;
@@ -28,7 +29,7 @@ public sealed class ClientWaitTests(ClientWaitTests.Shared shared) : IClassFixtu
         {
             using var tired = new CancellationTokenSource();
             var cancelled = jobs.TakeAsync("q", options: Patient, cancellationToken: tired.Token);
-            Assert.Null(await jobs.TakeAsync("q"));
+            await UntilWaitingAsync("q");
             await tired.CancelAsync();
             await Assert.ThrowsAsync<CsmrCanceledException>(() => cancelled);
 
@@ -61,7 +62,7 @@ public sealed class ClientWaitTests(ClientWaitTests.Shared shared) : IClassFixtu
         });
         await using var client = new CsmrClient(silo);
         var jobs = client.Service<IJobQueue>();
-        Assert.Null(await jobs.TakeAsync(queue));
+        await UntilWaitingAsync(queue);
         await jobs.EnqueueAsync(queue, "work");
         Assert.Equal(7, await gone.Asked.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken));
         Assert.True((await waiting).IsUnwanted);
@@ -114,6 +115,11 @@ public sealed class ClientWaitTests(ClientWaitTests.Shared shared) : IClassFixtu
 
         public async ValueTask DisposeAsync() => await Cluster.DisposeAsync();
     }
+
+    /// <summary>A later call may overtake the first try of a call that waits.</summary>
+    private Task UntilWaitingAsync(string queue) => Until.TrueAsync(
+        () => shared.Cluster.ServicesOf("gateway").GetRequiredService<CallRunner>().FindWaiters(new GroupId("jobs"), queue).Length > 0,
+        $"a call waits for {queue}");
 
     private static InvocationReply Answer(string body) => new() { Status = CallStatus.Done, Certainty = Certainty.Done, Body = Encoding.UTF8.GetBytes(body) };
 
