@@ -77,6 +77,8 @@ public sealed class ConsoleOperateTests
         await followers.First.Locator("text=Remove …").ClickAsync();
         await page.ClickAsync("dialog >> text=Remove replica");
         await Assertions.Expect(replicas).ToHaveCountAsync(2);
+        await Assertions.Expect(page.Locator(".balance h3:text-is('It would do this') + ul"))
+            .ToContainTextAsync("(the group has 2 of 3 replicas with a state)");
         await page.ClickAsync("button:text-is('Add')");
         await Assertions.Expect(page.Locator(".notice")).ToContainTextAsync("has a replica of audit");
         await Assertions.Expect(followers).ToHaveCountAsync(2);
