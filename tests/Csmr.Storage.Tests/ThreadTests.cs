@@ -9,12 +9,13 @@ public sealed class ThreadTests
     [Fact]
     public async Task Append_64AtOnceWhileTheDiskFlushes_ShareOneFlush()
     {
+        // The journal's threads use these until it is closed.
+        using var isFlushing = new ManualResetEventSlim();
+        using var mayFlush = new ManualResetEventSlim();
         var disk = new SimulatedDisk();
         await using var journal = SegmentedJournal.Open(Journals.Small, disk, isThreaded: true);
         var groups = Groups(64);
         groups.ForEach(group => journal.Recover(group));
-        using var isFlushing = new ManualResetEventSlim();
-        using var mayFlush = new ManualResetEventSlim();
         var syncCountBefore = disk.SyncCount;
         disk.OnSync = () =>
         {
@@ -59,13 +60,14 @@ public sealed class ThreadTests
     [Fact]
     public async Task FailedSync_FaultsAllThatWaitsAndAllThatComes_AndTellsTheHost()
     {
+        // The journal's threads use these until it is closed.
+        using var isFlushing = new ManualResetEventSlim();
+        using var mayFlush = new ManualResetEventSlim();
         var disk = new SimulatedDisk();
         await using var journal = SegmentedJournal.Open(Journals.Small, disk, isThreaded: true);
         var groups = Groups(3);
         groups.ForEach(group => journal.Recover(group));
         await journal.AppendAsync(groups[0], [Journals.Record(0)]);
-        using var isFlushing = new ManualResetEventSlim();
-        using var mayFlush = new ManualResetEventSlim();
         disk.OnSync = () =>
         {
             isFlushing.Set();
