@@ -26,8 +26,11 @@ public sealed record JournalOptions
     /// <summary>The silo's name in the cluster, the same after every restart.</summary>
     public required string Node { get; init; }
 
-    /// <summary>The size of the segments that are created from now on; a multiple of 4096.</summary>
+    /// <summary>The size of the segments that are created from now on; a multiple of 4096. The first ones are smaller.</summary>
     public int SegmentBytes { get; init; } = SegmentBytesUsual;
+
+    /// <summary>The size of the first segment. Each next one is twice as large, up to <see cref="SegmentBytes"/>.</summary>
+    internal int FirstSegmentBytes { get; init; } = 2 * 1024 * 1024;
 
     /// <summary>A batch is closed when it has this size; a single larger record makes a larger one.</summary>
     public int BatchBytesMax { get; init; } = 8 * 1024 * 1024;
@@ -52,6 +55,10 @@ public sealed record JournalOptions
             $"must be a multiple of {SegmentHeader.Bytes} from {SegmentBytesMin} to {SegmentBytesMax}");
         Require(BatchBytesMax > 0, nameof(BatchBytesMax), "must be positive");
     }
+
+    /// <summary>The size of a segment, unless its first batch needs a larger one.</summary>
+    /// <param name="number">The segment's number, from 1.</param>
+    internal int GetSegmentBytes(long number) => (int)Math.Min(SegmentBytes, (long)FirstSegmentBytes << (int)Math.Min(number - 1, 20));
 
     /// <summary>Whether a text can be the name of a cluster, a node or a group.</summary>
     /// <param name="name">The text.</param>

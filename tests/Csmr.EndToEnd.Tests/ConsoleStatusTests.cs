@@ -146,7 +146,6 @@ public sealed class ConsoleStatusTests(ConsoleServer server)
         var output = server.Server.Output;
         var port = Assert.Single(Regex.Matches(output, @"clients at (?<port>\d+)", RegexOptions.ExplicitCapture)).Groups["port"];
         Assert.Contains($$"""{ "Csmr": { "ClusterId": "depot", "Gateways": ["127.0.0.1:{{port}}"] } }""", output, StringComparison.Ordinal);
-        Assert.Contains("The data take at least 192 MiB", output, StringComparison.Ordinal);
     }
 
     /// <summary>Gives the page another answer of a route than the server's.</summary>

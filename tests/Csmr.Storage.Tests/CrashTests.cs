@@ -58,6 +58,26 @@ public sealed class CrashTests(ITestOutputHelper output)
         Assert.True(acknowledged > 1000);
     }
 
+    /// <summary>Large batches do not fit into the first segments, so prepared ones are replaced.</summary>
+    [Fact]
+    public void PowerLoss_WhileSegmentsGrow_KeepsAPrefixWithAllThatWasAcknowledged()
+    {
+        var options = Journals.Small with { FirstSegmentBytes = SegmentHeader.Bytes + 1024, SegmentBytes = 64 * 1024 };
+        for (var seed = 300; seed < 308; seed++)
+        {
+            for (var point = 1; point <= 80; point++)
+            {
+                var disk = new SimulatedDisk((seed * 100_003) + point) { PowerLossAt = point };
+                var workload = new Workload(disk, seed, options) { PayloadBytesMax = 30_000 };
+                workload.Live(12);
+                disk.LosePower();
+                disk.PowerLossAt = int.MaxValue;
+                Assert.True(workload.Live(5));
+                Assert.True(workload.Live(0));
+            }
+        }
+    }
+
     [Fact]
     public void FailedSync_ThenRestartThenPowerLoss_KeepsWhatTheRestartRecovered()
     {

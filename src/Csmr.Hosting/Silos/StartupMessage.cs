@@ -85,12 +85,6 @@ internal static class StartupMessage
                 : string.Create(CultureInfo.InvariantCulture, $", clients at {silo.GatewayPort}{taken}");
             await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"silo {silo.Name}: {silo.Advertised}:{silo.SiloPort}{clients}{data}"));
         }
-
-        if (silos.Settings.Where(static silo => silo.Directory is not null).Sum(static silo => (long)silo.SegmentBytes) is > 0 and var reserved)
-        {
-            await output.WriteLineAsync(string.Create(
-                CultureInfo.InvariantCulture, $"The data take at least {reserved >> 20} MiB of the disk, because each node reserves room for its log in advance."));
-        }
     }
 
     /// <summary>Returns the addresses of REST. A port 0 is replaced with the port that the system has chosen.</summary>

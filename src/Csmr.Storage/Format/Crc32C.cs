@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace Csmr.Storage.Format;
 
@@ -13,6 +14,7 @@ internal static class Crc32C
     /// <param name="state">The state before.</param>
     /// <param name="bytes">The bytes.</param>
     /// <returns>The state after.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)] // a start checks all data, before the runtime would optimize this
     public static uint Append(uint state, ReadOnlySpan<byte> bytes)
     {
         while (bytes.Length >= sizeof(ulong))

@@ -66,7 +66,7 @@ internal static class JournalOpener
         }
 
         var identity = DataDirectory.NewIdentity(options);
-        SegmentFile.Create(directory, identity, 1, options.SegmentBytes).Dispose();
+        SegmentFile.Create(directory, identity, 1, options.GetSegmentBytes(1)).Dispose();
         directory.WriteIdentity(identity);
         return identity;
     }
@@ -92,7 +92,8 @@ internal static class JournalOpener
     {
         var behind = content.Segments.Where(segment => segment.Number > content.End.Segment).ToList();
         var firstUnusable = behind.FindIndex(segment =>
-            content.DirtySegments.Contains(segment.Number) || GetLength(directory, segment) != options.SegmentBytes || segment.Number > content.End.Segment + 1);
+            content.DirtySegments.Contains(segment.Number) || segment.Number > content.End.Segment + 1
+            || GetLength(directory, segment) != options.GetSegmentBytes(segment.Number));
         if (firstUnusable < 0)
         {
             return;

@@ -40,7 +40,7 @@ internal sealed class JournalTail : IDisposable
         // The last sector of a segment is reserved for a mark.
         if (frame.Length > _segmentBytes - BatchFrame.MarkBytes - _end.Offset)
         {
-            Roll();
+            Roll(frame.Length);
         }
 
         var crc = BatchFrame.Seal(frame, Place, new BatchHeader(_end.Number, bodyBytes, _end.PreviousCrc, BatchKind.Records, 0));
@@ -87,9 +87,9 @@ internal sealed class JournalTail : IDisposable
 
     private BatchPlace Place => new(_identity.Journal, _end.Segment, _end.Offset);
 
-    private void Roll()
+    private void Roll(int frameBytes)
     {
-        var next = _allocator.Take(_end.Segment + 1);
+        var next = _allocator.Take(_end.Segment + 1, SegmentHeader.Bytes + frameBytes + BatchFrame.MarkBytes);
         _file.Dispose();
         _file = next;
         _end = _end with { Segment = _end.Segment + 1, Offset = SegmentHeader.Bytes, EarlierBytes = _end.EarlierBytes + _segmentBytes };

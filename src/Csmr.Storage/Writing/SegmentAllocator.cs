@@ -51,14 +51,22 @@ internal sealed class SegmentAllocator
 
     /// <summary>Returns the prepared segment, or creates it now.</summary>
     /// <param name="number">The segment's number.</param>
+    /// <param name="bytesMin">The size that its first batch needs. A smaller segment is replaced with one of the full size.</param>
     /// <returns>The open file.</returns>
     /// <exception cref="IOException">It cannot be made.</exception>
-    public IJournalFile Take(long number)
+    public IJournalFile Take(long number, int bytesMin)
     {
         Join();
         var ready = _requested == number ? Interlocked.Exchange(ref _ready, null) : null;
         _requested = Math.Max(_requested, number);
-        return ready ?? SegmentFile.Create(_directory, _identity, number, _options.SegmentBytes);
+        if (ready?.LengthBytes >= bytesMin)
+        {
+            return ready;
+        }
+
+        ready?.Dispose();
+        var bytes = _options.GetSegmentBytes(number);
+        return SegmentFile.Create(_directory, _identity, number, bytes >= bytesMin ? bytes : _options.SegmentBytes);
     }
 
     /// <summary>Uses a segment that already exists.</summary>
@@ -86,7 +94,7 @@ internal sealed class SegmentAllocator
     {
         try
         {
-            Volatile.Write(ref _ready, SegmentFile.Create(_directory, _identity, number, _options.SegmentBytes));
+            Volatile.Write(ref _ready, SegmentFile.Create(_directory, _identity, number, _options.GetSegmentBytes(number)));
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

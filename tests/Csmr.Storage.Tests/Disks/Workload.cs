@@ -22,6 +22,9 @@ internal sealed class Workload
         _options = options ?? Journals.Small;
     }
 
+    /// <summary>The limit of the few large records.</summary>
+    public int PayloadBytesMax { get; init; } = 2500;
+
     /// <summary>The number of records acknowledged in all lives.</summary>
     public int AcknowledgedCount => _books.Sum(book => book.DurableCount);
 
@@ -74,7 +77,7 @@ internal sealed class Workload
         var records = new List<JournalRecord>();
         for (var count = _random.Next(1, 4); count > 0; count--)
         {
-            records.Add(Journals.Record(_nextRecord++, _random.Next(8) == 0 ? _random.Next(2500) : _random.Next(120)));
+            records.Add(Journals.Record(_nextRecord++, _random.Next(8) == 0 ? _random.Next(PayloadBytesMax) : _random.Next(120)));
         }
 
         book.Append(records, journal.AppendAsync(book.Group, records));
