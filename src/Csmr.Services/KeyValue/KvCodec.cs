@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
+using System.Text.Unicode;
 
 namespace Csmr.Services.KeyValue;
 
@@ -105,18 +107,8 @@ internal static class KvCodec
         var restored = expires ? SnapshotFormat.NotNegative(ref reader) : isRestored ? SnapshotFormat.Positive(ref reader) : 0;
         var state = new KvState(SnapshotFormat.NotNegative(ref reader), restored);
         SnapshotFormat.Require(restored <= state.Revision, "the version of a restore is above the revision");
+        ReadEntries(ref reader, state);
         string? previous = null;
-        for (var left = reader.Count(3); left > 0; left--)
-        {
-            var key = reader.String();
-            SnapshotFormat.Require(previous is null || string.CompareOrdinal(previous, key) < 0, "the keys are not in order");
-            var version = SnapshotFormat.Positive(ref reader);
-            SnapshotFormat.Require(version <= state.Revision, "a version is above the revision");
-            state.Entries.Set(key, version, reader.Bytes().ToArray());
-            previous = key;
-        }
-
-        previous = null;
         for (var left = expires ? SnapshotFormat.Positive(ref reader) : 0; left > 0; left--)
         {
             var key = reader.String();
@@ -127,6 +119,25 @@ internal static class KvCodec
 
         reader.End();
         return state;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)] // it runs once, so the runtime would never optimize it
+    private static void ReadEntries(ref WireReader reader, KvState state)
+    {
+        var loader = new KvPages.Loader(state.Entries);
+        var previous = ReadOnlySpan<byte>.Empty;
+        for (int i = 0, count = reader.Count(3); i < count; i++)
+        {
+            var key = reader.Bytes().Span;
+            SnapshotFormat.Require(Utf8.IsValid(key), "a text is not UTF-8");
+            SnapshotFormat.Require(i == 0 || KvPage.Compare(previous, key) < 0, "the keys are not in order");
+            var version = SnapshotFormat.Positive(ref reader);
+            SnapshotFormat.Require(version <= state.Revision, "a version is above the revision");
+            loader.Append(key, version, reader.Bytes().Span);
+            previous = key;
+        }
+
+        loader.EndPage();
     }
 
     private static void Write(KvExpiry expiry, WireWriter writer)

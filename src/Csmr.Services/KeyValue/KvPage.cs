@@ -80,15 +80,31 @@ internal sealed class KvPage(object owner)
     /// <param name="value">The value.</param>
     public void Write(int position, int end, ReadOnlySpan<byte> utf8Key, long version, ReadOnlySpan<byte> value)
     {
-        var contentBytes = NumberBytes((ulong)utf8Key.Length) + utf8Key.Length + NumberBytes((ulong)version) + value.Length;
-        Resize(position, end, NumberBytes((ulong)contentBytes) + contentBytes);
-        var at = position;
-        WriteNumber(ref at, (ulong)contentBytes);
-        WriteNumber(ref at, (ulong)utf8Key.Length);
-        utf8Key.CopyTo(_bytes.AsSpan(at));
-        at += utf8Key.Length;
-        WriteNumber(ref at, (ulong)version);
-        value.CopyTo(_bytes.AsSpan(at));
+        Resize(position, end, MeasureEntry(utf8Key, version, value));
+        Fill(position, utf8Key, version, value);
+    }
+
+    /// <summary>Writes an entry behind the others. The array never shrinks, so this suits a page that is filled again and again.</summary>
+    public void Append(ReadOnlySpan<byte> utf8Key, long version, ReadOnlySpan<byte> value)
+    {
+        var (position, length) = (Length, Length + MeasureEntry(utf8Key, version, value));
+        if (length > _bytes.Length)
+        {
+            Array.Resize(ref _bytes, 2 * length);
+        }
+
+        Length = length;
+        Fill(position, utf8Key, version, value);
+    }
+
+    /// <summary>Removes all entries, and keeps the array.</summary>
+    public void Clear() => Length = 0;
+
+    /// <summary>Computes the bytes that an entry takes.</summary>
+    public static int MeasureEntry(ReadOnlySpan<byte> utf8Key, long version, ReadOnlySpan<byte> value)
+    {
+        var contentBytes = MeasureContent(utf8Key, version, value);
+        return NumberBytes((ulong)contentBytes) + contentBytes;
     }
 
     /// <summary>Removes entries.</summary>
@@ -119,9 +135,11 @@ internal sealed class KvPage(object owner)
         return right;
     }
 
-    // Keys are compared by UTF-16 code units, as texts in general. This is the order of the UTF-8 bytes, with one exception: the characters from U+E000 to U+FFFF
-    // (first byte 0xee or 0xef) come after those above U+FFFF (first byte 0xf0 to 0xf4).
-    private static int Compare(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
+    /// <summary>
+    /// Compares keys by UTF-16 code units, as texts in general. This is the order of the UTF-8 bytes, with one exception: the characters
+    /// from U+E000 to U+FFFF (first byte 0xee or 0xef) come after those above U+FFFF (first byte 0xf0 to 0xf4).
+    /// </summary>
+    public static int Compare(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
     {
         var same = left.CommonPrefixLength(right);
         return same == left.Length || same == right.Length ? left.Length - right.Length : Rank(left[same]) - Rank(right[same]);
@@ -129,7 +147,20 @@ internal sealed class KvPage(object owner)
         static int Rank(byte first) => first is 0xee or 0xef ? first + 0x10 : first;
     }
 
+    private static int MeasureContent(ReadOnlySpan<byte> utf8Key, long version, ReadOnlySpan<byte> value) =>
+        NumberBytes((ulong)utf8Key.Length) + utf8Key.Length + NumberBytes((ulong)version) + value.Length;
+
     private static int NumberBytes(ulong number) => (BitOperations.Log2(number | 1) / 7) + 1;
+
+    private void Fill(int at, ReadOnlySpan<byte> utf8Key, long version, ReadOnlySpan<byte> value)
+    {
+        WriteNumber(ref at, (ulong)MeasureContent(utf8Key, version, value));
+        WriteNumber(ref at, (ulong)utf8Key.Length);
+        utf8Key.CopyTo(_bytes.AsSpan(at));
+        at += utf8Key.Length;
+        WriteNumber(ref at, (ulong)version);
+        value.CopyTo(_bytes.AsSpan(at));
+    }
 
     private ulong ReadNumber(ref int at)
     {

@@ -7,7 +7,7 @@ namespace Csmr.Services.KeyValue;
 /// the garbage collector (docs/inside/performance.md). As with <see cref="OrderedMap{TKey, TValue}"/>, a copy shares all data until one of the two changes.
 /// </summary>
 /// <remarks>Only one thread at a time may change a store. Other threads may read its copies meanwhile.</remarks>
-internal sealed class KvPages
+internal sealed partial class KvPages
 {
     private const int PageBytesMax = 4096;
     private const int PackedValueBytesMax = 1024;
