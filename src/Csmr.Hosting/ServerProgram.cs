@@ -42,13 +42,6 @@ internal static class ServerProgram
             }
 
             CheckVariables(arguments, log);
-            if (options.Tuning == Toggle.On)
-            {
-                var pool = ThreadPoolSize.Watch(options.Role);
-                SchedulingPolicy.Watch(options.Role);
-                ThreadAffinity.Watch(options.Role, pool);
-            }
-
             await RunAsync(options, program, log, stop.Token);
             return 0;
         }
