@@ -63,6 +63,7 @@ public sealed class ClientWaitTests(ClientWaitTests.Shared shared) : IClassFixtu
         await using var client = new CsmrClient(silo);
         var jobs = client.Service<IJobQueue>();
         await UntilWaitingAsync(queue);
+        gone.IsThere = false;
         await jobs.EnqueueAsync(queue, "work");
         Assert.Equal(7, await gone.Asked.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken));
         Assert.True((await waiting).IsUnwanted);
@@ -127,8 +128,16 @@ public sealed class ClientWaitTests(ClientWaitTests.Shared shared) : IClassFixtu
     {
         public TaskCompletionSource<long> Asked { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+        /// <summary>The silo asks each second. If it were gone at once, the call might end before the test sees it wait.</summary>
+        public bool IsThere { get; set; } = true;
+
         public Task<bool> IsWaitingAsync(long wait)
         {
+            if (IsThere)
+            {
+                return Task.FromResult(true);
+            }
+
             Asked.TrySetResult(wait);
             return isAnswered ? Task.FromResult(false) : new TaskCompletionSource<bool>().Task;
         }
