@@ -64,7 +64,7 @@ internal sealed partial class SiloSet : IAsyncDisposable
 
         try
         {
-            var start = Task.WhenAll(_nodes.Select(node => node.StartAsync(cancellationToken)));
+            var start = StartInTurnAsync(cancellationToken);
             if (Failed is { } failed && await Task.WhenAny(start, failed) == failed)
             {
                 throw await failed;
@@ -109,6 +109,15 @@ internal sealed partial class SiloSet : IAsyncDisposable
         if (Array.IndexOf(endings, first) is >= 0 and var index)
         {
             throw new StartException(StartException.Trouble, ExplainStop(_nodes[index]));
+        }
+    }
+
+    // Silos that join at the same moment write the membership table at once, and Orleans makes the losers wait for seconds.
+    private async Task StartInTurnAsync(CancellationToken cancellationToken)
+    {
+        foreach (var node in _nodes)
+        {
+            await node.StartAsync(cancellationToken);
         }
     }
 

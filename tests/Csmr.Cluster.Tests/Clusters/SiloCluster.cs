@@ -19,7 +19,7 @@ namespace Csmr.Cluster.Tests.Clusters;
 /// </summary>
 internal sealed class SiloCluster : IAsyncDisposable
 {
-    // A silo writes its first segments in full when it starts.
+    // Small, so that snapshots let whole segments go.
     private const int SegmentBytes = 4 << 20;
 
     private static readonly TimeSpan StartOrStopLimit = TimeSpan.FromMinutes(3);
@@ -69,7 +69,7 @@ internal sealed class SiloCluster : IAsyncDisposable
         Func<string, TimeProvider>? clock = null)
     {
         var cluster = new SiloCluster(plan, further, journal, clock);
-        await Task.WhenAll(plan.Nodes.Append("gateway").Select(cluster.StartSiloAsync));
+        await cluster.StartInTurnAsync(plan.Nodes.Append("gateway"));
         await cluster.UntilReadyAsync();
         return cluster;
     }
@@ -79,7 +79,7 @@ internal sealed class SiloCluster : IAsyncDisposable
         Plan plan, Func<SiloSettings, SiloSettings> adjust, Action<ISiloBuilder>? further = null)
     {
         var cluster = new SiloCluster(plan, BePatient + further, journal: null, clock: null) { Adjust = adjust };
-        await Task.WhenAll(plan.Nodes.Append("gateway").Select(cluster.StartSiloAsync));
+        await cluster.StartInTurnAsync(plan.Nodes.Append("gateway"));
         await cluster.UntilReadyAsync();
         return cluster;
     }
@@ -88,7 +88,7 @@ internal sealed class SiloCluster : IAsyncDisposable
     public static async Task<SiloCluster> StartSomeAsync(Plan plan, params string[] silos)
     {
         var cluster = new SiloCluster(plan, further: null, journal: null, clock: null);
-        await Task.WhenAll(silos.Select(cluster.StartSiloAsync));
+        await cluster.StartInTurnAsync(silos);
         return cluster;
     }
 
@@ -221,6 +221,15 @@ internal sealed class SiloCluster : IAsyncDisposable
         catch (TimeoutException) when (!task.IsCompleted)
         {
             Assert.Fail($"Did not happen within {StartOrStopLimit.TotalSeconds} s: {what}.");
+        }
+    }
+
+    // As the server does: silos that join at the same moment wait seconds for each other.
+    private async Task StartInTurnAsync(IEnumerable<string> silos)
+    {
+        foreach (var silo in silos)
+        {
+            await StartSiloAsync(silo);
         }
     }
 
