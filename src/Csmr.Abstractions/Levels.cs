@@ -144,4 +144,7 @@ public static class Levels
 
     /// <summary>Groups have the operation <c>$verify</c>, and servers answer the verifier and the balancer.</summary>
     public const int VerifiesReplicas = 8;
+
+    /// <summary>A group without work sends few heartbeats, and its replicas can be woken. No replica answers differently for it.</summary>
+    public const int GroupsIdle = 8;
 }

@@ -1,46 +1,55 @@
+using Csmr.Calls;
 using Csmr.Grains.Hosting;
 using Microsoft.Extensions.Options;
 
 namespace Csmr.Grains;
 
 /// <summary>
-/// One timer for all regular duties of a silo. With a timer for each duty, the process would wake as many times in a tick, which costs an idle server more than the duties do.
+/// One timer for all regular duties of a silo. With a timer for each duty, the process would wake as many times in a tick. A duty that is
+/// awake runs each tick, and an idle one each beat. While all are idle, the timer fires once a second.
 /// </summary>
 internal sealed class Ticker : IDisposable
 {
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
     private readonly Lock _lock = new();
+    private readonly TimeProvider _clock;
     private readonly ITimer _timer;
-    private Action[] _duties = [];
+    private readonly TimeSpan _tick;
+    private readonly int _beatSeconds;
+    private Duty[] _duties = [];
+    private Deadline _nextSecond;
+    private int _second;
     private int _isTicking;
+    private bool _isSlow;
 
     /// <summary>Makes it.</summary>
-    /// <param name="options">The time between two ticks.</param>
+    /// <param name="options">The times between two ticks and between two beats.</param>
     /// <param name="clock">The time.</param>
     public Ticker(IOptions<ReplicaOptions> options, TimeProvider clock)
     {
-        var tick = TimeSpan.FromMilliseconds(options.Value.TickMs);
-        _timer = clock.CreateTimer(static state => ((Ticker)state!).Tick(), this, tick, tick);
+        (_clock, _tick, _beatSeconds) = (clock, TimeSpan.FromMilliseconds(options.Value.TickMs), options.Value.BeatSeconds);
+        _timer = clock.CreateTimer(static state => ((Ticker)state!).Tick(), this, _tick, _tick);
     }
 
-    /// <summary>Runs a short duty each tick, on any thread, never twice at a time.</summary>
-    /// <param name="duty">The duty. It does not throw.</param>
-    public void Add(Action duty)
+    /// <summary>Runs short work regularly, on any thread, never twice at a time. It does not throw. The duty begins idle.</summary>
+    public Duty Add(Action work)
     {
+        var duty = new Duty(this, work);
         lock (_lock)
         {
             _duties = [.. _duties, duty];
         }
+
+        return duty;
     }
 
-    /// <summary>Runs a duty each tick as a turn of the grain that calls this. A tick is left out if the turn of the last one is not over.</summary>
-    /// <param name="duty">The duty. It does not throw.</param>
-    /// <returns>The handle for <see cref="Remove"/>.</returns>
-    public Action AddTurns(Action duty)
+    /// <summary>The same as turns of the grain that calls this. A tick is left out if the turn of the last one is not over.</summary>
+    public Duty AddTurns(Action work)
     {
         var turns = TaskScheduler.Current;
         var isWaiting = 0;
-        Add(Queue);
-        return Queue;
+        return Add(Queue);
 
         void Queue()
         {
@@ -52,14 +61,13 @@ internal sealed class Ticker : IDisposable
 
         void TakeTurn()
         {
-            duty();
+            work();
             Volatile.Write(ref isWaiting, 0);
         }
     }
 
     /// <summary>Ends a duty.</summary>
-    /// <param name="duty">The handle.</param>
-    public void Remove(Action duty)
+    public void Remove(Duty duty)
     {
         lock (_lock)
         {
@@ -73,14 +81,67 @@ internal sealed class Ticker : IDisposable
     private void Tick()
     {
         // Late ticks are left out, and not made up for.
-        if (Interlocked.Exchange(ref _isTicking, 1) == 0)
+        if (Interlocked.Exchange(ref _isTicking, 1) != 0)
         {
-            foreach (var duty in Volatile.Read(ref _duties))
+            return;
+        }
+
+        // Each second has its share of the beats, so many idle groups do not hold up a busy one. A timer may fire a little early.
+        var isNewSecond = _nextSecond.Left < _tick;
+        if (isNewSecond)
+        {
+            (_nextSecond, _second) = (Deadline.After(_clock.UntilStep(Second, Second / 2), _clock), (_second + 1) % _beatSeconds);
+        }
+
+        var duties = Volatile.Read(ref _duties);
+        for (var i = 0; i < duties.Length; i++)
+        {
+            if (duties[i].IsAwake || (isNewSecond && i % _beatSeconds == _second))
             {
-                duty();
+                duties[i].Work();
+            }
+        }
+
+        SetPace();
+        Volatile.Write(ref _isTicking, 0);
+    }
+
+    private void SetPace()
+    {
+        lock (_lock)
+        {
+            var isSlow = !Array.Exists(_duties, static duty => duty.IsAwake);
+            if (isSlow || _isSlow)
+            {
+                _timer.Change(isSlow ? _nextSecond.Left : _tick, isSlow ? Second : _tick);
             }
 
-            Volatile.Write(ref _isTicking, 0);
+            _isSlow = isSlow;
+        }
+    }
+
+    /// <summary>Regular work. Thread-safe.</summary>
+    internal sealed class Duty(Ticker ticker, Action work)
+    {
+        private volatile bool _isAwake;
+
+        public Action Work => work;
+
+        /// <summary>Whether it runs each tick.</summary>
+        public bool IsAwake
+        {
+            get => _isAwake;
+            set
+            {
+                if (_isAwake != value)
+                {
+                    _isAwake = value;
+                    if (value)
+                    {
+                        ticker.SetPace();
+                    }
+                }
+            }
         }
     }
 }

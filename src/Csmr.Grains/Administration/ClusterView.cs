@@ -152,16 +152,12 @@ internal sealed class ClusterWatch(
         view.ExpectCalls();
         var replicas = local.FirstOrDefault() is { } found ? new ReplicaWatch(found, groups, grains, clock) : null;
         view.LocalReplicas = replicas?.Unknown;
+        var checks = new LeaderChecks([.. groups.All.Select(static group => group.Leaders)]);
         var period = options.Value.WatchPeriod;
         var leastPeriod = groups.All.Count() * PeriodOfGroup;
         while (!stoppingToken.IsCancellationRequested)
         {
-            foreach (var group in groups.All)
-            {
-                group.Leaders.IsAnswered = false;
-            }
-
-            var isServing = await Task.WhenAll(groups.All.Select(static group => group.Leaders.CheckAsync()));
+            var isServing = await checks.RunAsync();
             var isRaising = !view.HasStarted && !isServing.Contains(false) && await upgrade.IsNewAndBehindAsync();
             view.Note(isServing, groups.All.Any(static group => group.Leaders.IsAnswered), isRaising);
             foreach (var group in groups.All)
@@ -172,7 +168,8 @@ internal sealed class ClusterWatch(
             events.NoteSilos(membership.CurrentSnapshot.Members.Values.Where(static member => member.Status == SiloStatus.Active).Select(static member => member.Name));
             view.LocalReplicas = replicas is null ? null : await replicas.LookAsync();
             var pause = view.IsReady ? period : EagerPeriod;
-            await Task.Delay(pause > leastPeriod ? pause : leastPeriod, clock, stoppingToken);
+            pause = pause > leastPeriod ? pause : leastPeriod;
+            await Task.Delay(clock.UntilStep(pause, pause / 2), clock, stoppingToken);
         }
     }
 

@@ -26,8 +26,8 @@ internal sealed class ReplicaWatch(LocalReplicas local, GroupClient groups, IGra
         var looks = await Task.WhenAll(local.Groups.Select(async group =>
         {
             var chosen = _chosen[group.Id].Note(groups[group.Id].Leaders.Known?.ChosenUpTo);
-            var (status, _) = await LeaderFinder.AskAsync(
-                grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(local.Silo, group.Id)), Patience, clock);
+            var status = local.Idle.Find(group.Id) ?? (await LeaderFinder.AskAsync(
+                grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(local.Silo, group.Id)), Patience, clock)).Status;
             var reason = ExplainAbsence(status, chosen, group.Durability);
             ReplicaGauges.Note(local.Silo, group.Id.Name, status, chosen, isAbsent: reason is not null);
             return (group.Id, Reason: reason);

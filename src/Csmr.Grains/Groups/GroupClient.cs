@@ -17,10 +17,13 @@ namespace Csmr.Grains.Groups;
 /// </summary>
 internal sealed class GroupClient : IGroups, IDisposable
 {
+    private static readonly GroupResult Overloaded = GroupResult.NotExecuted(NotExecutedReason.Overloaded);
+
     private readonly FrozenDictionary<GroupId, GroupConnection> _groups;
     private readonly KnownLocations _locations;
     private readonly TimeProvider _clock;
     private readonly Ticker _ticker;
+    private readonly Ticker.Duty _sweep;
     private volatile StrongBox<Deadline>? _end;
 
     public GroupClient(
@@ -37,11 +40,12 @@ internal sealed class GroupClient : IGroups, IDisposable
                 locations,
                 scheduler,
                 options.Value,
-                clock);
+                clock,
+                WakeSweep);
         });
         (_locations, _clock, _ticker) = (locations, clock, ticker);
         Previous = new PreviousGroups(_groups, locations, clock);
-        _ticker.Add(Sweep);
+        _sweep = _ticker.Add(Sweep);
         Stopping = lifetime.ApplicationStopping;
         lifetime.ApplicationStopping.Register(() => _end = new(Deadline.After(options.Value.StopGrace, clock)));
     }
@@ -80,6 +84,11 @@ internal sealed class GroupClient : IGroups, IDisposable
                 if (call.AgeMsMax > 0 && !isOrdered && await group.StaleReads.ReadAsync(call, packed) is { } stale)
                 {
                     return stale with { Location = step.Location };
+                }
+
+                if (!mayHaveRun && !group.Admits(isOrdered, call.Deadline))
+                {
+                    return Overloaded with { Location = step.Location, IsOrdered = isOrdered };
                 }
 
                 var pending = isOrdered
@@ -157,6 +166,11 @@ internal sealed class GroupClient : IGroups, IDisposable
                 return [.. request.Groups.Select(_ => earlier)];
             }
 
+            if (request.Groups.Any(group => !_groups[group].Admits(isOrdered: true, call.Deadline)))
+            {
+                return [.. request.Groups.Select(static id => Overloaded with { Location = KeyLocation.ForUnmoved(id), IsOrdered = true })];
+            }
+
             var results = await SendToEachAsync(request, call.Deadline, call.Abandoned);
             if (!Array.Exists(results, static result => result.Reason == NotExecutedReason.KeysMoved))
             {
@@ -183,7 +197,7 @@ internal sealed class GroupClient : IGroups, IDisposable
     /// <summary>Ends all requests. Orleans' own disposal waits for those of its clients, and no sweep ends them from now on.</summary>
     public void Dispose()
     {
-        _ticker.Remove(Sweep);
+        _ticker.Remove(_sweep);
         _end = new(default);
         Sweep();
     }
@@ -230,9 +244,13 @@ internal sealed class GroupClient : IGroups, IDisposable
             result.Kind == GroupResultKind.Answered ? null : RetryRule.PauseAfter(RequestKind.Call, result.Reason, mayBeTaken, default);
     }
 
+    private void WakeSweep() => _sweep.IsAwake = true;
+
     private void Sweep()
     {
-        var (now, isOver) = (_clock.GetTimestamp(), _end is { Value.IsOver: true });
+        // First idle: a request that comes during the sweep wakes it again.
+        _sweep.IsAwake = false;
+        var (now, isOver, hasOpen) = (_clock.GetTimestamp(), _end is { Value.IsOver: true }, false);
         foreach (var group in _groups.Values)
         {
             if (isOver)
@@ -241,8 +259,13 @@ internal sealed class GroupClient : IGroups, IDisposable
             }
             else
             {
-                group.Sweep(now);
+                hasOpen |= group.Sweep(now);
             }
+        }
+
+        if (hasOpen)
+        {
+            WakeSweep();
         }
     }
 }

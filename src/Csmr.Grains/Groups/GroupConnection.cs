@@ -16,11 +16,14 @@ internal sealed class GroupConnection
     private readonly GroupTime _time;
     private readonly GatewayOptions _options;
     private readonly TimeProvider _clock;
+    private readonly Action _wakeSweep;
     private volatile bool _isClosed;
 
-    public GroupConnection(GroupPlan group, LeaderFinder leaders, StaleReads staleReads, KnownLocations locations, BatchScheduler scheduler, GatewayOptions options, TimeProvider clock)
+    public GroupConnection(
+        GroupPlan group, LeaderFinder leaders, StaleReads staleReads, KnownLocations locations, BatchScheduler scheduler,
+        GatewayOptions options, TimeProvider clock, Action wakeSweep)
     {
-        (Group, Leaders, StaleReads, _options, _clock) = (group, leaders, staleReads, options, clock);
+        (Group, Leaders, StaleReads, _options, _clock, _wakeSweep) = (group, leaders, staleReads, options, clock, wakeSweep);
         _time = new GroupTime(clock);
         _commands = new RequestQueue(group.Id.Name, leaders, _time, locations, scheduler, options, clock, isRead: false);
         _reads = new RequestQueue(group.Id.Name, leaders, _time, locations, scheduler, options, clock, isRead: true);
@@ -34,6 +37,9 @@ internal sealed class GroupConnection
 
     /// <summary>The group's time, as this silo computes it, in milliseconds.</summary>
     public long TimeMs => _time.NowMs;
+
+    /// <summary>Whether the group would answer a new command, or a new read, in time.</summary>
+    public bool Admits(bool isOrdered, Deadline deadline) => (isOrdered ? _commands : _reads).Limit.Admits(deadline);
 
     public PendingRequest Send(
         in Command command,
@@ -126,10 +132,11 @@ internal sealed class GroupConnection
     }
 
     /// <summary>Ends the requests whose time is over or whose callers are gone.</summary>
-    public void Sweep(long now)
+    /// <returns>Whether requests are left.</returns>
+    public bool Sweep(long now)
     {
-        _commands.Sweep(now);
-        _reads.Sweep(now);
+        var (hasCommands, hasReads) = (_commands.Sweep(now), _reads.Sweep(now));
+        return hasCommands || hasReads;
     }
 
     /// <summary>The silo stops: ends all requests, and each that still comes.</summary>
@@ -142,6 +149,7 @@ internal sealed class GroupConnection
     private PendingRequest Add(RequestQueue queue, PendingRequest request)
     {
         _ = queue.AddAsync(request);
+        _wakeSweep();
         if (_isClosed)
         {
             // The last sweep may have been before this request came.

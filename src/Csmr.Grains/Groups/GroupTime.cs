@@ -9,6 +9,9 @@ internal sealed class GroupTime(TimeProvider clock)
 {
     private Reading? _learned;
 
+    /// <summary>Whether the group has told its time.</summary>
+    public bool IsKnown => Volatile.Read(ref _learned) is not null;
+
     /// <summary>The group's time now, in milliseconds.</summary>
     public long NowMs => Volatile.Read(ref _learned) is { } learned
         ? learned.TimeMs + (long)clock.GetElapsedTime(learned.At).TotalMilliseconds

@@ -61,6 +61,11 @@ internal interface IPaxosLogGrain : IGrainWithStringKey
     [Alias("Deliver"), OneWay]
     Task DeliverAsync(int from, string node, [Immutable] byte[] message);
 
+    /// <summary>Wakes the replica if it is idle. Called only from <see cref="Levels.GroupsIdle"/> on.</summary>
+    /// <returns>Completes at once.</returns>
+    [Alias("Wake"), OneWay]
+    Task WakeAsync() => Task.CompletedTask;
+
     /// <summary>Tells the replica's status.</summary>
     /// <param name="withDigest">Whether to compute a digest of the state, which costs as much as a snapshot.</param>
     [Alias("Status"), ResponseTimeout("00:00:10")]

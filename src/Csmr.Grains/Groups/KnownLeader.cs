@@ -1,4 +1,5 @@
 using Csmr.Grains.Hosting;
+using Csmr.Grains.Routing;
 
 namespace Csmr.Grains.Groups;
 
@@ -10,6 +11,7 @@ internal sealed class KnownLeader(string node, IPaxosLogGrain grain, string? bal
     private const int SlownessMax = 8;
 
     private readonly CancellationTokenSource _lost = new();
+    private readonly GroupTime _time = new(clock);
     private long _sentBytes;
     private int _slowness = 1;
 
@@ -28,11 +30,24 @@ internal sealed class KnownLeader(string node, IPaxosLogGrain grain, string? bal
     /// <summary>The last slot up to which it knew all as chosen at the last check; null if it has not said.</summary>
     public long? ChosenUpTo { get; set; }
 
-    /// <summary>The group's time at the last check, in milliseconds; 0 if the leader has not said.</summary>
-    public long TimeMs { get; set; }
+    /// <summary>The group's time, counted on from the last check, in milliseconds; 0 if the leader has not said.</summary>
+    public long TimeMs => _time.IsKnown ? _time.NowMs : 0;
+
+    /// <summary>Its <see cref="ReplicaStatus.IdleMark"/> at the last check; 0 if it was awake, or did not answer.</summary>
+    public long IdleMark { get; set; }
 
     /// <summary>How many checks in a row it did not answer.</summary>
     public int Misses { get; set; }
+
+    /// <summary>It has answered a check, and serves.</summary>
+    public void Note(ReplicaStatus status)
+    {
+        (Ballot, Misses, ChosenUpTo, IdleMark) = (status.Promised, 0, status.ChosenUpTo, status.IdleMark);
+        if (status.TimeMs > 0)
+        {
+            _time.Learn(status.TimeMs);
+        }
+    }
 
     /// <summary>It does not lead any more.</summary>
     public void SetLost() => _lost.Cancel();

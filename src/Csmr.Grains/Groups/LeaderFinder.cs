@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Routing;
@@ -12,6 +13,9 @@ internal sealed class LeaderFinder
 {
     private const int MissesMax = 2;
 
+    // A replica stays awake for twice as long.
+    private static readonly TimeSpan WakePause = TimeSpan.FromMilliseconds(500);
+
     private readonly Lock _lock = new();
     private readonly Candidate[] _candidates;
     private readonly GroupPlan _group;
@@ -25,6 +29,7 @@ internal sealed class LeaderFinder
     /// <summary>The last leader, if it is silent or hands over. Only it can answer requests that it has, until another replica leads.</summary>
     private KnownLeader? _former;
     private int _isChecking;
+    private Deadline _nextWake;
     private volatile bool _isAnswered;
     private volatile int _machineVersion = MachineDefinition.FirstVersion;
     private volatile int _level = Levels.First;
@@ -126,7 +131,8 @@ internal sealed class LeaderFinder
         }
 
         // A busy leader may be silent for a moment, so it takes two silent checks. If the leader says that it does not lead, or its process is gone, one is enough.
-        known.Misses = Math.Min(misses, known.Misses) + 1;
+        (known.Misses, known.IdleMark) = (Math.Min(misses, known.Misses) + 1, 0);
+        WakeReplicas();
         if (status is not null || isRefused)
         {
             Lose(known);
@@ -197,6 +203,7 @@ internal sealed class LeaderFinder
     // A leader that answers later is taken too, unless a leader was given up meanwhile.
     private async Task AskAllAsync()
     {
+        WakeReplicas();
         var pause = Task.Delay(_pause, _clock);
         var asked = _candidates.Where(candidate => _silos.Find(candidate.Node) is not null).Select(TakeIfLeadingAsync);
         await foreach (var answer in Task.WhenEach(asked.Append(pause)))
@@ -235,8 +242,28 @@ internal sealed class LeaderFinder
         }
     }
 
+    // I3: idle followers would take several beats to miss their leader.
+    private void WakeReplicas()
+    {
+        lock (_lock)
+        {
+            if (_level < Levels.GroupsIdle || !_nextWake.IsOver)
+            {
+                return;
+            }
+
+            _nextWake = Deadline.After(WakePause, _clock);
+        }
+
+        foreach (var candidate in _candidates.Where(candidate => _silos.Find(candidate.Node) is not null))
+        {
+            _ = candidate.Grain.WakeAsync();
+        }
+    }
+
     private async Task CheckOnceAsync()
     {
+        WakeReplicas();
         await CheckAsync();
         Volatile.Write(ref _isChecking, 0);
     }
@@ -255,7 +282,7 @@ internal sealed class LeaderFinder
 
             former = _former;
             leader = IsIt(instead) ? instead! : IsIt(former) ? former! : new KnownLeader(node, grain, status.Promised, _options, _clock);
-            (leader.Ballot, leader.Misses, leader.ChosenUpTo, leader.TimeMs) = (status.Promised, 0, status.ChosenUpTo, status.TimeMs);
+            leader.Note(status);
             (_known, _former) = (leader, null);
         }
 

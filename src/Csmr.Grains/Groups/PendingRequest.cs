@@ -35,6 +35,9 @@ internal sealed class PendingRequest(in Command command, ResultRetention retenti
     /// <summary>For a request of an atomic call: takes tentative answers, with the position of this request's group.</summary>
     public (TentativeReplies Replies, int Group)? Tentative { get; init; }
 
+    /// <summary>How it found its queue.</summary>
+    public QueueLimit.Arrival Arrival { get; set; }
+
     /// <summary>Where it is in its trace.</summary>
     public ActivityContext Trace { get; } = CallTrace.Here;
 
@@ -104,6 +107,7 @@ internal sealed class PendingRequest(in Command command, ResultRetention retenti
     /// <param name="completed">The batch whose callers are told later; null to tell the caller at once.</param>
     public void End(in CommandReply reply, long timeMs = 0, CompletedBatch? completed = null)
     {
+        Arrival.NoteAnswer();
         if (Interlocked.Exchange(ref _phase, Ended) == Ended)
         {
             return;

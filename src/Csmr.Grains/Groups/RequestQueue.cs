@@ -47,6 +47,9 @@ internal sealed partial class RequestQueue(
     private volatile bool _hasManyResults;
     private bool _isStarting;
 
+    /// <summary>Says whether new calls should enter. The caller asks it, because an atomic call enters all its queues or none.</summary>
+    public QueueLimit Limit { get; } = new(clock);
+
     /// <summary>Takes a request.</summary>
     /// <returns>Completes with the result, at the latest soon after the request's deadline, or after its caller has gone.</returns>
     public Task<GroupResult> AddAsync(PendingRequest request)
@@ -59,6 +62,7 @@ internal sealed partial class RequestQueue(
                 return request.Task;
             }
 
+            request.Arrival = Limit.Arrive();
             _waiting.Enqueue(request);
             _open.Add(request);
             _waitingBytes += request.Bytes;
@@ -73,8 +77,10 @@ internal sealed partial class RequestQueue(
     }
 
     /// <summary>Gives up requests whose time is over or whose callers are gone, and checks a leader that is silent.</summary>
-    public void Sweep(long now)
+    /// <returns>Whether requests or batches are left.</returns>
+    public bool Sweep(long now)
     {
+        bool hasOpen;
         var isSilent = false;
         var slowRequests = 0;
         string? trouble = null;
@@ -98,6 +104,11 @@ internal sealed partial class RequestQueue(
             }
 
             ForgetEnded();
+            hasOpen = _open.Count + _sent.Count + _waiting.Count > 0;
+            if (_open.Count == 0)
+            {
+                Limit.Forget();
+            }
         }
 
         scheduler.End(slowRequests, this);
@@ -108,6 +119,7 @@ internal sealed partial class RequestQueue(
 
         // Requests may have gathered behind a slow answer, and no other request comes to start their batch.
         StartBatch();
+        return hasOpen;
     }
 
     // Under the lock. Each request is looked at twice in its life, or less.

@@ -54,6 +54,9 @@ internal sealed class ExecutionQueue(
     /// <summary>The earliest time at which the state machine has work without a call.</summary>
     public long DueAtMs { get; private set; } = long.MaxValue;
 
+    /// <summary>Whether it executes something, or needs ticks.</summary>
+    public bool HasWork => _hasWaitingWriters || MissingBuild is not null || _deliveries.Count > 0 || _restore is not null || _isSending;
+
     /// <summary>Queues a snapshot that replaces the state, behind all entries in the queue.</summary>
     public void Restore(Slot slot)
     {

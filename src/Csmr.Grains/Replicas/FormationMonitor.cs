@@ -16,6 +16,7 @@ internal sealed partial class FormationMonitor
     private readonly SortedDictionary<string, string> _missingNodes = new(StringComparer.Ordinal);
     private readonly string _silo;
     private readonly ILogger<FormationMonitor> _logger;
+    private readonly Ticker.Duty _duty;
     private int _ticksToWarning;
 
     /// <summary>Creates the monitor.</summary>
@@ -25,7 +26,7 @@ internal sealed partial class FormationMonitor
     public FormationMonitor(LocalReplicas local, Ticker ticker, ILogger<FormationMonitor> logger)
     {
         (_silo, _logger) = (local.Silo, logger);
-        ticker.Add(Tick);
+        _duty = ticker.Add(Tick);
     }
 
     /// <summary>Sets the nodes that a group waits for.</summary>
@@ -41,6 +42,9 @@ internal sealed partial class FormationMonitor
                 _missingNodes.Add(group.Name, string.Join(", ", nodes));
                 _ticksToWarning = _ticksToWarning > 0 ? _ticksToWarning : WarningTicks;
             }
+
+            _ticksToWarning = _missingNodes.Count > 0 ? _ticksToWarning : 0;
+            _duty.IsAwake = _ticksToWarning > 0;
         }
     }
 
@@ -53,6 +57,7 @@ internal sealed partial class FormationMonitor
                 return;
             }
 
+            _duty.IsAwake = false;
             foreach (var waiting in _missingNodes.GroupBy(static one => one.Value, static one => one.Key, StringComparer.Ordinal))
             {
                 var groups = waiting.ToArray();

@@ -32,6 +32,9 @@ internal sealed class LeaderPlacement(
 
     public bool IsPinned => _leader is not null && string.Equals(_leader, _pinned, StringComparison.Ordinal);
 
+    /// <summary>Whether another node leads more of these groups than the group's leader does, and should get this one too.</summary>
+    public bool WantsMove => Gathers && !IsPinned && leaders.FindPreferredLeader(_nodes) is { } preferred && preferred != _leader;
+
     /// <summary>Pins the leadership to a node until that node loses it. A pinned leader attracts no other leaders.</summary>
     public void Pin(string leader)
     {
@@ -62,10 +65,15 @@ internal sealed class LeaderPlacement(
         var (before, preferred) = (_preferred, _preferred = leaders.FindPreferredLeader(_nodes));
         if (preferred is not null && string.Equals(preferred, before, StringComparison.Ordinal)
             && node.Configuration.Members.FirstOrDefault(member => MayLead(member) && string.Equals(member.Node, preferred, StringComparison.Ordinal)) is { } member
-            && member.Id != node.Options.Self && peers.GetSilence(member.Id) <= SilenceMax && leaders.TryStartMove(clock))
+            && member.Id != node.Options.Self && peers.GetSilence(member.Id) <= SilenceMax)
         {
-            _ticksToCheck = TransferTicks;
-            handOver(member.Id);
+            // A leader that waits for its turn stays awake, so it asks again at once.
+            var mayMove = leaders.TryStartMove(clock);
+            _ticksToCheck = mayMove ? TransferTicks : 1;
+            if (mayMove)
+            {
+                handOver(member.Id);
+            }
         }
     }
 

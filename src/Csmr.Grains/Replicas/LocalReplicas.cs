@@ -66,6 +66,8 @@ internal sealed partial class LocalReplicas
     /// <summary>The leaders of the groups.</summary>
     public LeaderTable Leaders { get; } = new();
 
+    public IdleReplicas Idle { get; } = new();
+
     /// <summary>The cuts of states for checkpoints and moves.</summary>
     public CutStore Cuts { get; }
 

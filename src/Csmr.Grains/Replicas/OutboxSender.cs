@@ -25,6 +25,9 @@ internal sealed class OutboxSender(IReplicaGrain executor, GroupClient groups, A
     private readonly Dictionary<GroupId, Outbox> _outboxes = [];
     private bool _isLeading;
 
+    /// <summary>Whether an outbox has messages.</summary>
+    public bool HasWork => _outboxes.Values.Any(static outbox => outbox.Oldest != long.MaxValue);
+
     /// <summary>Sends messages, and stores acknowledgements that no message brings.</summary>
     /// <param name="isLeading">Whether this replica leads and serves.</param>
     public void Tick(bool isLeading)

@@ -37,7 +37,7 @@ internal sealed class PaxosLogGrain(
 
     // The last replica that was started here. It may have stopped.
     private RunningReplica? _replica;
-    private Action? _tick;
+    private Ticker.Duty? _tick;
     private Action? _free;
     private string? _stopped;
 
@@ -49,7 +49,7 @@ internal sealed class PaxosLogGrain(
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
         (_group, var planned) = local.ClaimLog(this.GetPrimaryKeyString());
-        _formation = new ReplicaFormation(_group, planned, local, monitor, GrainFactory, clock);
+        _formation = new ReplicaFormation(_group, planned, local, monitor, silos, GrainFactory, clock);
         _removal = new ReplicaRemoval(_group, local, groups[_group.Id].Leaders, level, GrainFactory, clock);
 
         // Calls do not wait while the replica reads a long journal: it answers that it does not lead.
@@ -85,6 +85,12 @@ internal sealed class PaxosLogGrain(
     public Task DeliverAsync(int from, string node, byte[] message)
     {
         Running?.Deliver(from, node, message);
+        return Task.CompletedTask;
+    }
+
+    public Task WakeAsync()
+    {
+        Running?.Wake();
         return Task.CompletedTask;
     }
 
@@ -174,8 +180,8 @@ internal sealed class PaxosLogGrain(
     {
         var node = await LongWork.RunAsync(() => new PaxosNode(MakeOptions(self, isWitness, ticket), records));
         var executor = GrainFactory.GetGrain<IReplicaGrain>(this.GetPrimaryKeyString());
-        _replica = new RunningReplica(node, executor, _group, _formation, local, silos, groups, levels, GrainFactory, clock, Fail);
         _tick ??= ticker.AddTurns(Tick);
+        _replica = new RunningReplica(node, executor, _group, _formation, _tick, local, silos, groups, levels, GrainFactory, clock, Fail);
     }
 
     /// <summary>Ends a removed replica, because another one joins.</summary>

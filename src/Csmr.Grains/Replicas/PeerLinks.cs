@@ -22,6 +22,7 @@ internal sealed class PeerLinks
     private readonly Dictionary<ReplicaId, Peer> _peers = [];
     private Message? _lastMessage;
     private byte[] _lastPacked = [];
+    private long _wokeAt;
 
     public PeerLinks(PaxosNode node, GroupId group, string silo, SiloMap silos, IGrainFactory grains, TimeProvider clock)
     {
@@ -94,6 +95,18 @@ internal sealed class PeerLinks
         }
     }
 
+    /// <summary>Wakes another replica, one-way.</summary>
+    public void Wake(ReplicaId id)
+    {
+        if (FindPeer(id) is { } peer && _silos.Find(peer.Node) is not null)
+        {
+            _ = peer.Grain.WakeAsync();
+        }
+    }
+
+    /// <summary>This replica was idle until now. Its peers had little to answer, so they get large messages.</summary>
+    public void NoteWake() => _wokeAt = _clock.GetTimestamp();
+
     /// <summary>Gets the time since the last message of a peer.</summary>
     /// <returns>The time; zero for an unknown replica.</returns>
     public TimeSpan GetSilence(ReplicaId id) => FindPeer(id) is { } peer ? _clock.GetElapsedTime(peer.HeardAt) : TimeSpan.Zero;
@@ -119,7 +132,7 @@ internal sealed class PeerLinks
     /// <summary>Limits large messages to a silent peer to one for each second.</summary>
     private bool MaySendLarge(Peer peer)
     {
-        if (_clock.GetElapsedTime(peer.HeardAt) <= SilenceMax)
+        if (_clock.GetElapsedTime(Math.Max(peer.HeardAt, _wokeAt)) <= SilenceMax)
         {
             return true;
         }

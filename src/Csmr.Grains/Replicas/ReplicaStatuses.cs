@@ -20,7 +20,6 @@ internal static class ReplicaStatuses
             NextReplica = configuration.NextId,
             Level = configuration.Level,
             MachineVersion = configuration.MachineVersion,
-            TimeMs = node.TimeMs,
             IsServing = status.IsServing,
             IsLeaving = local.IsLeaving || local.IsStopping,
             Promised = status.Promised.ToString(),

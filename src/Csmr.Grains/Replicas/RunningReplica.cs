@@ -31,6 +31,7 @@ internal sealed class RunningReplica
     private readonly ExecutionQueue _execution;
     private readonly DueSender _due;
     private readonly PeerLinks _peers;
+    private readonly ReplicaPace _pace;
     private readonly SnapshotScheduler _snapshots;
     private readonly SnapshotTransfer _transfer;
     private readonly EffectRunner _runner;
@@ -43,7 +44,7 @@ internal sealed class RunningReplica
     private bool _isServing;
 
     public RunningReplica(
-        PaxosNode node, IReplicaGrain executor, GroupPlan group, ReplicaFormation formation, LocalReplicas local,
+        PaxosNode node, IReplicaGrain executor, GroupPlan group, ReplicaFormation formation, Ticker.Duty ticks, LocalReplicas local,
         SiloMap silos, GroupClient groups, AgreedLevels levels, IGrainFactory grains, TimeProvider clock, Action<Exception> fail)
     {
         (Node, _executor, _group, _formation, _local, _clock, _fail) = (node, executor, group, formation, local, clock, fail);
@@ -61,6 +62,7 @@ internal sealed class RunningReplica
             () => _isServing && !IsStopped && node.TimeMs >= _execution.DueAtMs ? node.TimeMs : null,
             clock);
         _peers = new PeerLinks(node, group.Id, local.Silo, silos, grains, clock);
+        _pace = new ReplicaPace(node, ticks, local.Idle, _peers, Now);
         _snapshots = new SnapshotScheduler(node, group, local, IsWitness ? null : executor, () => _execution.AppliedUpTo, Step, clock);
         _transfer = new SnapshotTransfer(group, local, _peers, Step, _snapshots.Request);
         _runner = new EffectRunner(node, group.Id, local.GetJournal(group), _peers, _execution, _transfer, _pending, fail);
@@ -98,9 +100,9 @@ internal sealed class RunningReplica
         _ => Node.Configuration.Find(Node.Options.Self) is not null,
     };
 
-    /// <summary>The time since the last message of a leader; null if the replica knows no leader.</summary>
+    /// <summary>The time since the last message of a leader; zero while the replica is idle; null if it knows no leader.</summary>
     public TimeSpan? LeaderSilence => Node.Status.Leader is not { } leader ? null
-        : leader == Node.Options.Self ? TimeSpan.Zero
+        : leader == Node.Options.Self || _pace.IsIdle ? TimeSpan.Zero
         : _peers.GetSilence(leader);
 
     public string RoleName => RoleNames.Of(Node.Status.Role);
@@ -108,6 +110,15 @@ internal sealed class RunningReplica
     private bool IsWitness => Node.Options.IsWitness;
 
     private bool AnswersFromState => !IsStopped && !IsWitness && !_local.IsStopping && _execution.MissingBuild is null;
+
+    // Work that counts ticks, or that must not wait for a beat.
+    private bool HasWork =>
+        _pending.Bytes > 0 || _execution.HasWork || _snapshots.HasWork || _members.HasWork || (_isServing && HasLeaderWork);
+
+    private bool HasLeaderWork => _outboxes.HasWork || _placement.WantsMove || _levelRaiser.IsBehind
+        || _switcher is { HasWork: true } || Node.TimeMs + (2_000L * _local.Options.BeatSeconds) >= _execution.DueAtMs;
+
+    public void Wake() => _pace.Wake();
 
     public Task<GroupReply> ProposeAsync(byte[] batch) =>
         _execution.KeptBytes >= _local.Options.KeptBytesMax && !ReplicatedMachine.IsChannelBatch(batch)
@@ -123,7 +134,7 @@ internal sealed class RunningReplica
         {
             if (_peers.Accept(from, node))
             {
-                Node.Receive(new ReplicaId(from), MessageCodec.Read(message));
+                _pace.Receive(new ReplicaId(from), MessageCodec.Read(message));
                 _runner.Run();
             }
         }
@@ -144,6 +155,7 @@ internal sealed class RunningReplica
             return GroupReply.NotLeader(null);
         }
 
+        _pace.Wake();
         if (Node.AgeMs(Now()) is not { } ageMs || ageMs > ageMsMax)
         {
             return GroupReply.TooOld;
@@ -186,15 +198,7 @@ internal sealed class RunningReplica
         var digest = withDigest && !IsWitness && _execution.MissingBuild is null
             ? await StatusDigest.ReadAsync(_executor, Node, _clock)
             : null;
-        return IsStopped ? null : ReplicaStatuses.Of(Node, _group, _local) with
-        {
-            Code = _switcher?.Describe(),
-            Leader = _runner.FindLeaderNode(),
-            IsPinned = _placement.IsPinned,
-            AppliedUpTo = digest?.Slot.Number ?? _execution.AppliedUpTo,
-            Digest = digest?.Digest,
-            Pending = digest?.Pending,
-        };
+        return IsStopped ? null : Describe(digest);
     }
 
     public Task<bool> HandOverAsync(string? to)
@@ -205,6 +209,7 @@ internal sealed class RunningReplica
 
     public void PinLeader(string leader)
     {
+        _pace.Wake();
         _placement.Pin(leader);
         if (leader == _local.Silo)
         {
@@ -214,6 +219,7 @@ internal sealed class RunningReplica
 
     public async Task<ChangeReply> ChangeAsync(MemberChange change)
     {
+        _pace.Wake();
         if (change.Removed == Node.Options.Self.Ordinal)
         {
             // A leader cannot remove itself: the next leader does it.
@@ -224,38 +230,29 @@ internal sealed class RunningReplica
         return reply.Outcome == ChangeOutcome.NotLeader ? reply with { Leader = _runner.FindLeaderNode() } : reply;
     }
 
+    /// <summary>Gives the replica a tick, or a beat if it is idle.</summary>
     public void Tick()
     {
-        Step(node =>
+        for (var left = _pace.IsIdle ? Node.Options.HeartbeatTicks : 1; left > 0; left--)
         {
-            node.Tick(Now());
-            _snapshots.Tick();
-        });
-        Step(node =>
-        {
-            if (node.Status.IsServing != _isServing)
+            Step(node =>
             {
-                _isServing = node.Status.IsServing;
-                _local.ReportLeadership(_group.Id, node.Status.Promised.ToString(), _isServing);
-            }
+                node.Tick(Now());
+                _snapshots.Tick(_pace.IsIdle);
+            });
+            Step(TickParts);
+        }
 
-            _formation.Tick(node, _peers);
-            _leaderCheck.Tick(node.Status);
-            _placement.Tick(node.Status);
-            _outboxes.Tick(_isServing);
-            _execution.Tick();
-            _due.Tick();
-            _members.Tick();
-            _levelRaiser.Tick();
-            _switcher?.Tick();
-            _builds?.Tick(node);
-            _local.Cuts.Expire();
-        });
+        if (_pace.IsIdle)
+        {
+            _local.Idle.NoteIdle(_group.Id, Describe(digest: null));
+        }
     }
 
     public void Stop()
     {
         IsStopped = true;
+        _pace.End();
         _runner.Stop();
         _execution.Stop();
         _placement.End();
@@ -268,6 +265,44 @@ internal sealed class RunningReplica
     {
         Stop();
         return Task.WhenAll(_snapshots.Taking, _transfer.Writing, IsWitness ? Task.CompletedTask : _executor.ResetAsync());
+    }
+
+    private ReplicaStatus Describe(StatusDigest? digest) => ReplicaStatuses.Of(Node, _group, _local) with
+    {
+        Code = _switcher?.Describe(),
+        Leader = _runner.FindLeaderNode(),
+        IsPinned = _placement.IsPinned,
+        TimeMs = Node.GetTimeMs(Now()),
+        IdleMark = _pace.IsIdle ? _local.Idle.Mark : 0,
+        AppliedUpTo = digest?.Slot.Number ?? _execution.AppliedUpTo,
+        Digest = digest?.Digest,
+        Pending = digest?.Pending,
+    };
+
+    private void TickParts(PaxosNode node)
+    {
+        if (node.Status.IsServing != _isServing)
+        {
+            _isServing = node.Status.IsServing;
+            _local.ReportLeadership(_group.Id, node.Status.Promised.ToString(), _isServing);
+        }
+
+        _formation.Tick(node, _peers);
+        if (!_pace.IsIdle)
+        {
+            _leaderCheck.Tick(node.Status);
+        }
+
+        _placement.Tick(node.Status);
+        _outboxes.Tick(_isServing);
+        _execution.Tick();
+        _due.Tick();
+        _members.Tick();
+        _levelRaiser.Tick();
+        _switcher?.Tick();
+        _builds?.Tick(node);
+        _local.Cuts.Expire();
+        _pace.OnTick(HasWork);
     }
 
     private Task<GroupReply> ProposeNowAsync(byte[] batch) =>
@@ -283,6 +318,7 @@ internal sealed class RunningReplica
         var answer = _pending.AddAsync(batch, out var token, CallTrace.StartBatch(_pending.Group));
         try
         {
+            _pace.Wake();
             step(Node, token, batch, Now());
             _runner.Run();
         }
@@ -334,6 +370,7 @@ internal sealed class RunningReplica
     private async Task<bool> HandOverAsync(ReplicaId? successor, TimeSpan limit)
     {
         var isKept = false;
+        _pace.Wake();
         await _clock.PollWhileAsync(TryHandOver, limit);
         if (_local.IsStopping)
         {

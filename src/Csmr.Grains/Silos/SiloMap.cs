@@ -19,6 +19,9 @@ internal sealed class SiloMap(IServiceProvider services)
     private volatile View? _view;
     private IClusterMembershipService? _membership;
 
+    /// <summary>Completes when the membership is newer than it is now, or this silo stops.</summary>
+    public Task Changed => Current().Replaced.Value;
+
     /// <summary>Finds a silo.</summary>
     /// <param name="name">Its name.</param>
     /// <returns>Its address; null if no silo of that name takes calls.</returns>
@@ -71,14 +74,17 @@ internal sealed class SiloMap(IServiceProvider services)
         var view = _view;
         if (view is null || !ReferenceEquals(view.Snapshot, snapshot))
         {
-            _view = view = new View(snapshot);
+            _view = view = new View(snapshot, _membership);
         }
 
         return view;
     }
 
-    private sealed class View(ClusterMembershipSnapshot snapshot)
+    private sealed class View(ClusterMembershipSnapshot snapshot, IClusterMembershipService membership)
     {
+        public Lazy<Task> Replaced { get; } =
+            new(() => membership.MembershipUpdates.AnyAsync(next => next.Version > snapshot.Version).AsTask());
+
         public ClusterMembershipSnapshot Snapshot { get; } = snapshot;
 
         public FrozenDictionary<string, SiloAddress> ByName { get; } = snapshot.Members.Values

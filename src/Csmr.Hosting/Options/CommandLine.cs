@@ -33,6 +33,8 @@ internal static class CommandLine
           --gateway-port N             the port for Orleans clients; default: 30000 with --role all, if it is free; else a free one
           --startup-seconds N          the longest wait for the seeds or the database at the start; default: 60
           --snapshot-journal-mib N     the smallest journal of a replica that causes a snapshot; default: 64
+          --snapshot-journal-percent N   or this share of all snapshots of the server, if that is more; less makes restarts quicker;
+                                       default: 100
           --drain-seconds N            after a signal to stop, continue to serve calls for at most N seconds: a gateway for the whole time, a
                                        replica until its groups have a majority without it; default: 0
           --dead-after-seconds N       vote that another server is dead if it has not answered for N seconds; default: 8, and 50 with --role all
@@ -77,7 +79,7 @@ internal static class CommandLine
           --body-kib N                 the largest body of a request, up to 16384; default: 1024
           --advertise ADDRESS          the address that other silos connect to: an IP address, a host name, or auto for the address of this
                                        machine; default: 127.0.0.1, which only this machine can reach
-          --tuning on|off              adjust threads to machines with two processors; default: on
+          --tuning on|off              has no effect
           --accept-older-data on|off   start with this directory although other silos remember a newer copy of it, because the newer data are
                                        lost; acknowledged writes may be missing; default: off
           --replace-build ID[,ID]      execute the log entries of an earlier build with the running one, because that build hangs or
@@ -92,7 +94,7 @@ internal static class CommandLine
          "seeds", "balance", "verify-minutes", "zone", "zone-from-service",
          .. BackupFlags.Names,
          "access", "hosts", "audit", "requests-per-second", "requests-at-once", "connections", "idle-seconds", "body-kib", "tls", "silo-tls", "otlp", "trace-percent", "log-format", "orleans-dashboard", "console", "tuning", "accept-older-data",
-         "dead-after-seconds", "replace-build"];
+         "dead-after-seconds", "replace-build", "snapshot-journal-percent"];
 
     /// <summary>Reads flags.</summary>
     /// <param name="arguments">The command line.</param>
@@ -129,6 +131,7 @@ internal static class CommandLine
             GatewayPort = given.Get("gateway-port") is null ? null : given.Number("gateway-port", 0, 65535, 0),
             StartupSeconds = given.Number("startup-seconds", 1, 86_400, 60),
             SnapshotJournalMib = given.Number("snapshot-journal-mib", 1, 1 << 20, ServerOptions.DefaultSnapshotJournalMib),
+            SnapshotJournalPercent = given.Number("snapshot-journal-percent", 1, 1000, ServerOptions.DefaultSnapshotJournalPercent),
             DrainSeconds = given.Number("drain-seconds", 0, 3600, 0),
             DeadAfterSeconds = given.Get("dead-after-seconds") is null ? null : given.Number("dead-after-seconds", 5, 3600, 0),
             FinishUpgradeHours = string.Equals(given.Get("finish-upgrade-hours")?.Trim(), "never", StringComparison.OrdinalIgnoreCase) ? null : given.Number("finish-upgrade-hours", 0, 8760, 24),

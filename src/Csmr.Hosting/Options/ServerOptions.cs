@@ -63,6 +63,9 @@ internal sealed record ServerOptions
     /// <summary>The default of <see cref="SnapshotJournalMib"/>.</summary>
     public const int DefaultSnapshotJournalMib = 64;
 
+    /// <summary>The default of <see cref="SnapshotJournalPercent"/>.</summary>
+    public const int DefaultSnapshotJournalPercent = 100;
+
     /// <summary>The role of the process.</summary>
     public ServerRole Role { get; init; }
 
@@ -107,6 +110,9 @@ internal sealed record ServerOptions
 
     /// <summary>The smallest journal of a replica that causes a snapshot, in MiB.</summary>
     public int SnapshotJournalMib { get; init; } = DefaultSnapshotJournalMib;
+
+    /// <summary>The same, in percent of all snapshots of the server. The larger size counts.</summary>
+    public int SnapshotJournalPercent { get; init; } = DefaultSnapshotJournalPercent;
 
     /// <summary>The longest time in seconds for which a silo serves calls after a signal to stop.</summary>
     public int DrainSeconds { get; init; }
@@ -168,7 +174,7 @@ internal sealed record ServerOptions
     /// <summary>The builds whose log entries the running build executes, because they crash or are lost.</summary>
     public IReadOnlyList<string> ReplacedBuilds { get; init; } = [];
 
-    /// <summary>Whether threads are adjusted to a machine with two processors.</summary>
+    /// <summary>Has no effect. Released command lines name it.</summary>
     public Toggle Tuning { get; init; } = Toggle.On;
 
     /// <summary>The format of the log.</summary>

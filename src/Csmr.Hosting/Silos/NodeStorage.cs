@@ -46,8 +46,12 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
             Builds = group => _builds!.Find(group),
             HasAllNodes = settings.HasAllNodes,
         };
-        silo.AddCsmrReplicas(ports, options => (options.Cluster, options.SnapshotJournalBytes, options.AcceptsOlderData) =
-            (settings.Cluster, settings.SnapshotJournalBytes, settings.AcceptsOlderData));
+        silo.AddCsmrReplicas(ports, options =>
+        {
+            (options.Cluster, options.AcceptsOlderData) = (settings.Cluster, settings.AcceptsOlderData);
+            options.SnapshotJournalBytes = settings.SnapshotJournalBytes;
+            options.SnapshotJournalPercent = settings.SnapshotJournalPercent;
+        });
         silo.Configure<UpgradeOptions>(options => options.FinishAfter = settings.FinishUpgradeAfter);
         silo.Configure<UpkeepOptions>(options => options.Zone = settings.Zone);
         silo.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<LostDataWatch>(services, settings));

@@ -31,6 +31,7 @@ internal sealed partial class SiloNode : IAsyncDisposable
     private const int CachedAddressesMax = 4096;
 
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan LoadPause = TimeSpan.FromSeconds(30);
 
     private readonly NodeStorage _storage;
     private readonly CheckpointStore? _checkpoints;
@@ -225,6 +226,9 @@ internal sealed partial class SiloNode : IAsyncDisposable
         silo.Configure<ClusterOptions>(options => (options.ClusterId, options.ServiceId) = (Settings.Cluster, Settings.Cluster));
         silo.Configure<SiloOptions>(options => options.SiloName = Settings.Name);
         silo.Configure<GrainDirectoryOptions>(static options => options.CacheSize = CachedAddressesMax);
+
+        // Each silo tells all others its load, by default every second. No grain is placed by load.
+        silo.Configure<DeploymentLoadPublisherOptions>(static options => options.DeploymentLoadPublisherRefreshTime = LoadPause);
         silo.ConfigureEndpoints(Settings.Advertised, Settings.SiloPort, Settings.GatewayPort);
 
         // By default, Orleans listens on all addresses of IPv4 only.

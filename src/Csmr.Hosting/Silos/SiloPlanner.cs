@@ -59,6 +59,7 @@ internal static class SiloPlanner
             Retention = kept => (kept.KeptMax, kept.KeptDays) = (options.CheckpointsKept, options.CheckpointDays),
             Backups = options.Backups.ToOptions(cluster, doesTheWork: index == siloNames.Length - 1),
             SnapshotJournalBytes = (long)options.SnapshotJournalMib << 20,
+            SnapshotJournalPercent = options.SnapshotJournalPercent,
             Rest = options.Rest,
             Traces = options.Otlp is { } collector && index == siloNames.Length - 1 ? services => Telemetry.AddTraces(services, collector, options.TracePercent) : null,
             Further = options.DeadAfterSeconds is { } seconds

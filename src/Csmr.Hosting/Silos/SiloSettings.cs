@@ -86,6 +86,9 @@ internal sealed record SiloSettings
     /// <summary>The minimum size of a replica's journal, in bytes, before it takes a snapshot.</summary>
     public long SnapshotJournalBytes { get; init; } = (long)ServerOptions.DefaultSnapshotJournalMib << 20;
 
+    /// <inheritdoc cref="ServerOptions.SnapshotJournalPercent"/>
+    public int SnapshotJournalPercent { get; init; } = ServerOptions.DefaultSnapshotJournalPercent;
+
     /// <summary>Sets up the silo's log.</summary>
     public Action<ILoggingBuilder> Logging { get; init; } = static logging => ConsoleLogging.Configure(logging, null);
 

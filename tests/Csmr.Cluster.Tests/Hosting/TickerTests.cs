@@ -1,24 +1,25 @@
 using Csmr.Grains;
 using Csmr.Grains.Hosting;
 using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Csmr.Cluster.Tests.Hosting;
 
-/// <summary>What a silo looks after regularly: once a tick, one at a time, as long as it is wanted.</summary>
+/// <summary>What a silo looks after regularly: each tick or each beat, one at a time, as long as it is wanted.</summary>
 public sealed class TickerTests
 {
-    private readonly ManualTime _time = new();
+    private const int TicksInASecond = 40;
+
+    private readonly CountingTime _time = new();
 
     [Fact]
     public void Tick_DutyAddedAndRemoved_DoneInBetweenOnly()
     {
         using var ticker = Make();
         var (count, others) = (0, 0);
-        Action duty = () => count++;
-        ticker.Add(duty);
-        ticker.Add(() => others++);
-        _time.Tick();
-        _time.Tick();
+        var duty = ticker.Add(() => count++);
+        duty.IsAwake = ticker.Add(() => others++).IsAwake = true;
+        _time.Tick(2);
         ticker.Remove(duty);
         _time.Tick();
         Assert.Equal((2, 3), (count, others));
@@ -32,11 +33,33 @@ public sealed class TickerTests
         ticker.Add(() =>
         {
             count++;
-            _time.Tick();
-        });
-        _time.Tick();
-        _time.Tick();
+            _time.Fire();
+        }).IsAwake = true;
+        _time.Tick(2);
         Assert.Equal(2, count);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Tick_AllDutiesAreIdle_EachHasItsBeatsAndTheTimerFiresOnceASecond(int beatSeconds)
+    {
+        using var ticker = Make(beatSeconds);
+        var counts = new int[5];
+        Ticker.Duty[] duties = [.. Enumerable.Range(0, counts.Length).Select(i => ticker.Add(() => counts[i]++))];
+        _time.Tick(TicksInASecond * 3 / 2);
+        Array.Clear(counts);
+        _time.Firings = 0;
+        _time.Tick(6 * TicksInASecond);
+        Assert.Equal(6, _time.Firings);
+        Assert.All(counts, count => Assert.Equal(6 / beatSeconds, count));
+
+        Array.Clear(counts);
+        duties[0].IsAwake = true;
+        _time.Tick();
+        Assert.Equal(1, counts[0]);
+        _time.Tick((6 * TicksInASecond) - 1);
+        Assert.Equal([6 * TicksInASecond, .. Enumerable.Repeat(6 / beatSeconds, 4)], counts);
     }
 
     [Fact]
@@ -44,13 +67,13 @@ public sealed class TickerTests
     {
         using var ticker = Make();
         var turns = new ConcurrentExclusiveSchedulerPair();
-        var (count, stop) = (0, (Action?)null);
+        var (count, duty) = (0, (Ticker.Duty?)null);
         await Task.Factory.StartNew(
             () =>
             {
-                stop = ticker.AddTurns(() => count++);
-                _time.Tick();
-                _time.Tick();
+                duty = ticker.AddTurns(() => count++);
+                duty.IsAwake = true;
+                _time.Tick(2);
                 Assert.Equal(0, count);
             },
             CancellationToken.None,
@@ -61,7 +84,7 @@ public sealed class TickerTests
         _time.Tick();
         await OnTurnAsync();
         Assert.Equal(2, count);
-        ticker.Remove(stop!);
+        ticker.Remove(duty!);
         _time.Tick();
         await OnTurnAsync();
         Assert.Equal(2, count);
@@ -70,30 +93,31 @@ public sealed class TickerTests
         Task OnTurnAsync() => Task.Factory.StartNew(static () => { }, CancellationToken.None, TaskCreationOptions.None, turns.ExclusiveScheduler);
     }
 
-    private Ticker Make() => new(Options.Create(new ReplicaOptions()), _time);
+    private Ticker Make(int beatSeconds = 1) => new(Options.Create(new ReplicaOptions { BeatSeconds = beatSeconds }), _time);
 
-    /// <summary>Time that goes on when it is told to.</summary>
-    private sealed class ManualTime : TimeProvider
+    private sealed class CountingTime : FakeTimeProvider
     {
-        private Action _callback = static () => { };
+        public int Firings { get; set; }
 
-        public void Tick() => _callback();
+        /// <summary>Calls the callback of the timer.</summary>
+        public Action Fire { get; private set; } = static () => { };
+
+        public void Tick(int count = 1)
+        {
+            for (var tick = 0; tick < count; tick++)
+            {
+                Advance(TimeSpan.FromSeconds(1) / TicksInASecond);
+            }
+        }
 
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
-            _callback = () => callback(state);
-            return new Running();
-        }
-
-        private sealed class Running : ITimer
-        {
-            public bool Change(TimeSpan dueTime, TimeSpan period) => true;
-
-            public void Dispose()
+            Fire = () =>
             {
-            }
-
-            public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+                Firings++;
+                callback(state);
+            };
+            return base.CreateTimer(_ => Fire(), state, dueTime, period);
         }
     }
 }

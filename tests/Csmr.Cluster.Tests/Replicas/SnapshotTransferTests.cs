@@ -81,7 +81,7 @@ public sealed class SnapshotTransferTests
             TimeProvider.System);
         for (var tick = 0; tick < 100; tick++)
         {
-            scheduler.Tick();
+            scheduler.Tick(isIdle: false);
         }
 
         Assert.Equal(0, store.Saves);

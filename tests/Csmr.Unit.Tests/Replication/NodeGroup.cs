@@ -136,7 +136,7 @@ internal sealed class NodeGroup
         return _nextToken;
     }
 
-    private HostTime Now(int i) => new(1_000_000 + (Ticks * TickMs) + WallOffsetMs[i], (Ticks * TickMs) - SuspendedMs[i]);
+    public HostTime Now(int i) => new(1_000_000 + (Ticks * TickMs) + WallOffsetMs[i], (Ticks * TickMs) - SuspendedMs[i]);
 
     public long Read(int i)
     {

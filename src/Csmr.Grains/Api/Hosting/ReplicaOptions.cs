@@ -80,9 +80,12 @@ public sealed class ReplicaOptions
     internal int RepetitionPatienceMs { get; set; } = 100;
 
     /// <summary>
-    /// The least bytes of journal that a replica holds before it takes a snapshot. If the snapshots of its silo are larger, it is more.
+    /// The least bytes of journal that a replica holds before it takes a snapshot.
     /// </summary>
     public long SnapshotJournalBytes { get; set; } = 64 << 20;
+
+    /// <summary>The same, in percent of all snapshots of its silo. The larger size counts.</summary>
+    public int SnapshotJournalPercent { get; set; } = 100;
 
     /// <summary>
     /// The most bytes of executed entries that a replica keeps in memory. A replica that is behind by less needs no snapshot.
@@ -92,10 +95,16 @@ public sealed class ReplicaOptions
     /// <summary>The same for all replicas of a silo together, in equal shares.</summary>
     public long RetainedLogsBytes { get; set; } = 256 << 20;
 
-    /// <summary>Sets the time between two ticks by the number of groups.</summary>
+    /// <summary>Seconds between two heartbeats of an idle group.</summary>
+    internal int BeatSeconds { get; set; } = 1;
+
+    /// <summary>Sets the times between two ticks and between two beats by the number of groups.</summary>
     /// <param name="groups">The groups of the silo.</param>
-    internal void SlowDown(int groups) =>
+    internal void SlowDown(int groups)
+    {
+        BeatSeconds = Math.Max(BeatSeconds, groups / Math.Max(1, QuickGroupsMax));
         TickMs = Math.Max(TickMs, Math.Min(TickMsMax, TickMs * Math.Clamp(groups / Math.Max(1, QuickGroupsMax), 1, Math.Max(1, SlownessMax))));
+    }
 }
 
 /// <summary>Refuses options that cannot work.</summary>
@@ -115,6 +124,7 @@ internal sealed class ReplicaOptionsValidator : IValidateOptions<ReplicaOptions>
         checks.Require(options.SlownessMax >= 1, "SlownessMax must be at least 1");
         checks.Require(options.OpenBytesMax >= 1 << 20, "OpenBytesMax must be at least 1 MiB");
         checks.Require(options.SnapshotJournalBytes >= 64 << 10, "SnapshotJournalBytes must be at least 64 KiB");
+        checks.Require(options.SnapshotJournalPercent is >= 1 and <= 1000, "SnapshotJournalPercent must be between 1 and 1000");
         checks.Require(options.RetainedLogBytes >= 0, "RetainedLogBytes must not be negative");
         checks.Require(options.RetainedLogsBytes >= 0, "RetainedLogsBytes must not be negative");
         return checks.Result;

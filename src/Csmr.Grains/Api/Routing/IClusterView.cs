@@ -192,6 +192,10 @@ public sealed record ReplicaStatus
     /// <summary>The last verification that its server has taken part in; null if there was none since its start.</summary>
     [Id(29)]
     public VerificationEntry? Verification { get; init; }
+
+    /// <summary>0 if it is awake. Else a number that stays the same until an idle replica of its silo wakes.</summary>
+    [Id(30)]
+    internal long IdleMark { get; init; }
 }
 
 /// <summary>A past verification of a group.</summary>

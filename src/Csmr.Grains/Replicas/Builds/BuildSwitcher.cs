@@ -30,6 +30,9 @@ internal sealed class BuildSwitcher(
     // Each try would convert the whole state again.
     private bool _wasRefused;
 
+    /// <summary>Whether it tries to switch the build.</summary>
+    public bool HasWork => IsWanted && !_wasRefused;
+
     private string? Named => execution.Build is ({ } code, true) ? code.Id : null;
 
     private bool IsWanted => node.Status.IsServing && execution.Build.Code is not null && Named != group.Build;

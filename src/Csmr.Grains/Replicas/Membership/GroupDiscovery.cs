@@ -12,7 +12,8 @@ namespace Csmr.Grains.Replicas.Membership;
 internal static class GroupDiscovery
 {
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PauseOfGroup = TimeSpan.FromMilliseconds(1);
 
     // With a shorter pause, silos with hundreds of new groups would be busy with these questions.
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(2);
@@ -25,15 +26,17 @@ internal static class GroupDiscovery
     /// <param name="awaits">Takes the nodes without an answer, after each round of questions.</param>
     /// <returns>The members in the newest configuration that a node has; null if the group does not exist; empty if this silo stops before it knows.</returns>
     public static async Task<IReadOnlyList<MemberEntry>?> FindAsync(
-        GroupPlan group, IReadOnlyList<MemberEntry> known, LocalReplicas local, IGrainFactory grains, TimeProvider clock, Action<string[]> awaits)
+        GroupPlan group, IReadOnlyList<MemberEntry> known, LocalReplicas local, SiloMap silos, IGrainFactory grains, TimeProvider clock,
+        Action<string[]> awaits)
     {
         var others = local.Nodes.Where(node => !string.Equals(node, local.Silo, StringComparison.Ordinal)).ToArray();
         var replicas = Array.ConvertAll(others, node => grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, group.Id)));
         var isInMemory = group.Durability == Durability.Memory;
         var isNeeded = Array.ConvertAll(others, node => !isInMemory || group.Replicas.Select(static replica => replica.Node).Concat(known.Select(static member => member.Node)).Contains(node, StringComparer.Ordinal));
-        var pause = PauseMin;
+        var (shortest, pause) = (PauseMin + (local.Groups.Count * PauseOfGroup), TimeSpan.Zero);
         while (!local.IsStopping)
         {
+            var changed = silos.Changed;
             var answers = await Task.WhenAll(
                 replicas.Select(async other => (await LeaderFinder.AskAsync(other, AnswerLimit, clock)).Status));
             if (answers.Where(static answer => answer is { Role: "leader" or "follower" or "candidate" or "pre-candidate" or "learner" }).MaxBy(static member => member!.Configuration) is { } member)
@@ -50,8 +53,10 @@ internal static class GroupDiscovery
                 return null;
             }
 
-            await Task.Delay(pause, clock);
-            pause = pause < PauseMax ? 2 * pause : PauseMax;
+            // A node that has just joined answers in a moment.
+            await Task.Delay(shortest, clock);
+            await Task.WhenAny(changed, Task.Delay(pause, clock));
+            pause = changed.IsCompleted ? TimeSpan.Zero : TimeSpan.FromTicks(Math.Min((pause + shortest).Ticks * 2, PauseMax.Ticks));
         }
 
         return [];

@@ -26,10 +26,13 @@ internal sealed class LevelRaiser(
     private int _ticks;
     private bool _isChecking;
 
+    /// <summary>Whether this silo has agreed to more than the group has reached.</summary>
+    public bool IsBehind => levels.IsBehind(node.Configuration, group.Machine.Definition);
+
     /// <summary>Checks from time to time whether the group can be raised.</summary>
     public void Tick()
     {
-        if (++_ticks % CheckTicks == 0 && !_isChecking && node.Status.IsServing && levels.IsBehind(node.Configuration, group.Machine.Definition))
+        if (++_ticks % CheckTicks == 0 && !_isChecking && node.Status.IsServing && IsBehind)
         {
             _isChecking = true;
             _ = RaiseAsync();

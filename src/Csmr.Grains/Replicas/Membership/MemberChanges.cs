@@ -36,13 +36,22 @@ internal sealed class MemberChanges(
     private bool _isAdding;
     private bool _isOver;
 
+    /// <summary>Whether a change is under way.</summary>
+    public bool HasWork => _isAdding || _waiting.Count > 0;
+
     /// <summary>Makes a change.</summary>
     /// <param name="change">The change.</param>
     /// <returns>Its outcome.</returns>
     public async Task<ChangeReply> ChangeAsync(MemberChange change)
     {
+        if (change is { Configuration: not null, Removed: null })
+        {
+            // The guard counts the members that answer, and those of an idle group were not asked lately.
+            await WaitTicksAsync(HeartbeatsWaited * node.Options.HeartbeatTicks);
+        }
+
         var current = node.Configuration;
-        if (!node.Status.IsServing)
+        if (_isOver || !node.Status.IsServing)
         {
             return new ChangeReply(ChangeOutcome.NotLeader);
         }

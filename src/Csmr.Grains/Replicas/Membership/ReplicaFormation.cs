@@ -1,5 +1,6 @@
 using Csmr.Composition.Plans;
 using Csmr.Grains.Routing;
+using Csmr.Grains.Silos;
 using Csmr.Replication.Paxos;
 
 namespace Csmr.Grains.Replicas.Membership;
@@ -7,7 +8,8 @@ namespace Csmr.Grains.Replicas.Membership;
 /// <summary>The way of a silo from an empty disk to a member of a group. Used within the log grain's turns only.</summary>
 /// <param name="planned">The replica that the manifest places on this silo; null if it places none.</param>
 internal sealed class ReplicaFormation(
-    GroupPlan group, ReplicaPlan? planned, LocalReplicas local, FormationMonitor monitor, IGrainFactory grains, TimeProvider clock)
+    GroupPlan group, ReplicaPlan? planned, LocalReplicas local, FormationMonitor monitor, SiloMap silos, IGrainFactory grains,
+    TimeProvider clock)
 {
     private Presence _presence;
     private bool _isFormed;
@@ -64,7 +66,7 @@ internal sealed class ReplicaFormation(
         do
         {
             await Task.Delay(members is null ? TimeSpan.Zero : DiscoveryPause, clock);
-            members = await GroupDiscovery.FindAsync(group, members ?? [], local, grains, clock, SetMissingNodes);
+            members = await GroupDiscovery.FindAsync(group, members ?? [], local, silos, grains, clock, SetMissingNodes);
             if (_presence is Presence.Present or Presence.Removed)
             {
                 // A replica has joined the group here meanwhile.

@@ -33,7 +33,7 @@ internal sealed class ReplicaRemoval(
 
     /// <summary>Writes the record again from time to time, so that the journal can delete its old segments.</summary>
     public Task RenewAsync() =>
-        IsDue() && local.GetJournal(group).HeldBytes(group.Id) >= local.Snapshots.ComputeDueBytes(local.Options.SnapshotJournalBytes)
+        IsDue() && local.GetJournal(group).HeldBytes(group.Id) >= local.Snapshots.ComputeDueBytes(local.Options)
             ? WriteRecordAsync()
             : Task.CompletedTask;
 

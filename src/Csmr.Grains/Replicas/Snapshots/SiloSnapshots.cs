@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using Csmr.Grains.Hosting;
 using Csmr.Replication.Ports;
 
 namespace Csmr.Grains.Replicas.Snapshots;
@@ -6,7 +6,8 @@ namespace Csmr.Grains.Replicas.Snapshots;
 /// <summary>Makes the replicas of a silo take their snapshots one after the other, and limits how often. Thread-safe.</summary>
 internal sealed class SiloSnapshots
 {
-    private readonly ConcurrentDictionary<GroupId, long> _bytes = new();
+    private readonly Dictionary<GroupId, long> _bytes = [];
+    private long _allBytes;
     private int _isBusy;
 
     /// <summary>Begins a snapshot, unless another replica takes one. After a success, the caller must call <see cref="End"/>.</summary>
@@ -18,16 +19,26 @@ internal sealed class SiloSnapshots
 
     /// <summary>Notes the size of a replica's newest snapshot.</summary>
     /// <param name="snapshot">The snapshot.</param>
-    public void Note(in StoredSnapshot snapshot) => _bytes[snapshot.Group] = snapshot.FileBytes;
+    public void Note(in StoredSnapshot snapshot) => SetBytes(snapshot.Group, snapshot.FileBytes);
 
     /// <summary>Notes that a replica has no snapshot any more.</summary>
-    public void Forget(GroupId group) => _bytes.TryRemove(group, out _);
+    public void Forget(GroupId group) => SetBytes(group, 0);
 
     /// <summary>
-    /// Computes the size of a replica's journal at which it takes a snapshot: the size of all snapshots of the silo. So snapshots write no more than the journal
-    /// does, and the disk holds a small multiple of the state.
+    /// Computes the size of a replica's journal at which it takes a snapshot: by default the size of all snapshots of the silo. So
+    /// snapshots write no more than the journal does, and the disk holds a small multiple of the state.
     /// </summary>
-    /// <param name="bytesMin">The lower limit.</param>
+    /// <param name="options">The lower limit, and the share of the snapshots.</param>
     /// <returns>The size in bytes.</returns>
-    public long ComputeDueBytes(long bytesMin) => Math.Max(bytesMin, _bytes.Values.Sum());
+    public long ComputeDueBytes(ReplicaOptions options) =>
+        Math.Max(options.SnapshotJournalBytes, Interlocked.Read(ref _allBytes) * options.SnapshotJournalPercent / 100);
+
+    private void SetBytes(GroupId group, long bytes)
+    {
+        lock (_bytes)
+        {
+            Interlocked.Add(ref _allBytes, bytes - _bytes.GetValueOrDefault(group));
+            _bytes[group] = bytes;
+        }
+    }
 }

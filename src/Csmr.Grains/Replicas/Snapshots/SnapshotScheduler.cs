@@ -34,6 +34,7 @@ internal sealed class SnapshotScheduler(
     private readonly Slot _chosenAtStart = node.Status.ChosenUpTo;
     private long _ticks;
     private bool _hasTaken;
+    private bool _isWanted;
     private long? _failedAt;
     private Slot _requested;
 
@@ -42,6 +43,9 @@ internal sealed class SnapshotScheduler(
 
     /// <summary>Completes when no snapshot is being taken.</summary>
     public Task Taking { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Whether a snapshot is being taken, or waits for its turn.</summary>
+    public bool HasWork => _isWanted || !Taking.IsCompleted;
 
     /// <summary>
     /// Requests a snapshot for a peer. An idle group would take none by itself. Repeated requests for one slot lead to one snapshot.
@@ -56,9 +60,11 @@ internal sealed class SnapshotScheduler(
     }
 
     /// <summary>Checks from time to time whether a snapshot is due.</summary>
-    public void Tick()
+    /// <param name="isIdle">Whether ticks are rare. The journal grows all the same, by the records of other groups.</param>
+    public void Tick(bool isIdle)
     {
-        if (++_ticks % CheckTicks != 0 || !Taking.IsCompleted || _failedAt is { } at && clock.GetElapsedTime(at) < PauseAfterFailure)
+        if ((++_ticks % CheckTicks != 0 && !isIdle) || !Taking.IsCompleted
+            || (_failedAt is { } at && clock.GetElapsedTime(at) < PauseAfterFailure))
         {
             return;
         }
@@ -72,7 +78,8 @@ internal sealed class SnapshotScheduler(
         var newest = _store.Find(group.Id)?.Slot ?? Slot.None;
         var entries = executor is null ? 0 : node.Status.ChosenUpTo.Number - newest.Number;
         var isDue = Math.Max(_journal.HeldBytes(group.Id), entries * EntryBytes) >= ComputeDueBytes();
-        if (!isDue && (_requested <= newest || node.HasDroppedState))
+        _isWanted = isDue || (_requested > newest && !node.HasDroppedState);
+        if (!_isWanted)
         {
             return;
         }
@@ -106,7 +113,7 @@ internal sealed class SnapshotScheduler(
     /// </summary>
     private long ComputeDueBytes()
     {
-        var bytes = local.Snapshots.ComputeDueBytes(local.Options.SnapshotJournalBytes);
+        var bytes = local.Snapshots.ComputeDueBytes(local.Options);
         var members = node.Configuration.Members;
         return _hasTaken ? bytes : bytes * (1 + members.Count(member => member.Id.Ordinal < node.Options.Self.Ordinal)) / Math.Max(1, members.Count);
     }

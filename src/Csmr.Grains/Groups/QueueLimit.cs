@@ -1,0 +1,74 @@
+using Csmr.Calls;
+
+namespace Csmr.Grains.Groups;
+
+/// <summary>
+/// Limits the open requests of a queue to those that the group can answer in time. Without a limit, an overloaded group works only on
+/// requests whose time is almost over, and answers none. Example: a request had 200 before it and took 1 s. So one with 600 before it
+/// would take 3 s. Thread-safe: a race costs one sample.
+/// </summary>
+internal sealed class QueueLimit(TimeProvider clock)
+{
+    // An answer may take this part of a call's time. The rest is for a second try, and for the error of the estimate.
+    private const double TimeShare = 0.25;
+    private const int OpenMin = 4;
+
+    // A far or slow group may take so long without any queue.
+    private static readonly TimeSpan AllowedMin = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(250);
+
+    // After a failover or a pause, the late answers come at once. Under overload they keep coming.
+    private static readonly TimeSpan SlowFor = TimeSpan.FromMilliseconds(750);
+
+    private long _arrived;
+    private long _answered;
+
+    // The timestamp of the first slow answer; 0 after a quick one.
+    private long _slowSince;
+    private long _ticksPerRequest;
+
+    private long Open => Volatile.Read(ref _arrived) - Volatile.Read(ref _answered);
+
+    /// <summary>Whether a new call should be sent.</summary>
+    public bool Admits(Deadline deadline) => Volatile.Read(ref _ticksPerRequest) is var ticks
+        && (ticks == 0 || Open < OpenMin || Open * ticks <= Math.Max(AllowedMin.Ticks, TimeShare * deadline.Left.Ticks));
+
+    /// <summary>A request enters the queue.</summary>
+    public Arrival Arrive() => new(this, Interlocked.Increment(ref _arrived), Open, clock.GetTimestamp());
+
+    /// <summary>No request is open. The next ones may meet another pace.</summary>
+    public void Forget() => (_answered, _slowSince, _ticksPerRequest) = (_arrived, 0, 0);
+
+    private void NoteAnswer(in Arrival arrival)
+    {
+        // A request that later ones have overtaken has waited for something else, such as a key.
+        if (arrival.Number <= Volatile.Read(ref _answered))
+        {
+            return;
+        }
+
+        Volatile.Write(ref _answered, arrival.Number);
+        var took = clock.GetElapsedTime(arrival.At);
+        if (took < Slow)
+        {
+            (_slowSince, _ticksPerRequest) = (0, 0);
+        }
+        else if (_slowSince == 0)
+        {
+            _slowSince = clock.GetTimestamp();
+        }
+        else if (clock.GetElapsedTime(_slowSince) >= SlowFor)
+        {
+            _ticksPerRequest = took < AllowedMin / 2 ? 0 : took.Ticks / Math.Max(1, arrival.Open);
+        }
+    }
+
+    /// <summary>How a request found the queue.</summary>
+    /// <param name="Open">The open requests, with this one.</param>
+    /// <param name="At">The timestamp.</param>
+    internal readonly record struct Arrival(QueueLimit? Limit, long Number, long Open, long At)
+    {
+        /// <summary>The request has its answer.</summary>
+        public void NoteAnswer() => Limit?.NoteAnswer(this);
+    }
+}
