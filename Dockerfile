@@ -13,6 +13,7 @@ COPY . .
 ARG VERSION_SUFFIX=dev
 RUN dotnet publish src/Csmr.Server -c Release -o /out/app -p:VersionSuffix=${VERSION_SUFFIX} -p:DebugType=none -p:GenerateDocumentationFile=false \
  && dotnet publish src/Csmr.Cli -c Release -o /out/app -p:VersionSuffix=${VERSION_SUFFIX} -p:DebugType=none -p:GenerateDocumentationFile=false \
+ && scripts/compile-ahead /out/app \
  && mkdir -p /out/data && ln -s /var/lib/csmr /out/app/data
 
 FROM ${RUNTIME}
