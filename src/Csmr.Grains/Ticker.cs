@@ -29,7 +29,8 @@ internal sealed class Ticker : IDisposable
     public Ticker(IOptions<ReplicaOptions> options, TimeProvider clock)
     {
         (_clock, _tick, _beatSeconds) = (clock, TimeSpan.FromMilliseconds(options.Value.TickMs), options.Value.BeatSeconds);
-        _timer = clock.CreateTimer(static state => ((Ticker)state!).Tick(), this, _tick, _tick);
+        _timer = clock.CreateTimer(static state => ((Ticker)state!).Tick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer.Change(_tick, _tick); // only now, because a tick uses the field
     }
 
     /// <summary>Runs short work regularly, on any thread, never twice at a time. It does not throw. The duty begins idle.</summary>

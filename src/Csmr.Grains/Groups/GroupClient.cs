@@ -168,7 +168,8 @@ internal sealed class GroupClient : IGroups, IDisposable
 
             if (request.Groups.Any(group => !_groups[group].Admits(isOrdered: true, call.Deadline)))
             {
-                return [.. request.Groups.Select(static id => Overloaded with { Location = KeyLocation.ForUnmoved(id), IsOrdered = true })];
+                var refused = Overloaded with { IsOrdered = true };
+                return [.. request.Groups.Select(group => refused with { Location = KeyLocation.ForUnmoved(group) })];
             }
 
             var results = await SendToEachAsync(request, call.Deadline, call.Abandoned);

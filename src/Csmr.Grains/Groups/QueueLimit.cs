@@ -36,8 +36,16 @@ internal sealed class QueueLimit(TimeProvider clock)
     /// <summary>A request enters the queue.</summary>
     public Arrival Arrive() => new(this, Interlocked.Increment(ref _arrived), Open, clock.GetTimestamp());
 
-    /// <summary>No request is open. The next ones may meet another pace.</summary>
-    public void Forget() => (_answered, _slowSince, _ticksPerRequest) = (_arrived, 0, 0);
+    /// <summary>The queue has counted its open requests. Others have ended without an answer.</summary>
+    public void NoteOpen(int open)
+    {
+        Volatile.Write(ref _answered, Math.Max(Volatile.Read(ref _answered), _arrived - open));
+        if (open == 0)
+        {
+            // The next requests may meet another pace.
+            (_slowSince, _ticksPerRequest) = (0, 0);
+        }
+    }
 
     private void NoteAnswer(in Arrival arrival)
     {

@@ -105,10 +105,7 @@ internal sealed partial class RequestQueue(
 
             ForgetEnded();
             hasOpen = _open.Count + _sent.Count + _waiting.Count > 0;
-            if (_open.Count == 0)
-            {
-                Limit.Forget();
-            }
+            Limit.NoteOpen(_open.Count);
         }
 
         scheduler.End(slowRequests, this);

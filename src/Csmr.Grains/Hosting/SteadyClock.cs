@@ -8,6 +8,7 @@ namespace Csmr.Grains.Hosting;
 internal sealed class SteadyClock : TimeProvider
 {
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan Rare = TimeSpan.FromMinutes(1);
 
     private readonly DateTimeOffset _begin = System.GetUtcNow();
     private readonly long _begunAt = System.GetTimestamp();
@@ -17,8 +18,8 @@ internal sealed class SteadyClock : TimeProvider
 
     /// <inheritdoc/>
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-        period == Step ? new StepTimer(callback, state)
-        : System.CreateTimer(callback, state, dueTime >= Step ? System.UntilStep(Step, dueTime) : dueTime, period);
+        (dueTime, period) == (Step, Step) ? new StepTimer(callback, state)
+        : System.CreateTimer(callback, state, dueTime >= Step && dueTime < Rare ? System.UntilStep(Step, dueTime) : dueTime, period);
 
     // A periodic timer of the system would drift off the grid.
     private sealed class StepTimer : ITimer

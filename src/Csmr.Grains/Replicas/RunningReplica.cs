@@ -32,6 +32,7 @@ internal sealed class RunningReplica
     private readonly DueSender _due;
     private readonly PeerLinks _peers;
     private readonly ReplicaPace _pace;
+    private readonly LeaderHandOver _handOver;
     private readonly SnapshotScheduler _snapshots;
     private readonly SnapshotTransfer _transfer;
     private readonly EffectRunner _runner;
@@ -63,6 +64,7 @@ internal sealed class RunningReplica
             clock);
         _peers = new PeerLinks(node, group.Id, local.Silo, silos, grains, clock);
         _pace = new ReplicaPace(node, ticks, local.Idle, _peers, Now);
+        _handOver = new LeaderHandOver(_pace, _pending, local, Step, clock);
         _snapshots = new SnapshotScheduler(node, group, local, IsWitness ? null : executor, () => _execution.AppliedUpTo, Step, clock);
         _transfer = new SnapshotTransfer(group, local, _peers, Step, _snapshots.Request);
         _runner = new EffectRunner(node, group.Id, local.GetJournal(group), _peers, _execution, _transfer, _pending, fail);
@@ -70,7 +72,7 @@ internal sealed class RunningReplica
         // A heartbeat may be late by two ticks.
         var heartbeatLimit = TimeSpan.FromMilliseconds((local.Options.HeartbeatTicks + 2) * local.Options.TickMs);
         _leaderCheck = new LeaderCheck(_peers, heartbeatLimit, replica => Step(node => node.Suspect(replica)));
-        _placement = new LeaderPlacement(group.Id, node, local.Leaders, _peers, next => _ = HandOverAsync(next, PlacementLimit), clock)
+        _placement = new LeaderPlacement(group.Id, node, local.Leaders, _peers, next => _ = _handOver.RunAsync(next, PlacementLimit), clock)
         {
             Gathers = !local.SpreadsLeaders,
         };
@@ -204,7 +206,7 @@ internal sealed class RunningReplica
     public Task<bool> HandOverAsync(string? to)
     {
         var successor = Node.Configuration.Members.FirstOrDefault(one => one is { IsWitness: false, IsLearner: false } && one.Node == to);
-        return to is null || successor is not null ? HandOverAsync(successor?.Id, HandOverLimit) : Task.FromResult(false);
+        return to is null || successor is not null ? _handOver.RunAsync(successor?.Id, HandOverLimit) : Task.FromResult(false);
     }
 
     public void PinLeader(string leader)
@@ -365,37 +367,6 @@ internal sealed class RunningReplica
         add(token);
         _execution.SendNext();
         return answer;
-    }
-
-    private async Task<bool> HandOverAsync(ReplicaId? successor, TimeSpan limit)
-    {
-        var isKept = false;
-        _pace.Wake();
-        await _clock.PollWhileAsync(TryHandOver, limit);
-        if (_local.IsStopping)
-        {
-            Step(static node => node.SaveChosenSlot());
-
-            // The grain ends when all calls have a reply. The callers repeat them at another replica.
-            _pending.AbandonAll();
-        }
-        else
-        {
-            Step(node => isKept = node.CancelHandOver());
-        }
-
-        return !isKept;
-
-        bool TryHandOver()
-        {
-            var isLeading = !IsStopped && Node.Status.Role == NodeRole.Leader;
-            if (isLeading)
-            {
-                Step(node => node.HandOver(successor));
-            }
-
-            return isLeading;
-        }
     }
 
     private HostTime Now() => new(_clock.GetUtcNow().ToUnixTimeMilliseconds(), (long)_clock.GetElapsedTime(0).TotalMilliseconds);

@@ -55,14 +55,16 @@ public sealed class QueueLimitTests
         Assert.Equal(0, Run(seconds: 1, 5 * Capacity, delay).Refused);
     }
 
-    [Fact]
-    public void Forget_AfterAllCallsHaveGivenUp_CallsAreAdmitted()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(10)]
+    public void NoteOpen_AfterCallsHaveGivenUp_CallsAreAdmitted(int open)
     {
         Run(seconds: 10, 4 * Capacity);
         Run(seconds: 10, 4 * Capacity, answers: false);
         Assert.False(_limit.Admits(Deadline.After(CallTime, _time)));
         Assert.True(_limit.Admits(Deadline.After(10 * CallTime, _time)));
-        _limit.Forget();
+        _limit.NoteOpen(open);
         Assert.True(_limit.Admits(Deadline.After(CallTime, _time)));
     }
 

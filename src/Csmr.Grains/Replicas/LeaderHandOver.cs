@@ -1,0 +1,46 @@
+using Csmr.Replication.Paxos;
+
+namespace Csmr.Grains.Replicas;
+
+/// <summary>Gives a replica's leadership to another one. Used within the log grain's turns only.</summary>
+/// <param name="step">Runs a step of the node and performs its effects, unless the replica has stopped.</param>
+internal sealed class LeaderHandOver(
+    ReplicaPace pace, PendingReplies pending, LocalReplicas local, Action<Action<PaxosNode>> step, TimeProvider clock)
+{
+    /// <summary>Tries until the replica does not lead any more, or the time is over.</summary>
+    /// <param name="successor">The next leader; null for any.</param>
+    /// <returns>False if it certainly goes on leading.</returns>
+    public async Task<bool> RunAsync(ReplicaId? successor, TimeSpan limit)
+    {
+        var isKept = false;
+        pace.Wake();
+        await clock.PollWhileAsync(() => Try(successor), limit);
+        if (local.IsStopping)
+        {
+            step(static node => node.SaveChosenSlot());
+
+            // The grain ends when all calls have a reply. The callers repeat them at another replica.
+            pending.AbandonAll();
+        }
+        else
+        {
+            step(node => isKept = node.CancelHandOver());
+        }
+
+        return !isKept;
+    }
+
+    private bool Try(ReplicaId? successor)
+    {
+        var isLeading = false;
+        step(node =>
+        {
+            isLeading = node.Status.Role == NodeRole.Leader;
+            if (isLeading)
+            {
+                node.HandOver(successor);
+            }
+        });
+        return isLeading;
+    }
+}
