@@ -86,7 +86,7 @@ internal sealed class GroupClient : IGroups, IDisposable
                     return stale with { Location = step.Location };
                 }
 
-                if (!mayHaveRun && !group.Admits(isOrdered, call.Deadline))
+                if (!mayHaveRun && !group.Admit(isOrdered, call.Deadline))
                 {
                     return Overloaded with { Location = step.Location, IsOrdered = isOrdered };
                 }
@@ -166,7 +166,7 @@ internal sealed class GroupClient : IGroups, IDisposable
                 return [.. request.Groups.Select(_ => earlier)];
             }
 
-            if (request.Groups.Any(group => !_groups[group].Admits(isOrdered: true, call.Deadline)))
+            if (request.Groups.Any(group => !_groups[group].Admit(isOrdered: true, call.Deadline)))
             {
                 var refused = Overloaded with { IsOrdered = true };
                 return [.. request.Groups.Select(group => refused with { Location = KeyLocation.ForUnmoved(group) })];

@@ -38,8 +38,8 @@ internal sealed class GroupConnection
     /// <summary>The group's time, as this silo computes it, in milliseconds.</summary>
     public long TimeMs => _time.NowMs;
 
-    /// <summary>Whether the group would answer a new command, or a new read, in time.</summary>
-    public bool Admits(bool isOrdered, Deadline deadline) => (isOrdered ? _commands : _reads).Limit.Admits(deadline);
+    /// <summary>Decides whether a new command, or a new read, is sent. It is not if the group would answer too late.</summary>
+    public bool Admit(bool isOrdered, Deadline deadline) => (isOrdered ? _commands : _reads).Limit.Admit(deadline);
 
     public PendingRequest Send(
         in Command command,

@@ -11,6 +11,9 @@ internal sealed class QueueLimit(TimeProvider clock)
 {
     // An answer may take this part of a call's time. The rest is for a second try, and for the error of the estimate.
     private const double TimeShare = 0.25;
+
+    // Few open calls seldom are the reason why answers are slow, so they may take twice as long.
+    private const int FewOpen = 64;
     private const int OpenMin = 4;
 
     // A far or slow group may take so long without any queue.
@@ -20,18 +23,34 @@ internal sealed class QueueLimit(TimeProvider clock)
     // After a failover or a pause, the late answers come at once. Under overload they keep coming.
     private static readonly TimeSpan SlowFor = TimeSpan.FromMilliseconds(750);
 
+    // So long after a refusal, answers are quick only because of the limit.
+    private static readonly TimeSpan OverloadLasts = TimeSpan.FromSeconds(5);
+
     private long _arrived;
     private long _answered;
 
     // The timestamp of the first slow answer; 0 after a quick one.
     private long _slowSince;
     private long _ticksPerRequest;
+    private long _refusedAt;
 
     private long Open => Volatile.Read(ref _arrived) - Volatile.Read(ref _answered);
 
-    /// <summary>Whether a new call should be sent.</summary>
-    public bool Admits(Deadline deadline) => Volatile.Read(ref _ticksPerRequest) is var ticks
-        && (ticks == 0 || Open < OpenMin || Open * ticks <= Math.Max(AllowedMin.Ticks, TimeShare * deadline.Left.Ticks));
+    private bool IsOverloaded => _refusedAt != 0 && clock.GetElapsedTime(_refusedAt) < OverloadLasts;
+
+    /// <summary>Decides whether a new call is sent.</summary>
+    public bool Admit(Deadline deadline)
+    {
+        var (ticks, open) = (Volatile.Read(ref _ticksPerRequest), Open);
+        if (ticks == 0 || open < OpenMin
+            || open * ticks <= Math.Max(AllowedMin.Ticks, (open < FewOpen ? 2 : 1) * TimeShare * deadline.Left.Ticks))
+        {
+            return true;
+        }
+
+        _refusedAt = clock.GetTimestamp();
+        return false;
+    }
 
     /// <summary>A request enters the queue.</summary>
     public Arrival Arrive() => new(this, Interlocked.Increment(ref _arrived), Open, clock.GetTimestamp());
@@ -40,7 +59,7 @@ internal sealed class QueueLimit(TimeProvider clock)
     public void NoteOpen(int open)
     {
         Volatile.Write(ref _answered, Math.Max(Volatile.Read(ref _answered), _arrived - open));
-        if (open == 0)
+        if (open == 0 && !IsOverloaded)
         {
             // The next requests may meet another pace.
             (_slowSince, _ticksPerRequest) = (0, 0);
@@ -57,18 +76,13 @@ internal sealed class QueueLimit(TimeProvider clock)
 
         Volatile.Write(ref _answered, arrival.Number);
         var took = clock.GetElapsedTime(arrival.At);
-        if (took < Slow)
+        if (took < Slow || _slowSince == 0)
         {
-            (_slowSince, _ticksPerRequest) = (0, 0);
+            _slowSince = took < Slow ? 0 : clock.GetTimestamp();
         }
-        else if (_slowSince == 0)
-        {
-            _slowSince = clock.GetTimestamp();
-        }
-        else if (clock.GetElapsedTime(_slowSince) >= SlowFor)
-        {
-            _ticksPerRequest = took < AllowedMin / 2 ? 0 : took.Ticks / Math.Max(1, arrival.Open);
-        }
+
+        var isBelieved = IsOverloaded || (took >= AllowedMin / 2 && clock.GetElapsedTime(_slowSince) >= SlowFor);
+        _ticksPerRequest = isBelieved ? took.Ticks / Math.Max(1, arrival.Open) : 0;
     }
 
     /// <summary>How a request found the queue.</summary>

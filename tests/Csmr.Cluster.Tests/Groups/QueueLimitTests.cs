@@ -62,10 +62,10 @@ public sealed class QueueLimitTests
     {
         Run(seconds: 10, 4 * Capacity);
         Run(seconds: 10, 4 * Capacity, answers: false);
-        Assert.False(_limit.Admits(Deadline.After(CallTime, _time)));
-        Assert.True(_limit.Admits(Deadline.After(10 * CallTime, _time)));
+        Assert.False(_limit.Admit(Deadline.After(CallTime, _time)));
+        Assert.True(_limit.Admit(Deadline.After(10 * CallTime, _time)));
         _limit.NoteOpen(open);
-        Assert.True(_limit.Admits(Deadline.After(CallTime, _time)));
+        Assert.True(_limit.Admit(Deadline.After(CallTime, _time)));
     }
 
     private (int InTime, int Refused) Run(int seconds, int perSecond, TimeSpan delay = default, bool answers = true, bool isLimited = true)
@@ -76,7 +76,7 @@ public sealed class QueueLimitTests
             for (; offered * Capacity < (step + 1) * perSecond; offered++)
             {
                 var end = Deadline.After(CallTime, _time);
-                if (isLimited && !_limit.Admits(end))
+                if (isLimited && !_limit.Admit(end))
                 {
                     refused++;
                     continue;
