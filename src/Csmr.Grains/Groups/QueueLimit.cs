@@ -12,7 +12,7 @@ internal sealed class QueueLimit(TimeProvider clock)
     // An answer may take this part of a call's time. The rest is for a second try, and for the error of the estimate.
     private const double TimeShare = 0.25;
 
-    // Few open calls seldom are the reason why answers are slow, so they may take twice as long.
+    // Few open calls seldom are the reason why answers are slow. They may take twice as long, and an estimate alone starts no refusals.
     private const int FewOpen = 64;
     private const int OpenMin = 4;
 
@@ -32,6 +32,7 @@ internal sealed class QueueLimit(TimeProvider clock)
     // The timestamp of the first slow answer; 0 after a quick one.
     private long _slowSince;
     private long _ticksPerRequest;
+    private long _lastTicks;
     private long _refusedAt;
 
     private long Open => Volatile.Read(ref _arrived) - Volatile.Read(ref _answered);
@@ -42,8 +43,14 @@ internal sealed class QueueLimit(TimeProvider clock)
     public bool Admit(Deadline deadline)
     {
         var (ticks, open) = (Volatile.Read(ref _ticksPerRequest), Open);
-        if (ticks == 0 || open < OpenMin
-            || open * ticks <= Math.Max(AllowedMin.Ticks, (open < FewOpen ? 2 : 1) * TimeShare * deadline.Left.Ticks))
+        if (ticks == 0 || open < OpenMin)
+        {
+            return true;
+        }
+
+        var isFew = open < FewOpen;
+        var allowed = Math.Max(AllowedMin.Ticks, (isFew ? 2 : 1) * TimeShare * deadline.Left.Ticks);
+        if (open * ticks <= allowed || (isFew && _lastTicks <= allowed && !IsOverloaded))
         {
             return true;
         }
@@ -82,7 +89,7 @@ internal sealed class QueueLimit(TimeProvider clock)
         }
 
         var isBelieved = IsOverloaded || (took >= AllowedMin / 2 && clock.GetElapsedTime(_slowSince) >= SlowFor);
-        _ticksPerRequest = isBelieved ? took.Ticks / Math.Max(1, arrival.Open) : 0;
+        (_lastTicks, _ticksPerRequest) = (took.Ticks, isBelieved ? took.Ticks / Math.Max(1, arrival.Open) : 0);
     }
 
     /// <summary>How a request found the queue.</summary>

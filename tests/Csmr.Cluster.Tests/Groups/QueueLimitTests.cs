@@ -55,6 +55,15 @@ public sealed class QueueLimitTests
         Assert.Equal(0, Run(seconds: 1, 5 * Capacity, delay).Refused);
     }
 
+    /// <summary>As in a server that has little processor time and still compiles.</summary>
+    [Fact]
+    public void FewCalls_ThatAreSlowWithoutAQueue_AreNotRefused()
+    {
+        var delay = TimeSpan.FromSeconds(1.5);
+        Assert.Equal(0, Run(seconds: 4, perSecond: 1, delay).Refused);
+        Assert.Equal(0, Run(seconds: 10, perSecond: 10, delay).Refused);
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(10)]
