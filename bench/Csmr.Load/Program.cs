@@ -33,7 +33,8 @@ storage.SetAction(async (result, cancellation) =>
 });
 return await new RootCommand("Closed-loop load, measured.")
 {
-    CompareCommand.Make(), VersusCommand.Make(), EntitiesCommand.Make(), UpkeepCommand.Make(), composite, storage, ServeCommand.Make(),
+    CompareCommand.Make(), VersusCommand.Make(), EntitiesCommand.Make(), UpkeepCommand.Make(), RestartCommand.Make(),
+    composite, storage, ServeCommand.Make(),
 }.Parse(args).InvokeAsync();
 
 static async Task TellAsync(string table, FileInfo? file, CancellationToken cancellation)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Csmr.Load.Compare.Small;
 using Csmr.Load.Compare.Systems;
 
 namespace Csmr.Load.Compare;
@@ -16,7 +17,8 @@ public sealed class Comparison
         (_contest, _results, _log, _cancellation) = (contest, results, log, cancellation);
 
     /// <summary>The parts.</summary>
-    public static IReadOnlyList<string> Parts { get; } = ["http", "native", "atomic", "redis", "rabbitmq", "sizes", .. OwnComparison.Parts];
+    public static IReadOnlyList<string> Parts { get; } =
+        ["http", "native", "atomic", "redis", "rabbitmq", "sizes", .. OwnComparison.Parts, .. SmallMachines.Parts];
 
     /// <summary>Measures, and writes the results after each part.</summary>
     /// <param name="options">How.</param>
@@ -71,6 +73,7 @@ public sealed class Comparison
         "redis" => RedisAsync(),
         "rabbitmq" => RabbitAsync(),
         "sizes" => Sizes.MeasureAsync(_contest.Options, _results, _log, _cancellation),
+        _ when SmallMachines.Parts.Contains(part) => new SmallMachines(_results, _log).MeasureAsync(part),
         _ => new OwnComparison(_contest, _results, _log, _cancellation).MeasureAsync(part),
     };
 

@@ -53,9 +53,10 @@ public sealed record SideResult(string Name, List<Sample> Samples)
 public sealed record Cell(string Section, string Load, int Clients, List<SideResult> Sides)
 {
     /// <summary>A side.</summary>
-    /// <param name="name">Its name.</param>
+    /// <param name="name">Its name, also without a remark in parentheses.</param>
     /// <returns>The side; null where it was not measured.</returns>
-    public SideResult? Find(string name) => Sides.Find(side => side.Name == name);
+    public SideResult? Find(string name) =>
+        Sides.Find(side => side.Name == name || side.Name.StartsWith($"{name} (", StringComparison.Ordinal));
 
     /// <summary>The first side's throughput to another one's, pair by pair.</summary>
     /// <param name="other">The other one.</param>

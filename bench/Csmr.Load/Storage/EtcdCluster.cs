@@ -16,15 +16,17 @@ public sealed class EtcdCluster : IAsyncDisposable
 
     private readonly TemporaryDirectory _directory = new();
     private readonly Member[] _members = [.. Enumerable.Range(0, 3).Select(static number => new Member(number))];
+    private Place? _place;
 
     /// <summary>Why there can be none here; null where there can.</summary>
     public static string? WhyNot => Tool.WhyNot("etcd");
 
     /// <summary>Starts one.</summary>
+    /// <param name="place">Where its processes run; null for as they are.</param>
     /// <returns>A cluster that answers.</returns>
-    public static async Task<EtcdCluster> StartAsync()
+    public static async Task<EtcdCluster> StartAsync(Place? place = null)
     {
-        var cluster = new EtcdCluster();
+        var cluster = new EtcdCluster { _place = place };
         foreach (var member in cluster._members)
         {
             cluster.Start(member, "new");
@@ -161,7 +163,8 @@ public sealed class EtcdCluster : IAsyncDisposable
         "etcd", "--name", member.Name, "--data-dir", _directory.Sub(member.Name), "--log-level", "error", "--quota-backend-bytes", "8589934592",
         "--listen-client-urls", member.Url, "--advertise-client-urls", member.Url, "--listen-peer-urls", member.PeerUrl, "--initial-advertise-peer-urls", member.PeerUrl,
         "--initial-cluster", string.Join(',', _members.Select(static one => $"{one.Name}={one.PeerUrl}")), "--initial-cluster-state", state,
-    ]);
+    ],
+    _place);
 
     private static async Task UntilAsync(Func<Task<bool>> condition, string what) =>
         HarnessException.Require(await Wait.UntilAsync(Limit, condition), () => $"within {Limit}: {what}");

@@ -11,6 +11,8 @@ namespace Csmr.Load.Compare.Systems;
 /// </summary>
 public sealed class RedisSystem : ILoadSystem, ILoadTarget
 {
+    private const string Valkey = "Redis (Valkey)";
+
     // Only the holder may release a lock.
     private const string Release = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0";
 
@@ -20,7 +22,7 @@ public sealed class RedisSystem : ILoadSystem, ILoadTarget
     private readonly int _port = PortAllocator.Next();
 
     /// <inheritdoc cref="ILoadTarget.Name"/>
-    public string Name => "Redis";
+    public string Name { get; } = Tool.WhyNot("valkey-server") is null ? Valkey : "Redis";
 
     /// <inheritdoc/>
     public IReadOnlyList<int> Processes => [.. _servers.Select(static server => server.Id)];
@@ -32,7 +34,9 @@ public sealed class RedisSystem : ILoadSystem, ILoadTarget
         {
             string[] role = port == _port ? ["--repl-diskless-sync-delay", "0"] : ["--replicaof", "127.0.0.1", $"{_port}"];
             _servers.Add(OwnedProcess.Start(
-                ["redis-server", "--bind", "127.0.0.1", "--port", $"{port}", "--dir", Directory.CreateDirectory(_data.Sub($"{port}")).FullName, "--save", "", "--appendonly", "yes", "--appendfsync", "always", .. role]));
+                [Name == Valkey ? "valkey-server" : "redis-server", "--bind", "127.0.0.1", "--port", $"{port}",
+                 "--dir", Directory.CreateDirectory(_data.Sub($"{port}")).FullName,
+                 "--save", "", "--appendonly", "yes", "--appendfsync", "always", .. role]));
         }
 
         var follow = await Wait.UntilAsync(
