@@ -37,15 +37,20 @@ internal sealed class Ticker : IDisposable
     public Duty Add(Action work)
     {
         var duty = new Duty(this, work);
+        Add(duty);
+        return duty;
+    }
+
+    /// <summary>The same for work that uses its duty. The first beat may come before this method returns.</summary>
+    public void Add(Duty duty)
+    {
         lock (_lock)
         {
             _duties = [.. _duties, duty];
         }
-
-        return duty;
     }
 
-    /// <summary>The same as turns of the grain that calls this. A tick is left out if the turn of the last one is not over.</summary>
+    /// <summary>Runs the work as turns of the grain that calls this. A tick is left out if the turn of the last one is not over.</summary>
     public Duty AddTurns(Action work)
     {
         var turns = TaskScheduler.Current;

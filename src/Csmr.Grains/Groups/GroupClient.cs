@@ -45,7 +45,8 @@ internal sealed class GroupClient : IGroups, IDisposable
         });
         (_locations, _clock, _ticker) = (locations, clock, ticker);
         Previous = new PreviousGroups(_groups, locations, clock);
-        _sweep = _ticker.Add(Sweep);
+        _sweep = new Ticker.Duty(ticker, Sweep);
+        ticker.Add(_sweep);
         Stopping = lifetime.ApplicationStopping;
         lifetime.ApplicationStopping.Register(() => _end = new(Deadline.After(options.Value.StopGrace, clock)));
     }
@@ -249,7 +250,7 @@ internal sealed class GroupClient : IGroups, IDisposable
 
     private void Sweep()
     {
-        // First idle: a request that comes during the sweep wakes it again.
+        // The duty becomes idle before the sweep, so a request that comes during the sweep wakes it again.
         _sweep.IsAwake = false;
         var (now, isOver, hasOpen) = (_clock.GetTimestamp(), _end is { Value.IsOver: true }, false);
         foreach (var group in _groups.Values)

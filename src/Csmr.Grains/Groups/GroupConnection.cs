@@ -38,7 +38,7 @@ internal sealed class GroupConnection
     /// <summary>The group's time, as this silo computes it, in milliseconds.</summary>
     public long TimeMs => _time.NowMs;
 
-    /// <summary>Decides whether a new command, or a new read, is sent. It is not if the group would answer too late.</summary>
+    /// <summary>Admits a new command or a new read, unless the group would answer it too late.</summary>
     public bool Admit(bool isOrdered, Deadline deadline) => (isOrdered ? _commands : _reads).Limit.Admit(deadline);
 
     public PendingRequest Send(

@@ -13,7 +13,7 @@ internal sealed class LeaderFinder
 {
     private const int MissesMax = 2;
 
-    // A replica stays awake for twice as long.
+    // The pause between two wake-ups. A replica that was woken stays awake for at least twice as long.
     private static readonly TimeSpan WakePause = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _lock = new();

@@ -23,7 +23,7 @@ internal sealed class QueueLimit(TimeProvider clock)
     // After a failover or a pause, the late answers come at once. Under overload they keep coming.
     private static readonly TimeSpan SlowFor = TimeSpan.FromMilliseconds(750);
 
-    // So long after a refusal, answers are quick only because of the limit.
+    // For this time after a refusal, a quick answer does not mean that the overload is over.
     private static readonly TimeSpan OverloadLasts = TimeSpan.FromSeconds(5);
 
     private long _arrived;

@@ -36,6 +36,7 @@ internal sealed partial class SiloNode : IAsyncDisposable
     private readonly NodeStorage _storage;
     private readonly CheckpointStore? _checkpoints;
     private readonly List<Socket> _heldPorts = [];
+    private bool _isChecked;
 
     private SiloNode(SiloSettings settings)
     {
@@ -78,13 +79,23 @@ internal sealed partial class SiloNode : IAsyncDisposable
     /// <param name="settings">The silo's settings.</param>
     public static SiloNode Open(SiloSettings settings) => new(settings);
 
+    /// <inheritdoc cref="NodeStorage.CheckData"/>
+    public void CheckData()
+    {
+        if (!_isChecked)
+        {
+            _storage.CheckData();
+            _isChecked = true;
+        }
+    }
+
     /// <summary>Starts the silo: it joins the cluster and activates its replicas.</summary>
     /// <param name="cancellationToken">Cancels the start.</param>
     /// <returns>Completes when the silo accepts calls.</returns>
     /// <exception cref="StartException">Callers would not find the data that are stored here.</exception>
     public Task StartAsync(CancellationToken cancellationToken = default)
     {
-        _storage.CheckData();
+        CheckData();
         return Host.StartAsync(cancellationToken);
     }
 

@@ -115,6 +115,8 @@ internal sealed partial class SiloSet : IAsyncDisposable
     // Silos that join at the same moment write the membership table at once, and Orleans makes the losers wait for seconds.
     private async Task StartInTurnAsync(CancellationToken cancellationToken)
     {
+        // No silo may form groups of a manifest that a later one refuses.
+        _nodes.ForEach(static node => node.CheckData());
         foreach (var node in _nodes)
         {
             await node.StartAsync(cancellationToken);

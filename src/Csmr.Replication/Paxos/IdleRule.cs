@@ -2,7 +2,7 @@ namespace Csmr.Replication.Paxos;
 
 /// <summary>
 /// Decides when a replica is idle. The host gives an idle replica only a beat now and then: the ticks of one heartbeat. So its time-outs
-/// are long, and its group costs next to nothing. Safety never depends on ticks. The rules are I1 to I3 of docs/inside/invariants.md.
+/// are long, and its group sends few messages. Safety never depends on ticks. The rules are I1 to I3 of docs/inside/invariants.md.
 /// </summary>
 /// <param name="node">The replica.</param>
 public sealed class IdleRule(PaxosNode node)

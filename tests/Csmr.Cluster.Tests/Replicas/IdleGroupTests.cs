@@ -29,13 +29,13 @@ public sealed class IdleGroupTests
             SamplePlan.OfText(Manifest),
             static silo => silo.Services.Configure<ReplicaOptions>(static options => options.BeatSeconds = 3600));
         await UntilIdleAsync(cluster);
-
-        // No follower has a state that is so new. The key ends within two beats, so the leader stays awake until it has deleted it.
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("get", """{"key": "a"}""", ageMsMax: 500)).Status);
+
+        // The key ends within two beats, so the leader stays awake until it has deleted it: one entry for the put, and one for that.
+        var before = await ChosenAsync(cluster);
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put", """{"key": "a", "value": 1, "ttlSeconds": 3}""")).Status);
-        var written = await ChosenAsync(cluster);
         await UntilIdleAsync(cluster);
-        Assert.True(await ChosenAsync(cluster) > written);
+        Assert.InRange(await ChosenAsync(cluster), before + 2, long.MaxValue);
 
         var leader = await cluster.LeaderAsync("store");
         await cluster.KillSiloAsync(leader);

@@ -1,6 +1,8 @@
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Hosting.Options;
 using Csmr.Hosting.Silos;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Csmr.Cluster.Tests.Upgrades;
 
@@ -78,6 +80,15 @@ public sealed class RenamedServiceTests
             .Replace("compose:", "compose:\n  halves: {partition: {ranges: [{to: n, service: store}, {from: n, service: more}]}}", StringComparison.Ordinal)
             .Replace("{from: store,", "{from: halves,", StringComparison.Ordinal));
         Assert.Contains("group 'store' has all keys here", divided?.Message, StringComparison.Ordinal);
+
+        // In one process, the silos in front of the refusing one do not start either.
+        var renamed = SamplePlan.OfText(Manifest.Replace("early", "first", StringComparison.Ordinal));
+        SiloSettings[] both = [cluster.SettingsOf("front"), cluster.SettingsOf("n3") with { Plan = renamed }];
+        await using (var set = new SiloSet(both) { EndProcess = static _ => { } })
+        {
+            await Assert.ThrowsAsync<StartException>(() => set.StartAsync(TestContext.Current.CancellationToken));
+            Assert.False(set.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.IsCancellationRequested);
+        }
 
         // Nobody has stored anything in it; the old name stays beside the new one; a service goes, and none comes for its callers.
         Assert.Null(await StartAsync(cluster, Manifest.Replace("unused", "used", StringComparison.Ordinal)));
