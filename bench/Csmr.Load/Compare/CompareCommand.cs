@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Csmr.Load.Compare.Small;
 
 namespace Csmr.Load.Compare;
 
@@ -15,9 +16,9 @@ public static class CompareCommand
         var clients = new Option<int[]>("--clients") { Description = "The numbers of clients; 1, 16, 64 and 256 where left out.", AllowMultipleArgumentsPerToken = true };
         var parts = new Option<string[]>("--parts")
         {
-            Description = $"What is measured: {string.Join(", ", Comparison.Parts)}.",
+            Description = $"What is measured: {string.Join(", ", Comparison.Parts)}. "
+                + $"All where left out; a look leaves out {string.Join(", ", SmallMachines.Parts)}.",
             AllowMultipleArgumentsPerToken = true,
-            DefaultValueFactory = static _ => [.. Comparison.Parts],
         };
         parts.AcceptOnlyFromAmong([.. Comparison.Parts]);
         var folder = new Option<DirectoryInfo>("--out")
@@ -36,8 +37,10 @@ public static class CompareCommand
                 result.GetValue(pairs) ?? (isQuick ? 2 : 5),
                 TimeSpan.FromSeconds(result.GetValue(seconds) ?? (isQuick ? 1 : 1.5)),
                 result.GetValue(clients) is { Length: > 0 } given ? given : isQuick ? [1, 64] : [1, 16, 64, 256]);
+            IReadOnlyList<string> wanted = result.GetValue(parts) is { Length: > 0 } named ? named
+                : [.. Comparison.Parts.Except(isQuick ? SmallMachines.Parts : [], StringComparer.Ordinal)];
             await GeneratorSockets.CompleteInlineAsync();
-            return await Comparison.RunAsync(options, result.GetValue(parts)!, result.GetValue(folder)!.FullName, Console.WriteLine, cancellation) ? 0 : 1;
+            return await Comparison.RunAsync(options, wanted, result.GetValue(folder)!.FullName, Console.WriteLine, cancellation) ? 0 : 1;
         });
         return command;
     }

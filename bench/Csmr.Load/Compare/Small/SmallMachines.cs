@@ -4,7 +4,7 @@ using Csmr.Load.Upkeep;
 
 namespace Csmr.Load.Compare.Small;
 
-/// <summary>CSMR beside etcd where little is to be had: at the start, at rest, under a container's limit, and on a full link.</summary>
+/// <summary>CSMR beside etcd at the start, at rest, under a container's limit, and on a full link.</summary>
 internal sealed class SmallMachines(Results results, Action<string> log)
 {
     private const int Starts = 5;
