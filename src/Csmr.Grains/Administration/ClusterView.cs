@@ -29,6 +29,7 @@ internal sealed class ClusterView(
     private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(2);
 
     private readonly long _startedAt = clock.GetTimestamp();
+    private readonly SteadyReadiness _steady = new(clock);
 
     private volatile bool _isReady;
     private volatile bool _takesCalls;
@@ -80,7 +81,7 @@ internal sealed class ClusterView(
             start.End();
         }
 
-        TakesCalls = IsReady || (HasStarted && isAnswering);
+        TakesCalls = _steady.Note(IsReady || (HasStarted && isAnswering), mayBeLapse: true);
     }
 
     /// <summary>Callers may use every operation: its series begin at 0.</summary>

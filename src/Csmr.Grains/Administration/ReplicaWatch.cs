@@ -17,6 +17,7 @@ internal sealed class ReplicaWatch(LocalReplicas local, GroupClient groups, IGra
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<GroupId, ChosenBefore> _chosen = local.Groups.ToDictionary(static group => group.Id, _ => new ChosenBefore(clock));
+    private readonly Dictionary<GroupId, SteadyReadiness> _steady = local.Groups.ToDictionary(static group => group.Id, _ => new SteadyReadiness(clock));
 
     /// <summary>The result before the first check.</summary>
     public LocalReplicaStatus Unknown { get; } = new(local.Groups.ToDictionary(static group => group.Id, static _ => "starting"));
@@ -30,7 +31,7 @@ internal sealed class ReplicaWatch(LocalReplicas local, GroupClient groups, IGra
                 grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(local.Silo, group.Id)), Patience, clock)).Status;
             var reason = ExplainAbsence(status, chosen, group.Durability);
             ReplicaGauges.Note(local.Silo, group.Id.Name, status, chosen, isAbsent: reason is not null);
-            return (group.Id, Reason: reason);
+            return (group.Id, Reason: _steady[group.Id].Note(reason is null, MayBeLapse(status, chosen)) ? null : reason);
         }));
         return new LocalReplicaStatus(looks.Where(static look => look.Reason is not null).ToDictionary(static look => look.Id, static look => look.Reason!));
     }
@@ -54,6 +55,10 @@ internal sealed class ReplicaWatch(LocalReplicas local, GroupClient groups, IGra
         { Role: "follower" } => status.ChosenUpTo >= chosenUpTo ? null : $"behind by {chosenUpTo - status.ChosenUpTo} slots",
         _ => status.Role,
     };
+
+    /// <summary>Whether a replica that does not take part may only be slow to answer, or between two leaders. One that lacks data is not.</summary>
+    internal static bool MayBeLapse(ReplicaStatus? status, long? chosenUpTo) =>
+        status is null or { Role: "leader" or "candidate" or "pre-candidate" } || (status.Role == "follower" && chosenUpTo is null);
 }
 
 /// <summary>

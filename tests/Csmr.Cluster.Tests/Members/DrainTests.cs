@@ -36,6 +36,37 @@ public sealed class DrainTests
     [Fact]
     public void Replica_ThatDoesNotAnswer_DoesNotTakePart() => Assert.NotNull(ReplicaWatch.ExplainAbsence(null, 7));
 
+    [Theory]
+    [InlineData(null, 7L, true)]
+    [InlineData("leader", null, true)]
+    [InlineData("candidate", null, true)]
+    [InlineData("pre-candidate", null, true)]
+    [InlineData("follower", null, true)]
+    [InlineData("follower", 7L, false)]
+    [InlineData("learner", null, false)]
+    [InlineData("outcast", null, false)]
+    [InlineData("starting", null, false)]
+    [InlineData("stopped", null, false)]
+    public void Absence_InThisRole_MayBeALapseOrNot(string? role, long? leaderChosenUpTo, bool mayBe) =>
+        Assert.Equal(mayBe, ReplicaWatch.MayBeLapse(role is null ? null : new ReplicaStatus { Role = role }, leaderChosenUpTo));
+
+    /// <summary>A check each second: + passes, ? fails and may be a lapse, - fails and is none.</summary>
+    [Theory]
+    [InlineData("??+", "--+")]
+    [InlineData("+??+??+", "+++++++")]
+    [InlineData("+????+", "+++--+")]
+    [InlineData("+-?+", "+--+")]
+    public void Readiness_OnceReached_OutlastsAShortLapse(string checks, string expected)
+    {
+        var time = new SteppedTime();
+        var steady = new SteadyReadiness(time);
+        Assert.Equal(expected, string.Concat(checks.Select(check =>
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+            return steady.Note(check == '+', mayBeLapse: check == '?') ? '+' : '-';
+        })));
+    }
+
     /// <summary>An update replaces the next replica when this one has been ready for a while, so it would not end while somebody writes.</summary>
     [Fact]
     public async Task Followers_WhileOthersWrite_TakePart()

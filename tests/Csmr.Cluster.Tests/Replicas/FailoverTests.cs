@@ -113,6 +113,9 @@ public sealed class FailoverTests
         view.Note([true, false], isAnswering: true);
         Assert.Equal((false, true), (view.IsReady, view.TakesCalls));
         view.Note([false, false], isAnswering: false);
+        Assert.True(view.TakesCalls);
+        time.Advance(SteadyReadiness.LapseMax);
+        view.Note([false, false], isAnswering: false);
         Assert.False(view.TakesCalls);
     }
 
