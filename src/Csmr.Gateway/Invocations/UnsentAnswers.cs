@@ -98,7 +98,7 @@ internal sealed class UnsentAnswers(long bytesMax, TimeProvider clock) : IDispos
             }
 
             Remove(silent);
-            silent.Context.Abort();
+            silent.Abort();
         }
 
         return true;
@@ -135,8 +135,7 @@ internal sealed class UnsentAnswers(long bytesMax, TimeProvider clock) : IDispos
         private const long NotWriting = long.MinValue;
 
         private long _writingSince = NotWriting;
-
-        public HttpContext Context => context;
+        private volatile bool _isAborted;
 
         public int Bytes => bytes;
 
@@ -151,14 +150,21 @@ internal sealed class UnsentAnswers(long bytesMax, TimeProvider clock) : IDispos
             {
                 Volatile.Write(ref _writingSince, all.Clock.GetTimestamp());
                 var writing = context.Response.BodyWriter.WriteAsync(answer.Slice(at, Math.Min(PieceBytes, answer.Length - at)), context.RequestAborted);
-                using var limit = writing.IsCompleted ? null : all.Clock.CreateTimer(static silent => ((HttpContext)silent!).Abort(), context, SilenceMax, Timeout.InfiniteTimeSpan);
-                if ((await writing).IsCompleted || context.RequestAborted.IsCancellationRequested)
+                using var limit = writing.IsCompleted ? null : all.Clock.CreateTimer(static silent => ((Share)silent!).Abort(), this, SilenceMax, Timeout.InfiniteTimeSpan);
+                if ((await writing).IsCompleted || _isAborted || context.RequestAborted.IsCancellationRequested)
                 {
                     return false;
                 }
             }
 
             return true;
+        }
+
+        /// <summary>Ends the connection. The server cancels the request a moment later: until then its stream would go on, and take the room of others.</summary>
+        public void Abort()
+        {
+            _isAborted = true;
+            context.Abort();
         }
 
         public void Dispose() => all.Remove(this);

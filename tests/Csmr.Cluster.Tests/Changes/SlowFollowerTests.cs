@@ -1,10 +1,13 @@
+using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Csmr.Client;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Gateway.Hosting;
 using Csmr.Gateway.Invocations;
 using Csmr.Grains.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Csmr.Cluster.Tests.Changes;
@@ -34,14 +37,15 @@ public sealed class SlowFollowerTests
         await host.InitializeAsync();
         for (var i = 0; i < Keys; i++)
         {
-            await cluster.CallAsync("put", $$"""{"key": "k{{i}}", "value": "{{new string('v', 1_040_000)}}"}""");
+            var put = await cluster.CallAsync("put", $$"""{"key": "k{{i}}", "value": "{{new string('v', 1_040_000)}}"}""");
+            Assert.Equal(CallStatus.Done, put.Status);
         }
 
         var unsent = host.Services.GetRequiredService<UnsentAnswers>();
         var silent = await Task.WhenAll(Enumerable.Range(0, 6).Select(_ => OpenSilentAsync(host)));
         try
         {
-            await Until.TrueAsync(() => unsent.Bytes > Room / 2, "the room is used up");
+            await Until.TrueAsync(() => Task.FromResult(unsent.Bytes > Room / 2), "the room is used up", () => Task.FromResult($"{unsent.Bytes} bytes"));
             await using var reading = await EventStream.OpenAsync(host.Http);
             var events = 0;
             while (await reading.ReadAsync() is not ("synced" or null))
@@ -58,6 +62,24 @@ public sealed class SlowFollowerTests
         }
 
         await Until.TrueAsync(() => unsent.Bytes == 0, "the room is free");
+    }
+
+    /// <summary>Its connection swallows the rest of the page, and its request is not cancelled yet.</summary>
+    [Fact]
+    public async Task Follower_ThatLostItsRoom_HasNotTakenItsPage()
+    {
+        var (time, connection, page) = (new SteppedTime(), new Pipe(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1)), new byte[1 << 20]);
+        using var unsent = new UnsentAnswers(page.Length, time);
+        using var silent = unsent.TryTake(new DefaultHttpContext { Response = { Body = connection.Writer.AsStream() } }, page.Length)!;
+        var writing = silent.WriteAsync(page);
+        time.Advance(UnsentAnswers.SilenceWhenFull);
+
+        using var other = unsent.TryTake(new DefaultHttpContext(), page.Length);
+        Assert.NotNull(other);
+        var swallowing = connection.Reader.CopyToAsync(Stream.Null, Stop);
+        Assert.False(await writing);
+        await connection.Writer.CompleteAsync();
+        await swallowing;
     }
 
     [Fact]
