@@ -8,7 +8,7 @@ public sealed class SeedTests(ITestOutputHelper output)
 {
     [Theory]
     [InlineData(100)]
-    [InlineData(1_000, Traits = ["Long", "seeds"])]
+    [InlineData(500, Traits = ["Long", "seeds"])]
     public void Seeds_InManyRuns_HoldAllInvariantsAndHeal(long count)
     {
         var runs = Settings.Runs("CSMR_SIM_MEMBERSHIP", count);

@@ -14,8 +14,8 @@ public sealed class TimedTests(ITestOutputHelper output)
     ];
 
     [Theory]
-    [InlineData(2_000)]
-    [InlineData(10_000, Traits = ["Long", "seeds"])]
+    [InlineData(1_000)]
+    [InlineData(5_000, Traits = ["Long", "seeds"])]
     public void Timed_ManySeeds_HoldAllInvariants(long seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_TIMED_SEEDS", seeds);

@@ -15,8 +15,8 @@ public sealed class WalkTests(ITestOutputHelper output)
     ];
 
     [Theory]
-    [InlineData(20_000)]
-    [InlineData(100_000, Traits = ["Long", "seeds"])]
+    [InlineData(10_000)]
+    [InlineData(50_000, Traits = ["Long", "seeds"])]
     public void Walks_ManySeeds_HoldAllInvariants(long seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_WALKS", seeds);

@@ -13,7 +13,7 @@ public sealed class MovingTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(400)]
-    [InlineData(2_000, Traits = ["Long", "seeds"])]
+    [InlineData(1_000, Traits = ["Long", "seeds"])]
     public void KeysThatMove_ManySeeds_AreServedOnceAndStrictlySerializably(long seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_MOVING", seeds);

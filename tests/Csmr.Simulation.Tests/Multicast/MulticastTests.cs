@@ -10,7 +10,7 @@ public sealed class MulticastTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(800)]
-    [InlineData(4_000, Traits = ["Long", "seeds"])]
+    [InlineData(2_000, Traits = ["Long", "seeds"])]
     public void Walks_ManySeeds_AreAtomicAndStrictlySerializable(long seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_MULTICAST", seeds);

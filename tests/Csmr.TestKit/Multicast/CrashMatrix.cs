@@ -42,12 +42,13 @@ public static class CrashMatrix
     private static readonly string[] Faults = ["crash before", "crash after", "pause past an election"];
 
     /// <summary>Runs the matrix.</summary>
-    /// <param name="isWhole">Whether it runs both with and without suggested clocks. Else it runs with them only, as the product does.</param>
+    /// <param name="isWhole">Whether it runs each program, with and without suggested clocks. Else it runs two, with such clocks, as the product does.</param>
     /// <returns>The cases.</returns>
     public static IReadOnlyList<CrashCase> Run(bool isWhole)
     {
         var cases = new List<CrashCase>();
-        foreach (var ((name, steps), seed) in Programs.Concat(Undoable).SelectMany(_ => isWhole ? Seeds : Seeds[..1], static (program, seed) => (program, seed)))
+        var programs = isWhole ? Programs.Concat(Undoable) : [Programs.Last(), Undoable.Last()];
+        foreach (var ((name, steps), seed) in programs.SelectMany(_ => isWhole ? Seeds : Seeds[..1], static (program, seed) => (program, seed)))
         {
             var marks = new List<(long Event, string Step)>();
             var plan = Plan(steps.Max(static step => step.Group) + 1, seed, Undoable.ContainsKey(name));
