@@ -10,8 +10,9 @@ internal sealed partial class Executor
     private readonly List<Change> _reported = [];
 
     /// <summary>Answers a follower. It never waits for pending operations.</summary>
-    /// <param name="undecided">The states that undecided steps have saved, the last step of each operation first.</param>
-    public Outcome ReadChanges(ChangeQuery query, IEnumerable<SavedState> undecided)
+    /// <param name="undecided">The operations with steps that may still be taken back.</param>
+    /// <returns>The page. If there are such operations, a second field has the group's time at which the oldest one came (W4).</returns>
+    public Outcome ReadChanges(ChangeQuery query, IEnumerable<Composite> undecided)
     {
         if (Writes.Changes is not { } changes)
         {
@@ -29,7 +30,8 @@ internal sealed partial class Executor
 
         try
         {
-            return Outcome.Done(Value.OfJson(changes.Read(query, key => ReadFinalKeys(key, undecided)).Pack()));
+            var page = Value.OfJson(changes.Read(query, key => ReadFinalKeys(key, undecided)).Pack());
+            return undecided.Min(static call => (long?)call.SinceMs) is { } sinceMs ? Outcome.Done(page, Value.Of(sinceMs)) : Outcome.Done(page);
         }
         catch (Exception exception) when (exception is not InvariantBrokenException)
         {
@@ -38,10 +40,10 @@ internal sealed partial class Executor
     }
 
     /// <summary>Returns the keys from one on, without the writes of steps that may still be taken back (W3).</summary>
-    private IEnumerable<Change> ReadFinalKeys(string key, IEnumerable<SavedState> undecided)
+    private IEnumerable<Change> ReadFinalKeys(string key, IEnumerable<Composite> undecided)
     {
         var copy = ((IFollowableStore)_machine).Copy();
-        foreach (var (_, invocation, saved) in undecided)
+        foreach (var (_, invocation, saved) in undecided.SelectMany(static call => Enumerable.Reverse(call.Images)))
         {
             if (Read(invocation, out var originalGroup) is not null && originalGroup == self)
             {

@@ -195,7 +195,7 @@ public sealed class ReplicatedMachine
 
             if (ChangeQuery.Read(packed) is { } changes)
             {
-                var page = _executor.ReadChanges(changes, _multicast.Pending.SelectMany(static call => Enumerable.Reverse(call.Images)));
+                var page = _executor.ReadChanges(changes, _multicast.Pending.Where(static call => call.Images.Count > 0));
                 CommandBatch.WriteReply(new CommandReply(CommandReplyKind.Executed, AppliedUpTo, page), _writer);
                 continue;
             }

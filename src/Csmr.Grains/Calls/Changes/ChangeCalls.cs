@@ -23,6 +23,8 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
     private readonly FrozenDictionary<GroupId, GroupFeed> _feeds =
         plan.Groups.Where(static group => group.IsFollowed).ToFrozenDictionary(static group => group.Id, group => new GroupFeed(group.Id, groups, clock));
 
+    private readonly VerdictWait _verdicts = new(groups, clock);
+
     public async Task<InvocationReply> RunAsync(byte[] arguments, TimeSpan timeout, CancellationToken cancellationToken)
     {
         if (!ChangeRequest.TryRead(plan, arguments, out var request, out var problem) || Follower.Create(request.Store.Groups, request.Prefix, request.After) is not { } follower)
@@ -87,6 +89,11 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
     private async Task<CallReply?> ReadAsync(
         Follower follower, FollowedStore store, bool mayLag, Deadline deadline, CancellationToken cancellationToken)
     {
+        if (follower.Ask(0) is { After: null })
+        {
+            await _verdicts.RunAsync(store.Groups, deadline, cancellationToken);
+        }
+
         var (turns, hasTurn) = (_turns[store.Name], false);
         try
         {
