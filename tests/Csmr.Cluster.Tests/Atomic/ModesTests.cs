@@ -49,6 +49,7 @@ public sealed class ModesTests
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Independent_GroupWithoutQuorum_TheAnswerSaysWhichStepsAreDone()
     {
         await using var cluster = await StartWithoutEventsAsync();

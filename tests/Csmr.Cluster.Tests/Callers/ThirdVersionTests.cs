@@ -23,6 +23,7 @@ public sealed class ThirdVersionTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task LargeRange_IsRefusedAsOneCall_AndDoneInPartsByTheClient()
     {
         var store = _cluster.Service<IKeyValueStore>("store");

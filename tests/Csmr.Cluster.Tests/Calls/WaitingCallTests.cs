@@ -162,6 +162,7 @@ public sealed class WaitingCallTests(WaitingCallTests.Shared shared) : IClassFix
 
     /// <summary>Whoever waits is answered as any reader is: with all that was answered to anybody before its call began, and nothing older than that.</summary>
     [Fact]
+    [Trait("Long", "silos")]
     public async Task History_OfWritersAndOfThoseWhoWait_IsLinearizable_WhileLeadersAreKilled()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfText(Manifest));
@@ -239,6 +240,7 @@ public sealed class WaitingCallTests(WaitingCallTests.Shared shared) : IClassFix
 
     /// <summary>What they wait with is not kept for as long as they wait.</summary>
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Calls_ThatWaitWithLongArguments_TakeNobodysRoom()
     {
         await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest), static silo => silo.Services.Configure<ReplicaOptions>(static options => options.OpenBytesMax = 1 << 20));

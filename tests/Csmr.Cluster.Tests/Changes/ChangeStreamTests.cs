@@ -28,6 +28,7 @@ public sealed class ChangeStreamTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Followers_AreToldOfARestore_AndOfChangesThatAreGone()
     {
         await using var sample = await StartAsync();

@@ -40,6 +40,7 @@ public sealed class BackupTests : IDisposable
 
     /// <summary>A silo leaves its work half done in both cases. After a kill, the others need some seconds to notice.</summary>
     [Theory]
+    [Trait("Long", "silos")]
     [InlineData(false)]
     [InlineData(true, Traits = ["Long", "chaos"])]
     public async Task Backups_OfSilosThatEndAtWork_AreMadeOnce_AndANewClusterRestoresOneOnce(bool kills)

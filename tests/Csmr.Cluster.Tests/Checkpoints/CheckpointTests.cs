@@ -119,6 +119,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Restore_OfOneService_LeavesTheOther_AndIsThereAfterARestartOfAll()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
@@ -146,6 +147,7 @@ public sealed class CheckpointTests
 
     /// <summary>From three partitions into two of another cluster, by the file; the counter, which has no items, is as it was.</summary>
     [Fact]
+    [Trait("Long", "silos")]
     public async Task File_OfAnotherCluster_IsRestoredIntoAnotherNumberOfPartitions()
     {
         using var file = new MemoryStream();
@@ -199,6 +201,7 @@ public sealed class CheckpointTests
 
     /// <summary>Whichever of two restores comes through, and whether one fails for the other: the state is one of the two, in both services.</summary>
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Restores_AtOneTime_EndAsOneOfThem()
     {
         await using var cluster = await SiloCluster.StartAsync(Plans.Store());

@@ -22,6 +22,7 @@ public sealed class ClosingClientTests
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Client_DisposedOfRightAfterItsCallsWereCancelled_LeavesNothingTaken()
     {
         await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest));

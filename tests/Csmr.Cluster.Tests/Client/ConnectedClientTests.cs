@@ -115,6 +115,7 @@ public sealed class ConnectedClientTests(HealthyCluster healthy) : IClassFixture
 
     /// <summary>An application's own cluster client has one limit for whatever the application calls: 30 s where it does not say otherwise.</summary>
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Invoke_TakesLongerThanOrleansWaitsOtherwise_IsAnswered()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
@@ -130,6 +131,7 @@ public sealed class ConnectedClientTests(HealthyCluster healthy) : IClassFixture
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Invoke_TheGatewayIsKilled_EndsWhatWasSentAndSendsNothingFurther()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());

@@ -43,6 +43,7 @@ public sealed class KeptLeaseTests(KeptLeaseTests.Shared shared) : IClassFixture
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Lock_WhoseGroupIsGone_IsSaidToBeLost()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfText(Manifest));
@@ -135,6 +136,7 @@ public sealed class KeptLeaseTests(KeptLeaseTests.Shared shared) : IClassFixture
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Registration_IsThereAgain_AfterATimeWithoutALeaderThatWasLongerThanItsLease()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfText(Manifest));

@@ -13,6 +13,7 @@ namespace Csmr.Cluster.Tests.Hosting;
 public sealed class NamesakeTests
 {
     [Theory]
+    [Trait("Long", "silos")]
     [InlineData("n2", false)]
     [InlineData("n2", true)]
     [InlineData("gateway", false)]
@@ -41,6 +42,7 @@ public sealed class NamesakeTests
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Silo_WhoseNamesakeDoesNotAnswer_TakesItsPlace()
     {
         await using var cluster = await SiloCluster.StartAsync(Plans.Store(), static silo => silo.AddIncomingGrainCallFilter<SilentSilo>());

@@ -15,6 +15,7 @@ public sealed class SiloConnectionsTests
     private static readonly TimeSpan Hesitation = TimeSpan.FromSeconds(1);
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task SilosThatOpenConnectionsToEachOther_KeepOne()
     {
         // Most starts have such silos, but not all.

@@ -69,6 +69,7 @@ public sealed class DrainTests
 
     /// <summary>An update replaces the next replica when this one has been ready for a while, so it would not end while somebody writes.</summary>
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Followers_WhileOthersWrite_TakePart()
     {
         await using var cluster = await SiloCluster.StartAsync(Plans.Store());

@@ -47,6 +47,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Members_OutliveARestartOfAll_AndChangeOn()
     {
         await using var cluster = await StartAsync(64 << 10);
@@ -72,6 +73,7 @@ public sealed class MembershipTests
 
     /// <summary>Where none of the nodes that it names knows the group, they would form a second one of its name, which knows nothing.</summary>
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Manifest_PlacesAGroupWhereNothingOfItIs_ThereIsNoSecondOne()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Place(Plans.Store(), "kv", "n1"));
@@ -139,6 +141,7 @@ public sealed class MembershipTests
 
     /// <summary>A witness asks for no votes, so no message tells it of a removal that it has missed.</summary>
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Replicas_AreRemoved_TheirServersDeleteThem_AlsoAWitnessThatWasDown()
     {
         await using var cluster = await StartAsync(64 << 10, witnesses: 1);
@@ -177,6 +180,7 @@ public sealed class MembershipTests
 
     /// <summary>Its data directory, which has other groups too, is not emptied.</summary>
     [Theory]
+    [Trait("Long", "silos")]
     [InlineData(1 << 30)]
     [InlineData(64 << 10)]
     public async Task Node_OfARemovedReplica_GetsAnotherOneUnderLoad_AndItCountsAfterARestartOfAll(int journalBytes)
@@ -210,6 +214,7 @@ public sealed class MembershipTests
 
     /// <summary>With other nodes in the manifest its rule puts the replicas of a group that is formed long since elsewhere: that counts for nothing.</summary>
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Node_OfANewManifest_WhichPutsReplicasThere_GetsOneOfTheFormedGroup()
     {
         await using var cluster = await StartAsync();
@@ -235,6 +240,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Witness_IsPromoted_AndAnotherReplicaDemoted_OnTheirNodes()
     {
         await using var cluster = await StartAsync(64 << 10, witnesses: 1);
@@ -294,6 +300,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Changes_ThatWouldCostTheQuorum_OrMakeNoSense_AreRefused()
     {
         await using var cluster = await StartAsync();

@@ -69,6 +69,7 @@ public sealed class MoveTests
 
     /// <summary>A checkpoint of a service has its keys wherever they are; a restore wants them at home.</summary>
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Checkpoint_OfKeysThatWereMoved_HasThem()
     {
         await using var cluster = await SiloCluster.StartAsync(TwoStores);
@@ -105,6 +106,7 @@ public sealed class MoveTests
 
     /// <summary>Keys of equal names and different homes do not meet, and each has its version for ever: also over moves and restarts of all.</summary>
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Move_BesideKeysOfEqualNames_KeepsThemApart_AlsoOverARestartOfAll()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(TwoStores);
@@ -131,6 +133,7 @@ public sealed class MoveTests
 
     /// <summary>More keys than one move takes, with the leaders of both groups killed in the middle: the job goes on, or is asked for again, until all are there.</summary>
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Move_OfManyKeys_GoesOnWhenLeadersAreKilled()
     {
         const int Keys = 3_000;
@@ -221,6 +224,7 @@ public sealed class MoveTests
 
     /// <summary>A later composition that wants them all in one place must not be the one that keeps them from it.</summary>
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Keys_ThatAreElsewhere_CanAlwaysGoHome()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(TwoStores);

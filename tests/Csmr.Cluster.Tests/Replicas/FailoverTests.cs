@@ -44,6 +44,7 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Silo_StopsAndComesBackUnderLoad_CatchesUpToAnEqualState()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
@@ -121,6 +122,7 @@ public sealed class FailoverTests
 
     /// <summary>It has forgotten everything then, and nobody is left who could say so.</summary>
     [Fact]
+    [Trait("Long", "silos")]
     public async Task GroupInMemory_ItsSilosRestartOneAfterTheOther_BeginsAnew()
     {
         var plan = Plans.Store();
@@ -176,6 +178,7 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Witness_VotesButDoesNotExecute_GroupOutlivesTheLossOfAnExecutingReplica()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store(witnesses: 1));

@@ -58,6 +58,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Witness_WhoseJournalGrows_TakesTheSnapshotOfAnother()
     {
         await using var cluster = await StartAsync(witnesses: 1);
@@ -73,6 +74,7 @@ public sealed class SnapshotTests
 
     /// <summary>A start executes each entry again, however small it is.</summary>
     [Fact]
+    [Trait("Long", "silos")]
     public async Task ManySmallEntries_GetASnapshotBeforeTheJournalIsLarge()
     {
         await using var cluster = await StartAsync();
@@ -85,6 +87,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Witness_OfAGroupWhereNothingHappens_FreesTheJournalAllTheSame()
     {
         await using var cluster = await StartAsync(witnesses: 1);
@@ -105,6 +108,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Replica_WhoseSnapshotsAreDamaged_GetsOneFromTheOthers()
     {
         await using var cluster = await StartAsync();
@@ -123,6 +127,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Replica_WhoseOnlySnapshotIsDamagedWhenNothingHappens_GetsANewOneThatTheOthersTakeForIt()
     {
         // Only n2 takes snapshots by itself, so that the others' are older than what its log begins with: there are none.
@@ -141,6 +146,7 @@ public sealed class SnapshotTests
 
     /// <summary>A service that is added to a manifest moves the planned nodes of those behind it; groups that are formed stay where they are.</summary>
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Silos_StartBehindSnapshotsWithAManifestThatPlacesTheReplicasElsewhere_TheGroupsGoOn()
     {
         await using var cluster = await StartAsync();

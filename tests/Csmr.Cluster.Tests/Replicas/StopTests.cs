@@ -38,6 +38,7 @@ public sealed class StopTests(HealthyCluster healthy) : IClassFixture<HealthyClu
 
     /// <summary>Orleans disposes of a silo when the calls of its clients have ended, and not before; it does not wait until their answers have left.</summary>
     [Theory]
+    [Trait("Long", "silos")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Gateway_StopsWhileAClientWaitsForAGroup_Stops(bool isOrdered)

@@ -16,6 +16,7 @@ namespace Csmr.Cluster.Tests.Upkeep;
 public sealed class BalanceTests
 {
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Cluster_UnderLoad_UsesItsZones_HealsADiskAndADeadNode_AndEmptiesADrainedOne()
     {
         // Both groups begin on n1 to n3, of which two are in one zone.

@@ -28,6 +28,7 @@ public sealed class GuardedConfigTests
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Writers_WhoTakeTurns_NeverWriteInBetweenEachOther()
     {
         await using var sample = await RunningSample.StartAsync("guarded-config.yaml");

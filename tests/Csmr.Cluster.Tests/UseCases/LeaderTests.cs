@@ -30,6 +30,7 @@ public sealed class LeaderTests
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Candidates_AtOnce_MakeAHistoryWithOneLeaderAtATime()
     {
         await using var sample = await RunningSample.StartAsync("leader.yaml");
