@@ -96,14 +96,17 @@ public sealed class KeptLeaseTests(KeptLeaseTests.Shared shared) : IClassFixture
         await using var client = ClientOf(shared.Cluster);
         var locks = client.Service<ILockService>("locks");
         var registry = client.Service<IRegistry>("instances");
-        var lost = await LeaveAsync(async () => (await locks.HoldAsync("used", Lease)).Lost);
+        var lost = await LeaveAsync(async () => (await locks.HoldAsync("used", TimeSpan.FromSeconds(15))).Lost);
         await LeaveAsync(async () => (await locks.HoldAsync("forgotten", Lease)).Token);
         await LeaveAsync(async () => (await registry.KeepRegisteredAsync("forgotten", 1, Lease)).Key);
         await Until.CollectedAsync(
             async () => !(await locks.QueryAsync("forgotten")).IsHeld && await registry.FindAsync("forgotten") is null,
             "their leases end");
+
+        // The collections stop all threads, so the lease in use is long. It is the next renewal that shows that it is kept.
+        var expiresAt = (await locks.QueryAsync("used")).ExpiresAt;
+        await Until.TrueAsync(async () => (await locks.QueryAsync("used")).ExpiresAt > expiresAt, "the lease in use is renewed");
         Assert.False(lost.IsCancellationRequested);
-        Assert.True((await locks.QueryAsync("used")).IsHeld);
 
         // Run elsewhere, so that nothing of it is left on this method's stack.
         static Task<T> LeaveAsync<T>(Func<Task<T>> call) => Task.Run(call);

@@ -24,10 +24,14 @@ public sealed class OverloadTests
             silo => silo.Services.Configure<GatewayOptions>(options => (options.WaitingMax, options.FlightsMax, options.BatchCommandsMax) = (WaitingMax, 1, 1)));
         await cluster.StopSiloAsync("n1");
         await cluster.StopSiloAsync("n2");
-        await Until.TrueAsync(
-            async () => (await cluster.View.GetStatusAsync()).Groups.All(group => group.Leader is null), "the last leader steps down");
 
-        await Until.TrueAsync(() => !cluster.View.IsReady, "the gateway notices that the groups have no leader");
+        // A leader that is only slow to answer would still take a call, and a call that was sent anywhere may get no answer in time.
+        var kv = new GroupId("kv");
+        await Until.TrueAsync(
+            async () => (await cluster.View.GetGroupAsync(kv))!.Replicas.Any(static replica => replica is { Node: "n3", Status.Role: not "leader" }),
+            "the last replica says that it does not lead");
+        var leaders = cluster.ServicesOf("gateway").GetRequiredService<GroupClient>()[kv].Leaders;
+        await Until.TrueAsync(() => leaders.Known is null, "the gateway notices that the group has no leader");
 
         // One flies (and finds no leader), as many as the bound wait, the rest is refused.
         var calls = Enumerable.Range(0, 4 * WaitingMax).Select(i => cluster.CallAsync("put", $$"""{"key": "k{{i}}", "value": 1}""", timeoutMs: 3000)).ToArray();
