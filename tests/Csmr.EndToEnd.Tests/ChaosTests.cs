@@ -12,10 +12,7 @@ namespace Csmr.EndToEnd.Tests;
 public sealed class ChaosTests(ITestOutputHelper output)
 {
     /// <summary>Enough to meet every fault with calls under way, and little enough that the processes soon come back on two cores.</summary>
-    private static readonly LoadOptions Light = new() { PauseMs = 150 };
-
-    /// <summary>For faults and mixes of builds that last for seconds, so that each client meets them anyway.</summary>
-    internal static readonly LoadOptions Lighter = new() { PauseMs = 300 };
+    internal static readonly LoadOptions Light = new() { PauseMs = 150 };
 
     [Theory]
     [InlineData(100, 3, "kill-leader,move-keys")]

@@ -22,7 +22,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         var options = UpgradeRun.OptionsWith(ReleasedFiles.Of(commit), faults: [], seed: 103) with
         {
             Log = output.WriteLine,
-            Load = ChaosTests.Lighter,
+            Load = ChaosTests.Light,
         };
         var report = await UpgradeRun.RunAsync(options, TestContext.Current.CancellationToken);
         output.WriteLine(report.ToString());
