@@ -7,6 +7,7 @@ public sealed class ServerProcess : IAsyncDisposable
 {
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(2);
     private readonly OwnedProcess _process;
+    private bool _hasStarted;
 
     private ServerProcess(OwnedProcess process, Uri? url)
     {
@@ -20,6 +21,9 @@ public sealed class ServerProcess : IAsyncDisposable
 
     public bool HasExited => _process.HasExited;
 
+    /// <summary>Whether it runs and has not yet printed the line <c>Composition shop, version 1, is running.</c></summary>
+    public bool IsStarting => !HasExited && !(_hasStarted = _hasStarted || Output.Contains(", version ", StringComparison.Ordinal));
+
     public int ExitCode => _process.ExitCode;
 
     public string Output => _process.Output;
@@ -28,6 +32,12 @@ public sealed class ServerProcess : IAsyncDisposable
 
     /// <summary>The folder of today's server.</summary>
     public static string Today { get; } = Repository.OutputOf("Csmr.Server");
+
+    /// <summary>
+    /// Keeps the runtime from counting calls and compiling hot methods again. A server of a test ends before that pays, and needs a fifth
+    /// less processor time without it. The number is hexadecimal.
+    /// </summary>
+    public static (string Name, string Value) ShortLife { get; } = ("DOTNET_TC_CallCountingDelayMs", "FFFFFF");
 
     public static string Manifest(string name) => Repository.At("samples", "compositions", name);
 

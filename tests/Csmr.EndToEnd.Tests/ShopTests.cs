@@ -96,7 +96,7 @@ public sealed class ShopTests(ITestOutputHelper output)
         await shop.SupplyAsync("tea", Pieces, Price);
 
         using var stop = new CancellationTokenSource();
-        var buying = Task.WhenAll(Enumerable.Range(0, 4).Select(buyer => BuyAsync(shop, buyer, stop.Token)));
+        var buying = Task.WhenAll(Enumerable.Range(0, 4).Select(buyer => BuyAsync(cluster, shop, buyer, stop.Token)));
         foreach (var (group, worker) in new[] { ("stock", "gw1"), ("jobs", "gw2") })
         {
             await WaitForOrdersAsync(buying);
@@ -131,11 +131,13 @@ public sealed class ShopTests(ITestOutputHelper output)
     }
 
     /// <summary>Each customer buys one piece, and then reserves more than the money pays for. That reservation expires.</summary>
-    private async Task<List<string>> BuyAsync(IShop shop, int buyer, CancellationToken stop)
+    private async Task<List<string>> BuyAsync(ServerCluster cluster, IShop shop, int buyer, CancellationToken stop)
     {
         var customers = new List<string>();
         while (!stop.IsCancellationRequested)
         {
+            // Buyers who never pause would take the processors from a server that starts.
+            await Wait.UntilAsync(Limit, () => Task.FromResult(!cluster.Members.Any(static member => member.IsStarting)), Cancellation);
             var customer = $"{buyer}/{customers.Count}";
             await shop.DepositAsync(customer, Money);
             customers.Add(customer);

@@ -23,6 +23,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         {
             Log = output.WriteLine,
             Load = ChaosTests.Light,
+            SparesStarts = true,
         };
         var report = await UpgradeRun.RunAsync(options, TestContext.Current.CancellationToken);
         output.WriteLine(report.ToString());

@@ -54,6 +54,9 @@ public sealed class ClusterServer : IAsyncDisposable
 
     public bool IsRunning => Process is { HasExited: false };
 
+    /// <inheritdoc cref="ServerProcess.IsStarting"/>
+    public bool IsStarting => Process is { IsStarting: true };
+
     /// <summary>Whether the supervisor keeps a process running.</summary>
     public bool IsWanted { get; private set; }
 

@@ -184,6 +184,12 @@ public sealed class ServerCluster : IAsyncDisposable
             return $"{down.Name} does not run";
         }
 
+        // Each question below reaches all replicas, and would slow the start down.
+        if (Members.FirstOrDefault(static member => member.IsStarting) is { } starting)
+        {
+            return $"{starting.Name} is starting";
+        }
+
         foreach (var gateway in Gateways)
         {
             if (!await gateway.Process!.IsReadyAsync(cancellationToken))

@@ -6,15 +6,21 @@ namespace Csmr.Chaos.Loads;
 /// <summary>One client: calls one after the other, each repeated by its key until it is settled or given up.</summary>
 public sealed class LoadClient(string name, ICaller caller, IWorkload workload, History history, LoadOptions options, Action<string> surprise)
 {
+    private const int ThinShare = 5;
+
     private readonly Random _pauses = new(name.Length);
 
     /// <summary>Calls until told to stop; the call under way is brought to its end.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        while (!stop.IsCancellationRequested)
+        for (var turn = 0; !stop.IsCancellationRequested; turn++)
         {
-            var request = workload.Next();
-            workload.Learn(request, await CallAsync(request));
+            if (turn % ThinShare == 0 || !options.IsThin())
+            {
+                var request = workload.Next();
+                workload.Learn(request, await CallAsync(request));
+            }
+
             var pause = TimeSpan.FromMilliseconds(_pauses.Next((2 * options.PauseMs) + 1));
             await Task.Delay(pause, stop).ContinueWith(static _ => { }, TaskScheduler.Default); // pause: the load is not meant to fill the machine
         }

@@ -33,6 +33,9 @@ public sealed record LoadOptions
     /// <summary>The mean pause of a client between two calls.</summary>
     public int PauseMs { get; init; } = 40;
 
+    /// <summary>While this holds, a client makes only every fifth call. That leaves the processors to servers that start.</summary>
+    public Func<bool> IsThin { get; init; } = static () => false;
+
     /// <summary>The pause before a call is tried again.</summary>
     public int RetryPauseMs { get; init; } = 20;
 

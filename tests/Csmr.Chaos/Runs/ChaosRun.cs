@@ -53,7 +53,12 @@ public sealed class ChaosRun
         await using var cluster = await ServerCluster.StartAsync(clusterOptions, _cancellation);
         _options.Log($"cluster of {_options.Replicas} replicas and {cluster.Gateways.Count} gateways in {cluster.Directory}");
         await using var released = await StartReleasedAsync(cluster);
-        await using var load = await MixedLoad.StartAsync(cluster, _options.Load with { HasClosedAccount = takesBack }, _options.Seed, released?.Callers);
+        var loadOptions = _options.Load with
+        {
+            HasClosedAccount = takesBack,
+            IsThin = () => _options.SparesStarts && cluster.Members.Any(static member => member.IsStarting),
+        };
+        await using var load = await MixedLoad.StartAsync(cluster, loadOptions, _options.Seed, released?.Callers);
         try
         {
             await Task.Delay(WarmUp, _cancellation); // pause: the first fault meets a working cluster
