@@ -147,6 +147,8 @@ public sealed class FinishUpgrade : UpgradeStep
 /// <summary>After the upgrade, processes of the release are started: none joins, and none opens the data.</summary>
 public sealed class OldBuild : UpgradeStep
 {
+    private const string CannotJoin = "cannot join the cluster";
+
     public override string Name => "old-build";
 
     public override string Summary => "after the upgrade, processes of the release are started in the place of a gateway and of a replica, with its data and without: each refuses, and says why";
@@ -155,21 +157,22 @@ public sealed class OldBuild : UpgradeStep
     {
         ArgumentNullException.ThrowIfNull(context);
         var (gateway, replica) = (context.Cluster.Gateways[^1], context.Cluster.Replicas[^1]);
-        await ExpectRefusalAsync(context, gateway, null, "cannot join the cluster");
-        await ExpectRefusalAsync(context, replica, null, ReleasedServer.Of(context.Cluster).RefusalOfNewerData);
-        await ExpectRefusalAsync(context, replica, context.Cluster.Sub("old"), "cannot join the cluster");
+        await ReplaceAsync(context, gateway, (null, CannotJoin));
+        await ReplaceAsync(
+            context, replica, (null, ReleasedServer.Of(context.Cluster).RefusalOfNewerData), (context.Cluster.Sub("old"), CannotJoin));
     }
 
-    private static async Task ExpectRefusalAsync(FaultContext context, ClusterServer member, string? dataParent, string reason)
+    private static async Task ReplaceAsync(
+        FaultContext context, ClusterServer member, params IEnumerable<(string? DataParent, string Reason)> refusals)
     {
         await member.TerminateAsync();
         member.Build = ReleasedServer.Of(context.Cluster).Folder;
         try
         {
-            await using var old = member.StartDouble(dataParent);
-            var code = await old.WaitForExitAsync(Limit);
-            HarnessException.Require(code != 0 && old.Output.Contains(reason, StringComparison.Ordinal), () => $"a process of the release as {member.Name} ended with code {code}, and should have said '{reason}':\n{old.Tail}");
-            context.Log($"{member.Name}: {old.Output.Split('\n').First(line => line.Contains(reason, StringComparison.Ordinal))}");
+            foreach (var (dataParent, reason) in refusals)
+            {
+                await ExpectRefusalAsync(context, member, dataParent, reason);
+            }
         }
         finally
         {
@@ -178,5 +181,15 @@ public sealed class OldBuild : UpgradeStep
         }
 
         await context.Cluster.WaitWholeAsync(Limit, context.Cancellation);
+    }
+
+    private static async Task ExpectRefusalAsync(FaultContext context, ClusterServer member, string? dataParent, string reason)
+    {
+        await using var old = member.StartDouble(dataParent);
+        var code = await old.WaitForExitAsync(Limit);
+        HarnessException.Require(
+            code != 0 && old.Output.Contains(reason, StringComparison.Ordinal),
+            () => $"a process of the release as {member.Name} ended with code {code}, and should have said '{reason}':\n{old.Tail}");
+        context.Log($"{member.Name}: {old.Output.Split('\n').First(line => line.Contains(reason, StringComparison.Ordinal))}");
     }
 }
