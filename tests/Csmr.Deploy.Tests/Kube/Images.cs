@@ -26,6 +26,8 @@ internal sealed class Images(string directory)
         exec postgres -h 0.0.0.0 -k /var/run/postgresql -c fsync=off -c dynamic_shared_memory_type=mmap
         """;
 
+    private static readonly string ShortLife = $"{ServerProcess.ShortLife.Name}={ServerProcess.ShortLife.Value}";
+
     /// <summary>The folder of .NET, which each container sees at the same place.</summary>
     public static string Dotnet { get; } = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", ".."));
 
@@ -54,7 +56,7 @@ internal sealed class Images(string directory)
         var app = Path.Combine(directory, isReleased ? "released" : "today");
         return name.Contains("/postgres:", StringComparison.Ordinal)
             ? new Image(app, ["bash", "-c", StartPostgres], [$"PATH={PostgresServer.FindBinaries()}:{SystemPath}"])
-            : new Image(app, ["/app/Csmr.Server"], [$"PATH={SystemPath}", $"DOTNET_ROOT={Dotnet}", .. OfTestRun(), .. OfDockerfile()]);
+            : new Image(app, ["/app/Csmr.Server"], [$"PATH={SystemPath}", $"DOTNET_ROOT={Dotnet}", ShortLife, .. OfTestRun(), .. OfDockerfile()]);
     }
 
     private static IEnumerable<string> OfDockerfile() => File.ReadAllText(Repository.At("Dockerfile"))
