@@ -11,7 +11,8 @@ internal sealed class Browser : IAsyncDisposable
     /// <summary>Finds the program. The test is skipped if there is none.</summary>
     public static string FindChromium()
     {
-        string[] names = ["chromium", "chromium-browser", "google-chrome"];
+        // The first has no window around a page, so it needs less processor time.
+        string[] names = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
         var folders = Environment.GetEnvironmentVariable("PATH")?.Split(Path.PathSeparator) ?? [];
         var chromium = Environment.GetEnvironmentVariable("CSMR_CHROMIUM")
             ?? names.SelectMany(_ => folders, static (name, folder) => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
