@@ -37,7 +37,7 @@ public sealed record RunOptions
     /// <summary>The load.</summary>
     public LoadOptions Load { get; init; } = new();
 
-    /// <summary>Whether the load is thin while a process starts. A stop, a failover and the catching up still meet the whole load.</summary>
+    /// <summary>Whether the load is thin while a process starts. Stops, failovers and catching up still meet the whole load.</summary>
     public bool SparesStarts { get; init; }
 
     /// <summary>Is told what happens.</summary>

@@ -56,7 +56,8 @@ internal sealed class Images(string directory)
         var app = Path.Combine(directory, isReleased ? "released" : "today");
         return name.Contains("/postgres:", StringComparison.Ordinal)
             ? new Image(app, ["bash", "-c", StartPostgres], [$"PATH={PostgresServer.FindBinaries()}:{SystemPath}"])
-            : new Image(app, ["/app/Csmr.Server"], [$"PATH={SystemPath}", $"DOTNET_ROOT={Dotnet}", ShortLife, .. OfTestRun(), .. OfDockerfile()]);
+            : new Image(
+                app, ["/app/Csmr.Server"], [$"PATH={SystemPath}", $"DOTNET_ROOT={Dotnet}", ShortLife, .. OfTestRun(), .. OfDockerfile()]);
     }
 
     private static IEnumerable<string> OfDockerfile() => File.ReadAllText(Repository.At("Dockerfile"))
