@@ -20,11 +20,7 @@ public sealed class ZoneChangeTests
     {
         var changes = ReadChanges(ListZones(), firstYear, lastYear);
         Assert.Contains(changes, static change => change.Zone == "Europe/Dublin");
-
-        // Many zones change at the same moment and in the same way. The first of them gets all lines, and each other one gets one line.
-        Assert.Empty(changes.GroupBy(static change => (change.At, change.Before, change.After))
-            .SelectMany(static alike => alike.Select(static (change, index) => FindDifference(change, index)))
-            .OfType<string>());
+        Assert.Empty(changes.Select(FindDifference).OfType<string>());
     }
 
     /// <summary>The small letters come first, because .NET keeps each zone that it has found under its name in any letter case.</summary>
@@ -47,10 +43,9 @@ public sealed class ZoneChangeTests
         ];
     }
 
-    private static string? FindDifference(ClockChange change, int index)
+    private static string? FindDifference(ClockChange change)
     {
-        var lines = ListLines(change).ToArray();
-        foreach (var (cron, repeats, matches) in index == 0 ? lines : [lines[index % lines.Length]])
+        foreach (var (cron, repeats, matches) in ListLines(change))
         {
             long[] expected = [.. ListRuns(change, repeats, matches)];
             for (var after = change.At - (2 * Hour); after <= change.At + (2 * Hour); after += Hour / 2)
