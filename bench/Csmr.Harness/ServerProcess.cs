@@ -34,8 +34,8 @@ public sealed class ServerProcess : IAsyncDisposable
     public static string Today { get; } = Repository.OutputOf("Csmr.Server");
 
     /// <summary>
-    /// Keeps the runtime from counting calls and compiling hot methods again. A server of a test ends before that pays, and needs a fifth
-    /// less processor time without it. The number is hexadecimal.
+    /// Keeps the runtime from counting calls and compiling hot methods again. Under the light load of a test, that costs a server
+    /// more processor time than it saves. The number is hexadecimal.
     /// </summary>
     public static (string Name, string Value) ShortLife { get; } = ("DOTNET_TC_CallCountingDelayMs", "FFFFFF");
 

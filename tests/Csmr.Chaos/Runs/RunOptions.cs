@@ -37,7 +37,7 @@ public sealed record RunOptions
     /// <summary>The load.</summary>
     public LoadOptions Load { get; init; } = new();
 
-    /// <summary>Whether the load is thin while a process starts. Stops, failovers and catching up still meet the whole load.</summary>
+    /// <summary>Whether the load is thin while a process starts. That includes a failover if its victim starts again at once.</summary>
     public bool SparesStarts { get; init; }
 
     /// <summary>Is told what happens.</summary>
