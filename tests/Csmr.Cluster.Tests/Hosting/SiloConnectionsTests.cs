@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Net;
+using System.Reflection;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Silos;
 using Microsoft.AspNetCore.Connections;
@@ -11,18 +13,25 @@ namespace Csmr.Cluster.Tests.Hosting;
 /// <summary>Two silos have one connection, whichever of them opened it.</summary>
 public sealed class SiloConnectionsTests
 {
-    private const int StartsMax = 10;
-    private static readonly TimeSpan Hesitation = TimeSpan.FromSeconds(1);
-
     [Fact]
     [Trait("Long", "silos")]
     public async Task SilosThatOpenConnectionsToEachOther_KeepOne()
     {
-        // Most starts have such silos, but not all.
-        for (var start = 0; !await HaveSilosOpenedTwoAsync(); start++)
-        {
-            Assert.True(start < StartsMax, $"in {StartsMax} starts no two silos opened connections to each other");
-        }
+        var crossing = new Crossing();
+        await using var cluster = await SiloCluster.StartAsync(Plans.Store(), silo => silo
+            .Configure<Csmr.Grains.Hosting.GatewayOptions>(static options => options.HandshakePatienceMs = 60_000)
+            .Services.AddOptions<SiloConnectionOptions>().Configure<IServiceProvider>(crossing.Add));
+        var silos = cluster.Plan.Nodes.Append("gateway").Select(cluster.ServicesOf)
+            .Select(static services => (Connections: services.GetRequiredService<SiloConnections>(), Address: AddressOf(services))).ToArray();
+        var pairs = silos.SelectMany((one, i) => silos.Skip(i + 1).Select(other => (one, other))).ToArray();
+        Assert.Equal(pairs.Length, crossing.CrossedPairs);
+
+        await Until.TrueAsync(
+            () => Task.FromResult(pairs.All(static pair => pair.one.Connections.HasOpened(pair.other.Address) != pair.other.Connections.HasOpened(pair.one.Address))),
+            "one silo of each pair has a connection to the other one that it opened",
+            () => Task.FromResult(string.Join(", ", pairs.Select(static pair =>
+                $"{pair.one.Address} {(pair.one.Connections.HasOpened(pair.other.Address) ? "has" : "has not")}, {pair.other.Address} {(pair.other.Connections.HasOpened(pair.one.Address) ? "has" : "has not")}"))));
+        Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put", """{"key": "a", "value": 1}""")).Status);
     }
 
     /// <summary>Calls may be on their way by any connection of a silo that has joined.</summary>
@@ -44,28 +53,46 @@ public sealed class SiloConnectionsTests
         await connection;
     }
 
-    private static async Task<bool> HaveSilosOpenedTwoAsync()
-    {
-        var opened = 0;
-        await using var cluster = await SiloCluster.StartAsync(Plans.Store(), silo => silo
-            .Configure<Csmr.Grains.Hosting.GatewayOptions>(static options => options.HandshakePatienceMs = 60_000)
-            .Configure<SiloConnectionOptions>(options => options.ConfigureSiloOutboundConnection(builder => builder.Use(next => async context =>
-            {
-                Interlocked.Increment(ref opened);
-                await Task.Delay(Hesitation); // pause: until it says who it is, the other silo does not know of the connection, and may open its own
-                await next(context);
-            }))));
-        var silos = cluster.Plan.Nodes.Append("gateway").Select(cluster.ServicesOf).Select(static services =>
-            (Connections: services.GetRequiredService<SiloConnections>(), Address: services.GetRequiredService<ILocalSiloDetails>().SiloAddress)).ToArray();
-        var pairs = silos.SelectMany((one, i) => silos.Skip(i + 1).Select(other => (one, other))).ToArray();
+    private static SiloAddress AddressOf(IServiceProvider silo) => silo.GetRequiredService<ILocalSiloDetails>().SiloAddress;
 
-        await Until.TrueAsync(
-            () => Task.FromResult(pairs.All(static pair => pair.one.Connections.HasOpened(pair.other.Address) != pair.other.Connections.HasOpened(pair.one.Address))),
-            "one silo of each pair has a connection to the other one that it opened",
-            () => Task.FromResult(string.Join(", ", pairs.Select(static pair =>
-                $"{pair.one.Address} {(pair.one.Connections.HasOpened(pair.other.Address) ? "has" : "has not")}, {pair.other.Address} {(pair.other.Connections.HasOpened(pair.one.Address) ? "has" : "has not")}"))));
-        Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put", """{"key": "a", "value": 1}""")).Status);
-        return opened > pairs.Length;
+    /// <summary>Holds the first connection between two silos back, until the other silo has opened one too.</summary>
+    private sealed class Crossing
+    {
+        // Orleans has no public way to open a connection to a silo that is still joining.
+        private static readonly Type Connections =
+            Assembly.Load("Orleans.Core").GetType("Orleans.Runtime.Messaging.ConnectionManager", throwOnError: true)!;
+
+        private readonly ConcurrentDictionary<int, IServiceProvider> _silosByPort = new();
+        private readonly ConcurrentDictionary<(int Lower, int Higher), TaskCompletionSource> _secondOpened = new();
+
+        public int CrossedPairs => _secondOpened.Values.Count(static second => second.Task.IsCompleted);
+
+        public void Add(SiloConnectionOptions options, IServiceProvider silo)
+        {
+            var self = AddressOf(silo);
+            _silosByPort[self.Endpoint.Port] = silo;
+            options.ConfigureSiloOutboundConnection(builder => builder.Use(next => async context =>
+            {
+                await CrossAsync(self, ((IPEndPoint)context.RemoteEndPoint!).Port);
+                await next(context);
+            }));
+        }
+
+        // Until a connection says whose it is, the other silo does not know of it, and opens its own.
+        private Task CrossAsync(SiloAddress self, int otherPort)
+        {
+            var pair = (Math.Min(self.Endpoint.Port, otherPort), Math.Max(self.Endpoint.Port, otherPort));
+            if (_secondOpened.TryAdd(pair, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)))
+            {
+                _ = Connections.GetMethod("GetConnection")!.Invoke(_silosByPort[otherPort].GetRequiredService(Connections), [self]);
+            }
+            else
+            {
+                _secondOpened[pair].TrySetResult();
+            }
+
+            return _secondOpened[pair].Task;
+        }
     }
 
     private sealed class OtherSilo(Action answering) : ISiloGrain
