@@ -31,9 +31,16 @@ public sealed partial class MutantTests
         var project = ProjectOf(mutant);
         foreach (var means in mutant.Catches)
         {
-            Assert.Null(Run(project, null, means.Means));
             Assert.True(Run(project, mutant, means.Means) is not null, $"{name} was not caught by {means.Means}");
         }
+    }
+
+    /// <summary>The control: with all mutants switched off, each project passes every test that catches one.</summary>
+    [Fact]
+    public void Projects_CompiledWithoutAMutant_PassTheTests()
+    {
+        var tests = All.SelectMany(static mutant => mutant.Catches.Select(means => (Project: ProjectOf(mutant), Test: means.Means)));
+        Assert.All(tests.Distinct(), static one => Assert.Null(Run(one.Project, null, one.Test)));
     }
 
     // Source generators do not run here. A regular expression is made from its attribute, and the tests write no status.
