@@ -33,7 +33,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
                 Faults = faults.Split(','),
                 Log = output.WriteLine,
                 Load = Light,
-                SparesStarts = true,
+                IsBrief = true,
             },
             TestContext.Current.CancellationToken);
         output.WriteLine(report.ToString());

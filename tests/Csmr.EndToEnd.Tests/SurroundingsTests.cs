@@ -29,7 +29,7 @@ public sealed class SurroundingsTests(ITestOutputHelper output)
                 Faults = faults,
                 Log = output.WriteLine,
                 Load = ChaosTests.Light,
-                SparesStarts = true,
+                IsBrief = true,
             },
             TestContext.Current.CancellationToken);
         output.WriteLine(report.ToString());

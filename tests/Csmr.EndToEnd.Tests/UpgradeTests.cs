@@ -23,7 +23,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         {
             Log = output.WriteLine,
             Load = ChaosTests.Light,
-            SparesStarts = true,
+            IsBrief = true,
         };
         var report = await UpgradeRun.RunAsync(options, TestContext.Current.CancellationToken);
         output.WriteLine(report.ToString());

@@ -56,7 +56,7 @@ public sealed class ChaosRun
         var loadOptions = _options.Load with
         {
             HasClosedAccount = takesBack,
-            IsThin = () => _options.SparesStarts && cluster.Members.Any(static member => member.IsStarting),
+            IsThin = () => _options.IsBrief && cluster.Members.Any(static member => member.IsStarting),
         };
         await using var load = await MixedLoad.StartAsync(cluster, loadOptions, _options.Seed, released?.Callers);
         try

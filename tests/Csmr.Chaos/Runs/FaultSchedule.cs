@@ -6,15 +6,19 @@ namespace Csmr.Chaos.Runs;
 /// <summary>Which faults come, one after the other: all kinds once in a drawn order, then drawn; by a seed.</summary>
 public sealed class FaultSchedule
 {
+    // Long enough for a failover.
+    private static readonly TimeSpan BriefHold = TimeSpan.FromSeconds(2);
+
     private readonly Random _random;
     private readonly Queue<string> _next = new();
     private readonly string[] _kinds;
     private readonly bool _isScripted;
+    private readonly bool _isBrief;
     private readonly Dictionary<string, int> _turns = new(StringComparer.Ordinal);
 
     private FaultSchedule(RunOptions options, string[] kinds)
     {
-        (_random, _kinds, _isScripted) = (new Random(options.Seed), kinds, options.IsScripted);
+        (_random, _kinds, _isScripted, _isBrief) = (new Random(options.Seed), kinds, options.IsScripted, options.IsBrief);
         var order = (string[])kinds.Clone();
         if (!_isScripted)
         {
@@ -67,9 +71,16 @@ public sealed class FaultSchedule
         return new ScheduledFault(
             fault,
             turn,
-            fault.HoldMin + (_random.NextDouble() * (fault.HoldMax - fault.HoldMin)),
+            DrawHold(fault),
             TimeSpan.FromSeconds(1 + ((_isScripted ? 0 : 4) * _random.NextDouble())),
             new Random(_random.Next()));
+    }
+
+    private TimeSpan DrawHold(IFault fault)
+    {
+        var drawn = fault.HoldMin + (_random.NextDouble() * (fault.HoldMax - fault.HoldMin));
+        var brief = fault.HoldMin > BriefHold ? fault.HoldMin : BriefHold;
+        return _isBrief && drawn > brief ? brief : drawn;
     }
 }
 

@@ -37,8 +37,11 @@ public sealed record RunOptions
     /// <summary>The load.</summary>
     public LoadOptions Load { get; init; } = new();
 
-    /// <summary>Whether the load is thin while a process starts. That includes a failover if its victim starts again at once.</summary>
-    public bool SparesStarts { get; init; }
+    /// <summary>
+    /// Whether faults end after 2 s, unless their kind needs longer, and the load is thin while a process starts. That includes a failover
+    /// if its victim starts again at once.
+    /// </summary>
+    public bool IsBrief { get; init; }
 
     /// <summary>Is told what happens.</summary>
     public Action<string> Log { get; init; } = static _ => { };
