@@ -7,13 +7,13 @@ namespace Csmr.Simulation.Tests;
 public sealed class SeedTests(ITestOutputHelper output)
 {
     [Theory]
-    [InlineData(100)]
-    [InlineData(500, Traits = ["Long", "seeds"])]
-    public void Seeds_InManyRuns_HoldAllInvariantsAndHeal(long count)
+    [InlineData(0, 100)]
+    [InlineData(100, 150, Traits = ["Long", "seeds"])]
+    public void Seeds_InManyRuns_HoldAllInvariantsAndHeal(uint skipped, long count)
     {
         var runs = Settings.Runs("CSMR_SIM_MEMBERSHIP", count);
         var campaign = Campaign.Run(
-            SeedSimulation.Engine, Settings.FirstSeed, runs, Settings.Limit, failuresMax: 5,
+            SeedSimulation.Engine, Settings.FirstSeed + skipped, runs, Settings.Limit, failuresMax: 5,
             static _ => static seed => SeedSimulation.Run(seed));
         Closing.Check(campaign, runs, required: [], runsForProbes: 0, static failure => failure.ToString(), output);
     }

@@ -17,6 +17,9 @@ internal static class Settings
     /// <summary>The first seed.</summary>
     public static ulong FirstSeed { get; } = (ulong)(Number("CSMR_SIM_FIRST_SEED") ?? 1);
 
+    /// <summary>Whether the whole crash matrix runs, and its table is written.</summary>
+    public static bool HasAllCrashes { get; } = Environment.GetEnvironmentVariable("CSMR_SIM_CRASHES") == "all";
+
     /// <summary>A run to be seen again: <c>timed:17</c>, <c>walk:17</c>, <c>multicast:17</c> or <c>groups:17</c>.</summary>
     public static string? Replay { get; } = Environment.GetEnvironmentVariable("CSMR_SIM_REPLAY");
 

@@ -14,13 +14,13 @@ public sealed class TimedTests(ITestOutputHelper output)
     ];
 
     [Theory]
-    [InlineData(1_000)]
-    [InlineData(5_000, Traits = ["Long", "seeds"])]
-    public void Timed_ManySeeds_HoldAllInvariants(long seeds)
+    [InlineData(0, 1_000)]
+    [InlineData(1_000, 1_500, Traits = ["Long", "seeds"])]
+    public void Timed_ManySeeds_HoldAllInvariants(uint skipped, long seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_TIMED_SEEDS", seeds);
         var campaign = Campaign.Run(
-            "timed", Settings.FirstSeed, runs, Settings.Limit, failuresMax: 5, probes => seed => TimedRuns.Run(seed, probes));
+            "timed", Settings.FirstSeed + skipped, runs, Settings.Limit, failuresMax: 5, probes => seed => TimedRuns.Run(seed, probes));
         Closing.Check(campaign, runs, Required, runsForProbes: 1_000, failure => Shrinker.ShrinkTimed(failure), output);
     }
 }

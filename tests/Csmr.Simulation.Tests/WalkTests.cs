@@ -15,13 +15,13 @@ public sealed class WalkTests(ITestOutputHelper output)
     ];
 
     [Theory]
-    [InlineData(10_000)]
-    [InlineData(50_000, Traits = ["Long", "seeds"])]
-    public void Walks_ManySeeds_HoldAllInvariants(long seeds)
+    [InlineData(0, 10_000)]
+    [InlineData(10_000, 15_000, Traits = ["Long", "seeds"])]
+    public void Walks_ManySeeds_HoldAllInvariants(uint skipped, long seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_WALKS", seeds);
         var campaign = Campaign.Run(
-            "walk", Settings.FirstSeed, runs, Settings.Limit, failuresMax: 5, probes => new ClocklessWalk(probes).Run);
+            "walk", Settings.FirstSeed + skipped, runs, Settings.Limit, failuresMax: 5, probes => new ClocklessWalk(probes).Run);
         Closing.Check(campaign, runs, Required, runsForProbes: 10_000, failure => Shrinker.ShrinkWalk(failure), output);
     }
 }

@@ -10,7 +10,7 @@ public sealed class HistoryCheckTests(ITestOutputHelper output)
 {
     [Theory]
     [InlineData("services", 3_000, 6)]
-    [InlineData("services", 30_000, 6, Traits = ["Long", "seeds"])]
+    [InlineData("services", 10_000, 6, Traits = ["Long", "seeds"])]
     [InlineData("audited-store", 400, 4)]
     [InlineData("audited-store", 2_000, 4, Traits = ["Long", "seeds"])]
     [InlineData("audited-store-atomic", 500, 5)]

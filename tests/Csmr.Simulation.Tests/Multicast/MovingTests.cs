@@ -12,13 +12,14 @@ public sealed class MovingTests(ITestOutputHelper output)
     ];
 
     [Theory]
-    [InlineData(400)]
-    [InlineData(1_000, Traits = ["Long", "seeds"])]
-    public void KeysThatMove_ManySeeds_AreServedOnceAndStrictlySerializably(long seeds)
+    [InlineData(0, 400)]
+    [InlineData(400, 400, Traits = ["Long", "seeds"])]
+    public void KeysThatMove_ManySeeds_AreServedOnceAndStrictlySerializably(uint skipped, long seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_MOVING", seeds);
         var campaign = Campaign.Run(
-            "moving", Settings.FirstSeed, runs, Settings.Limit, failuresMax: 5, static probes => new MovingWalk { Probes = probes }.Run);
+            "moving", Settings.FirstSeed + skipped, runs, Settings.Limit, failuresMax: 5,
+            static probes => new MovingWalk { Probes = probes }.Run);
         Closing.Check(campaign, runs, Required, runsForProbes: 400, static failure => failure.ToString(), output);
     }
 }

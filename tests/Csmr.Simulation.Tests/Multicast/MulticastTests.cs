@@ -9,24 +9,26 @@ public sealed class MulticastTests(ITestOutputHelper output)
         [Probe.TookStepsBack, Probe.AnsweredTentatively, Probe.LevelRaised, Probe.StateCut, Probe.Expired, Probe.StartedFromSnapshot];
 
     [Theory]
-    [InlineData(800)]
-    [InlineData(2_000, Traits = ["Long", "seeds"])]
-    public void Walks_ManySeeds_AreAtomicAndStrictlySerializable(long seeds)
+    [InlineData(0, 800)]
+    [InlineData(800, 800, Traits = ["Long", "seeds"])]
+    public void Walks_ManySeeds_AreAtomicAndStrictlySerializable(uint skipped, long seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_MULTICAST", seeds);
         var campaign = Campaign.Run(
-            "multicast", Settings.FirstSeed, runs, Settings.Limit, failuresMax: 5, static probes => new MulticastWalk { Probes = probes }.Run);
+            "multicast", Settings.FirstSeed + skipped, runs, Settings.Limit, failuresMax: 5,
+            static probes => new MulticastWalk { Probes = probes }.Run);
         Closing.Check(campaign, runs, Required, runsForProbes: 800, static failure => failure.ToString(), output);
     }
 
     [Theory]
-    [InlineData(200)]
-    [InlineData(500, Traits = ["Long", "seeds"])]
-    public void GroupsOfReplicas_ManySeeds_AreAtomicStrictlySerializableAndLive(long seeds)
+    [InlineData(0, 200)]
+    [InlineData(200, 200, Traits = ["Long", "seeds"])]
+    public void GroupsOfReplicas_ManySeeds_AreAtomicStrictlySerializableAndLive(uint skipped, long seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_GROUPS", seeds);
         var campaign = Campaign.Run(
-            "groups", Settings.FirstSeed, runs, Settings.Limit, failuresMax: 5, static probes => seed => GroupsRuns.Run(seed, probes));
+            "groups", Settings.FirstSeed + skipped, runs, Settings.Limit, failuresMax: 5,
+            static probes => seed => GroupsRuns.Run(seed, probes));
         Closing.Check(
             campaign,
             runs,

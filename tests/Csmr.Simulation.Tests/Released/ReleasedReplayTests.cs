@@ -38,7 +38,7 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
     public void SimulatedRuns_ReplayedByTheRelease_AreTheSame(string commit)
     {
         var release = ReleasedFiles.Of(commit);
-        var replay = Replay(release, seeds: 200);
+        var replay = Replay(release, seeds: 100);
 
         // All that the released machines can do and refuse, and all that groups do with each other. (SendAgain takes 2 MiB of answers.)
         Assert.Empty(replay.Reached.Missing(

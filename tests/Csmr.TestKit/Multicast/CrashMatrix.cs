@@ -12,6 +12,19 @@ namespace Csmr.TestKit.Multicast;
 /// <param name="Outcome">How it ended.</param>
 public sealed record CrashCase(string Program, string Step, string Victim, string Fault, RunOutcome Outcome);
 
+/// <summary>Which programs of the crash matrix run, and whether gateways suggest clocks in them, as the product's do.</summary>
+public enum CrashPart
+{
+    /// <summary>Two programs, with suggested clocks.</summary>
+    First,
+
+    /// <summary>The other programs with suggested clocks, and the first two without.</summary>
+    Second,
+
+    /// <summary>Each program, with suggested clocks and without.</summary>
+    Whole,
+}
+
 /// <summary>
 /// Every step of the protocol × everybody × every fault: a run without faults tells when each step happens; then it is run again
 /// for each step and victim, which crashes just before it, just after it, or stands still past an election. Beside the composite call a
@@ -42,13 +55,13 @@ public static class CrashMatrix
     private static readonly string[] Faults = ["crash before", "crash after", "pause past an election"];
 
     /// <summary>Runs the matrix.</summary>
-    /// <param name="isWhole">Whether it runs each program, with and without suggested clocks. Else it runs two, with such clocks, as the product does.</param>
+    /// <param name="part">What of it runs.</param>
     /// <returns>The cases.</returns>
-    public static IReadOnlyList<CrashCase> Run(bool isWhole)
+    public static IReadOnlyList<CrashCase> Run(CrashPart part)
     {
         var cases = new List<CrashCase>();
-        var programs = isWhole ? Programs.Concat(Undoable) : [Programs.Last(), Undoable.Last()];
-        foreach (var ((name, steps), seed) in programs.SelectMany(_ => isWhole ? Seeds : Seeds[..1], static (program, seed) => (program, seed)))
+        var runs = from program in Programs.Concat(Undoable) from seed in SeedsOf(program.Key, part) select (program, seed);
+        foreach (var ((name, steps), seed) in runs)
         {
             var marks = new List<(long Event, string Step)>();
             var plan = Plan(steps.Max(static step => step.Group) + 1, seed, Undoable.ContainsKey(name));
@@ -83,6 +96,17 @@ public static class CrashMatrix
         {
             yield return $"| {row.Key} | {string.Join(" | ", victims.Select(victim => Cell([.. row.Where(one => one.Victim == victim)])))} |";
         }
+    }
+
+    private static ulong[] SeedsOf(string program, CrashPart part)
+    {
+        var isInFirst = program == Programs.Keys.Last() || program == Undoable.Keys.Last();
+        return part switch
+        {
+            CrashPart.First => isInFirst ? Seeds[..1] : [],
+            CrashPart.Second => isInFirst ? Seeds[1..] : Seeds[..1],
+            _ => Seeds,
+        };
     }
 
     private static string Cell(CrashCase[] cases)

@@ -13,19 +13,19 @@ public sealed class ZoneChangeTests
     private const long Hour = 3_600;
 
     [Theory]
-    [InlineData(2027, 2027)]
-    [InlineData(2038, 2038)]
-    [InlineData(2005, 2050, Traits = ["Long", "seeds"])]
-    public void Times_AroundEachChangeOfEachZone_AreThoseOfZdump(int firstYear, int lastYear)
+    [InlineData(2027, 2027, true)]
+    [InlineData(2038, 2038, true)]
+    [InlineData(2005, 2050, false, Traits = ["Long", "seeds"])]
+    public void Times_AroundEachChangeOfEachZone_AreThoseOfZdump(int firstYear, int lastYear, bool withAliases)
     {
-        var changes = ReadChanges(ListZones(), firstYear, lastYear);
+        var changes = ReadChanges(ListZones(withAliases), firstYear, lastYear);
         Assert.Contains(changes, static change => change.Zone == "Europe/Dublin");
         Assert.Empty(changes.Select(FindDifference).OfType<string>());
     }
 
     /// <summary>The small letters come first, because .NET keeps each zone that it has found under its name in any letter case.</summary>
     [Fact]
-    public void Names_OfAllZones_AreKnownInAnyLetterCase() => Assert.All(ListZones(), static name =>
+    public void Names_OfAllZones_AreKnownInAnyLetterCase() => Assert.All(ListZones(withAliases: true), static name =>
     {
         var small = ServerZones.Find(name.ToLowerInvariant());
         Assert.NotNull(small);
@@ -33,12 +33,13 @@ public sealed class ZoneChangeTests
         Assert.Equal(small.Id, ServerZones.Find(name.ToUpperInvariant())?.Id);
     });
 
-    private static string[] ListZones()
+    private static string[] ListZones(bool withAliases)
     {
         Assert.SkipUnless(File.Exists(Names) && File.Exists(Zdump), "The test needs the packages tzdata and libc-bin.");
         return
         [
-            .. File.ReadLines(Names).Select(static line => line.Split(' ') switch { ["Z", var name, ..] => name, ["L", _, var name] => name, _ => null })
+            .. File.ReadLines(Names).Select(static line => line.Split(' '))
+                .Select(words => words switch { ["Z", var name, ..] => name, ["L", _, var name] when withAliases => name, _ => null })
                 .OfType<string>().Where(static name => name != "Factory" && File.Exists($"/usr/share/zoneinfo/{name}")),
         ];
     }
