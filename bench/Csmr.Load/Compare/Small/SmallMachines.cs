@@ -106,8 +106,12 @@ internal sealed class SmallMachines(Results results, Action<string> log)
 
     private async Task StarvedAsync()
     {
-        await using var cluster = await FreshCluster.OfCsmrAsync(0.5);
-        Add("starved", "0.5 cores, four times the capacity", await FixedRate.OverloadAsync(256, cluster.Puts.PutAsync), "");
+        await using (var cluster = await FreshCluster.OfCsmrAsync(0.5))
+        {
+            Add("starved", "0.5 cores, four times the capacity", await FixedRate.OverloadAsync(256, cluster.Puts.PutAsync), "");
+        }
+
+        Add("starved", "four processes with 0.13 cores each, four times the capacity", await StarvedServers.MeasureAsync(0.13), "");
     }
 
     private async Task LinkAsync()
