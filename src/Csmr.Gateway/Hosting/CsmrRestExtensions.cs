@@ -42,6 +42,7 @@ public static class CsmrRestExtensions
         AddAccess(services, plan, options);
         OpenApiRoutes.AddServices(services);
         services.Configure<KestrelServerOptions>(kestrel => KestrelLimits.Apply(kestrel, options));
+        PacedListeners.Add(services);
         return services;
     }
 
