@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Csmr.Composition.Plans;
 
 namespace Csmr.Calls;
 
@@ -8,6 +9,19 @@ internal sealed class StepRunner(IGroups groups)
     private readonly ClockSuggestions _clocks = new();
     private readonly TentativeRate _tentativeRate = new();
     private readonly GatewaySession _session = new();
+
+    /// <summary>Refuses an atomic call that no group has got, because one of them is overloaded.</summary>
+    public CallReply Refuse(Call call, GroupId overloaded)
+    {
+        if (!call.Identity.IsRepeatable)
+        {
+            call.Identity = _session.Begin(call.Identity);
+            _session.End(call.Identity.Sequence);
+        }
+
+        var result = GroupResult.NotExecuted(NotExecutedReason.Overloaded) with { Location = KeyLocation.ForUnmoved(overloaded) };
+        return CallReplies.NotAnswered(call, [result]);
+    }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<CallReply> RunAsync(Call call)

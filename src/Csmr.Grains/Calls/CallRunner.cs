@@ -25,6 +25,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     private readonly CallBinder _binder;
     private readonly StepRunner _steps;
     private readonly WaitingCalls _waiting;
+    private readonly OverloadCheck _overload;
     private readonly LevelCheck _levels;
     private readonly BuildCheck _builds;
     private readonly OfferedPlan _offered;
@@ -48,6 +49,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         _binder = new CallBinder(plan, locations, _options.Limits, clock);
         _steps = new StepRunner(groups);
         _waiting = new WaitingCalls(groups, _options, clock, clients);
+        _overload = new OverloadCheck(groups, locations);
         _levels = new LevelCheck(groups, level, start, clock);
         _builds = new BuildCheck(groups, clock);
         _offered = new OfferedPlan(plan, groups);
@@ -112,6 +114,11 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         if (_gate?.Refusal is { } closed)
         {
             return Report(call.Plan, closed, begunAt, span);
+        }
+
+        if (_overload.FindGroup(call) is { } overloaded)
+        {
+            return Report(call.Plan, _steps.Refuse(call, overloaded), begunAt, span);
         }
 
         if (LevelCheck.IsNeeded(call.Plan) && await _levels.RefuseAsync(call) is { } refusal)

@@ -1,0 +1,34 @@
+using Csmr.Calls;
+using Csmr.Composition.Model;
+using Csmr.Composition.Plans;
+using Csmr.Grains.Groups;
+
+namespace Csmr.Grains.Calls;
+
+/// <summary>
+/// Finds out that an atomic call will be refused, before its program is made. Making it is much of the work of a refusal, and an
+/// overloaded gateway refuses most calls.
+/// </summary>
+internal sealed class OverloadCheck(GroupClient groups, KnownLocations locations)
+{
+    /// <summary>Finds an overloaded group that each call of the operation updates, whatever its arguments are.</summary>
+    public GroupId? FindGroup(Call call)
+    {
+        if (call.Plan is not { Consistency: Consistency.Atomic, Steps: { Count: > 1 } steps })
+        {
+            return null;
+        }
+
+        for (var i = 0; i < steps.Count; i++)
+        {
+            if (steps[i] is { When: null, Operation: { Access: OperationAccess.Update } operation, Router.Groups: [var group] }
+                && (operation.KeyParameters.Count == 0 || locations.IsEmpty)
+                && groups.Find(group)?.Admit(isOrdered: true, call.Deadline) == false)
+            {
+                return group;
+            }
+        }
+
+        return null;
+    }
+}
