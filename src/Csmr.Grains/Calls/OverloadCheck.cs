@@ -23,7 +23,7 @@ internal sealed class OverloadCheck(GroupClient groups, KnownLocations locations
         {
             if (steps[i] is { When: null, Operation: { Access: OperationAccess.Update } operation, Router.Groups: [var group] }
                 && (operation.KeyParameters.Count == 0 || locations.IsEmpty)
-                && groups.Find(group)?.Admit(isOrdered: true, call.Deadline) == false)
+                && groups.Find(group)?.GetLimit(isOrdered: true).Admit(call.Deadline) == false)
             {
                 return group;
             }

@@ -87,7 +87,7 @@ internal sealed class GroupClient : IGroups, IDisposable
                     return stale with { Location = step.Location };
                 }
 
-                if (!mayHaveRun && !group.Admit(isOrdered, call.Deadline))
+                if (!mayHaveRun && !group.GetLimit(isOrdered).Admit(call.Deadline))
                 {
                     return Overloaded with { Location = step.Location, IsOrdered = isOrdered };
                 }
@@ -167,7 +167,7 @@ internal sealed class GroupClient : IGroups, IDisposable
                 return [.. request.Groups.Select(_ => earlier)];
             }
 
-            if (request.Groups.Any(group => !_groups[group].Admit(isOrdered: true, call.Deadline)))
+            if (request.Groups.Any(group => !_groups[group].GetLimit(isOrdered: true).Admit(call.Deadline)))
             {
                 var refused = Overloaded with { IsOrdered = true };
                 return [.. request.Groups.Select(group => refused with { Location = KeyLocation.ForUnmoved(group) })];

@@ -38,8 +38,8 @@ internal sealed class GroupConnection
     /// <summary>The group's time, as this silo computes it, in milliseconds.</summary>
     public long TimeMs => _time.NowMs;
 
-    /// <summary>Admits a new command or a new read, unless the group would answer it too late.</summary>
-    public bool Admit(bool isOrdered, Deadline deadline) => (isOrdered ? _commands : _reads).Limit.Admit(deadline);
+    /// <summary>Returns the limit of its commands, or that of its reads.</summary>
+    public QueueLimit GetLimit(bool isOrdered) => (isOrdered ? _commands : _reads).Limit;
 
     public PendingRequest Send(
         in Command command,

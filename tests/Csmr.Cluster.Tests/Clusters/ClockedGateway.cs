@@ -46,6 +46,20 @@ internal sealed class ClockedGateway : IDisposable
         return _runner.InvokeAsync(request with { TimeoutMs = timeoutMs, WaitWhile = waitWhile }).AsTask().WaitAsync(Until.Limit);
     }
 
+    /// <summary>Makes the gateway believe that 1,000 commands wait for a group, which answers one in a second.</summary>
+    public void Overload(string group)
+    {
+        // A sweep would count the commands that really wait.
+        _ticker.Dispose();
+        var limit = _groups[new GroupId(group)].GetLimit(isOrdered: true);
+        var waiting = Enumerable.Range(0, 1_000).Select(_ => limit.Arrive()).ToArray();
+        foreach (var answered in waiting[..3])
+        {
+            Clock.Advance(1_000);
+            answered.NoteAnswer();
+        }
+    }
+
     public void Dispose()
     {
         _lifetime.StopApplication();
