@@ -7,7 +7,13 @@ namespace Csmr.Load.Compare.Small;
 /// <summary>Puts over HTTP that may fail. Each one that is under way has a connection of its own.</summary>
 internal sealed class RestPuts(Uri url, Func<string, object> body) : IDisposable
 {
-    private readonly HttpClient _http = new() { Timeout = FixedRate.Patience };
+    // .NET ends with "Out of memory" if sockets take all files that the process may open.
+    private const int ConnectionsMax = 10_000;
+
+    private readonly HttpClient _http = new(new SocketsHttpHandler { MaxConnectionsPerServer = ConnectionsMax })
+    {
+        Timeout = FixedRate.Patience,
+    };
 
     public static RestPuts ToCsmr(Uri server, int valueBytes = 100) =>
         new(new Uri(server, "/v1/put"), key => new { key, value = new string('v', valueBytes) });
