@@ -65,6 +65,14 @@ public sealed class PackageFeed : IDisposable
         await RunAsync(Repository.Root, "git", "clone", "--quiet", "--depth", "1", new Uri(Repository.Root).AbsoluteUri, Clone);
         await CopyChangesAsync();
 
+        // The compiler, and what it has compiled, need not be made again.
+        var compiled = Repository.At("artifacts", "tools", "crossgen");
+        if (Directory.Exists(compiled))
+        {
+            await RunAsync(Clone, "mkdir", "-p", "artifacts/tools");
+            await RunAsync(Clone, "flock", Path.Combine(compiled, "lock"), "cp", "-a", compiled, "artifacts/tools");
+        }
+
         // Analyzers check the code when the repository is built.
         await RunAsync(Clone, "env", "RunAnalyzers=false", "scripts/pack", Folder);
         return (await RunAsync(Clone, "scripts/version")).Trim();

@@ -52,6 +52,14 @@ public sealed partial class PackageTests(PackageFeed feed) : IClassFixture<Packa
         await feed.RunAsync(place.Path, Path.Combine(tools, "csmr"), "ready", "--url", url, "--seconds", "60");
         Assert.Contains("Failed: 0", await feed.RunAsync(consumer, "dotnet", "run", "--no-build"), StringComparison.Ordinal);
         Assert.True(Directory.Exists(place.Sub("data")), server.Output);
+
+        // It runs the compiled assemblies. Other kinds of machine need the plain ones.
+        var loaded = File.ReadLines($"/proc/{server.Id}/maps").First(static line => line.EndsWith("/Csmr.Grains.dll", StringComparison.Ordinal));
+        var path = loaded[loaded.IndexOf('/', StringComparison.Ordinal)..];
+        Assert.True(IsCompiled(path), path);
+        var program = Path.GetFullPath("../../..", path);
+        Assert.DoesNotContain(Directory.GetFiles(program, "*.dll"), IsCompiled);
+        Assert.True(File.Exists(Path.Combine(program, "Csmr.Grains.dll")), program);
     }
 
     [Fact]
@@ -121,6 +129,12 @@ public sealed partial class PackageTests(PackageFeed feed) : IClassFixture<Packa
                 }
             }
             """);
+    }
+
+    private static bool IsCompiled(string file)
+    {
+        using var assembly = new PEReader(File.OpenRead(file));
+        return assembly.PEHeaders.CorHeader is { ManagedNativeHeaderDirectory.Size: > 0 };
     }
 
     private static void HasSymbols(ZipArchiveEntry entry)
