@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Csmr.Load.Compare.Small;
 using Csmr.Load.Compare.Systems;
+using Csmr.Load.Storage;
 
 namespace Csmr.Load.Compare;
 
@@ -81,6 +82,7 @@ public sealed class Comparison
     {
         await using var csmr = await CsmrSystem.StartAsync(CsmrSystem.Plain, _log, cancellationToken: _cancellation);
         await using var etcd = await EtcdSystem.StartAsync();
+        _results.Conditions[EtcdCluster.VersionCondition] = await EtcdCluster.VersionAsync();
         await using var raft = await ServedSystem.RaftAsync();
         await using var echo = await ServedSystem.EchoAsync();
         await using var commit = await ServedSystem.CommitAsync();

@@ -9,6 +9,9 @@ namespace Csmr.Load.Storage;
 /// <summary>Three etcd processes with their data in a temporary directory, spoken to by their JSON gateway: what CSMR is compared with.</summary>
 public sealed class EtcdCluster : IAsyncDisposable
 {
+    /// <summary>The name under which the results note its version.</summary>
+    internal const string VersionCondition = "etcd of the parts http, start, rest, small and starved";
+
     private const int PutsPerTransaction = 100;
     private const int Loaders = 8;
 

@@ -31,7 +31,7 @@ internal sealed class SmallMachines(Results results, Action<string> log)
 
     public async Task MeasureAsync(string part)
     {
-        results.Conditions["etcd of the parts start, rest and small"] = await EtcdCluster.VersionAsync();
+        results.Conditions[EtcdCluster.VersionCondition] = await EtcdCluster.VersionAsync();
         await (part switch
         {
             "start" => StartAsync(),
@@ -62,6 +62,12 @@ internal sealed class SmallMachines(Results results, Action<string> log)
         var (first, failed) = (cluster.Start.Wall.TotalSeconds, ends.Count(static end => !end.IsDone));
         var refused = ends.Count(static end => end.IsRefused) is > 0 and var count ? $" ({count} refused)" : "";
         return Format($"first put after {first:F1} s; {failed} of {ends.Length} failed{refused}; median {FixedRate.MedianMs(ends):F0} ms");
+    }
+
+    private static async Task<string> MeasureOverloadAsync(Task<FreshCluster> starting)
+    {
+        await using var cluster = await starting;
+        return await FixedRate.OverloadAsync(256, cluster.Puts.PutAsync);
     }
 
     private async Task StartAsync()
@@ -106,11 +112,8 @@ internal sealed class SmallMachines(Results results, Action<string> log)
 
     private async Task StarvedAsync()
     {
-        await using (var cluster = await FreshCluster.OfCsmrAsync(0.5))
-        {
-            Add("starved", "0.5 cores, four times the capacity", await FixedRate.OverloadAsync(256, cluster.Puts.PutAsync), "");
-        }
-
+        var ours = await MeasureOverloadAsync(FreshCluster.OfCsmrAsync(0.5));
+        Add("starved", "0.5 cores, four times the capacity", ours, await MeasureOverloadAsync(FreshCluster.OfEtcdAsync(0.5)));
         Add("starved", "four processes with 0.13 cores each, four times the capacity", await StarvedServers.MeasureAsync(0.13), "");
     }
 
