@@ -92,7 +92,7 @@ public sealed class HistoryFileTests(ITestOutputHelper output) : IDisposable
 
     [Theory]
     [InlineData("services", 100_000, 30, Traits = ["Long", "seeds"])]
-    [InlineData("audited-store", 5_000, 10, Traits = ["Long", "seeds"])]
+    [InlineData("audited-store", 12_000, 10, Traits = ["Long", "seeds"])]
     [InlineData("audited-store-atomic", 20_000, 0)]
     public void Check_ALongHistory_IsDecided(string name, int count, int unknown)
     {
@@ -106,7 +106,7 @@ public sealed class HistoryFileTests(ITestOutputHelper output) : IDisposable
 
     [Theory]
     [InlineData("services", 20_000, 10)]
-    [InlineData("audited-store", 5_000, 10, Traits = ["Long", "seeds"])]
+    [InlineData("audited-store", 12_000, 10, Traits = ["Long", "seeds"])]
     [InlineData("audited-store-atomic", 5_000, 0, Traits = ["Long", "seeds"])]
     public void Check_ADoubledAppendInALongHistory_IsFound(string name, int count, int unknown)
     {
