@@ -119,7 +119,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
         await page.ClickAsync("tbody button >> text=<img");
         await page.FillAsync(".answer textarea", "\"mine\"");
         await page.ClickAsync("button:text-is('Save')");
-        await Assertions.Expect(page.Locator(".notice")).ToContainTextAsync("is saved");
+        await Assertions.Expect(page.Locator(".notice")).ToContainTextAsync(new Regex("gnp is saved$"));
         Assert.Equal("mine", (await CallAsync("get", new { key = Hostile })).GetProperty("result").GetString());
         await page.Context.CloseAsync();
     }
