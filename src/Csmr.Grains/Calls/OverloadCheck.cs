@@ -19,6 +19,12 @@ internal sealed class OverloadCheck(GroupClient groups, KnownLocations locations
             return null;
         }
 
+        // The group that had a moved key may keep the answer of this call.
+        if (call.Identity.IsRepeatable && !locations.IsEmpty)
+        {
+            return null;
+        }
+
         for (var i = 0; i < steps.Count; i++)
         {
             if (steps[i] is { When: null, Operation: { Access: OperationAccess.Update } operation, Router.Groups: [var group] }

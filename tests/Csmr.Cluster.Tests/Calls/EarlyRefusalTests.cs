@@ -1,6 +1,8 @@
 using Csmr.Client;
 using Csmr.Cluster.Tests.Clusters;
 using Csmr.Grains.Hosting;
+using Csmr.Replication.Keys;
+using Csmr.Replication.Machine;
 
 namespace Csmr.Cluster.Tests.Calls;
 
@@ -12,7 +14,7 @@ public sealed class EarlyRefusalTests : IDisposable
         kind: Composition
         metadata: {name: audited}
         defaults: {f: 0}
-        services: {store: {machine: kv}, events: {machine: log}}
+        services: {store: {machine: kv}, spare: {machine: kv}, events: {machine: log}}
         compose:
           api:
             extend: store
@@ -59,5 +61,20 @@ public sealed class EarlyRefusalTests : IDisposable
         var reply = await _gateway.CallAsync("record-some", $$"""{"key": "a", "value": "v", "noted": {{noted}}}""");
 
         Assert.Equal((status, batches), (reply.Status, _gateway["store"].Batches));
+    }
+
+    /// <summary>The previous group may keep the answer of an earlier attempt.</summary>
+    [Theory]
+    [InlineData("order-17", 1)]
+    [InlineData(null, 0)]
+    public async Task Call_WithAnIdempotencyKey_AsksThePreviousGroupOfAMovedKeyFirst(string? key, int questions)
+    {
+        var store = new GroupId("store");
+        var range = new KeyRangeLocation("", null, 1, new GroupId("spare"), [new PreviousGroup(store, long.MaxValue / 2)]);
+        _gateway.Locations.Learn(new CommandReply(CommandReplyKind.Moved, default, null) { Moved = new MovedKeys(store, range) });
+
+        var reply = await _gateway.CallAsync("record", """{"key": "a", "value": "v"}""", key: key);
+
+        Assert.Equal((CallStatus.Overloaded, questions, 0), (reply.Status, _gateway["store"].Batches, _gateway["spare"].Batches));
     }
 }

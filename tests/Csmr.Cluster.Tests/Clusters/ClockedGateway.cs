@@ -27,22 +27,25 @@ internal sealed class ClockedGateway : IDisposable
 
     public ClockedGateway(string manifest, GatewayOptions options)
     {
-        var (plan, locations) = (SamplePlan.OfText(manifest), new KnownLocations());
+        var plan = SamplePlan.OfText(manifest);
         _leaders = plan.Groups.ToDictionary(static group => group.Id, group => new Leader(new MemoryGroup(group, 0, (_, _) => { }), Clock));
         _ticker = new Ticker(Options.Create(new ReplicaOptions()), Clock);
-        _groups = FakeReplicas.ClientOf(plan, locations, _ticker, _lifetime, group => _leaders[group], options, Clock);
-        _runner = new CallRunner(plan, _groups, locations, Options.Create(options), Clock, new SiloLevelInMemory(), Start);
+        _groups = FakeReplicas.ClientOf(plan, Locations, _ticker, _lifetime, group => _leaders[group], options, Clock);
+        _runner = new CallRunner(plan, _groups, Locations, Options.Create(options), Clock, new SiloLevelInMemory(), Start);
     }
 
     public WatchedClock Clock { get; } = new();
+
+    public KnownLocations Locations { get; } = new();
 
     public GatewayStart Start { get; } = new();
 
     public Leader this[string group] => _leaders[new GroupId(group)];
 
-    public Task<InvocationReply> CallAsync(string operation, string arguments, int timeoutMs = 60_000, string? waitWhile = null)
+    public Task<InvocationReply> CallAsync(
+        string operation, string arguments, int timeoutMs = 60_000, string? waitWhile = null, string? key = null)
     {
-        var request = new InvocationRequest { Operation = operation, Arguments = Encoding.UTF8.GetBytes(arguments) };
+        var request = new InvocationRequest { Operation = operation, Arguments = Encoding.UTF8.GetBytes(arguments), IdempotencyKey = key };
         return _runner.InvokeAsync(request with { TimeoutMs = timeoutMs, WaitWhile = waitWhile }).AsTask().WaitAsync(Until.Limit);
     }
 
