@@ -1,45 +1,124 @@
 using System.Net;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
 
 namespace Csmr.Gateway.Hosting;
 
-/// <summary>
-/// Accepts a few connections, and then lets the waiting work of the thread pool run. Callers open more connections when answers are late.
-/// If the server took them all at once, their requests would fill the pool, and the messages of the groups would wait for seconds.
-/// </summary>
-internal sealed class PacedListeners(SocketTransportFactory sockets) : IConnectionListenerFactory, IConnectionListenerFactorySelector
+/// <summary>The web server's own listeners, each with an <see cref="AcceptPace"/>.</summary>
+internal sealed class PacedListeners(IOptions<SocketTransportOptions> options, ILoggerFactory logs)
+    : IConnectionListenerFactory, IConnectionListenerFactorySelector
 {
-    /// <summary>Puts it before the web server's own listeners.</summary>
-    public static void Add(IServiceCollection services) =>
-        services.AddSingleton<SocketTransportFactory>().AddSingleton<IConnectionListenerFactory, PacedListeners>();
+    private readonly SocketTransportFactory _sockets = new(options, logs);
 
-    public bool CanBind(EndPoint endpoint) => sockets.CanBind(endpoint);
+    public TimeProvider Clock { get; init; } = TimeProvider.System;
 
-    public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        new Listener(await sockets.BindAsync(endpoint, cancellationToken));
-
-    private sealed class Listener(IConnectionListener inner) : IConnectionListener
+    /// <summary>Puts it in the place of the web server's sockets. A transport that the application has chosen keeps its place.</summary>
+    public static void Add(IServiceCollection services)
     {
-        // With one at a time, most calls of an overload wait for their connection in vain, instead of being refused.
-        private const int ConnectionsAtOnce = 16;
+        var paced = ServiceDescriptor.Singleton<IConnectionListenerFactory, PacedListeners>();
+        var sockets = services.FirstOrDefault(static service =>
+            service.ServiceType == typeof(IConnectionListenerFactory) && service.ImplementationType == typeof(SocketTransportFactory));
+        if (sockets is null)
+        {
+            services.TryAdd(paced);
+        }
+        else
+        {
+            services[services.IndexOf(sockets)] = paced;
+        }
+    }
 
-        private int _accepted;
+    public bool CanBind(EndPoint endpoint) => _sockets.CanBind(endpoint);
+
+    public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+    {
+        // A listener does not show its socket, so this catches it. The web server binds one address after the other.
+        var create = options.Value.CreateBoundListenSocket;
+        Socket? socket = null;
+        options.Value.CreateBoundListenSocket = address => socket = create(address);
+        try
+        {
+            var listener = await _sockets.BindAsync(endpoint, cancellationToken);
+            return new Listener(listener, socket!, options.Value, logs.CreateLogger<PacedListeners>(), new AcceptPace(Clock));
+        }
+        finally
+        {
+            options.Value.CreateBoundListenSocket = create;
+        }
+    }
+
+    private sealed class Listener(IConnectionListener inner, Socket socket, SocketTransportOptions options, ILogger log, AcceptPace pace)
+        : IConnectionListener
+    {
+        private readonly SocketConnectionContextFactory _connections = new(
+            new() { MaxReadBufferSize = options.MaxReadBufferSize, MaxWriteBufferSize = options.MaxWriteBufferSize }, log);
 
         public EndPoint EndPoint => inner.EndPoint;
 
         public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
         {
-            if (++_accepted % ConnectionsAtOnce == 0)
+            while (pace.IsStrained)
             {
-                await Task.Yield();
+                try
+                {
+                    if (await AcceptOrRefuseAsync(cancellationToken) is { } admitted)
+                    {
+                        return admitted;
+                    }
+                }
+                catch (Exception cause) when (cause is SocketException or ObjectDisposedException)
+                {
+                    // A caller has gone, or the socket is closed. The inner listener tells the two apart.
+                    break;
+                }
             }
 
-            return await inner.AcceptAsync(cancellationToken);
+            var accepting = inner.AcceptAsync(cancellationToken);
+            var hasWaited = accepting.IsCompleted;
+            var connection = await accepting;
+            await pace.AdmitAsync(hasWaited, tryRefuse: static () => false);
+            return connection;
         }
 
         public ValueTask UnbindAsync(CancellationToken cancellationToken = default) => inner.UnbindAsync(cancellationToken);
 
-        public ValueTask DisposeAsync() => inner.DisposeAsync();
+        public async ValueTask DisposeAsync()
+        {
+            await inner.DisposeAsync();
+            _connections.Dispose();
+        }
+
+        // Takes the bare socket, because the inner listener makes buffers and tasks for each one.
+        private async ValueTask<ConnectionContext?> AcceptOrRefuseAsync(CancellationToken cancellationToken)
+        {
+            var accepting = socket.AcceptAsync(cancellationToken);
+            var hasWaited = accepting.IsCompleted;
+            var accepted = await accepting;
+            ConnectionContext? connection = null;
+            try
+            {
+                if (await pace.AdmitAsync(hasWaited, () => QuickRefusal.TrySend(accepted)))
+                {
+                    if (EndPoint is IPEndPoint)
+                    {
+                        accepted.NoDelay = options.NoDelay;
+                    }
+
+                    connection = _connections.Create(accepted);
+                }
+
+                return connection;
+            }
+            finally
+            {
+                if (connection is null)
+                {
+                    accepted.Dispose();
+                }
+            }
+        }
     }
 }

@@ -54,7 +54,8 @@ internal static class ProblemWriter
         : ActivityContext.TryParse(context.Request.Headers.TraceParent, null, out var caller) ? caller.TraceId.ToHexString()
         : context.TraceIdentifier;
 
-    private static void Write(HttpContext context, in Problem problem, IBufferWriter<byte> output)
+    /// <summary>Writes the body of the answer.</summary>
+    public static void Write(HttpContext context, in Problem problem, IBufferWriter<byte> output)
     {
         using var json = new Utf8JsonWriter(output, JsonAnswer.Readable);
         json.WriteStartObject();
