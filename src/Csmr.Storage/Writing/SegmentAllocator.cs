@@ -17,6 +17,7 @@ internal sealed class SegmentAllocator
     private Thread? _worker;
     private long _requested;
     private IJournalFile? _ready;
+    private long _awaited;
 
     /// <summary>Makes one.</summary>
     /// <param name="directory">The directory of the segments.</param>
@@ -56,8 +57,10 @@ internal sealed class SegmentAllocator
     /// <exception cref="IOException">It cannot be made.</exception>
     public IJournalFile Take(long number, int bytesMin)
     {
+        Volatile.Write(ref _awaited, number);
         Join();
         var ready = _requested == number ? Interlocked.Exchange(ref _ready, null) : null;
+        var hasFailed = _requested == number && ready is null;
         _requested = Math.Max(_requested, number);
         if (ready?.LengthBytes >= bytesMin)
         {
@@ -66,7 +69,9 @@ internal sealed class SegmentAllocator
 
         ready?.Dispose();
         var bytes = _options.GetSegmentBytes(number);
-        return SegmentFile.Create(_directory, _identity, number, bytes >= bytesMin ? bytes : _options.SegmentBytes);
+
+        // After a failure the disk may be full. Only the zeros show that, and the journal must leave room for the next start.
+        return SegmentFile.Create(_directory, _identity, number, bytes >= bytesMin ? bytes : _options.SegmentBytes, () => !hasFailed);
     }
 
     /// <summary>Uses a segment that already exists.</summary>
@@ -94,7 +99,8 @@ internal sealed class SegmentAllocator
     {
         try
         {
-            Volatile.Write(ref _ready, SegmentFile.Create(_directory, _identity, number, _options.GetSegmentBytes(number)));
+            var bytes = _options.GetSegmentBytes(number);
+            Volatile.Write(ref _ready, SegmentFile.Create(_directory, _identity, number, bytes, () => Volatile.Read(ref _awaited) == number));
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -34,11 +34,12 @@ internal readonly record struct SegmentFile(long Number)
     /// <param name="identity">The journal.</param>
     /// <param name="number">The segment's number.</param>
     /// <param name="segmentBytes">Its size.</param>
+    /// <param name="isAwaited">Whether the journal waits for it. Then the rest stays a hole in the file, which reads as zeros too.</param>
     /// <returns>The open file.</returns>
-    public static IJournalFile Create(DataDirectory directory, JournalIdentity identity, long number, int segmentBytes)
+    public static IJournalFile Create(
+        DataDirectory directory, JournalIdentity identity, long number, int segmentBytes, Func<bool>? isAwaited = null)
     {
         const int ChunkBytes = 1024 * 1024;
-        const int SyncEveryBytes = 8 * ChunkBytes;
         var unfinished = directory.GetPath(GetName(number) + DataDirectory.UnfinishedSuffix);
         var file = directory.Files.Create(unfinished);
         try
@@ -47,15 +48,16 @@ internal readonly record struct SegmentFile(long Number)
             var zeros = new byte[Math.Min(ChunkBytes, segmentBytes)];
             for (var offset = SegmentHeader.Bytes; offset < segmentBytes; offset += ChunkBytes)
             {
-                file.Write(zeros.AsSpan(0, Math.Min(ChunkBytes, segmentBytes - offset)), offset);
-                if (offset % SyncEveryBytes + ChunkBytes > SyncEveryBytes)
+                if (isAwaited?.Invoke() == true)
                 {
-                    // Flushed in portions, so that a concurrent flush of the journal does not wait for the whole segment.
-                    file.Sync();
+                    offset = segmentBytes - SegmentHeader.Bytes;
                 }
+
+                // Flushed in portions, so that a flush of the journal does not wait for the whole segment.
+                file.Write(zeros.AsSpan(0, Math.Min(ChunkBytes, segmentBytes - offset)), offset);
+                file.Sync();
             }
 
-            file.Sync();
             directory.Files.Rename(unfinished, directory.GetPath(GetName(number)));
             directory.Files.SyncDirectory(directory.DirectoryPath);
             return file;
