@@ -160,7 +160,7 @@ internal sealed class ClusterWatch(
         {
             var isServing = await checks.RunAsync();
             var isRaising = !view.HasStarted && !isServing.Contains(false) && await upgrade.IsNewAndBehindAsync();
-            view.Note(isServing, groups.All.Any(static group => group.Leaders.IsAnswered), isRaising);
+            view.Note(isServing, checks.TakeIsAnswered(), isRaising);
             foreach (var group in groups.All)
             {
                 events.NoteLeader(group.Group.Id.Name, group.Leaders.Known?.Node);

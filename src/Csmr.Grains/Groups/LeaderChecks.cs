@@ -16,13 +16,16 @@ internal sealed class LeaderChecks(IReadOnlyList<LeaderFinder> groups)
     public async Task<bool[]> RunAsync()
     {
         _round = (_round + 1) & int.MaxValue;
-        foreach (var group in groups)
-        {
-            group.IsAnswered = false;
-        }
-
         var results = await Task.WhenAll(groups.GroupBy(FindIdle).Select(alike => CheckAsync([.. alike], alike.Key)));
         return [.. results.SelectMany(static some => some)];
+    }
+
+    /// <summary>Whether a replica of any group has answered since the last call.</summary>
+    public bool TakeIsAnswered()
+    {
+        var answered = groups.Where(static group => group.IsAnswered).ToList();
+        answered.ForEach(static group => group.IsAnswered = false);
+        return answered.Count > 0;
     }
 
     private static (string Node, long Mark)? FindIdle(LeaderFinder group) =>

@@ -50,7 +50,7 @@ internal sealed class LeaderFinder
     /// <summary>The leader, if one is known.</summary>
     public KnownLeader? Known => _known;
 
-    /// <summary>Set when any replica of the group answers. The watch clears it before it checks the group.</summary>
+    /// <summary>Set when any replica of the group answers a check, even too late. The watch clears it when it has read it.</summary>
     public bool IsAnswered
     {
         get => _isAnswered;
@@ -122,7 +122,7 @@ internal sealed class LeaderFinder
 
         // Only checks that have ended count: two that run at once see the same silence.
         var misses = known.Misses;
-        var (status, isRefused) = await AskAsync(known.Grain, _probeTimeout, _clock);
+        var (status, isRefused) = await ProbeAsync(known.Grain);
         Note(status);
         if (status is { IsServing: true })
         {
@@ -160,18 +160,37 @@ internal sealed class LeaderFinder
 
     /// <summary>Asks a replica for its status.</summary>
     /// <returns>No status if it has not answered. <c>IsRefused</c>: its process is gone, and not only slow.</returns>
-    public static async Task<(ReplicaStatus? Status, bool IsRefused)> AskAsync(
-        IPaxosLogGrain grain, TimeSpan timeout, TimeProvider clock, bool withDigest = false, CancellationToken cancellationToken = default)
+    public static Task<(ReplicaStatus? Status, bool IsRefused)> AskAsync(
+        IPaxosLogGrain grain, TimeSpan timeout, TimeProvider clock, bool withDigest = false, CancellationToken cancellationToken = default) =>
+        AskAsync(() => grain.StatusAsync(withDigest), timeout, clock, cancellationToken);
+
+    private static async Task<(ReplicaStatus? Status, bool IsRefused)> AskAsync(
+        Func<Task<ReplicaStatus>> ask, TimeSpan timeout, TimeProvider clock, CancellationToken cancellationToken = default)
     {
         try
         {
-            return (await grain.StatusAsync(withDigest).WaitAsync(timeout, clock, cancellationToken), false);
+            return (await ask().WaitAsync(timeout, clock, cancellationToken), false);
         }
         catch (Exception cause)
         {
             return (null, cause is not (TimeoutException or OperationCanceledException));
         }
     }
+
+    // At a server that is short of processor time, all answers are late. It must stay ready, or the others would get its load too.
+    private Task<(ReplicaStatus? Status, bool IsRefused)> ProbeAsync(IPaxosLogGrain grain) => AskAsync(
+        async () =>
+        {
+            var status = await grain.StatusAsync(withDigest: false);
+            if (status.Replica >= 0)
+            {
+                _isAnswered = true;
+            }
+
+            return status;
+        },
+        _probeTimeout,
+        _clock);
 
     private async Task<KnownLeader?> SearchAsync(TimeSpan patience)
     {
@@ -218,7 +237,7 @@ internal sealed class LeaderFinder
     private async Task TakeIfLeadingAsync(Candidate candidate)
     {
         var losses = Volatile.Read(ref _losses);
-        var status = (await AskAsync(candidate.Grain, _probeTimeout, _clock)).Status;
+        var status = (await ProbeAsync(candidate.Grain)).Status;
         candidate.Status = status;
         Note(status);
         if (status is { IsServing: true } && losses == Volatile.Read(ref _losses))
@@ -232,7 +251,6 @@ internal sealed class LeaderFinder
     {
         if (status is { Replica: >= 0 })
         {
-            _isAnswered = true;
             var version = _group.Machine.Definition.VersionAt(Math.Max(status.Level, Levels.First), Math.Max(status.MachineVersion, MachineDefinition.FirstVersion));
             lock (_lock)
             {

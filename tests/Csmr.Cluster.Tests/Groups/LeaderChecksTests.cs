@@ -33,6 +33,35 @@ public sealed class LeaderChecksTests
         }
     }
 
+    [Fact]
+    public async Task Answer_ThatIsTooLateForItsCheck_CountsOnce()
+    {
+        var late = new LateLeader();
+        var checks = new LeaderChecks([FakeReplicas.FinderOf(new GatewayOptions { ProbeTimeoutMs = 20 }, late)]);
+        Assert.Equal((false, false), (Assert.Single(await checks.RunAsync()), checks.TakeIsAnswered()));
+
+        await Until.TrueAsync(() => late.IsAsked, "the leader is asked");
+        late.Answer.SetResult(new ReplicaStatus { Replica = 0, Role = "leader", IsServing = true });
+
+        await Until.TrueAsync(checks.TakeIsAnswered, "the answer counts");
+        Assert.False(checks.TakeIsAnswered());
+    }
+
+    private sealed class LateLeader : FakeReplica
+    {
+        private volatile bool _isAsked;
+
+        public TaskCompletionSource<ReplicaStatus> Answer { get; } = new();
+
+        public bool IsAsked => _isAsked;
+
+        public override Task<ReplicaStatus> StatusAsync(bool withDigest)
+        {
+            _isAsked = true;
+            return Answer.Task;
+        }
+    }
+
     private sealed class Leader : FakeReplica
     {
         public long Mark { get; set; } = 7;
