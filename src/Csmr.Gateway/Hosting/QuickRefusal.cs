@@ -54,7 +54,8 @@ internal static class QuickRefusal
     {
         // The request may have a key, and it gets no id of its own.
         var context = new DefaultHttpContext { TraceIdentifier = "-", Request = { Headers = { [HeaderNames.IdempotencyKey] = "-" } } };
-        var problem = new Problem(ProblemTypes.Overloaded, "This server is short of processor time.") { RetryAfterMs = 1000 };
+        const string Detail = "This server is short of processor time. Try again after a while.";
+        var problem = new Problem(ProblemTypes.Overloaded, Detail) { RetryAfterMs = 1000 };
         var body = new ArrayBufferWriter<byte>();
         ProblemWriter.Write(context, problem, body);
         var head = string.Create(
