@@ -1,4 +1,5 @@
 using Csmr.Replication.Machine;
+using Csmr.Replication.Preparing;
 
 namespace Csmr.TestKit.Machines;
 
@@ -76,6 +77,15 @@ public sealed class MachineInGroup
         var reader = new WireReader(snapshot);
         _executor = Start();
         _executor.Restore(snapshot, ref reader, hasLocations: false);
+    }
+
+    /// <summary>Executes a batch as a replica with several threads does.</summary>
+    internal Outcome[] ExecuteSideBySide((Invocation Call, ApplyContext Context)[] batch, IPreparingThreads threads)
+    {
+        var prepared = _executor.PrepareWith(threads);
+        var packed = Array.ConvertAll(batch, static one => (Bytes: Pack(one.Call), one.Context, one.Call.Operation.Access));
+        Array.ForEach(packed, one => prepared.Expect(one.Bytes, one.Context));
+        return Array.ConvertAll(packed, one => _executor.Execute(one.Bytes, one.Context, isRead: one.Access == OperationAccess.Read));
     }
 
     private Executor Start() => new(_maker, new GroupId("group"), retentionMs: 1000);

@@ -246,6 +246,17 @@ public abstract class StateMachineContract
         }
     });
 
+    /// <summary>With <c>threads</c>, the machine answers and changes as without (<see cref="IParallelStateMachine"/>).</summary>
+    [Fact]
+    public void Prepare_OfAnyBatch_GivesWhatOneThreadGives() => ForEachRun((generator, machine) =>
+    {
+        var check = new ParallelCheck(generator, new(Machine, machine.Settings, Version), new(Machine, machine.Settings, Version));
+        for (var i = 0; i < CallsPerRun / 6; i++)
+        {
+            check.RunBatch();
+        }
+    });
+
     private static byte[] Written(IStateView view)
     {
         var output = new WireWriter();

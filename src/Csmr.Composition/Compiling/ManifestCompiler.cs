@@ -58,6 +58,7 @@ public static class ManifestCompiler
         PlanChecks.WarnOfUnused(loader.Files, context, findings);
         PlanChecks.WarnOfShares(plan, root, findings);
         PlanChecks.WarnOfWholeStates(plan, loader.Files, findings);
+        PlanChecks.WarnOfIdleThreads(plan, loader.Files, findings);
         return new CompilationResult(plan, findings.Sorted(source.Path));
 
         FindingList CompileAs(ApiVersion later)

@@ -45,6 +45,24 @@ internal static class PlanChecks
         }
     }
 
+    /// <summary>Warns of <c>threads</c> at a machine that prepares no calls.</summary>
+    public static void WarnOfIdleThreads(Plan plan, IReadOnlyList<ManifestFile> files, FindingList findings)
+    {
+        foreach (var group in plan.Groups.Where(static group => group.Threads > 1).DistinctBy(static group => group.Service))
+        {
+            if (TryCreateMachine(group) is not (null or IParallelStateMachine))
+            {
+                findings.Add(
+                    FindingCodes.IdleThreads,
+                    files.SelectMany(static file => file.Services).First(service => service.Name.Value == group.Service).Threads!.Position,
+                    $"machine '{group.Machine.Definition.Name}' executes one call after the other, so 'threads' has no effect",
+                    group.Machine.Definition.IsPartOfPlatform
+                        ? "remove 'threads'. The groups of 'partitions' execute side by side"
+                        : "implement IParallelStateMachine, or remove 'threads'");
+            }
+        }
+    }
+
     /// <summary>Warns of machines that save their whole state before each update that may be taken back.</summary>
     public static void WarnOfWholeStates(Plan plan, IReadOnlyList<ManifestFile> files, FindingList findings)
     {

@@ -77,6 +77,7 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
                 Replicas = placement.Replicas(draft.Node, draft.Shape, draft.Node.Placement is null ? position : part),
                 F = draft.Shape.F,
                 Durability = draft.Durability,
+                Threads = draft.Node.Threads?.Value ?? 1,
             });
         }
 

@@ -30,10 +30,12 @@ public sealed class PlanText(Plan plan)
         foreach (var group in plan.Groups)
         {
             var durability = group.Durability == Durability.Fsync ? "" : "   in memory only";
+            var threads = group.Threads > 1 ? $"   {group.Threads} threads" : "";
             Line(
                 text,
                 1,
-                $"{group.Id.Name.PadRight(width)}   {group.Machine.Definition.Name.PadRight(machines)}   f = {group.F}   {Nodes(group)}{durability}");
+                $"{group.Id.Name.PadRight(width)}   {group.Machine.Definition.Name.PadRight(machines)}   f = {group.F}   {Nodes(group)}"
+                + $"{durability}{threads}");
         }
 
         if (plan.Groups.Any(static group => group.Replicas.Any(static replica => replica.IsWitness)))

@@ -105,6 +105,7 @@ public static class FindingCodes
     public static readonly FindingCode SavesWholeState = Warning("CSMR2014", "A machine saves its whole state so that a step can be taken back");
     public static readonly FindingCode DoubtfulText = Warning("CSMR2015", "An operation cannot read a constant text, or may read it with another meaning");
     public static readonly FindingCode NameTaken = Warning("CSMR2016", "A newer operation is not offered, because an older one has its name");
+    public static readonly FindingCode IdleThreads = Warning("CSMR2017", "A machine cannot use several threads");
 
     /// <summary>All types, in order.</summary>
     public static IReadOnlyList<FindingCode> All => Codes;

@@ -93,6 +93,9 @@ public sealed record ServiceNode
     /// <summary>The number of further groups that begin empty. The balancer moves keys into them.</summary>
     public Located<int>? Spares { get; init; }
 
+    /// <summary>The number of threads that prepare the calls of a replica.</summary>
+    public Located<int>? Threads { get; init; }
+
     /// <summary>Whether its partitions could not be read.</summary>
     public bool IsBroken { get; init; }
 }

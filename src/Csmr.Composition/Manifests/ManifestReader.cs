@@ -10,6 +10,7 @@ internal sealed class ManifestReader
     private const int FMax = 10;
     private const int ReplicasMax = (2 * FMax) + 1;
     private const int SparesMax = 256;
+    private const int ThreadsMax = 64;
 
     private static readonly Dictionary<string, Durability> Durabilities =
         new(StringComparer.OrdinalIgnoreCase) { ["fsync"] = Durability.Fsync, ["memory"] = Durability.Memory };
@@ -182,6 +183,7 @@ internal sealed class ManifestReader
             Durability = service.Choice("durability", Durabilities)?.Value,
             Settings = service.Map("settings")?.Entries ?? [],
             Spares = service.Integer("spares", 0, SparesMax),
+            Threads = service.Integer("threads", 1, ThreadsMax),
             Partitions = partitions is null ? null : _partitions.ReadGroups(partitions),
         };
         return node with { IsBroken = service.IsBroken || partitions is { IsBroken: true } };

@@ -138,6 +138,9 @@ public sealed record GroupPlan
     /// <summary>The durability of the group's writes.</summary>
     public required Durability Durability { get; init; }
 
+    /// <summary>The number of threads that prepare the calls of a replica. The replicas of a group may differ in it.</summary>
+    public int Threads { get; init; } = 1;
+
     /// <summary>
     /// Whether calls look up other keys in a group than before. The stored keys stay in the old group, so calls would not find them. It is no problem if only a partition function was added or
     /// removed.

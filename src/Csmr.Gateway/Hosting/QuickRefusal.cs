@@ -17,7 +17,7 @@ internal static class QuickRefusal
 
     private static readonly byte[] Answer = CreateAnswer();
 
-    /// <summary>Refuses a call that has arrived as plain HTTP/1.1. Other requests stay unread: probes, metrics, and all under TLS.</summary>
+    /// <summary>Refuses a call in plain HTTP/1.1. Other requests stay unread: probes, metrics, and all under TLS.</summary>
     /// <returns>Whether the connection must be closed now.</returns>
     public static bool TrySend(Socket connection)
     {

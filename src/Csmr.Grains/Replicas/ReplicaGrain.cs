@@ -1,9 +1,11 @@
 using Csmr.Composition.Plans;
+using Csmr.Grains.Replicas.Preparing;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
 using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Ports;
+using Csmr.Replication.Preparing;
 using Microsoft.Extensions.Logging;
 using Orleans.GrainDirectory;
 using Orleans.Placement;
@@ -23,6 +25,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
     private ReplicatedMachine _machine = null!;
     private RequestWaiters _waiters = null!;
     private FootprintWatches _watches = null!;
+    private ExpectedCalls? _expected;
     private GroupPlan _group = null!;
     private MachineFaults _faults = null!;
 
@@ -41,12 +44,14 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         {
             if (work.Restore > Slot.None)
             {
-                _machine = await LongWork.RunAsync(() => Load(work.Restore));
+                Use(await LongWork.RunAsync(() => Load(work.Restore)));
                 _waiters.Restore(_machine, result.Answers);
                 _watches.Restore(_machine, result.Answers);
             }
 
+            _expected?.Expect(work.Deliveries, work.Reads.Select(static read => read.Batch));
             Execute(work, result);
+            _expected?.Clear();
         }
         catch (MissingBuildException missing)
         {
@@ -162,9 +167,12 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
 
     private void Begin()
     {
-        _machine = NewMachine();
+        Use(NewMachine());
         (_waiters, _watches) = (new RequestWaiters(_machine, clock), new FootprintWatches(_machine, clock));
     }
+
+    private void Use(ReplicatedMachine machine) =>
+        (_machine, _expected) = (machine, _group.Threads > 1 ? new ExpectedCalls(machine, new PreparingThreads(_group.Threads)) : null);
 
     private ReplicatedMachine NewMachine()
     {

@@ -55,13 +55,14 @@ internal sealed partial class Executor
     }
 
     // The machine may use the same code to take an update back or to read a snapshot. Followers must not hear of that.
-    private Outcome Apply(IStateMachine machine, Invocation invocation, in ApplyContext context)
+    private Outcome Apply(ReadOnlyMemory<byte> packed, IStateMachine machine, Invocation invocation, in ApplyContext context)
     {
         var followed = Writes.Changes is not null && machine == _machine ? machine as IFollowableStore : null;
         followed?.Changes = _reported;
         try
         {
-            return machine.Apply(invocation, factory.Definition.IsEntity ? context with { Group = self } : context);
+            var entry = factory.Definition.IsEntity ? context with { Group = self } : context;
+            return Prepared is null ? machine.Apply(invocation, entry) : Prepared.Apply(packed, machine, invocation, entry);
         }
         finally
         {

@@ -69,6 +69,7 @@ internal sealed partial class Executor
     {
         var invocation = Read(packed, out var originalGroup);
         _reader.Forget();
+        Prepared?.DropAll();
         if (invocation is null || FindMachine(invocation, originalGroup) is not { } machine)
         {
             return false;

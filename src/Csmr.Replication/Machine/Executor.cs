@@ -76,14 +76,18 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         }
 
         // Watches must not change the outcome, since other replicas may have none.
-        var outcome = Run(invocation, originalGroup, context, isRead, AsksForRemainingKeys(packed, invocation, originalGroup));
+        var outcome = Run(packed, invocation, originalGroup, context, isRead);
         if (!IsGroupOperation(invocation))
         {
             Counter?.Count(originalGroup, invocation, packed.Length);
         }
-        else if (outcome.IsDone)
+        else
         {
-            NoteGroupOperation(invocation);
+            Prepared?.DropAll();
+            if (outcome.IsDone)
+            {
+                NoteGroupOperation(invocation);
+            }
         }
 
         if (Writes.NeedsFootprints && invocation.Operation.HasChanged(outcome))
@@ -98,14 +102,15 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     private bool AsksForRemainingKeys(ReadOnlyMemory<byte> packed, Invocation invocation, GroupId originalGroup) =>
         MovedKeyCall.IsPacked(packed.Span) && originalGroup == self && factory.Level >= Levels.ListsMovedKeys && invocation.Operation is { Access: OperationAccess.Read } or { ChangesNothing: true };
 
-    private Outcome Run(Invocation invocation, GroupId originalGroup, in ApplyContext context, bool isRead, bool isForRemainingKeys)
+    private Outcome Run(ReadOnlyMemory<byte> packed, Invocation invocation, GroupId originalGroup, in ApplyContext context, bool isRead)
     {
         try
         {
             return IsGroupOperation(invocation) ? ExecuteGroupOperation(invocation, context)
                 : factory.AwaitsBuild ? NamedCalls.Refuse(factory.Definition.Name)
-                : (isForRemainingKeys ? _machine : FindMachine(invocation, originalGroup)) is { } machine
-                    ? invocation.Operation.AnswerAsOf(Apply(machine, invocation, context), factory.Version)
+                : (AsksForRemainingKeys(packed, invocation, originalGroup) ? _machine : FindMachine(invocation, originalGroup))
+                    is { } machine
+                    ? invocation.Operation.AnswerAsOf(Apply(packed, machine, invocation, context), factory.Version)
                 : Outcome.Refused(TransferOperations.KeysMoved, $"Keys of group '{originalGroup}' live in other groups now, and '{invocation.Operation.Name}' is not about one of them alone.");
         }
         catch (Exception exception) when (isRead ? exception is not InvariantBrokenException : IsAtEveryReplica(exception))
@@ -181,6 +186,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     public void Raise(int before)
     {
         _reader.Forget();
+        Prepared?.DropAll();
         if (factory.Version == before)
         {
             return;
@@ -221,6 +227,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         try
         {
             _reader.Forget();
+            Prepared?.Clear();
             _machine = factory.Create();
             _transfer.Restore(ref reader);
             Locations.Restore(ref reader, hasLocations);

@@ -111,6 +111,8 @@ public sealed class ReplicatedMachine
         set => _executor.TakenBack = value;
     }
 
+    internal Executor Executor => _executor;
+
     /// <summary>
     /// The answers of requests that were answered <see cref="CommandReplyKind.Waiting"/> before and were released by the entry
     /// applied last.
@@ -222,11 +224,11 @@ public sealed class ReplicatedMachine
     /// <summary>The footprint; nothing if the invocation cannot be executed, everything if the machine cannot tell.</summary>
     public Footprint GetFootprint(ReadOnlyMemory<byte> invocation) => _executor.GetFootprint(invocation);
 
-    /// <inheritdoc cref="Executor.FindDueTime"/>
-    public long FindDueTime() => _executor.FindDueTime();
+    /// <inheritdoc cref="DueCalls.FindTime"/>
+    public long FindDueTime() => _executor.Due.FindTime();
 
-    /// <inheritdoc cref="Executor.PackDue"/>
-    public byte[][] PackDue(long nowMs, int countMax) => _executor.PackDue(nowMs, countMax);
+    /// <inheritdoc cref="DueCalls.Pack(long, int)"/>
+    public byte[][] PackDue(long nowMs, int countMax) => _executor.Due.Pack(nowMs, countMax);
 
     /// <summary>Finds the state of a request.</summary>
     /// <returns>Its answer, or <see cref="CommandReplyKind.Waiting"/>; null if the request is unknown.</returns>
@@ -359,7 +361,7 @@ public sealed class ReplicatedMachine
     }
 
     /// <summary>Unpacks a batch of reads. Only a defect of a gateway can send other bytes. They get no answer.</summary>
-    private static ReadOnlyMemory<byte>[] UnpackReads(ReadOnlyMemory<byte> batch)
+    internal static ReadOnlyMemory<byte>[] UnpackReads(ReadOnlyMemory<byte> batch)
     {
         try
         {
@@ -372,7 +374,7 @@ public sealed class ReplicatedMachine
     }
 
     /// <summary>Unpacks the commands of a proposal. Only a defect of a gateway can send other bytes. They execute nothing.</summary>
-    private static Command[] UnpackCommands(ReadOnlyMemory<byte> proposal)
+    internal static Command[] UnpackCommands(ReadOnlyMemory<byte> proposal)
     {
         try
         {

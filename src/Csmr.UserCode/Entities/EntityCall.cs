@@ -22,7 +22,14 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
 
     public required LaterCall[] LaterCalls { get; set; }
 
+    public ApplyContext Entry => entry;
+
+    /// <summary>The machine's last number before the call.</summary>
+    public long FirstRevision { get; } = revision;
+
     public long Revision { get; private set; } = revision;
+
+    public bool HasRandom => _random is not null;
 
     public bool IsDeleted { get; private set; }
 

@@ -11,7 +11,7 @@ namespace Csmr.UserCode.Entities;
 /// No object lives between two calls, so a replica that has restored a snapshot acts like one that has not.
 /// </summary>
 internal sealed class EntityMachine(EntityType type, MachineSettings settings)
-    : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IFollowableStore, IHeirStateMachine
+    : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IFollowableStore, IHeirStateMachine, IParallelStateMachine
 {
     // A later call that throws is tried again after 1, 2, 4 … seconds, and then each 68 minutes. A new build may mend it.
     private const int RetryDoublingsMax = 12;
@@ -37,10 +37,25 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
                 : _store.States.Apply(StateOperations.ToStore(invocation), context);
         }
 
-        var key = invocation[0].AsString();
-        return method.TryBind(parameter => invocation[parameter.Name], out var arguments) is { } flaw
-            ? EntityOutcomes.RefuseArgument(flaw)
-            : Run(method, key, arguments, _store.LaterCalls.Find(key), context, invocation);
+        return Compute(method, invocation, context).Commit();
+    }
+
+    public IPreparedCall? Prepare(Invocation invocation, in ApplyContext context)
+    {
+        if (type.FindOperation(invocation.Operation.Name) is not { HasUsedRandom: false } method)
+        {
+            return null;
+        }
+
+        // The seed of random numbers depends on all earlier writes, which are not made yet.
+        var computed = Compute(method, invocation, context);
+        if (computed is ComputedCall { Call.HasRandom: true } or FailedCall { HasRandom: true })
+        {
+            method.HasUsedRandom = true;
+            return null;
+        }
+
+        return computed;
     }
 
     public Footprint FootprintOf(Invocation invocation) =>
@@ -109,7 +124,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         _store.LaterCalls.Set(key, [due with { AtMs = context.TimeMs + pauseMs, Failures = due.Failures + 1 }, .. others]);
         var method = type.FindMethod(due.Method) ?? throw Defect("this build has no such method");
         var flaw = method.TryBind(parameter => due.Find(parameter.Name), out var arguments);
-        var outcome = flaw is null ? Run(method, key, arguments, others, context, invocation: null) : throw Defect(flaw);
+        var outcome = flaw is null ? Compute(method, key, arguments, others, context, invocation: null).Commit() : throw Defect(flaw);
         if (outcome.Kind == OutcomeKind.Fault)
         {
             throw Defect(outcome.Message);
@@ -125,7 +140,16 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         InvalidOperationException Defect(string reason) => new($"The later call of {type.Class.Name}.{due.Method} failed: {reason}");
     }
 
-    private Outcome Run(
+    private IPreparedCall Compute(EntityMethod method, Invocation invocation, in ApplyContext context)
+    {
+        var key = invocation[0].AsString();
+        return method.TryBind(parameter => invocation[parameter.Name], out var arguments) is { } flaw
+            ? new FailedCall(EntityOutcomes.RefuseArgument(flaw))
+            : Compute(method, key, arguments, _store.LaterCalls.Find(key), context, invocation);
+    }
+
+    /// <summary>Runs a method on a new object, and changes nothing.</summary>
+    private IPreparedCall Compute(
         EntityMethod method, string key, object?[] arguments, LaterCall[] laterCalls, in ApplyContext context, Invocation? invocation)
     {
         var isStored = _store.States.TryGet(key, nowMs: 0, out var stored);
@@ -143,7 +167,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         }
         else if (type.TryRead(stored.Value.Span, out entity) is { } flaw)
         {
-            return EntityOutcomes.Unreadable(flaw);
+            return new FailedCall(EntityOutcomes.Unreadable(flaw));
         }
 
         Value result;
@@ -153,56 +177,24 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         }
         catch (RefusedException refusal)
         {
-            return Outcome.Refused(refusal.Code, refusal.Message);
+            return new FailedCall(Outcome.Refused(refusal.Code, refusal.Message), call.HasRandom);
         }
 
         var state = call.IsDeleted ? [] : type.State.Write(entity);
-        if (invocation is { Operation.Access: OperationAccess.Update })
-        {
-            type.Comparer?.Note(method, invocation, context, _store.States.Revision, result, state);
-        }
+        var isOtherState = !stored.Value.Span.SequenceEqual(state);
 
-        return method.IsRead ? EndRead(method, call, stored.Value.Span, state, result) : Store(call, stored.Value.Span, state, result);
-    }
-
-    private Outcome EndRead(EntityMethod method, EntityCall call, ReadOnlySpan<byte> stored, byte[] state, Value result)
-    {
         // The JSON of another build may differ without a change.
-        if (!stored.SequenceEqual(state)
-            && !type.State.Write(call.IsStored ? type.State.Read(stored) : type.State.Create()).AsSpan().SequenceEqual(state))
+        if (method.IsRead && isOtherState)
         {
-            return EntityOutcomes.ReadHasChanged($"{type.Class.Name}.{method.Method.Name}");
+            isOtherState = !type.State.Write(isStored ? type.State.Read(stored.Value.Span) : type.State.Create()).SequenceEqual(state);
         }
 
-        _store.States.Revision = method.Definition is { Access: OperationAccess.Update } ? call.Revision : 0;
-        return Outcome.Done(result);
+        return new ComputedCall(type, _store, method, invocation, call, result, state, isOtherState);
     }
 
-    private Outcome Store(EntityCall call, ReadOnlySpan<byte> stored, byte[] state, Value result)
+    private sealed record FailedCall(Outcome Outcome, bool HasRandom = false) : IPreparedCall
     {
-        if (state.Length + call.LaterCalls.Sum(static later => later.Bytes) is > EntityOutcomes.BytesMax and var bytes)
-        {
-            return EntityOutcomes.RefuseSize(bytes);
-        }
-
-        var (isOtherState, areOtherCalls) =
-            (!stored.SequenceEqual(state), !call.LaterCalls.SequenceEqual(_store.LaterCalls.Find(call.Key)));
-        _store.States.Revision = call.Revision;
-        if (call.IsDeleted)
-        {
-            _store.States.Remove(call.Key, ChangeKind.Delete, out _);
-        }
-        else if (isOtherState)
-        {
-            _store.States.Write(call.Key, state, expiry: null, nowMs: 0);
-        }
-
-        if (areOtherCalls)
-        {
-            _store.LaterCalls.Set(call.Key, call.LaterCalls);
-        }
-
-        return EntityOutcomes.Answer(result, isOtherState || areOtherCalls);
+        public Outcome Commit() => Outcome;
     }
 
     /// <summary>Servers may have different cultures.</summary>

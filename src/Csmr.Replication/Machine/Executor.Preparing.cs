@@ -1,0 +1,21 @@
+using Csmr.Replication.Preparing;
+
+namespace Csmr.Replication.Machine;
+
+/// <content>Parallel execution, for a service with <c>threads</c>.</content>
+internal sealed partial class Executor
+{
+    /// <summary>Null if one thread does everything.</summary>
+    private PreparedCalls? Prepared { get; set; }
+
+    public PreparedCalls PrepareWith(IPreparingThreads threads) => Prepared = new PreparedCalls(threads, FindCall);
+
+    private (IStateMachine, Invocation)? FindCall(ReadOnlyMemory<byte> packed)
+    {
+        var invocation = Read(packed, out var originalGroup);
+        _reader.Forget();
+        return invocation is not null && !IsGroupOperation(invocation) && FindMachine(invocation, originalGroup) is { } machine
+            ? (machine, invocation)
+            : null;
+    }
+}

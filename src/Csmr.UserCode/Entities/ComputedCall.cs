@@ -1,0 +1,82 @@
+using Csmr.Changes;
+
+namespace Csmr.UserCode.Entities;
+
+/// <summary>A call whose method has returned. Nothing of it is stored yet.</summary>
+/// <param name="type">The entity's type.</param>
+/// <param name="store">The stored entities.</param>
+/// <param name="method">The method.</param>
+/// <param name="invocation">The caller's call; null for a later call.</param>
+/// <param name="call">What the method has asked for.</param>
+/// <param name="result">Its result.</param>
+/// <param name="state">The entity's JSON after it.</param>
+/// <param name="isOtherState">Whether the method has changed the entity.</param>
+internal sealed class ComputedCall(
+    EntityType type,
+    EntityStore store,
+    EntityMethod method,
+    Invocation? invocation,
+    EntityCall call,
+    Value result,
+    byte[] state,
+    bool isOtherState) : IPreparedCall
+{
+    public EntityCall Call => call;
+
+    public Outcome Commit()
+    {
+        if (invocation is { Operation.Access: OperationAccess.Update })
+        {
+            type.Comparer?.Note(method, invocation, call.Entry, store.States.Revision, result, state);
+        }
+
+        // Calls of other keys may have taken numbers since this one was computed.
+        var taken = store.States.Revision - call.FirstRevision;
+        return method.IsRead ? EndRead(taken) : Store(taken);
+    }
+
+    private Outcome EndRead(long taken)
+    {
+        if (isOtherState)
+        {
+            return EntityOutcomes.ReadHasChanged($"{type.Class.Name}.{method.Method.Name}");
+        }
+
+        store.States.Revision = method.Definition is { Access: OperationAccess.Update } ? call.Revision + taken : 0;
+        return Outcome.Done(result);
+    }
+
+    private Outcome Store(long taken)
+    {
+        if (state.Length + call.LaterCalls.Sum(static later => later.Bytes) is > EntityOutcomes.BytesMax and var bytes)
+        {
+            return EntityOutcomes.RefuseSize(bytes);
+        }
+
+        var storedCalls = store.LaterCalls.Find(call.Key);
+        var laterCalls = taken == 0 || call.Revision == call.FirstRevision ? call.LaterCalls : Renumber(storedCalls, taken);
+        var areOtherCalls = !laterCalls.SequenceEqual(storedCalls);
+        store.States.Revision = call.Revision + taken;
+        if (call.IsDeleted)
+        {
+            store.States.Remove(call.Key, ChangeKind.Delete, out _);
+        }
+        else if (isOtherState)
+        {
+            store.States.Write(call.Key, state, expiry: null, nowMs: 0);
+        }
+
+        if (areOtherCalls)
+        {
+            store.LaterCalls.Set(call.Key, laterCalls);
+        }
+
+        return EntityOutcomes.Answer(result, isOtherState || areOtherCalls);
+    }
+
+    private LaterCall[] Renumber(LaterCall[] storedCalls, long taken)
+    {
+        var stored = storedCalls.ToHashSet(ReferenceEqualityComparer.Instance);
+        return Array.ConvertAll(call.LaterCalls, later => stored.Contains(later) ? later : later with { Id = later.Id + taken });
+    }
+}
