@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Csmr.Load.Compare.Research;
 using Csmr.Load.Compare.Small;
 using Csmr.Load.Compare.Systems;
 using Csmr.Load.Storage;
@@ -19,7 +20,7 @@ public sealed class Comparison
 
     /// <summary>The parts.</summary>
     public static IReadOnlyList<string> Parts { get; } =
-        ["http", "native", "atomic", "redis", "rabbitmq", "sizes", .. OwnComparison.Parts, .. SmallMachines.Parts];
+        ["http", "native", "atomic", "redis", "rabbitmq", "sizes", .. OwnComparison.Parts, .. SmallMachines.Parts, "research"];
 
     /// <summary>Measures, and writes the results after each part.</summary>
     /// <param name="options">How.</param>
@@ -74,6 +75,7 @@ public sealed class Comparison
         "redis" => RedisAsync(),
         "rabbitmq" => RabbitAsync(),
         "sizes" => Sizes.MeasureAsync(_contest.Options, _results, _log, _cancellation),
+        "research" => new ParallelExecution(_contest.Options, _results, _log).MeasureAsync(_cancellation),
         _ when SmallMachines.Parts.Contains(part) => new SmallMachines(_results, _log).MeasureAsync(part),
         _ => new OwnComparison(_contest, _results, _log, _cancellation).MeasureAsync(part),
     };

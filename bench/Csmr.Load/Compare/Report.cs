@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Csmr.Load.Compare.Research;
 
 namespace Csmr.Load.Compare;
 
@@ -18,6 +19,11 @@ public sealed class Report(Results results)
         Directory.CreateDirectory(folder);
         var plots = Plot.Of(results).ToList();
         foreach (var plot in plots)
+        {
+            File.WriteAllText(Path.Combine(folder, plot.File), plot.Svg());
+        }
+
+        foreach (var plot in RatioPlot.Of(results))
         {
             File.WriteAllText(Path.Combine(folder, plot.File), plot.Svg());
         }
