@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Immutable;
 using System.Globalization;
 using Csmr.Changes;
 using Csmr.Entities;
@@ -17,6 +18,9 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     private const int RetryDoublingsMax = 12;
 
     private EntityStore _store = new();
+
+    // The methods that were prepared in vain, because they use random numbers. No answer depends on it.
+    private ImmutableHashSet<EntityMethod> _withRandom = [];
 
     public string ReadOperation => StateOperations.NameRead(type.Definition.Name);
 
@@ -42,7 +46,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public IPreparedCall? Prepare(Invocation invocation, in ApplyContext context)
     {
-        if (type.FindOperation(invocation.Operation.Name) is not { HasUsedRandom: false } method)
+        if (type.FindOperation(invocation.Operation.Name) is not { } method || _withRandom.Contains(method))
         {
             return null;
         }
@@ -51,7 +55,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         var computed = Compute(method, invocation, context);
         if (computed is ComputedCall { Call.HasRandom: true } or FailedCall { HasRandom: true })
         {
-            method.HasUsedRandom = true;
+            ImmutableInterlocked.Update(ref _withRandom, static (known, method) => known.Add(method), method);
             return null;
         }
 

@@ -56,9 +56,6 @@ internal sealed class EntityMethod
 
     public bool IsRead { get; }
 
-    /// <summary>Whether a call was prepared in vain, because it has used random numbers. No answer depends on it.</summary>
-    public bool HasUsedRandom { get; set; }
-
     /// <summary>Tells why a method cannot be called from the log; null if it can.</summary>
     public static string? FindFlaw(MethodInfo method) =>
         method.ContainsGenericParameters ? "is generic. Give it fixed types, or make it private."
