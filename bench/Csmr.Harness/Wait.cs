@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 
 namespace Csmr.Harness;
 
@@ -21,7 +22,7 @@ public static class Wait
                     return true;
                 }
             }
-            catch (Exception error) when (error is HttpRequestException or TaskCanceledException or IOException)
+            catch (Exception error) when (error is HttpRequestException or SocketException or TaskCanceledException or IOException)
             {
                 // Not yet.
             }

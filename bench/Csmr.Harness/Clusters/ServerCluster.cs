@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text.Json;
 
 namespace Csmr.Harness.Clusters;
@@ -146,7 +147,8 @@ public sealed class ServerCluster : IAsyncDisposable
             using var answer = await Gateways.First(static gateway => gateway.IsRunning).Process!.Http.SendAsync(request, cancellationToken);
             return $"{(int)answer.StatusCode} {await answer.Content.ReadAsStringAsync(cancellationToken)}";
         }
-        catch (Exception cause) when (cause is HttpRequestException or TaskCanceledException && !cancellationToken.IsCancellationRequested)
+        catch (Exception cause)
+            when (cause is HttpRequestException or SocketException or TaskCanceledException && !cancellationToken.IsCancellationRequested)
         {
             return cause.Message;
         }
@@ -216,7 +218,8 @@ public sealed class ServerCluster : IAsyncDisposable
             {
                 return JsonDocument.Parse(await gateway.Process!.Http.GetStringAsync(new Uri(path, UriKind.Relative), limit.Token));
             }
-            catch (Exception cause) when (cause is HttpRequestException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+            catch (Exception cause)
+                when (cause is HttpRequestException or SocketException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
             {
                 last = cause;
             }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net.Sockets;
 using Csmr.Harness;
 using Csmr.Load.Compare.Systems;
 
@@ -85,7 +86,7 @@ public sealed class Failover(Results results, Action<string> log)
                         return;
                     }
                 }
-                catch (Exception cause) when (cause is HttpRequestException or TaskCanceledException)
+                catch (Exception cause) when (cause is HttpRequestException or SocketException or TaskCanceledException)
                 {
                     // Not yet.
                 }

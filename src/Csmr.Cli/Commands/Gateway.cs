@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Net.Mime;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -279,8 +280,9 @@ internal static class Gateway
             var problem = $"the server at {GatewayAddress.Format(url)} is no gateway of a cluster";
             return new GatewayAnswer(isRead ? ExitCode.Usage : ExitCode.Unknown) { Problem = problem };
         }
-        catch (Exception cause) when (cause is HttpRequestException or TaskCanceledException or IOException)
+        catch (Exception cause) when (cause is HttpRequestException or SocketException or TaskCanceledException or IOException)
         {
+            // HttpClient throws a bare SocketException if the server ends just after it has accepted the connection.
             return new GatewayAnswer(isRead ? ExitCode.Usage : ExitCode.Unknown)
             {
                 Problem = $"no answer from {GatewayAddress.Format(url)}.{(isRead ? "" : " The request may have been executed: check the current state before you repeat it.")} {(cause.InnerException ?? cause).Message}"

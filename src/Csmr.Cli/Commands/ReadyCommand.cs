@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text.Json;
 
@@ -60,7 +61,7 @@ internal static class ReadyCommand
                 : !answer.IsSuccessStatusCode ? GetMember(text, "detail") ?? $"it answers {(int)answer.StatusCode}"
                 : GetMember(text, "status") == "ready" ? null : "the server is no gateway of a cluster";
         }
-        catch (Exception cause) when (cause is HttpRequestException or TaskCanceledException)
+        catch (Exception cause) when (cause is HttpRequestException or SocketException or TaskCanceledException)
         {
             return (cause.InnerException is AuthenticationException refused ? refused.Message : cause.Message) + Gateway.SuggestTls(http, cause);
         }

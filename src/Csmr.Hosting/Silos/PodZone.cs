@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
@@ -45,10 +46,12 @@ internal sealed class PodZone(string account, Func<string, string?> environment)
 
                     reason = $"the service {service} does not list the address {address}. It needs publishNotReadyAddresses";
                 }
-                catch (HttpRequestException error)
+                catch (Exception error) when (error is HttpRequestException or SocketException)
                 {
                     // Also 403 is tried again, because the role may be made after the pod.
-                    reason = error.StatusCode == HttpStatusCode.Forbidden ? "the pod's account may not list endpointslices" : error.Message;
+                    reason = error is HttpRequestException { StatusCode: HttpStatusCode.Forbidden }
+                        ? "the pod's account may not list endpointslices"
+                        : error.Message;
                 }
 
                 await Task.Delay(Pause, limit.Token);

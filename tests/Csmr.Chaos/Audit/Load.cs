@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Json;
+using System.Net.Sockets;
 using System.Text.Json;
 using Csmr.Harness;
 
@@ -82,7 +83,8 @@ public sealed class Load(Func<HttpClient> http) : IAsyncDisposable
                 Note(put, answer.StatusCode, body);
                 pauseMs = 0;
             }
-            catch (Exception error) when (error is HttpRequestException or TaskCanceledException or IOException or ObjectDisposedException)
+            catch (Exception error)
+                when (error is HttpRequestException or SocketException or TaskCanceledException or IOException or ObjectDisposedException)
             {
                 Open.Enqueue(put);
                 pauseMs = Math.Clamp(2 * pauseMs, 20, 500);

@@ -92,7 +92,7 @@ public sealed class RestCaller : ICaller
         {
             return new TryResult(TryEnd.NotDone, Detail: error.Message);
         }
-        catch (Exception error) when (error is HttpRequestException or IOException or TaskCanceledException)
+        catch (Exception error) when (error is HttpRequestException or SocketException or IOException or TaskCanceledException)
         {
             return new TryResult(TryEnd.Unknown, Detail: error.Message);
         }

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Net.Sockets;
 using Csmr.Harness;
 using k8s.Models;
 
@@ -61,7 +62,8 @@ internal sealed class ReadinessProbe : IDisposable
             var body = await answer.Content.ReadAsStringAsync(cancellationToken);
             return answer.IsSuccessStatusCode ? null : $"{(int)answer.StatusCode} {body}";
         }
-        catch (Exception error) when (error is HttpRequestException or TaskCanceledException && !cancellationToken.IsCancellationRequested)
+        catch (Exception error)
+            when (error is HttpRequestException or SocketException or TaskCanceledException && !cancellationToken.IsCancellationRequested)
         {
             return error.Message;
         }

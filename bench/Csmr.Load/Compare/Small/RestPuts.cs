@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
+using System.Net.Sockets;
 using System.Text;
 
 namespace Csmr.Load.Compare.Small;
@@ -30,7 +31,7 @@ internal sealed class RestPuts(Uri url, Func<string, object> body) : IDisposable
             using var answer = await _http.PostAsJsonAsync(url, body($"key-{number % 1000}"));
             return answer.StatusCode;
         }
-        catch (Exception cause) when (cause is HttpRequestException or TaskCanceledException)
+        catch (Exception cause) when (cause is HttpRequestException or SocketException or TaskCanceledException)
         {
             return null;
         }
