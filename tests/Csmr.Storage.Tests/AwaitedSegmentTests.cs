@@ -34,38 +34,24 @@ public sealed class AwaitedSegmentTests : IDisposable
     {
         var allocator = CreateAllocator(isThreaded: true);
         using var isFlushing = new ManualResetEventSlim();
-        var writer = new Thread(() => allocator.Take(2, 0).Dispose());
         _disk.OnSync = () =>
         {
-            _disk.OnSync = null;
             isFlushing.Set();
-            SpinWait.SpinUntil(() => writer.ThreadState.HasFlag(ThreadState.WaitSleepJoin));
+            SpinWait.SpinUntil(() => allocator.IsAwaited(2));
         };
 
         allocator.Prepare(2);
         isFlushing.Wait(TestContext.Current.CancellationToken);
-        writer.Start();
-        writer.Join();
+        allocator.Take(2, 0).Dispose();
 
         AssertWhole(flushes: 2);
     }
 
+    /// <summary>After a restart on a full disk, a hole would let the journal take the last free bytes.</summary>
     [Fact]
-    public void Segment_ThatWasNotPrepared_GetsOnlyItsEnd()
+    public void Segment_ThatWasNotPrepared_IsFilled()
     {
         CreateAllocator(isThreaded: false).Take(2, 0).Dispose();
-
-        AssertWhole(flushes: 1);
-    }
-
-    [Fact]
-    public void Segment_ForWhichTheDiskWasFull_IsFilled()
-    {
-        var allocator = CreateAllocator(isThreaded: false);
-        _disk.CapacityBytes = Mib;
-        allocator.Prepare(2);
-        _disk.CapacityBytes = long.MaxValue;
-        allocator.Take(2, 0).Dispose();
 
         AssertWhole(flushes: 8);
     }

@@ -10,6 +10,9 @@ namespace Csmr.Storage.Writing;
 /// </summary>
 internal sealed class SegmentAllocator
 {
+    // The zeros reserve the space, so only a slow disk does without them.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
     private readonly DataDirectory _directory;
     private readonly JournalIdentity _identity;
     private readonly JournalOptions _options;
@@ -57,10 +60,13 @@ internal sealed class SegmentAllocator
     /// <exception cref="IOException">It cannot be made.</exception>
     public IJournalFile Take(long number, int bytesMin)
     {
-        Volatile.Write(ref _awaited, number);
+        if (_worker?.Join(Patience) == false)
+        {
+            Volatile.Write(ref _awaited, number);
+        }
+
         Join();
         var ready = _requested == number ? Interlocked.Exchange(ref _ready, null) : null;
-        var hasFailed = _requested == number && ready is null;
         _requested = Math.Max(_requested, number);
         if (ready?.LengthBytes >= bytesMin)
         {
@@ -69,10 +75,13 @@ internal sealed class SegmentAllocator
 
         ready?.Dispose();
         var bytes = _options.GetSegmentBytes(number);
-
-        // After a failure the disk may be full. Only the zeros show that, and the journal must leave room for the next start.
-        return SegmentFile.Create(_directory, _identity, number, bytes >= bytesMin ? bytes : _options.SegmentBytes, () => !hasFailed);
+        return SegmentFile.Create(_directory, _identity, number, bytes >= bytesMin ? bytes : _options.SegmentBytes);
     }
+
+    /// <summary>Whether the writer has waited too long for a segment. Any thread may ask.</summary>
+    /// <param name="number">The segment's number.</param>
+    /// <returns>Whether it has.</returns>
+    public bool IsAwaited(long number) => Volatile.Read(ref _awaited) == number;
 
     /// <summary>Uses a segment that already exists.</summary>
     /// <param name="number">The segment's number.</param>
@@ -100,7 +109,7 @@ internal sealed class SegmentAllocator
         try
         {
             var bytes = _options.GetSegmentBytes(number);
-            Volatile.Write(ref _ready, SegmentFile.Create(_directory, _identity, number, bytes, () => Volatile.Read(ref _awaited) == number));
+            Volatile.Write(ref _ready, SegmentFile.Create(_directory, _identity, number, bytes, () => IsAwaited(number)));
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
