@@ -180,7 +180,7 @@ internal static class CallReplies
 
     private static CallReply NotExecuted(in GroupResult result, GroupId group) => result.Reason switch
     {
-        NotExecutedReason.Overloaded => Overloaded($"More calls wait for group '{group}' than it can answer in time. Try again after a while."),
+        NotExecutedReason.Overloaded => Overloaded($"Group '{group}' has more waiting than it takes. Try again after a while."),
         NotExecutedReason.Full =>
             Overloaded($"Group '{group}' holds as many results and open operations as it may. Try again after a while."),
         NotExecutedReason.IdReused => NotDone(
