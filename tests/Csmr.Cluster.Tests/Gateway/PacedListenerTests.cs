@@ -1,8 +1,8 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
+using Csmr.Client.Rest;
 using Csmr.Gateway.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -28,7 +28,8 @@ public sealed class PacedListenerTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var listeners = new PacedListeners(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance) { Clock = _turns.Clock };
+        var options = Options.Create(new SocketTransportOptions());
+        var listeners = new PacedListeners(options, NullLoggerFactory.Instance) { Clock = _turns.Clock };
         _listener = await listeners.BindAsync(new IPEndPoint(IPAddress.Loopback, 0), Token);
 
         // The last of these gives the pool its first turn. From then on, calls are refused.
@@ -53,11 +54,14 @@ public sealed class PacedListenerTests : IAsyncLifetime
         // The web client has to understand the answer, so it reads it. Its own request goes nowhere.
         using var http = new HttpClient(new SocketsHttpHandler { ConnectCallback = (_, _) => new(new AnswerStream(caller)) });
         using var answer = await http.GetAsync(new Uri("http://localhost/"), Token);
-        var problem = await answer.Content.ReadFromJsonAsync<JsonElement>(Token);
+        var problem = JsonElement.Parse(await answer.Content.ReadAsByteArrayAsync(Token));
         Assert.Equal((HttpStatusCode.TooManyRequests, true), (answer.StatusCode, answer.Headers.ConnectionClose));
         Assert.Equal(TimeSpan.FromSeconds(1), answer.Headers.RetryAfter?.Delta);
         Assert.Equal("application/problem+json", answer.Content.Headers.ContentType?.MediaType);
         Assert.Equal(("overloaded", "not-done"), (problem.GetProperty("code").GetString(), problem.GetProperty("outcome").GetString()));
+        var failure = (await RestReply.ReadAsync(answer, isExplained: false)).Failure!;
+        Assert.Equal((CallStatus.Overloaded, Certainty.NotDone), (failure.Status, failure.Certainty));
+        Assert.Equal("This server is short of processor time. Try again after a while.", failure.Message);
         Assert.Equal(0, await caller.ReceiveAsync(new byte[1], Token));
     }
 
@@ -69,7 +73,8 @@ public sealed class PacedListenerTests : IAsyncLifetime
     [InlineData("POST /v1/put HTTP/1.1\r\nContent-Length: 2\r\n\r\n")]
     [InlineData("POST /v1/put HTTP/1.1\r\nContent-Le")]
     [InlineData("")]
-    public async Task OtherRequest_ReachesTheWebServer_Whole(string request) => await AssertAdmittedAsync(await SendAsync(request), request);
+    public async Task OtherRequest_ReachesTheWebServer_Whole(string request) =>
+        await AssertAdmittedAsync(await SendAsync(request), request);
 
     [Fact]
     public async Task Caller_ThatHasResetItsConnection_DoesNotEndTheListener()
