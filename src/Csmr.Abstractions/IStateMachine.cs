@@ -4,7 +4,7 @@ namespace Csmr;
 
 /// <summary>
 /// A replicated service: write one for each kind of state that you want to replicate. Each replica has its own instance.
-/// One thread at a time calls it.
+/// One thread at a time calls it. The only exception is <see cref="IParallelStateMachine.Prepare"/>.
 /// </summary>
 /// <remarks>
 /// The service must be deterministic. The outcome and the new state may depend only on the state, the invocation and the

@@ -4,8 +4,8 @@ using Csmr.Replication.Preparing;
 namespace Csmr.Grains.Replicas.Preparing;
 
 /// <summary>
-/// The calling thread and helpers, which all replicas of the process share. They are not the pool's: a small server's pool has one thread,
-/// and the messages of the groups need the others. If all helpers are busy, the caller does the work alone.
+/// The calling thread and helpers, which all replicas of the process share. The helpers are not from the thread pool, because the
+/// messages of the groups would wait behind long calls there. If all helpers are busy, the caller does the work alone.
 /// </summary>
 internal sealed class PreparingThreads : IPreparingThreads
 {
