@@ -5,6 +5,8 @@ namespace Csmr.Cluster.Tests.Gateway;
 /// <summary>Counts how often some code puts itself behind the other work of the thread pool, and lets time pass meanwhile.</summary>
 internal sealed class PoolTurns : SynchronizationContext
 {
+    private bool _isFirst;
+
     public FakeTimeProvider Clock { get; } = new();
 
     public int MsOfEach { get; set; }
@@ -14,8 +16,9 @@ internal sealed class PoolTurns : SynchronizationContext
     public override void Post(SendOrPostCallback d, object? state)
     {
         // The later posts only return from the methods that have waited.
-        if (Current == this)
+        if (_isFirst)
         {
+            _isFirst = false;
             Count++;
             Clock.Advance(TimeSpan.FromMilliseconds(MsOfEach));
         }
@@ -27,6 +30,7 @@ internal sealed class PoolTurns : SynchronizationContext
     public ValueTask<T> WatchAsync<T>(Func<ValueTask<T>> run)
     {
         var before = Current;
+        _isFirst = true;
         SetSynchronizationContext(this);
         try
         {
@@ -34,6 +38,7 @@ internal sealed class PoolTurns : SynchronizationContext
         }
         finally
         {
+            _isFirst = false;
             SetSynchronizationContext(before);
         }
     }
