@@ -16,9 +16,8 @@ public sealed class ChaosTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(100, 3, "kill-leader,move-keys")]
-    [InlineData(101, 3, "move-keys,lost-disk,kill-gateways", Traits = ["Long", "chaos"])]
     [InlineData(102, 3, "kill-all,double-name,pause-leader-long,stop-postgres", Traits = ["Long", "chaos"])]
-    [InlineData(103, 3, "kill-lane-leader,kill-lane-leader,kill-lane-leader,lost-disk", Traits = ["Long", "chaos"])]
+    [InlineData(103, 3, "kill-lane-leader,move-keys,kill-lane-leader,lost-disk,kill-gateways", Traits = ["Long", "chaos"])]
     public async Task Cluster_UnderLoadAndFaults_KeepsItsPromises(int seed, int replicas, string faults)
     {
         var usesSeeds = !faults.Contains("postgres", StringComparison.Ordinal);

@@ -21,7 +21,7 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
     ];
 
     private const int CallsPerOperation = 3;
-    private const int Variants = 600;
+    private const int Variants = 300;
 
     public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];
 

@@ -17,9 +17,10 @@ public sealed class GroupDamageTests(ITestOutputHelper output)
     private static readonly SessionId Session = new(1, 2);
 
     [Theory]
+    [Trait("Long", "seeds")]
     [InlineData(0)]
-    [InlineData(1, Traits = ["Long", "seeds"])]
-    [InlineData(2, Traits = ["Long", "seeds"])]
+    [InlineData(1)]
+    [InlineData(2)]
     public void AnyFlippedByte_OfOneReplica_IsRefusedOrHarmlessOrRepaired(int damaged)
     {
         var disks = Build();

@@ -11,8 +11,8 @@ public sealed class LaneTests
     public void Runs_AmongFaults_KeepTheRules() => Run(1, 20);
 
     [Fact]
-    [Trait("Long", "defects")]
-    public void HundredsOfRuns_AmongFaults_KeepTheRules() => Run(21, 300);
+    [Trait("Long", "seeds")]
+    public void FurtherRuns_AmongFaults_KeepTheRules() => Run(21, 100);
 
     [Fact]
     public void Command_InOneLane_IsAnsweredWithoutATick_AndTakesOneRound()

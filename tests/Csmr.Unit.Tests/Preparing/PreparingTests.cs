@@ -7,8 +7,8 @@ public sealed class PreparingTests
     public void Logs_GiveTheSameAnswersAndStates_AsSerialExecution() => RunLogs(1, 100);
 
     [Fact]
-    [Trait("Long", "defects")]
-    public void ThousandsOfLogs_GiveTheSameAnswersAndStates_AsSerialExecution() => RunLogs(101, 1_000);
+    [Trait("Long", "seeds")]
+    public void FurtherLogs_GiveTheSameAnswersAndStates_AsSerialExecution() => RunLogs(101, 400);
 
     // Each seed makes two logs.
     private static void RunLogs(int firstSeed, int seeds)

@@ -14,7 +14,7 @@ public sealed class ZoneChangeTests
 
     [Theory]
     [InlineData(2027, 2027, true)]
-    [InlineData(2038, 2038, true)]
+    [InlineData(2038, 2038, true, Traits = ["Long", "seeds"])]
     [InlineData(2005, 2050, false, Traits = ["Long", "seeds"])]
     public void Times_AroundEachChangeOfEachZone_AreThoseOfZdump(int firstYear, int lastYear, bool withAliases)
     {
