@@ -5,7 +5,19 @@ namespace Csmr.Client.Hosting;
 /// <summary>Checks the times in a section of the application's configuration.</summary>
 internal static class ConfiguredTimes
 {
-    private static readonly string[] Names = ["Timeout", "TryTimeout", "CloseTimeout"];
+    private static readonly string[] Names = ["Timeout", "TryTimeout", "CloseTimeout", "StartTimeout"];
+
+    /// <summary>Checks a time-out.</summary>
+    /// <returns>A sentence that says what is wrong; null if the time is valid.</returns>
+    public static string? FindProblem(string setting, TimeSpan time, bool allowsZero = false)
+    {
+        var isLongEnough = time > TimeSpan.Zero || (allowsZero && time == TimeSpan.Zero);
+
+        // The configuration reads '10' as ten days.
+        return isLongEnough && time <= CallOptions.TimeoutMax ? null
+            : $"{setting} is {time:c} (days.hours:minutes:seconds). It must be {(isLongEnough ? "at most 24 hours" : "above 0")}. "
+                + "Write 00:00:10 for ten seconds.";
+    }
 
     /// <summary>Finds times that are written as a bare number. The configuration would read <c>1</c> as one day.</summary>
     /// <returns>A sentence for each one.</returns>

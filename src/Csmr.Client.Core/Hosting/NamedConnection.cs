@@ -12,24 +12,47 @@ internal sealed class NamedConnection
     public const string ClusterId = nameof(ClusterId);
     public const string ApiKey = nameof(ApiKey);
 
+    private const string Scheme = "csmr://";
     private const string Example = "Endpoint=http://127.0.0.1:8080;Gateways=127.0.0.1:30000;ClusterId=shop";
+    private const string ShortExample = $"{Scheme}127.0.0.1:30000/shop";
 
     private static readonly string[] Keys = [Endpoint, Gateways, ClusterId, ApiKey];
 
     private readonly DbConnectionStringBuilder _parts = [];
-    private readonly string _name;
+    private readonly string _place;
 
-    private NamedConnection(string name) => _name = name;
+    private NamedConnection(string place) => _place = place;
 
     /// <summary>Reads <c>ConnectionStrings:NAME</c>.</summary>
     /// <exception cref="InvalidOperationException">The connection string is missing or malformed.</exception>
-    public static NamedConnection Read(IServiceProvider services, string name)
+    public static NamedConnection Read(IServiceProvider services, string name) => Read(services.GetService<IConfiguration>(), name);
+
+    /// <inheritdoc cref="Read(IServiceProvider, string)"/>
+    public static NamedConnection Read(IConfiguration? configuration, string name) =>
+        Parse(configuration?.GetConnectionString(name), $"ConnectionStrings:{name}");
+
+    /// <summary>Reads a list of <c>key=value</c>, or <c>csmr://GATEWAYS/CLUSTER</c>.</summary>
+    /// <param name="text">The connection string.</param>
+    /// <param name="place">The setting that has it, for errors.</param>
+    /// <exception cref="InvalidOperationException">The connection string is missing or malformed.</exception>
+    public static NamedConnection Parse(string? text, string place)
     {
-        var connection = new NamedConnection(name);
-        var text = services.GetService<IConfiguration>()?.GetConnectionString(name);
+        var connection = new NamedConnection(place);
         if (string.IsNullOrWhiteSpace(text))
         {
             throw connection.Refusal("is missing. In an Aspire AppHost, give this project the resource by WithReference");
+        }
+
+        if (text.Trim() is var url && url.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase))
+        {
+            var parts = url[Scheme.Length..].TrimEnd('/').Split('/');
+            if (parts.Length != 2 || url.AsSpan().ContainsAny("?#;@"))
+            {
+                throw connection.Refusal($"is not {Scheme}host:port/cluster");
+            }
+
+            (connection._parts[Gateways], connection._parts[ClusterId]) = (parts[0], Uri.UnescapeDataString(parts[1]));
+            return connection;
         }
 
         try
@@ -60,5 +83,5 @@ internal sealed class NamedConnection
     }
 
     private InvalidOperationException Refusal(string problem) =>
-        new($"ConnectionStrings:{_name} {problem}. A connection string looks like this: {Example}");
+        new($"{_place} {problem}. A connection string looks like this: {Example}. Without REST, it can be {ShortExample}");
 }

@@ -21,17 +21,27 @@ internal sealed class LockKeeper : LeaseKeeper
     /// <inheritdoc/>
     protected override bool IsExclusive => true;
 
+    private bool NeedsAnswer { get; init; }
+
     /// <summary>Takes a lock. Waits until it is free.</summary>
     /// <param name="locks">The lock service.</param>
     /// <param name="key">The lock's name.</param>
     /// <param name="lease">The length of the lease.</param>
     /// <param name="wait">The maximum wait; null for no limit.</param>
     /// <param name="time">The clock.</param>
+    /// <param name="needsAnswer">Whether the last try has the client's whole time-out, and throws if it gets no answer.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The lock; null if it was not free in time.</returns>
-    public static Task<HeldLock?> TakeAsync(ILockService locks, string key, TimeSpan lease, TimeSpan? wait, TimeProvider time, CancellationToken cancellationToken)
+    public static Task<HeldLock?> TakeAsync(
+        ILockService locks,
+        string key,
+        TimeSpan lease,
+        TimeSpan? wait,
+        TimeProvider time,
+        bool needsAnswer,
+        CancellationToken cancellationToken)
     {
-        var taking = TryTakeAsync(locks, key, lease, wait, time, cancellationToken);
+        var taking = TryTakeAsync(locks, key, lease, wait, time, needsAnswer, cancellationToken);
         (locks as LockService)?.Owner?.Work.Add(taking);
         return taking;
     }
@@ -50,12 +60,18 @@ internal sealed class LockKeeper : LeaseKeeper
     protected override Task ReleaseAsync() => _locks.ReleaseAsync(Key, _owner);
 
     private static async Task<HeldLock?> TryTakeAsync(
-        ILockService locks, string key, TimeSpan lease, TimeSpan? wait, TimeProvider time, CancellationToken cancellationToken)
+        ILockService locks,
+        string key,
+        TimeSpan lease,
+        TimeSpan? wait,
+        TimeProvider time,
+        bool needsAnswer,
+        CancellationToken cancellationToken)
     {
         var begun = time.GetTimestamp();
         while (true)
         {
-            var keeper = new LockKeeper(locks, key, lease, time, out var lost);
+            var keeper = new LockKeeper(locks, key, lease, time, out var lost) { NeedsAnswer = needsAnswer };
             try
             {
                 if (await keeper.TakeAsync(() => wait - time.GetElapsedTime(begun), cancellationToken).ConfigureAwait(false) is { } isTaken)
@@ -92,9 +108,11 @@ internal sealed class LockKeeper : LeaseKeeper
             var time = left();
             var isLast = time < WaitMin;
             var options = isLast ? new CallOptions { Timeout = LastTryMax } : new CallOptions { WaitWhile = AnswerTag.None, Timeout = time < WaitMax ? time : null };
-            var acquired = await TryAsync(() => AcquireAsync(options, cancellationToken)).ConfigureAwait(false);
+            var answer = isLast && NeedsAnswer
+                ? await AcquireAsync(CallOptions.None, cancellationToken).ConfigureAwait(false)
+                : (await TryAsync(() => AcquireAsync(options, cancellationToken)).ConfigureAwait(false)).Answer;
             cancellationToken.ThrowIfCancellationRequested();
-            if (acquired.Answer is { IsHeld: true } grant)
+            if (answer is { IsHeld: true } grant)
             {
                 // The lock may have been granted at any moment of a long wait. Only a call without a wait tells when the lease began.
                 _token = grant.Token!.Value;

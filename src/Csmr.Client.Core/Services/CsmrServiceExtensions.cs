@@ -73,7 +73,9 @@ public static class CsmrServiceExtensions
     public static async Task<HeldLock> HoldAsync(this ILockService locks, string key, TimeSpan? lease = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(locks);
-        return (await LockKeeper.TakeAsync(locks, key, lease ?? LeaseDefault, wait: null, TimeProvider.System, cancellationToken).ConfigureAwait(false))!;
+        return (await LockKeeper.TakeAsync(
+            locks, key, lease ?? LeaseDefault, wait: null, TimeProvider.System, needsAnswer: false, cancellationToken)
+            .ConfigureAwait(false))!;
     }
 
     /// <summary>Waits for a lock for a limited time, and holds it like <see cref="HoldAsync"/>.</summary>
@@ -90,7 +92,7 @@ public static class CsmrServiceExtensions
     {
         ArgumentNullException.ThrowIfNull(locks);
         ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
-        return LockKeeper.TakeAsync(locks, key, lease ?? LeaseDefault, wait, TimeProvider.System, cancellationToken);
+        return LockKeeper.TakeAsync(locks, key, lease ?? LeaseDefault, wait, TimeProvider.System, needsAnswer: false, cancellationToken);
     }
 
     /// <summary>Claims a lock, waits for its turn, and holds it like <see cref="HoldAsync"/>. Callers get the lock in the order of their claims.</summary>

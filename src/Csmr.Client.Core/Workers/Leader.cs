@@ -28,7 +28,7 @@ internal sealed class Leader<THandler>(IServiceProvider services, string name, I
         }
     }
 
-    private Task<HeldLock?> TakeAsync() => LockKeeper.TakeAsync(locks, Name, options.Lease, wait: null, Time, Stopping);
+    private Task<HeldLock?> TakeAsync() => LockKeeper.TakeAsync(locks, Name, options.Lease, wait: null, Time, needsAnswer: false, Stopping);
 
     /// <summary>Runs the handler, and then releases the lock.</summary>
     /// <returns>The handler's failure; null if the term has ended for another reason.</returns>

@@ -39,7 +39,8 @@ public static class CsmrClientServiceExtensions
 
     /// <summary>Registers the client for the cluster of a connection string, such as the one that an Aspire AppHost gives.</summary>
     /// <param name="services">The application's services.</param>
-    /// <param name="connectionName">The name in <c>ConnectionStrings</c>. The string needs <c>Gateways</c> and <c>ClusterId</c>.</param>
+    /// <param name="connectionName">The name in <c>ConnectionStrings</c>. Its text is <c>csmr://host:port/cluster</c>, or has
+    /// <c>Gateways</c> and <c>ClusterId</c>.</param>
     /// <param name="configure">Changes the settings that the section <c>Csmr</c> and the connection string give.</param>
     /// <returns>The application's services.</returns>
     [OverloadResolutionPriority(-1)]
@@ -50,10 +51,7 @@ public static class CsmrClientServiceExtensions
         ArgumentException.ThrowIfNullOrWhiteSpace(connectionName);
         services.AddCsmrClient().AddOptions<CsmrClientSettings>().Configure<IServiceProvider>((settings, provider) =>
         {
-            var connection = NamedConnection.Read(provider, connectionName);
-            settings.Gateways = [.. connection.RequireAddresses(
-                NamedConnection.Gateways, static text => GatewayAddress.Read(text) is not null, "host:port")];
-            settings.ClusterId = connection.Require(NamedConnection.ClusterId);
+            settings.Use(NamedConnection.Read(provider, connectionName));
             configure?.Invoke(settings);
         }).ValidateOnStart();
         return services;

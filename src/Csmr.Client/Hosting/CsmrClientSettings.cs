@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Csmr.Client.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Csmr.Client;
@@ -46,6 +47,14 @@ public sealed class CsmrClientSettings
 
     /// <summary>Changes the JSON format of the application's values, such as their converters; null for the usual one.</summary>
     public Action<JsonSerializerOptions>? ConfigureJson { get; set; }
+
+    /// <summary>Takes the addresses and the cluster's name from a connection string.</summary>
+    internal void Use(NamedConnection connection)
+    {
+        Gateways =
+            [.. connection.RequireAddresses(NamedConnection.Gateways, static text => GatewayAddress.Read(text) is not null, "host:port")];
+        ClusterId = connection.Require(NamedConnection.ClusterId);
+    }
 
     internal CsmrClientOptions ToOptions(ILoggerFactory? logs) => new()
     {

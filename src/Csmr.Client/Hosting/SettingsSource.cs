@@ -1,19 +1,29 @@
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
 namespace Csmr.Client.Hosting;
 
 /// <summary>Reads the settings from the application's configuration, if it has one, and checks them.</summary>
-/// <param name="services">The application's services.</param>
-internal sealed class SettingsSource(IServiceProvider services) : IConfigureOptions<CsmrClientSettings>, IValidateOptions<CsmrClientSettings>
+/// <param name="configuration">The application's configuration.</param>
+internal sealed class SettingsSource(IConfiguration? configuration = null)
+    : IConfigureOptions<CsmrClientSettings>, IValidateOptions<CsmrClientSettings>
 {
     private const string Gateways = nameof(CsmrClientSettings.Gateways);
+
+    /// <summary>Reads the settings of a client that no container makes.</summary>
+    /// <exception cref="InvalidOperationException">A setting is invalid.</exception>
+    public CsmrClientSettings Read(NamedConnection connection)
+    {
+        var settings = new CsmrClientSettings();
+        Configure(settings);
+        settings.Use(connection);
+        return Validate(null, settings).FailureMessage is { } problem ? throw new InvalidOperationException(problem) : settings;
+    }
 
     /// <inheritdoc/>
     public void Configure(CsmrClientSettings options)
     {
-        if (services.GetService<IConfiguration>()?.GetSection(CsmrClientSettings.Section) is not { } section)
+        if (configuration?.GetSection(CsmrClientSettings.Section) is not { } section)
         {
             return;
         }
@@ -48,24 +58,19 @@ internal sealed class SettingsSource(IServiceProvider services) : IConfigureOpti
             }
         }
 
-        CheckTime(problems, nameof(options.Timeout), options.Timeout, options.Timeout > TimeSpan.Zero);
-        CheckTime(problems, nameof(options.TryTimeout), options.TryTimeout, options.TryTimeout > TimeSpan.Zero);
-        CheckTime(problems, nameof(options.CloseTimeout), options.CloseTimeout, options.CloseTimeout >= TimeSpan.Zero);
-        if (problems.Count == 0 && services.GetService<IConfiguration>()?.GetSection(CsmrClientSettings.Section) is { } section)
+        string?[] times =
+        [
+            ConfiguredTimes.FindProblem(PlaceOf(nameof(options.Timeout)), options.Timeout),
+            ConfiguredTimes.FindProblem(PlaceOf(nameof(options.TryTimeout)), options.TryTimeout),
+            ConfiguredTimes.FindProblem(PlaceOf(nameof(options.CloseTimeout)), options.CloseTimeout, allowsZero: true),
+        ];
+        problems.AddRange(times.OfType<string>());
+        if (problems.Count == 0 && configuration?.GetSection(CsmrClientSettings.Section) is { } section)
         {
             problems.AddRange(ConfiguredTimes.FindBareNumbers(section));
         }
 
         return problems.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(problems);
-    }
-
-    private static void CheckTime(List<string> problems, string setting, TimeSpan time, bool isLongEnough)
-    {
-        if (!isLongEnough || time > CsmrClientOptions.TimeoutMax)
-        {
-            // The configuration reads '10' as ten days.
-            problems.Add($"{PlaceOf(setting)} is {time:c} (days.hours:minutes:seconds). It must be {(isLongEnough ? "at most 24 hours" : "above 0")}. Write 00:00:10 for ten seconds.");
-        }
     }
 
     private static string PlaceOf(string setting) => $"{CsmrClientSettings.Section}:{setting}";

@@ -16,6 +16,16 @@ public sealed class NamedConnectionTests
         Assert.Equal(("shop", "api"), (settings.ClusterId, settings.Service));
     }
 
+    [Theory]
+    [InlineData("csmr://a:2,[::1]:3/shop")]
+    [InlineData(" CSMR://a:2, [::1]:3/shop/\n")]
+    public void Settings_FromTheShortForm_AreTheSame(string text)
+    {
+        var settings = Read(text);
+        Assert.Equal(["a:2", "[::1]:3"], settings.Gateways);
+        Assert.Equal("shop", settings.ClusterId);
+    }
+
     [Fact]
     public void Settings_FromCode_ReplaceTheConnectionString() =>
         Assert.Equal("mine", Read("Gateways=a:2;ClusterId=shop", static settings => settings.ClusterId = "mine").ClusterId);
@@ -25,6 +35,9 @@ public sealed class NamedConnectionTests
     [InlineData("secret", "is not a list of key=value")]
     [InlineData("Gateways=a:2;ClusterId=shop;Key=secret", "has an unknown key")]
     [InlineData("Gateways=a:2;ApiKey=secret", "has no ClusterId")]
+    [InlineData("csmr://a:2", "is not csmr://host:port/cluster")]
+    [InlineData("csmr://me:secret@a:2/shop", "is not csmr://host:port/cluster")]
+    [InlineData("csmr://secret/shop", "has an address in Gateways that is not host:port")]
     [InlineData("ClusterId=shop", "has no Gateways")]
     [InlineData("Gateways=,;ClusterId=shop", "has an address in Gateways that is not host:port")]
     [InlineData("Gateways=a:2,b:secret;ClusterId=shop", "has an address in Gateways that is not host:port")]
