@@ -49,6 +49,8 @@ public sealed class FolderTests
         where !folder.StartsWith("Csmr.Client", StringComparison.Ordinal)
             && !folder.StartsWith("Csmr.Abstractions", StringComparison.Ordinal)
             && !folder.StartsWith("Csmr.Aspire", StringComparison.Ordinal)
+            && !folder.StartsWith("Csmr.Extensions", StringComparison.Ordinal)
+            && !folder.StartsWith("Csmr.Orleans", StringComparison.Ordinal)
         where path != Forwarded
         from line in File.ReadLines(Repository.At(path))
         where line.StartsWith("namespace ", StringComparison.Ordinal) && line != $"namespace {folder.Replace('/', '.')};"

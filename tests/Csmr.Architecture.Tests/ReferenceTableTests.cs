@@ -25,6 +25,8 @@ public sealed partial class ReferenceTableTests
             "Csmr.Abstractions", "Csmr.Calls", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Entities", "Csmr.Replication",
             "Csmr.Services", "Csmr.UserCode",
         ],
+        ["Csmr.Orleans"] = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core"],
+        ["Csmr.Extensions"] = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core"],
         ["Csmr.Grains"] = ["Csmr.Abstractions", "Csmr.Calls", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Replication"],
         ["Csmr.Gateway"] = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Grains", "Csmr.Replication"],
         ["Csmr.Hosting"] =

@@ -12,7 +12,8 @@ namespace Csmr.Hosting.Plans;
 /// <summary>Reads a manifest's files and compiles them.</summary>
 internal static class PlanReader
 {
-    private const string Sample = "samples/compositions/audited-store.yaml";
+    private const string Samples = "samples/compositions/";
+    private const string Sample = $"{Samples}audited-store.yaml";
 
     /// <summary>Reads and compiles a manifest.</summary>
     /// <param name="path">The manifest's file; null for the entities of the program, or else for the sample in the repository.</param>
@@ -22,7 +23,7 @@ internal static class PlanReader
     public static Plan Read(string? path, TextWriter warnings, UserProgram? program = null)
     {
         path ??= program is null ? null : UserProgram.Manifest;
-        var (source, what) = path is null && program is not null ? Describe(program) : Open(path ?? FindSample(), program);
+        var (source, what) = path is null && program is not null ? Describe(program) : Open(FindFile(path), program);
         var result = ManifestCompiler.Compile(source, ShippedMachines.Catalog);
         if (result.Plan is not { } plan)
         {
@@ -37,6 +38,13 @@ internal static class PlanReader
 
         return plan with { Groups = [.. plan.Groups.Select(static group => group with { Build = FindBuild(group.Machine) })] };
     }
+
+    /// <summary>The installed server has some samples beside its program.</summary>
+    private static string FindFile(string? path) =>
+        path is null ? FindSample()
+        : !File.Exists(path) && path.StartsWith(Samples, StringComparison.Ordinal)
+            && Path.Combine(AppContext.BaseDirectory, path) is var shipped && File.Exists(shipped) ? shipped
+        : path;
 
     private static (ManifestSource Source, string What) Open(string file, UserProgram? program) => File.Exists(file)
         ? (ManifestSources.FromFile(file, () => program?.Assemblies ?? []), $"the manifest '{file}'")

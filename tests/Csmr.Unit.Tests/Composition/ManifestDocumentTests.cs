@@ -33,6 +33,18 @@ public sealed partial class ManifestDocumentTests
     }
 
     [Fact]
+    public void PageOfTheOutbox_ShowsAnOperationOfItsManifest()
+    {
+        var shown = Block().Match(File.ReadAllText(Repository.At("docs", "use", "cases", "outbox.md"))).Groups["text"].Value.Trim();
+
+        Assert.StartsWith("grain-save:", shown, StringComparison.Ordinal);
+        Assert.Contains(
+            shown.Replace("\n", "\n      ", StringComparison.Ordinal),
+            File.ReadAllText(Path.Combine(ShippedCompiler.Samples, "orleans.yaml")),
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Examples_OfWholeManifests_AreGood()
     {
         var examples = Blocks("manifest").Where(static text => text.StartsWith("apiVersion:", StringComparison.Ordinal)).ToArray();
