@@ -18,7 +18,8 @@ public sealed partial class PackageTests(PackageFeed feed) : IClassFixture<Packa
         string[] expected =
         [
             "Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core", "Csmr.Client.InMemory", "Csmr.Client.Rest", "Csmr.Entities",
-            "Csmr.Aspire", "Csmr.Hosting", "Csmr.Server", "Csmr.Templates", "Csmr.TestKit.Machines", "csmr",
+            "Csmr.Aspire", "Csmr.Extensions", "Csmr.Hosting", "Csmr.Orleans", "Csmr.Server", "Csmr.Templates",
+            "Csmr.TestKit.Machines", "csmr",
         ];
         var files = Directory.GetFiles(feed.Folder);
         Assert.Empty(expected.Except(files.Select(file => Path.GetFileName(file).Replace($".{version}.nupkg", "", StringComparison.Ordinal))));
@@ -85,7 +86,7 @@ public sealed partial class PackageTests(PackageFeed feed) : IClassFixture<Packa
         Directory.CreateDirectory(folder);
         File.Copy(Repository.At("samples", "Csmr.Sample.Counter", "TallyMachine.cs"), Path.Combine(folder, "TallyMachine.cs"));
         var xunit = XDocument.Load(Repository.At("Directory.Packages.props")).Descendants("PackageVersion").Single(static package => (string?)package.Attribute("Include") == "xunit.v3.mtp-v2");
-        File.WriteAllText(Path.Combine(folder, "nuget.config"), $"""<configuration><packageSources><clear /><add key="feed" value="{feed.Folder}" /></packageSources></configuration>""");
+        WriteSources(folder);
         File.WriteAllText(Path.Combine(folder, "Consumer.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
@@ -130,6 +131,11 @@ public sealed partial class PackageTests(PackageFeed feed) : IClassFixture<Packa
             }
             """);
     }
+
+    /// <summary>Lets the projects of a folder install from the feed alone.</summary>
+    private void WriteSources(string folder) => File.WriteAllText(
+        Path.Combine(folder, "nuget.config"),
+        $"""<configuration><packageSources><clear /><add key="feed" value="{feed.Folder}" /></packageSources></configuration>""");
 
     private static bool IsCompiled(string file)
     {
