@@ -24,6 +24,11 @@ public sealed class PostgresServer : IAsyncDisposable
 
     public string ConnectionString => $"Host={_place.Address};Port={_port};Username=csmr;Database=postgres";
 
+    /// <summary>The server's process, and those that it has started for connections and for its own work.</summary>
+    public IReadOnlyList<int> Processes => _process is { Id: var id }
+        ? [id, .. File.ReadAllText($"/proc/{id}/task/{id}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(int.Parse)]
+        : [];
+
     /// <summary>Makes a database and starts it. Only a durable one flushes its commits.</summary>
     public static async Task<PostgresServer> StartAsync(Place? place = null, bool isDurable = false)
     {

@@ -20,7 +20,7 @@ public sealed class Comparison
 
     /// <summary>The parts.</summary>
     public static IReadOnlyList<string> Parts { get; } =
-        ["http", "native", "atomic", "redis", "rabbitmq", "sizes", .. OwnComparison.Parts, .. SmallMachines.Parts, "research"];
+        ["http", "native", "atomic", "redis", "rabbitmq", "orleans", "sizes", .. OwnComparison.Parts, .. SmallMachines.Parts, "research"];
 
     /// <summary>Measures, and writes the results after each part.</summary>
     /// <param name="options">How.</param>
@@ -74,6 +74,7 @@ public sealed class Comparison
         "atomic" => AtomicAsync(),
         "redis" => RedisAsync(),
         "rabbitmq" => RabbitAsync(),
+        "orleans" => OrleansAsync(),
         "sizes" => Sizes.MeasureAsync(_contest.Options, _results, _log, _cancellation),
         "research" => new ResearchFigures(_contest.Options, _results, _log, _cancellation).MeasureAsync(),
         _ when SmallMachines.Parts.Contains(part) => new SmallMachines(_results, _log).MeasureAsync(part),
@@ -164,6 +165,23 @@ public sealed class Comparison
         await rabbit.StartAsync(_cancellation);
         await using var ours = new CsmrOrleans(await csmr.ConnectToLeaderAsync("api"), "CSMR");
         await CompareAsync("rabbitmq", [new Side(ours, csmr), new Side(rabbit, rabbit)], Loads.Job);
+    }
+
+    private async Task OrleansAsync()
+    {
+        await using var csmr = await GrainSystem.WithCsmrAsync(_log, _cancellation);
+        await using var redis = await GrainSystem.WithRedisAsync(_cancellation);
+        await using var postgres = await GrainSystem.WithPostgresAsync(_cancellation);
+        Side[] sides = [new(csmr, csmr), new(redis, redis), new(postgres, postgres)];
+        Load[] loads = [Loads.GrainWrite, Loads.GrainRead];
+        await PrepareAsync(sides, loads);
+        foreach (var load in loads)
+        {
+            foreach (var grains in _contest.Options.Clients.Where(static count => count <= GrainSystem.GrainsMax))
+            {
+                await _contest.MeasureAsync("orleans", load, grains, sides);
+            }
+        }
     }
 
     private async Task CompareAsync(string section, IReadOnlyList<Side> sides, params IReadOnlyList<Load> loads)

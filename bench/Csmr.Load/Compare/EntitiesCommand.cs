@@ -42,7 +42,7 @@ public static class EntitiesCommand
     {
         var options = new ContestOptions(pairs, TimeSpan.FromSeconds(1.5), [Clients]);
         var contest = new Contest(options, await Machine.FindAsync(), Results.Empty, static _ => { });
-        await using var grains = await GrainSystem.StartAsync(cancellation);
+        await using var grains = await GrainSystem.WithPostgresAsync(cancellation);
         Side[] sides =
         [
             new(new Adding("entity", key => client.InvokeAsync("deposit", new { key, amount = 1 })), csmr),

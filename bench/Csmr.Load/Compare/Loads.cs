@@ -43,8 +43,16 @@ public static class Loads
     public static Load Job { get; } = new("job", "a job of 100 bytes that is put into one queue, taken and completed", static (target, client, random) =>
         target.PassJobAsync(client, random.Next(Data.ValueCount)));
 
+    /// <summary>A write of a grain's state.</summary>
+    public static Load GrainWrite { get; } = new(
+        "grain-write", "a call of a grain that writes its state; each client has its own grain", Put.Call);
+
+    /// <summary>A read of a grain's state.</summary>
+    public static Load GrainRead { get; } = new(
+        "grain-read", "a call of a grain that reads its state from the storage; each client has its own grain", Get.Call);
+
     /// <summary>All of them.</summary>
-    public static IReadOnlyList<Load> All { get; } = [Put, Get, YcsbA, YcsbB, Lock, PassedLock, Pair, Job];
+    public static IReadOnlyList<Load> All { get; } = [Put, Get, YcsbA, YcsbB, Lock, PassedLock, Pair, Job, GrainWrite, GrainRead];
 
     /// <summary>Puts every key once.</summary>
     /// <param name="target">Where.</param>

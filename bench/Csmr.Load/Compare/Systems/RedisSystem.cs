@@ -33,15 +33,25 @@ public sealed class RedisSystem : ILoadSystem, ILoadTarget
         foreach (var port in new[] { _port, PortAllocator.Next(), PortAllocator.Next() })
         {
             string[] role = port == _port ? ["--repl-diskless-sync-delay", "0"] : ["--replicaof", "127.0.0.1", $"{_port}"];
-            _servers.Add(OwnedProcess.Start(
-                [Name == Valkey ? "valkey-server" : "redis-server", "--bind", "127.0.0.1", "--port", $"{port}",
-                 "--dir", Directory.CreateDirectory(_data.Sub($"{port}")).FullName,
-                 "--save", "", "--appendonly", "yes", "--appendfsync", "always", .. role]));
+            StartServer(port, role);
         }
 
         var follow = await Wait.UntilAsync(
             TimeSpan.FromMinutes(1), () => Task.FromResult(_servers.Skip(1).All(static replica => replica.Output.Contains("Finished with success", StringComparison.Ordinal))), cancellationToken);
         HarnessException.Require(follow, () => $"the replicas of Redis do not follow: {_servers[1].Tail}");
+    }
+
+    /// <summary>Starts the primary without replicas.</summary>
+    /// <returns>Its address.</returns>
+    public async Task<string> StartAloneAsync(CancellationToken cancellationToken)
+    {
+        StartServer(_port, []);
+        var isReady = await Wait.UntilAsync(
+            TimeSpan.FromMinutes(1),
+            () => Task.FromResult(_servers[0].Output.Contains("Ready to accept connections", StringComparison.Ordinal)),
+            cancellationToken);
+        HarnessException.Require(isReady, () => $"Redis does not start: {_servers[0].Tail}");
+        return $"127.0.0.1:{_port}";
     }
 
     /// <inheritdoc/>
@@ -75,6 +85,11 @@ public sealed class RedisSystem : ILoadSystem, ILoadTarget
         await Task.WhenAll(_servers.Select(static server => server.DisposeAsync().AsTask()));
         _data.Dispose();
     }
+
+    private void StartServer(int port, string[] role) => _servers.Add(OwnedProcess.Start(
+        [Name == Valkey ? "valkey-server" : "redis-server", "--bind", "127.0.0.1", "--port", $"{port}",
+         "--dir", Directory.CreateDirectory(_data.Sub($"{port}")).FullName,
+         "--save", "", "--appendonly", "yes", "--appendfsync", "always", .. role]));
 
     // Each right answer has two lines.
     private async ValueTask CallAsync(int client, string commands, string beginning)
