@@ -1,6 +1,10 @@
+using Csmr.Client;
 using Csmr.Harness;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Storage;
 
 namespace Csmr.Providers.Tests;
 
@@ -52,6 +56,26 @@ public sealed class ApplicationTests(SharedServer shared)
     }
 
     [Fact]
+    public void Storage_ByName_GetsItsClientSerializerAndOptions_AndWarnsOfUnknownOnes()
+    {
+        const string Section = "Orleans:GrainStorage:orders";
+        var builder = NewBuilder(
+        [
+            $"{Section}:ProviderType=Csmr", $"{Section}:ServiceKey=mine", $"{Section}:SerializerKey=binary",
+            $"{Section}:deleteStateOnClear=true", $"{Section}:Timout=00:00:01", "Orleans:Clustering:ServiceKey=mine",
+        ]);
+        var log = new Warnings();
+        builder.Services.AddSingleton<ILogger<CsmrGrainStorageOptions>>(log).AddKeyedSingleton<ICsmrCaller>("mine", SharedServer.InMemory())
+            .AddKeyedSingleton<IGrainStorageSerializer, OrleansGrainStorageSerializer>("binary");
+        builder.UseOrleans();
+        using var silo = builder.Build();
+        silo.Services.GetRequiredKeyedService<IGrainStorage>("orders");
+        var options = silo.Services.GetRequiredService<IOptionsMonitor<CsmrGrainStorageOptions>>().Get("orders");
+        Assert.True(options is { DeleteStateOnClear: true, GrainStorageSerializer: OrleansGrainStorageSerializer });
+        Assert.StartsWith($"{Section}:Timout is no option", Assert.Single(log), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Provider_WithoutItsStoreOrItsCluster_SaysSoAtTheStart()
     {
         using var silo = BuildSilo(
@@ -78,7 +102,10 @@ public sealed class ApplicationTests(SharedServer shared)
         // The refusal reaches the client, and the grain begins again with its stored state.
         string[] tooMany = [.. Enumerable.Range(0, 17).Select(static number => $"{number}")];
         var refusal = await Assert.ThrowsAsync<OrleansException>(() => order.PayAsync(tooMany));
-        Assert.Contains("16", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("with 17 entries and 17 jobs", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(["first"], (await order.GetAsync()).Payments);
+        var tooLarge = await Assert.ThrowsAsync<OrleansException>(() => order.PayAsync(new string('x', 2 << 20)));
+        Assert.EndsWith("raise --body-kib and valueBytesMax.", tooLarge.Message, StringComparison.Ordinal);
         Assert.Equal(["first"], (await order.GetAsync()).Payments);
 
         var silo = await order.GetSiloAsync();
@@ -108,5 +135,17 @@ public sealed class ApplicationTests(SharedServer shared)
         builder.UseOrleans();
         builder.Services.Configure<ReminderOptions>(static reminders => reminders.MinimumReminderPeriod = TimeSpan.FromSeconds(1));
         return builder.Build();
+    }
+
+    private sealed class Warnings : List<string>, ILogger<CsmrGrainStorageOptions>
+    {
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel == LogLevel.Warning;
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+            Add(formatter(state, exception));
     }
 }

@@ -68,6 +68,19 @@ public sealed class StoredStateTests(SharedServer shared)
         Assert.Equal(keys, await cluster.Service<IKeyValueStore>("grains").CountAsync("", cancellationToken: Silos.Stop));
     }
 
+    [Fact]
+    public async Task State_ThatOrleansWouldNotReadBack_IsNotWritten()
+    {
+        var cluster = SharedServer.InMemory();
+        using var silo = Silos.Build(cluster, static silo => silo.AddCsmrGrainStorageAsDefault());
+        var refusal = await Assert.ThrowsAsync<OrleansException>(() =>
+            silo.Services.GetStorage().WriteStateAsync("order", Grain, new GrainState<Unmarked>(new Unmarked(1)), Silos.Stop));
+        Assert.Contains("[GenerateSerializer]", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(0, await cluster.Service<IKeyValueStore>("grains").CountAsync("", cancellationToken: Silos.Stop));
+    }
+
+    private sealed record Unmarked(int Number);
+
     private sealed class Texts : IGrainStorageSerializer
     {
         public BinaryData Serialize<T>(T? input) => new($"{input}");

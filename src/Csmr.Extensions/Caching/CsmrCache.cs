@@ -45,7 +45,7 @@ internal sealed class CsmrCache(ICsmrCaller client, CsmrCacheOptions settings, T
         return entry.Bytes;
     }
 
-    public Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
+    public async Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(value);
         ArgumentNullException.ThrowIfNull(options);
@@ -55,12 +55,22 @@ internal sealed class CsmrCache(ICsmrCaller client, CsmrCacheOptions settings, T
             : options.AbsoluteExpiration;
         if (end <= now)
         {
-            return RemoveAsync(key, token);
+            await RemoveAsync(key, token).ConfigureAwait(false);
+            return;
         }
 
         var entry = new Entry(value, end, options.SlidingExpiration);
-        return _store.PutExpiringAsync(
-            KeyOf(key), JsonSerializer.SerializeToElement(entry, Format), entry.GetSecondsToLive(now), cancellationToken: token);
+        try
+        {
+            await _store.PutExpiringAsync(
+                KeyOf(key), JsonSerializer.SerializeToElement(entry, Format), entry.GetSecondsToLive(now), cancellationToken: token)
+                .ConfigureAwait(false);
+        }
+        catch (CsmrInvalidCallException cause) when (cause.Status == CallStatus.TooLarge)
+        {
+            throw new ArgumentException(
+                $"The entry has {value.Length} bytes, and a third more in base64. {cause.Message}", nameof(value), cause);
+        }
     }
 
     public Task RefreshAsync(string key, CancellationToken token = default) => GetAsync(key, token);

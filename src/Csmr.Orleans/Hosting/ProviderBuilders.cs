@@ -2,6 +2,8 @@ using Csmr.Client.Hosting;
 using Csmr.Providers;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Orleans.Providers;
 using Orleans.Storage;
 
@@ -13,37 +15,52 @@ using Orleans.Storage;
 namespace Csmr.Providers;
 
 /// <summary>Reads the sections of the configuration that have <c>ProviderType: Csmr</c>.</summary>
-internal static class ProviderSettings
+internal static partial class ProviderSettings
 {
     public const string Type = "Csmr";
+    public const string SerializerKey = nameof(SerializerKey);
 
-    public static void Read(IConfigurationSection section, CsmrProviderOptions options)
-    {
-        section.Bind(options);
-        if (ConfiguredTimes.FindBareNumbers(section).FirstOrDefault() is { } problem)
+    public static OptionsBuilder<T> Read<T>(IServiceCollection services, string? name, IConfigurationSection section)
+        where T : CsmrProviderOptions => services.AddOptions<T>(name).Configure<ILogger<T>>((options, log) =>
         {
-            throw new OrleansConfigurationException(problem);
-        }
-    }
+            section.Bind(options);
+            if (ConfiguredTimes.FindBareNumbers(section).FirstOrDefault() is { } problem)
+            {
+                throw new OrleansConfigurationException(problem);
+            }
+
+            // Only a warning, because a settings file may keep the options of another provider there.
+            string[] known = [.. typeof(T).GetProperties().Select(static option =>
+                option.PropertyType == typeof(IGrainStorageSerializer) ? SerializerKey : option.Name)];
+            foreach (var unknown in section.GetChildren()
+                .ExceptBy([.. known, "ProviderType"], static key => key.Key, StringComparer.OrdinalIgnoreCase))
+            {
+                LogUnknown(log, unknown.Path, string.Join(", ", known));
+            }
+        });
+
+    [LoggerMessage(LogLevel.Warning, "{Path} is no option of the provider Csmr, and has no effect. The options are {Options}.")]
+    private static partial void LogUnknown(ILogger log, string path, string options);
 }
 
 internal sealed class ClusteringBuilder : IProviderBuilder<ISiloBuilder>, IProviderBuilder<IClientBuilder>
 {
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
-        builder.UseCsmrClustering(options => ProviderSettings.Read(configurationSection, options));
+        ProviderSettings.Read<CsmrClusteringOptions>(builder.UseCsmrClustering().Services, null, configurationSection);
 
     public void Configure(IClientBuilder builder, string? name, IConfigurationSection configurationSection) =>
-        builder.UseCsmrClustering(options => ProviderSettings.Read(configurationSection, options));
+        ProviderSettings.Read<CsmrClusteringOptions>(builder.UseCsmrClustering().Services, null, configurationSection);
 }
 
 internal sealed class GrainStorageBuilder : IProviderBuilder<ISiloBuilder>
 {
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection)
     {
-        builder.AddCsmrGrainStorage(name!, options => ProviderSettings.Read(configurationSection, options));
-        if (configurationSection["SerializerKey"] is { Length: > 0 } key)
+        var storage =
+            ProviderSettings.Read<CsmrGrainStorageOptions>(builder.AddCsmrGrainStorage(name!).Services, name, configurationSection);
+        if (configurationSection[ProviderSettings.SerializerKey] is { Length: > 0 } key)
         {
-            builder.Services.AddOptions<CsmrGrainStorageOptions>(name).Configure<IServiceProvider>((options, services) =>
+            storage.Configure<IServiceProvider>((options, services) =>
                 options.GrainStorageSerializer = services.GetRequiredKeyedService<IGrainStorageSerializer>(key));
         }
     }
@@ -52,5 +69,5 @@ internal sealed class GrainStorageBuilder : IProviderBuilder<ISiloBuilder>
 internal sealed class RemindersBuilder : IProviderBuilder<ISiloBuilder>
 {
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
-        builder.UseCsmrReminderService(options => ProviderSettings.Read(configurationSection, options));
+        ProviderSettings.Read<CsmrReminderOptions>(builder.UseCsmrReminderService().Services, null, configurationSection);
 }

@@ -12,6 +12,8 @@ internal sealed class CsmrGrainStorage(
     Backend backend, CsmrGrainStorageOptions options, IActivatorProvider activators, IGrainContextAccessor contexts)
     : IGrainStorage, ILifecycleParticipant<ISiloLifecycle>
 {
+    private readonly StateSerializer _serializer = new(options.GrainStorageSerializer);
+
     public void Participate(ISiloLifecycle observer) =>
         observer.Subscribe<CsmrGrainStorage>(ServiceLifecycleStage.ApplicationServices, backend.StartAsync);
 
@@ -76,19 +78,19 @@ internal sealed class CsmrGrainStorage(
     }
 
     private static InconsistentStateException Conflict<T>(StateKey key, IGrainState<T> state, long stored) =>
-        new($"Another activation has changed the state '{key.Text}'.", new StateTag(stored).Text, state.ETag);
+        new($"Another activation or program has changed the state '{key.Text}'.", new StateTag(stored).Text, state.ETag);
 
     private async Task ReadAsync<T>(StateKey key, IGrainState<T> state)
     {
         var (stored, version) = await key.SettleAsync(StateTag.Read(state.ETag));
-        state.State = (stored.HasState ? options.GrainStorageSerializer.Deserialize<T>(stored.GetSerialized()) : default) ?? Create<T>();
+        state.State = _serializer.Read<T>(stored, key.Text) ?? Create<T>();
         (state.ETag, state.RecordExists) = (new StateTag(version).Text, stored.HasState);
     }
 
     private async Task SaveAsync<T>(StateKey key, IGrainState<T> state)
     {
         await SettleAsync(key, state);
-        await WriteAsync(key, state, () => StoredState.Of(Serialize(state.State)));
+        await WriteAsync(key, state, () => _serializer.Write(state.State, key.Text));
     }
 
     private async Task ClearAsync<T>(StateKey key, IGrainState<T> state)
@@ -123,35 +125,29 @@ internal sealed class CsmrGrainStorage(
         {
             await ChangeAsync(key, state, value.Write, version => key.WriteAsync(value, version, items));
         }
-        catch (CsmrException cause) when (items.Length > 0 && cause is CsmrRefusedException or CsmrInvalidCallException)
+        catch (CsmrException cause) when (cause is CsmrRefusedException or CsmrInvalidCallException)
         {
-            // Each later write would have the same items. A new activation begins with the stored state.
-            if (contexts.GrainContext is { } grain && grain.GrainId == key.Grain)
-            {
-                grain.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationError, cause.Message), CancellationToken.None);
-            }
-
-            throw;
+            throw GiveUp(key, value, items, cause);
         }
 
         state.RecordExists = value.HasState;
         outbox?.Forget(value.Sent);
     }
 
-    // Some serializers would write the waiting entries and jobs too.
-    private BinaryData Serialize<T>(T state)
+    /// <summary>Deactivates the grain, because each later write would be refused too. Its next call begins with the stored state.</summary>
+    private OrleansException GiveUp(StateKey key, StoredState value, OutboxItem[] items, CsmrException cause)
     {
-        var outbox = state as StateWithOutbox;
-        var waiting = outbox?.Waiting;
-        outbox?.Waiting = null;
-        try
+        var jobs = items.Count(static item => item.Queue is not null);
+        var outbox = items.Length == 0 ? "" : $" with {items.Length - jobs} entries and {jobs} jobs, including those of writes that failed";
+        var advice = cause.Status == CallStatus.TooLarge ? " Make the state smaller, or raise --body-kib and valueBytesMax." : "";
+        var message = $"The cluster has refused the state '{key.Text}' of {value.GetSize()} bytes{outbox}. "
+            + $"The grain loses its changes. {cause.Code}: {cause.Message}{advice}";
+        if (contexts.GrainContext is { } grain && grain.GrainId == key.Grain)
         {
-            return options.GrainStorageSerializer.Serialize(state);
+            grain.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationError, message), CancellationToken.None);
         }
-        finally
-        {
-            outbox?.Waiting = waiting;
-        }
+
+        return new OrleansException(message);
     }
 
     private T Create<T>() => activators.GetActivator<T>().Create();

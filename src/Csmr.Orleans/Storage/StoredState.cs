@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -34,6 +35,10 @@ internal sealed record StoredState
         TryEmbed(serialized.ToMemory().Span) is { } json ? new() { State = json } : new() { Bytes = serialized.ToArray() };
 
     public BinaryData GetSerialized() => new(Bytes ?? JsonMarshal.GetRawUtf8Value(State!.Value).ToArray());
+
+    /// <summary>Returns the bytes of the state as JSON.</summary>
+    public int GetSize() =>
+        State is { } json ? JsonMarshal.GetRawUtf8Value(json).Length : Base64.GetMaxEncodedToUtf8Length(Bytes?.Length ?? 0);
 
     private static JsonElement? TryEmbed(ReadOnlySpan<byte> bytes)
     {

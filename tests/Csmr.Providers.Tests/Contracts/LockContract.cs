@@ -102,6 +102,7 @@ public abstract class LockContract : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Long", "silos")]
     public async Task Handle_ThatBecameGarbage_FreesItsLock()
     {
         Abandon($"{_name}-left");
