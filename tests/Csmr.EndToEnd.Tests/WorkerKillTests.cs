@@ -38,7 +38,10 @@ public sealed class WorkerKillTests
             (settings.ClusterId, settings.Gateways) = ("work", [.. servers.Select(static server => $"{server.OrleansGateway}")])));
         using var rest = await StartAsync("rest", seen, services => services.AddCsmrRestClient(settings =>
             settings.Address = string.Join(',', servers.Select(static server => server.Url))));
-        var (jobs, store) = (rest.Services.GetRequiredService<IJobQueue>(), rest.Services.GetRequiredService<IKeyValueStore>());
+
+        // A server that is short of processor time refuses plain calls. A session waits for it.
+        var jobs = rest.Services.GetRequiredService<ICsmrCaller>().NewSession().Service<IJobQueue>();
+        var store = rest.Services.GetRequiredService<IKeyValueStore>();
         string[] queues = ["orleans", "rest"];
         foreach (var (round, victim) in victims.Index())
         {
