@@ -66,7 +66,8 @@ public sealed class ManifestSchemaTests
         {
             var errors = (await schema.Value).Validate(Json(Path.Combine(ShippedCompiler.Samples, sample), version));
 
-            Assert.Equal((sample, version) is ("flags.yaml", "csmr/v1") ? ["NoAdditionalPropertiesAllowed: #/changes"] : [], errors.Select(static error => error.ToString()));
+            var lacksChanges = (sample, version) is ("flags.yaml" or "orleans.yaml", "csmr/v1");
+            Assert.Equal(lacksChanges ? ["NoAdditionalPropertiesAllowed: #/changes"] : [], errors.Select(static error => error.ToString()));
         }
 
         Assert.NotEmpty((await Schemas["csmr/v2"].Value).Validate(Json(Path.Combine(ShippedCompiler.Samples, sample), "csmr/v1")));

@@ -98,14 +98,19 @@ public sealed class UndoRulesTests
 
     /// <summary>The checker asks before there are arguments.</summary>
     [Fact]
-    public void Samples_FourOperationsNeedUndo()
+    public void Samples_FewOperationsNeedUndo()
     {
         var operations = Directory.EnumerateFiles(ShippedCompiler.Samples, "*.yaml")
             .SelectMany(static file => ShippedCompiler.Compile(file).Plan!.Operations.Where(static plan => plan.Steps.Count > 1).Select(plan => (File: Path.GetFileNameWithoutExtension(file), Plan: plan)))
             .ToArray();
 
+        // grain-save has a step for each entry and each job.
+        static string Times(int count, int phase) => string.Concat(Enumerable.Repeat($" {phase}", count));
         Assert.Equal(
-            ["payments.transfer 1 1 2", "rate-limits.admit 1 1", "sharded.swap 1 1 1 1", "sharded.transfer 1 1"],
+            [
+                "orleans.delete-all 1 1 1 2 2 2", "orleans.delete-many 1 1 1 2 2 2", $"orleans.grain-save 1{Times(16, 2)}{Times(16, 1)}",
+                "payments.transfer 1 1 2", "rate-limits.admit 1 1", "sharded.swap 1 1 1 1", "sharded.transfer 1 1",
+            ],
             operations
                 .Select(static operation => (operation.File, operation.Plan.Name, Phases: UndoRules.FindFirstPhase(operation.Plan with { OnRefusal = UndoRule.Undo })))
                 .Where(static operation => operation.Phases.Contains(true))
