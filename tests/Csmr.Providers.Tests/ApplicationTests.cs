@@ -46,6 +46,7 @@ public sealed class ApplicationTests(SharedServer shared)
     [InlineData("Orleans:Clustering:ConnectionString=csmr://host/backend",
         "ConnectionString has an address in Gateways that is not host:port")]
     [InlineData("Orleans:Clustering:Timeout=1", "Orleans:Clustering:Timeout is 1, which means days")]
+    [InlineData("Orleans:Clustering:StartTimeout=1", "Orleans:Clustering:StartTimeout is 1, which means days")]
     [InlineData("Orleans:Clustering:StartTimeout=00:00:00", "StartTimeout is 00:00:00 (days.hours:minutes:seconds). It must be above 0.")]
     public void Silo_WithAWrongSetting_NamesIt(string setting, string message)
     {
@@ -53,6 +54,15 @@ public sealed class ApplicationTests(SharedServer shared)
         var failure = Assert.Throws<OrleansConfigurationException>(() =>
             (silo.Services.GetRequiredService<IMembershipTable>(), silo.Services.GetRequiredService<IReminderTable>()));
         Assert.Contains(message, failure.Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>A released application may have a key of its own with this name.</summary>
+    [Fact]
+    public void Client_WithAnOptionOfProvidersInItsSection_IgnoresIt()
+    {
+        var builder = Silos.NewBuilder("Csmr:ClusterId=shop", "Csmr:Gateways=localhost:1", "Csmr:StartTimeout=5");
+        using var services = builder.Services.AddCsmrClient().BuildServiceProvider();
+        Assert.Equal("shop", services.GetRequiredService<IOptions<CsmrClientSettings>>().Value.ClusterId);
     }
 
     [Fact]

@@ -24,7 +24,8 @@ internal static partial class ProviderSettings
         where T : CsmrProviderOptions => services.AddOptions<T>(name).Configure<ILogger<T>>((options, log) =>
         {
             section.Bind(options);
-            if (ConfiguredTimes.FindBareNumbers(section).FirstOrDefault() is { } problem)
+            string[] times = [nameof(options.Timeout), nameof(options.StartTimeout)];
+            if (ConfiguredTimes.FindBareNumbers(section, times).FirstOrDefault() is { } problem)
             {
                 throw new OrleansConfigurationException(problem);
             }
