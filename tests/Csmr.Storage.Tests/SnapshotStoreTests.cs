@@ -43,6 +43,19 @@ public sealed class SnapshotStoreTests
     }
 
     [Fact]
+    public void Save_OfATooLargeState_WarnsAndKeepsTheLastSnapshot()
+    {
+        var warnings = new List<string>();
+        var options = Snapshots.Small with { ContentBytesMax = 2_000, OnWarning = warnings.Add };
+        var store = Snapshots.OpenByHand(new MemoryFileSystem(), options);
+        Snapshots.Save(store, Group, new Slot(1), new byte[2_000]);
+
+        Assert.Throws<SnapshotException>(() => Snapshots.Save(store, Group, new Slot(2), new byte[2_001]));
+        Assert.Matches("more than 2000 bytes .* move keys to another group$", Assert.Single(warnings));
+        Assert.Equal(new Slot(1), store.Find(Group)?.Slot);
+    }
+
+    [Fact]
     public void Find_IsTheNewest_AndNothingOfAnotherGroup()
     {
         var disk = new SimulatedDisk();

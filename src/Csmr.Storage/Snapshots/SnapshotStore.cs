@@ -283,19 +283,24 @@ public sealed class SnapshotStore : ISnapshotStore, IAsyncDisposable
         catch (Exception exception)
         {
             Directory.Files.TryDelete(unfinished);
-            if (!IsDiskError(exception))
+            var isTooLarge = exception is SnapshotException;
+            if (!isTooLarge && !IsDiskError(exception))
             {
                 throw;
             }
 
-            throw Warn($"a snapshot could not be written: {unfinished}: {exception.Message}. The previous snapshot stays, and the journal keeps growing until a later attempt succeeds: check the disk and its free space", exception);
+            var advice = isTooLarge ? "delete data, or move keys to another group" : "check the disk and its free space";
+            throw Warn(
+                $"a snapshot could not be written: {unfinished}: {exception.Message}. The previous snapshot stays, "
+                + $"and the journal keeps growing until a later attempt succeeds: {advice}",
+                exception);
         }
     }
 
     private long Write(string path, byte[] header, Action<IBufferWriter<byte>> write)
     {
         using var file = Directory.Files.Create(path);
-        var writer = new SnapshotWriter(file, header, _options.FrameBytes);
+        var writer = new SnapshotWriter(file, header, _options);
         write(writer);
         writer.Close();
         var scan = SnapshotScan.Run(file, header, static (_, _) => true);

@@ -17,6 +17,7 @@ internal sealed class SnapshotWriter : IBufferWriter<byte>
     private readonly IJournalFile _file;
     private readonly uint _snapshotCrc;
     private readonly int _frameBytes;
+    private readonly long _contentBytesMax;
 
     // The header of a frame, then content.
     private byte[] _buffer = new byte[16 * 1024];
@@ -30,10 +31,11 @@ internal sealed class SnapshotWriter : IBufferWriter<byte>
     /// <summary>Starts a file.</summary>
     /// <param name="file">The file, empty.</param>
     /// <param name="header">The snapshot's header.</param>
-    /// <param name="frameBytes">The size of the content of a full frame.</param>
-    public SnapshotWriter(IJournalFile file, byte[] header, int frameBytes)
+    /// <param name="options">The sizes of a frame and of the whole content.</param>
+    public SnapshotWriter(IJournalFile file, byte[] header, SnapshotStoreOptions options)
     {
-        (_file, _snapshotCrc, _frameBytes) = (file, SnapshotHeader.ReadCrc(header), frameBytes);
+        (_file, _snapshotCrc) = (file, SnapshotHeader.ReadCrc(header));
+        (_frameBytes, _contentBytesMax) = (options.FrameBytes, options.ContentBytesMax);
         Write(header);
     }
 
@@ -87,9 +89,9 @@ internal sealed class SnapshotWriter : IBufferWriter<byte>
 
     private void WriteFrame(int size)
     {
-        if (_contentBytes + size > SnapshotFrame.AllContentBytesMax)
+        if (_contentBytes + size > _contentBytesMax)
         {
-            throw new SnapshotException($"a snapshot of more than {SnapshotFrame.AllContentBytesMax} bytes cannot be loaded again; divide the state into more partitions");
+            throw new SnapshotException($"a snapshot of more than {_contentBytesMax} bytes cannot be loaded again");
         }
 
         var frame = _buffer.AsSpan(0, Front + size);
