@@ -31,15 +31,15 @@ internal sealed class CsmrCache(ICsmrCaller client, CsmrCacheOptions settings, T
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default)
     {
         var stored = await _store.GetAsync(KeyOf(key), cancellationToken: token).ConfigureAwait(false);
-        var now = time.GetUtcNow();
-        if (stored?.Value.Deserialize<Entry>(Format) is not { } entry || entry.EndsAt <= now)
+        if (stored?.Value.Deserialize<Entry>(Format) is not { } entry || entry.EndsAt <= time.GetUtcNow())
         {
             return null;
         }
 
         if (entry.Sliding is not null)
         {
-            await _store.TouchAsync(KeyOf(key), entry.GetSecondsToLive(now), cancellationToken: token).ConfigureAwait(false);
+            // The store knows the length. Another caller may have replaced the entry by one with another length.
+            await _store.TouchAsync(KeyOf(key), cancellationToken: token).ConfigureAwait(false);
         }
 
         return entry.Bytes;

@@ -88,4 +88,34 @@ public sealed class DotnetCacheTests() : CacheContract(static (services, time) =
 }
 
 public sealed class CsmrCacheTests() : CacheContract(static (services, time) =>
-    services.AddSingleton(time).AddSingleton<ICsmrCaller>(SharedServer.InMemory(time)).AddCsmrCache());
+    services.AddSingleton(time).AddSingleton<ICsmrCaller>(SharedServer.InMemory(time)).AddCsmrCache())
+{
+    [Fact]
+    public void Entry_ThatReplacesASlidingOneDuringItsRead_KeepsItsOwnEnd()
+    {
+        var (clusterTime, cacheTime) = (new FakeTimeProvider(), new InterruptedClock());
+        using var services = new ServiceCollection().AddSingleton<TimeProvider>(cacheTime)
+            .AddSingleton<ICsmrCaller>(SharedServer.InMemory(clusterTime)).AddCsmrCache().BuildServiceProvider();
+        var cache = services.GetRequiredService<IDistributedCache>();
+        cache.Set("a", [1], new() { SlidingExpiration = TimeSpan.FromSeconds(10), AbsoluteExpiration = DateTimeOffset.MaxValue });
+
+        // A read looks at the clock between its get and its touch.
+        cacheTime.Next = () => cache.Set("a", [2]);
+        Assert.Equal([1], cache.Get("a"));
+        clusterTime.Advance(TimeSpan.FromSeconds(11));
+        Assert.Equal([2], cache.Get("a"));
+    }
+
+    private sealed class InterruptedClock : TimeProvider
+    {
+        public Action? Next { get; set; }
+
+        public override DateTimeOffset GetUtcNow()
+        {
+            var action = Next;
+            Next = null;
+            action?.Invoke();
+            return DateTimeOffset.UnixEpoch;
+        }
+    }
+}
