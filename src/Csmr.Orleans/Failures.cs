@@ -15,6 +15,13 @@ internal static class Failures
         {
             await call;
         }
+        catch (CsmrOutcomeUnknownException cause)
+        {
+            // The client's message advises an idempotency key, which a grain cannot give.
+            throw new OrleansException(
+                $"A call of the CSMR cluster failed with '{cause.Code}': it got no answer in time, and may have been executed. "
+                + "Read the data, or write them again.");
+        }
         catch (CsmrException cause)
         {
             throw new OrleansException($"A call of the CSMR cluster failed with '{cause.Code}': {cause.Message}");
