@@ -37,7 +37,7 @@ internal static class ServerProgram
             var options = CommandLine.Read(arguments, Environment.GetEnvironmentVariable);
             if (options.IsHelp || options.IsVersion)
             {
-                await output.WriteLineAsync(options.IsHelp ? CommandLine.Usage : Version);
+                await output.WriteLineAsync(options.IsHelp ? ServerHelp.Format() : Version);
                 return 0;
             }
 

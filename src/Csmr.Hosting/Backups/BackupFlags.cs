@@ -13,10 +13,6 @@ internal sealed record BackupFlags
     private const string Latest = "latest";
     private const string Wait = "wait";
 
-    /// <summary>The names of the flags.</summary>
-    public static IReadOnlyList<string> Names { get; } =
-        ["backup-to", "backup-schedule", "backups-kept", "restore-from", "s3-endpoint", "s3-region", "s3-credentials"];
-
     /// <summary>The place below which each cluster has a folder; null for no backups.</summary>
     public string? Target { get; init; }
 

@@ -12,92 +12,6 @@ namespace Csmr.Hosting.Options;
 /// <summary>Reads the flags. A flag that is not given comes from the environment (<c>--silo-port</c> from <c>CSMR_SILO_PORT</c>).</summary>
 internal static class CommandLine
 {
-    /// <summary>The help text.</summary>
-    public const string Usage = """
-        Usage: Csmr.Server [flags]
-
-          --role all|replica|gateway   all (default) runs the replicas of all nodes and a gateway in this process
-          --manifest FILE              the composition; default: samples/compositions/audited-store.yaml; in your own program csmr.yaml
-                                       beside it, or else one service for each entity
-          --data DIR                   the directory for data; each silo uses a subdirectory with its name; default: ./data
-          --urls URL[;URL]             the URLs of REST; default: http://127.0.0.1:8080; a replica serves REST only with this flag
-          --default-urls URL[;URL]     the default of --urls for --role all and --role gateway; the container image sets it
-          --name NAME                  the silo's name; for a replica, a node of the manifest
-          --cluster NAME               the cluster's name; default: the composition's name
-          --clustering embedded|seeds|postgres   how silos find each other; default: embedded, which works only with --role all
-          --seeds NAME=HOST:PORT[,...]   the 1, 3 or 5 servers that keep the list of silos; the same text at every server; a server whose
-                                       --name is in it listens on its port
-          --postgres CONNECTION        the database's connection string
-          --postgres-file FILE         a file that contains the connection string, such as a mounted secret
-          --silo-port N                the port for other silos; default: a free one
-          --gateway-port N             the port for Orleans clients; default: 30000 with --role all, if it is free; else a free one
-          --startup-seconds N          the longest wait for the seeds or the database at the start; default: 60
-          --snapshot-journal-mib N     the smallest journal of a replica that causes a snapshot; default: 64
-          --snapshot-journal-percent N   or this share of all snapshots of the server, if that is more; less makes restarts quicker;
-                                       default: 100
-          --drain-seconds N            after a signal to stop, continue to serve calls for at most N seconds: a gateway for the whole time, a
-                                       replica until its groups have a majority without it; default: 0
-          --dead-after-seconds N       vote that another server is dead if it has not answered for N seconds; default: 8, and 50 with --role all
-          --finish-upgrade-hours N|never   finish an upgrade N hours after the last process of the old version has stopped; afterwards the old
-                                       version cannot start again; default: 24
-          --balance on|off             replace and spread replicas, if the manifest has no 'balance' (docs/operate/balance.md); default: off
-          --verify-minutes N           compare and repair replicas every N minutes, if the manifest has no 'verify'; default: 0, never
-          --zone NAME                  the zone of this server, if the manifest names none for it; default: unknown
-          --zone-from-service NAME     without --zone, read the zone of this pod from the endpoints of this Kubernetes service
-          --checkpoints DIR            the directory for a gateway's checkpoints, not shared with other processes; default: 'checkpoints' below
-                                       --data with --role all, else none
-          --checkpoints-kept N         keep only the newest N checkpoints; default: all
-          --checkpoint-days N          delete checkpoints after N days; default: never
-          --backup-to DIR|s3://BUCKET/PREFIX   make backups by schedule, in a folder there with the cluster's name
-                                       (docs/operate/backups.md); default: none
-          --backup-schedule CRON       the times of backups, in UTC; default: '0 * * * *', each hour
-          --backups-kept N             keep only the newest N backups; default: 48
-          --restore-from SOURCE        restore a new cluster before it takes calls: latest or a backup's name in --backup-to, another
-                                       folder or file, or wait if another server restores it; default: none
-          --s3-endpoint URL            the address of an S3 service other than Amazon's
-          --s3-region NAME             the bucket's region; default: AWS_REGION, and us-east-1 with --s3-endpoint
-          --s3-credentials FILE        a file with the keys for S3, in the form of ~/.aws/credentials; default: the variables of AWS
-          --log quiet|error|warning|information|debug   default: quiet (warnings, and the start and stop of the server)
-          --log-format line|json       default: line; json writes one object for each message, with group, silo and trace
-          --tls DIR                    a directory with tls.crt and tls.key for https:// in --urls; renewed files need no restart
-          --silo-tls DIR               a directory with tls.crt, tls.key and ca.crt for mutual TLS between silos, and with Orleans clients
-                                       (docs/operate/security.md)
-          --otlp URL                   the collector for traces (OTLP over gRPC), such as http://localhost:4317; default: none
-          --trace-percent N            the share of calls to trace, if the caller has not started a trace; default: 1
-          --orleans-dashboard on|off   serve Orleans' dashboard at /orleans, only with --role all; default: off
-          --console on|off             serve the console, a web page for people, at /console/; default: on
-          --access FILE                the file with the callers and their rights for REST (docs/operate/security.md); default: every caller may
-                                       do everything
-          --hosts NAME[,NAME]          the host names that callers may use for REST; *.example.com covers all names below it; default: every name,
-                                       but on loopback without --access only names without a dot (docs/operate/security.md)
-          --origins URL[,URL]          the addresses of other web pages that may follow changes; default: none (docs/use/changes.md)
-          --audit FILE                 the file for administrative and refused calls; default with --access: the log
-          --requests-per-second N      the most requests of one client in a second; more get status 429; default: no limit
-          --requests-at-once N         the most requests at the same time; more get status 429; default: 4096
-          --connections N              the most connections to REST; default: 10000
-          --idle-seconds N             close an idle connection to REST after N seconds; use a longer time than a load balancer in front of it;
-                                       default: 620
-          --body-kib N                 the largest body of a request, up to 16384; default: 1024
-          --advertise ADDRESS          the address that other silos connect to: an IP address, a host name, or auto for the address of this
-                                       machine; default: 127.0.0.1, which only this machine can reach
-          --tuning on|off              has no effect
-          --accept-older-data on|off   start with this directory although other silos remember a newer copy of it, because the newer data are
-                                       lost; acknowledged writes may be missing; default: off
-          --replace-build ID[,ID]      execute the log entries of an earlier build with the running one, because that build hangs or
-                                       crashes; their answers may change (docs/operate/builds.md); default: none
-          --version                    print the version
-
-        Every flag can also be set in the environment: --silo-port as CSMR_SILO_PORT, and so on. For a port, 0 means a free one; for a limit, 0 means none.
-        """;
-
-    private static readonly string[] Flags =
-        ["role", "manifest", "data", "urls", "default-urls", "name", "cluster", "clustering", "postgres", "postgres-file", "silo-port", "gateway-port", "advertise", "startup-seconds", "snapshot-journal-mib", "drain-seconds", "finish-upgrade-hours", "checkpoints", "checkpoints-kept", "checkpoint-days", "log",
-         "seeds", "balance", "verify-minutes", "zone", "zone-from-service",
-         .. BackupFlags.Names,
-         "access", "hosts", "origins", "audit", "requests-per-second", "requests-at-once", "connections", "idle-seconds", "body-kib", "tls",
-             "silo-tls", "otlp", "trace-percent", "log-format", "orleans-dashboard", "console", "tuning", "accept-older-data",
-         "dead-after-seconds", "replace-build", "snapshot-journal-percent"];
-
     /// <summary>Reads flags.</summary>
     /// <param name="arguments">The command line.</param>
     /// <param name="environment">Reads an environment variable.</param>
@@ -115,7 +29,7 @@ internal static class CommandLine
             return new ServerOptions { IsVersion = true };
         }
 
-        var given = new SettingsReader(arguments, environment, Flags);
+        var given = new SettingsReader(arguments, environment, ServerFlags.Names);
         var advertise = Addresses.Advertised(given, "advertise");
         var role = given.Choice<ServerRole>("role");
         var options = new ServerOptions
@@ -184,11 +98,12 @@ internal static class CommandLine
     /// <exception cref="StartException">There is such a variable.</exception>
     public static IReadOnlyList<string> CheckVariables(IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> variables)
     {
-        var given = new SettingsReader(arguments, variables.GetValueOrDefault, Flags);
-        var unknown = EnvironmentVariables.Unknown(variables, Flags);
+        var given = new SettingsReader(arguments, variables.GetValueOrDefault, ServerFlags.Names);
+        var unknown = EnvironmentVariables.Unknown(variables, ServerFlags.Names);
         foreach (var (name, meant) in unknown)
         {
-            if (meant is not null && !Array.Exists(Flags, flag => SettingsReader.GetVariable(flag) == meant && given.Get(flag) is not null))
+            if (meant is not null
+                && !Array.Exists(ServerFlags.Names, flag => SettingsReader.GetVariable(flag) == meant && given.Get(flag) is not null))
             {
                 throw SettingsReader.Refusal($"{name} in the environment is no setting. Did you mean {meant}? Rename it or remove it");
             }
@@ -249,7 +164,7 @@ internal static class CommandLine
 
         if (options.Role != ServerRole.All && options.OrleansDashboard == Toggle.On)
         {
-            throw SettingsReader.Refusal($"{given.DescribeSource("orleans-dashboard")} works only with --role all, because either all silos of a cluster must have it or none");
+            throw SettingsReader.Refusal($"{given.DescribeSource("orleans-dashboard")} works only with --role all, because either all servers of a cluster must have it or none");
         }
 
         if (options.Role == ServerRole.All && options.DrainSeconds != 0)
