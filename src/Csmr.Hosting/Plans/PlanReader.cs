@@ -39,7 +39,7 @@ internal static class PlanReader
         return plan with { Groups = [.. plan.Groups.Select(static group => group with { Build = FindBuild(group.Machine) })] };
     }
 
-    /// <summary>The installed server has some samples beside its program.</summary>
+    /// <summary>The installed server has the samples beside its program.</summary>
     private static string FindFile(string? path) =>
         path is null ? FindSample()
         : !File.Exists(path) && path.StartsWith(Samples, StringComparison.Ordinal)
