@@ -92,8 +92,8 @@ public static class CompositeCost
     private static readonly CallKind Four = new("put into four partitions, atomic", static random =>
         ("four", new { one = Key("a", random), two = Key("b", random), three = Key("c", random), four = Key("d", random), value = "value" }));
     private static readonly CallKind Kept = new("transfer, refused steps keep the others", static random => ("transfer-kept", Transfer("account", Keys, random)));
-    private static readonly CallKind Undone = new("transfer, refused steps take back the others", static random => ("transfer", Transfer("account", Keys, random)));
-    private static readonly CallKind Refused = new("transfer, refused and taken back", static random =>
+    private static readonly CallKind Undone = new("transfer, refused steps roll back the others", static random => ("transfer", Transfer("account", Keys, random)));
+    private static readonly CallKind Refused = new("transfer, refused and rolled back", static random =>
         ("transfer", new { from = "a-empty", to = Key("b-account", random), minimum = 0 })) { Status = HttpStatusCode.Conflict };
 
     // The same partition: keys of its own, or few keys that the measured puts write too.
@@ -134,7 +134,7 @@ public static class CompositeCost
             }
 
             await TakeAsync(Money.Name + ", beside 10 % transfers on the same keys that keep steps", Money, MoneyKept, 0.10);
-            await TakeAsync(Money.Name + ", beside 10 % transfers on the same keys that take back steps", Money, MoneyUndone, 0.10);
+            await TakeAsync(Money.Name + ", beside 10 % transfers on the same keys that roll back steps", Money, MoneyUndone, 0.10);
             log($"round {round} of {options.Rounds}");
         }
 

@@ -71,7 +71,7 @@ internal static class CallIdentity
 
         if (GatewaySession.IsOne(session))
         {
-            return ("session", "Sessions that begin with 67617465 are those of the silos: take another one.");
+            return ("session", "Sessions that begin with 67617465 are those of the servers: take another one.");
         }
 
         if (request.Sequence < 1 || request.AcknowledgedBelow < 0 || request.AcknowledgedBelow > request.Sequence)

@@ -58,12 +58,12 @@ internal static class CallReplies
         + "an argument counts in each step that takes it.");
 
     public static CallReply TooManyWait(int callsMax) =>
-        Overloaded($"{callsMax} calls wait for a change at this silo already. Try again after a while, or at another one.", RetryLaterMs);
+        Overloaded($"{callsMax} calls wait for a change at this server already. Try again after a while, or at another one.", RetryLaterMs);
 
     public static CallReply NotRestored(string reason) => Unavailable(reason);
 
     public static CallReply EarlierTriesUnread() =>
-        Unavailable("The call's time was too short to learn what its earlier tries have got. Repeat it with more time.", RetrySoonMs);
+        Unavailable("The call's time was too short to learn what its earlier tries have got. Retry it with more time.", RetrySoonMs);
 
     /// <summary>No leader of a group has answered, and no command was sent.</summary>
     public static CallReply NoLeader(GroupId group, string? trouble) => Unavailable(string.IsNullOrEmpty(trouble)
@@ -213,7 +213,7 @@ internal static class CallReplies
         Certainty.Unknown,
         "outcome-unknown",
         call.Identity.IsRepeatable
-            ? $"Group '{group}' did not say in time what became of the request. Repeat it with the same key to learn it."
+            ? $"Group '{group}' did not say in time what became of the request. Retry it with the same key to learn it."
             : $"Group '{group}' did not say in time what became of the request, and without an idempotency key nobody can ask: "
                 + "look at what it would have changed.");
 

@@ -90,7 +90,7 @@ internal readonly record struct GroupResult(GroupResultKind Kind)
     /// <summary>The plan of this silo does not have the group.</summary>
     public static GroupResult OfUnknownGroup { get; } = NotExecuted(NotExecutedReason.Unavailable) with
     {
-        Trouble = "Keys were moved to it, and the manifest of this silo does not have it: restart the silo with the manifest of the others.",
+        Trouble = "Keys were moved to it, and the manifest of this server does not have it: restart the server with the manifest of the others.",
     };
 
     /// <summary>A request that was not executed.</summary>

@@ -101,7 +101,7 @@ internal static class StepReplies
             Detail = trace switch
             {
                 { Outcome.IsDone: false } => MessageOf(call.Plan, step, trace.Outcome!),
-                { State: StepState.Undone } => $"Taken back, because step '{call.Run.Ending?.Id}' ended the operation.",
+                { State: StepState.Undone } => $"Rolled back, because step '{call.Run.Ending?.Id}' ended the operation.",
                 { State: StepState.Skipped } => $"The condition does not hold: {Shorten(ExpressionText.Of(step.When!, call.Plan))}",
                 { EndedBy: { } cause } => $"Step '{cause}' ended the operation.",
                 _ => "",

@@ -24,7 +24,7 @@ public static class GrainMeter
         "csmr.group.batch.duration", "s", "Time from a batch's arrival at the leader to its answers: agreement and execution", advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = Seconds });
 
     private static readonly StandingCounter NotServed =
-        new(Meter, "csmr.operation.not_served", "{call}", "Calls that were not executed, or whose outcome is unknown", "operation", "outcome");
+        new(Meter, "csmr.operation.not_served", "{call}", "Calls that ended as Unavailable, OutcomeUnknown or Fault", "operation", "outcome");
 
     // The other statuses say something about the caller.
     private static readonly CallStatus[] Failures = [CallStatus.Unavailable, CallStatus.OutcomeUnknown, CallStatus.Fault];
@@ -39,7 +39,7 @@ public static class GrainMeter
 
     /// <summary>Tries of a batch at a group's leader that failed.</summary>
     internal static StandingCounter TriesFailed { get; } =
-        new(Meter, "csmr.group.tries_failed", "{try}", "Batches that got no answer from their leader");
+        new(Meter, "csmr.group.tries_failed", "{try}", "Batches that got no answer from their leader, and are sent again");
 
     /// <summary>Leaderships that a replica of this process has begun.</summary>
     internal static StandingCounter LeaderChanges { get; } =

@@ -12,16 +12,21 @@ internal static class ReplicaGauges
 
     static ReplicaGauges()
     {
-        Gauge("csmr.replica.participating", "{replica}", "1 if the replica takes part in its group and has everything that was chosen a second ago, else 0", static look => look.IsAbsent ? 0 : 1);
+        Gauge("csmr.replica.participating", "{replica}",
+            "1 if the replica takes part in its group and has all that was committed a second ago, else 0",
+            static look => look.IsAbsent ? 0 : 1);
         Gauge("csmr.replica.leading", "{replica}", "1 if the replica leads and serves, else 0", static look => look.Status is { IsServing: true } ? 1 : 0);
-        Gauge("csmr.replica.lag", "{slot}", "Slots that the replica lacks of those that were chosen a second ago", static look => look.Lag);
-        Gauge("csmr.replica.chosen_slot", "{slot}", "All slots up to here are known as chosen", static look => look.Status?.ChosenUpTo ?? 0);
+        Gauge("csmr.replica.lag", "{slot}", "Slots that the replica lacks of those that were committed a second ago",
+            static look => look.Lag);
+        Gauge("csmr.replica.chosen_slot", "{slot}", "All slots up to here are known as committed",
+            static look => look.Status?.ChosenUpTo ?? 0);
         Gauge("csmr.replica.applied_slot", "{slot}", "All slots up to here are executed; 0 at a witness", static look => look.Status?.AppliedUpTo ?? 0);
         Gauge("csmr.replica.snapshot_slot", "{slot}", "The slot of the newest snapshot", static look => look.Status?.SnapshotSlot ?? 0);
         Gauge("csmr.replica.time", "s", "The group's time as the replica computes it, in seconds since 1970-01-01 UTC; 0 if it knows none", static look => look.Status?.TimeMs / 1000 ?? 0);
-        Gauge("csmr.replica.state", "By", "Size of the state at the newest snapshot or verification",
+        Gauge("csmr.replica.state", "By", "Size of the state at the newest snapshot or verification; 0 before the first one",
             static look => look.Status?.StateBytes ?? 0);
-        Gauge("csmr.replica.differing", "{replica}", "1 if the last verification has found a difference", static look => look.Differing);
+        Gauge("csmr.replica.differing", "{replica}", "1 if the last verification has found a difference, else 0",
+            static look => look.Differing);
         Gauge("csmr.replica.journal", "By", "Journal that the replica still needs", static look => look.Status?.JournalBytes ?? 0);
     }
 

@@ -29,7 +29,7 @@ public sealed class OwnNetworkTests
         Assert.Equal(0, await server.TerminateAsync());
 
         var messages = server.Output.Split('\n').Where(static line => line.Length > 0).Select(MessageOf).ToArray();
-        Assert.Contains(messages, static message => message.StartsWith($"silo gateway: {Address}:", StringComparison.Ordinal));
+        Assert.Contains(messages, static message => message.StartsWith($"server gateway: {Address}:", StringComparison.Ordinal));
         Assert.Contains("Stopping ...", messages);
     }
 

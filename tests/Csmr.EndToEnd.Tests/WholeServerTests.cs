@@ -226,7 +226,7 @@ public sealed partial class WholeServerTests(WholeServerTests.Server server) : I
         return JsonDocument.Parse(body).RootElement.Clone();
     }
 
-    [GeneratedRegex(@"silo gateway: \S+ clients at (?<port>\d+)", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"server gateway: \S+ clients at (?<port>\d+)", RegexOptions.ExplicitCapture)]
     private static partial Regex GatewayPort();
 
     /// <summary>The server that all these tests share.</summary>

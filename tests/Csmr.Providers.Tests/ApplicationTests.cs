@@ -100,7 +100,7 @@ public sealed class ApplicationTests(SharedServer shared)
             StringComparison.Ordinal);
         var away = await Assert.ThrowsAsync<OrleansException>(() =>
             silo.Services.GetRequiredService<IReminderTable>().StartAsync(Silos.Stop));
-        Assert.Contains("No silo of cluster 'backend' was reached at localhost:", away.Message, StringComparison.Ordinal);
+        Assert.Contains("No server of cluster 'backend' was reached at localhost:", away.Message, StringComparison.Ordinal);
     }
 
     private static async Task UseAsync(IOrderGrain order)

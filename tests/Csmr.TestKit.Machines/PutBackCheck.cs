@@ -58,7 +58,7 @@ internal sealed class PutBackCheck(MachineDefinition definition, InvocationGener
 
         foreach (var (step, image) in images)
         {
-            Assert.True(machine.PutBack(step, image), $"'{step.Operation.Name}' cannot be taken back.");
+            Assert.True(machine.PutBack(step, image), $"'{step.Operation.Name}' cannot be rolled back.");
         }
     }
 

@@ -16,7 +16,7 @@ internal sealed class CallOptions
     });
 
     /// <summary>The idempotency key.</summary>
-    public Option<string?> Key { get; } = RequestKey.Option("An idempotency key. If you repeat the command with the same key, it is executed only once, and you get the first answer.");
+    public Option<string?> Key { get; } = RequestKey.Option("An idempotency key. If you retry the command with the same key, it is executed only once, and you get the first answer.");
 
     /// <summary>The maximum time.</summary>
     public Option<int?> Timeout { get; } = TypedArguments.Seconds("--timeout", minimum: 1, "The maximum time for an answer in seconds. The default is 10, and no limit with --wait.");

@@ -152,7 +152,7 @@ internal sealed class OperationCaller(Screen screen, CallSettings settings)
         var unknown = answer.ExitCode == ExitCode.Unknown ? answer : answer.ExitCode == ExitCode.Good || answer.Status == HttpStatusCode.Conflict ? null : unsettled;
         if (unknown is not null)
         {
-            return key is null ? unknown : unknown with { Problem = $"{unknown.Problem.TrimEnd('.')}. To repeat the command safely, add --key {key}" };
+            return key is null ? unknown : unknown with { Problem = $"{unknown.Problem.TrimEnd('.')}. To retry the command safely, add --key {key}" };
         }
 
         // The remark only concerns callers who have sent the key before.

@@ -16,7 +16,7 @@ internal static class CheckCommand
         var file = ManifestFiles.Argument();
         var format = new Option<string>("--output") { Description = "Format of the findings: table (plain lines if the output is no terminal) or json.", DefaultValueFactory = static _ => "table" };
         format.AcceptOnlyFromAmong(StringComparer.OrdinalIgnoreCase, "table", Json);
-        var nodes = TypedArguments.RequireName(new Option<string?>("--nodes") { Description = "Names of your silos, separated by commas. Each one must be a node of the manifest." });
+        var nodes = TypedArguments.RequireName(new Option<string?>("--nodes") { Description = "Names of your servers, separated by commas. Each one must be a node of the manifest." });
         var (assemblies, against) = (ManifestFiles.AssemblyOption(), StoredEntities.Option());
         var command = new Command("check", "Checks a manifest. The exit code is 1 if it has an error, and 2 if it cannot be read.")
         {

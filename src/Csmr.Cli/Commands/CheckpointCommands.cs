@@ -68,7 +68,7 @@ internal static class CheckpointCommands
     {
         var (id, url) = (Id(), GatewayAddress.Option());
         var services = Services("A service to restore, or FROM=TO to restore it into another service. Repeat the option for several services. By default, all are restored.");
-        var key = RequestKey.Option("An idempotency key. If you repeat the command with the same key, it returns the first result and restores nothing.");
+        var key = RequestKey.Option("An idempotency key. If you retry the command with the same key, it returns the first result and restores nothing.");
         var saveFirst = new Option<bool>("--save-first") { Description = "Save the present state of the services in a new checkpoint first. It deletes no old one." };
         var confirmation = new Confirmation(screen);
         var command = new Command("restore", "Replaces the states of services with those of a checkpoint: all in one atomic step, or none.")

@@ -285,7 +285,7 @@ internal static class Gateway
             // HttpClient throws a bare SocketException if the server ends just after it has accepted the connection.
             return new GatewayAnswer(isRead ? ExitCode.Usage : ExitCode.Unknown)
             {
-                Problem = $"no answer from {GatewayAddress.Format(url)}.{(isRead ? "" : " The request may have been executed: check the current state before you repeat it.")} {(cause.InnerException ?? cause).Message}"
+                Problem = $"no answer from {GatewayAddress.Format(url)}.{(isRead ? "" : " The request may have been executed: check the current state before you retry it.")} {(cause.InnerException ?? cause).Message}"
                     + SuggestTls(http, cause),
             };
         }

@@ -188,7 +188,7 @@ internal static class GroupCommands
 
         foreach (var replica in group.Replicas)
         {
-            var place = replica.ChosenUpTo is { } slot ? $", chosen up to {slot}, applied up to {replica.AppliedUpTo}" : "";
+            var place = replica.ChosenUpTo is { } slot ? $", committed up to {slot}, applied up to {replica.AppliedUpTo}" : "";
             var lanes = string.Concat((group.LaneLeaders ?? []).Index()
                 .Where(lane => lane.Item == replica.Node)
                 .Select(static lane => $", leads lane {lane.Index + 1}"));

@@ -48,7 +48,7 @@ internal static class JobFollower
             {
                 // The job's gateway may be down, and may have finished the job.
                 answer.Tell(screen);
-                screen.Tell("csmr: the job may have been executed. Check the current state before you repeat it.");
+                screen.Tell("csmr: the job may have been executed. Check the current state before you retry it.");
                 return ExitCode.Unknown;
             }
 

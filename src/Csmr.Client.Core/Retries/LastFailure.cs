@@ -43,7 +43,7 @@ internal static class LastFailure
         Certainty = Certainty.Unknown,
         Code = last.Status == CallStatus.OutcomeUnknown ? last.Code : "outcome-unknown",
         Message = $"'{call.Operation}' got no answer in time. It may have been executed, or may be executed later. "
-            + (call.Options.IdempotencyKey is null ? "Look at the data before you call it again." : "Repeat it with the same idempotency key.")
+            + (call.Options.IdempotencyKey is null ? "Look at the data before you call it again." : "Retry it with the same idempotency key.")
             + $" Last attempt: {last.Message}",
     };
 }

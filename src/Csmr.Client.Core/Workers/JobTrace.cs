@@ -16,7 +16,7 @@ internal static class JobTrace
         if (options?.IdempotencyKey is not null)
         {
             throw new ArgumentException(
-                $"A job with {nameof(JobOptions.IsTraced)} cannot have an idempotency key, because a repetition has another trace. "
+                $"A job with {nameof(JobOptions.IsTraced)} cannot have an idempotency key, because a retry has another trace. "
                 + $"Use the job's {nameof(JobOptions.Id)}, or store the trace with the key and put it into the body as '{Member}'.",
                 nameof(options));
         }

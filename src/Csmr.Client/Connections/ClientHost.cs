@@ -68,7 +68,7 @@ internal sealed partial class ClientHost : IAsyncDisposable
         get
         {
             var addresses = _options.GetAddresses() is { Count: > 0 } known ? $" at {string.Join(", ", known.Select(GatewayAddress.Write))}" : "";
-            var reached = $"No silo of cluster '{_options.ClusterId}' was reached{addresses}.";
+            var reached = $"No server of cluster '{_options.ClusterId}' was reached{addresses}.";
             return _failures.Trouble is { } trouble
                 ? $"{reached} {trouble.Message}"
                 : $"{reached} Start the server, or correct the address: clients use the port for Orleans clients (--gateway-port). {_failures.Last?.GetBaseException().Message}".TrimEnd();

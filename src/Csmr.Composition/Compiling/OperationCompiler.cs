@@ -138,7 +138,7 @@ internal sealed class OperationCompiler(CompilationContext context, CompiledServ
         if (node.OnRefusal?.Value == UndoRule.Undo)
         {
             _findings.Add(
-                FindingCodes.UndoNotAtomic, node.OnRefusal.Position, $"'{node.Name.Value}' is independent, so a refusal cannot take back its other steps", "make it atomic, or write 'onRefusal: keep'");
+                FindingCodes.UndoNotAtomic, node.OnRefusal.Position, $"'{node.Name.Value}' is independent, so a refusal cannot roll back its other steps", "make it atomic, or write 'onRefusal: keep'");
         }
 
         return new OperationPromise(consistency, UndoRule.Keep);

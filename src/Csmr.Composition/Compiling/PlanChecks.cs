@@ -77,7 +77,7 @@ internal static class PlanChecks
                 findings.Add(
                     FindingCodes.SavesWholeState,
                     service.Machine?.Position ?? service.Name.Position,
-                    $"machine '{group.Machine.Definition.Name}' saves its whole state in each call of '{operation.Name}', because the step may be taken back",
+                    $"machine '{group.Machine.Definition.Name}' saves its whole state in each call of '{operation.Name}', because the step may be rolled back",
                     "implement IUndoableStateMachine if the state can grow");
             }
         }

@@ -48,7 +48,7 @@ internal sealed class RequirementCompiler(StepScope scope, OperationPromise prom
             findings.Add(
                 FindingCodes.UndoBroken,
                 step.Operation.Position,
-                $"'{callee.Service}.{callee.Name}' takes back its steps if one is refused, but this operation keeps them",
+                $"'{callee.Service}.{callee.Name}' rolls back its steps if one is refused, but this operation keeps them",
                 promise.Consistency == Consistency.Atomic ? "write 'onRefusal: undo' at this operation, or 'onRefusal: keep' at the one that it calls" : "make this operation atomic");
             return false;
         }
@@ -71,13 +71,13 @@ internal sealed class RequirementCompiler(StepScope scope, OperationPromise prom
         var position = step.Require!.Position;
         if (promise.Consistency == Consistency.Independent)
         {
-            findings.Add(FindingCodes.UndoNotAtomic, position, "'require' takes back other steps, but an independent operation cannot do that", "make the operation atomic, or use 'when' at later steps");
+            findings.Add(FindingCodes.UndoNotAtomic, position, "'require' rolls back other steps, but an independent operation cannot do that", "make the operation atomic, or use 'when' at later steps");
             return false;
         }
 
         if (promise.OnRefusal == UndoRule.Keep)
         {
-            findings.Add(FindingCodes.BadRequire, position, "'require' takes back other steps, but this operation keeps them", "write 'onRefusal: undo' at the operation");
+            findings.Add(FindingCodes.BadRequire, position, "'require' rolls back other steps, but this operation keeps them", "write 'onRefusal: undo' at the operation");
             return false;
         }
 

@@ -39,7 +39,7 @@ internal sealed class UndoChecks(ApiVersion version, FindingList findings)
         findings.Add(
             FindingCodes.CannotBeTakenBack,
             nodes[early].Operation.Position,
-            $"step '{plan.Steps[early].Id}' cannot be taken back, but runs while other steps may still be refused",
+            $"step '{plan.Steps[early].Id}' cannot be rolled back, but runs while other steps may still be refused",
             "let no step that may be refused refer to it or come after it in its group, or write 'onRefusal: keep' at the operation");
         return false;
     }
@@ -63,7 +63,7 @@ internal sealed class UndoChecks(ApiVersion version, FindingList findings)
                         FindingCodes.StaysDone,
                         nodes[done].Operation.Position,
                         $"step '{plan.Steps[done].Id}' stays done if step '{plan.Steps[refused].Id}' is refused",
-                        version.OnRefusal == UndoRule.Undo ? "write 'onRefusal: undo' at the operation" : $"'onRefusal: undo' takes it back: {FirstWithUndo.Advice}");
+                        version.OnRefusal == UndoRule.Undo ? "write 'onRefusal: undo' at the operation" : $"'onRefusal: undo' rolls it back: {FirstWithUndo.Advice}");
                     return;
                 }
             }

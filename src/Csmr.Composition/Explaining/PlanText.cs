@@ -165,7 +165,7 @@ public sealed class PlanText(Plan plan)
         {
             Line(text, 2, !isFirst[index] ? "phase 2: runs when no step can be refused any more"
                 : step.Operation.Access == OperationAccess.Read || step.Operation.ChangesNothing ? "phase 1"
-                : "phase 1: taken back if a step is refused");
+                : "phase 1: rolled back if a step is refused");
         }
     }
 

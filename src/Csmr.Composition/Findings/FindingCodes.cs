@@ -49,10 +49,10 @@ public static class FindingCodes
     public static readonly FindingCode BadRefusalRule = Error("CSMR1014", "onRefusal is not possible here");
     public static readonly FindingCode BadForEach = Error("CSMR1015", "forEach needs a list of the client");
 
-    public static readonly FindingCode UndoNotAtomic = Error("CSMR1016", "An independent operation cannot take back steps");
+    public static readonly FindingCode UndoNotAtomic = Error("CSMR1016", "An independent operation cannot roll back steps");
     public static readonly FindingCode BadRequire = Error("CSMR1017", "require is not possible here");
-    public static readonly FindingCode UndoBroken = Error("CSMR1018", "An operation that keeps its steps calls one that takes them back");
-    public static readonly FindingCode CannotBeTakenBack = Error("CSMR1019", "A step that cannot be taken back runs too early");
+    public static readonly FindingCode UndoBroken = Error("CSMR1018", "An operation that keeps its steps calls one that rolls them back");
+    public static readonly FindingCode CannotBeTakenBack = Error("CSMR1019", "A step that cannot be rolled back runs too early");
     public static readonly FindingCode UnusedValue = Error("CSMR1020", "No step uses a value of a transaction");
     public static readonly FindingCode BadText = Error("CSMR1021", "An operation cannot read a constant text");
 
@@ -103,7 +103,7 @@ public static class FindingCodes
     public static readonly FindingCode LargerThanRequests = Warning("CSMR2011", "A size is larger than any request can be");
     public static readonly FindingCode MissingFiles = Warning("CSMR2012", "An assembly refers to files that are missing");
     public static readonly FindingCode StaysDone = Warning("CSMR2013", "A refusal would leave a step done");
-    public static readonly FindingCode SavesWholeState = Warning("CSMR2014", "A machine saves its whole state so that a step can be taken back");
+    public static readonly FindingCode SavesWholeState = Warning("CSMR2014", "A machine saves its whole state so that a step can be rolled back");
     public static readonly FindingCode DoubtfulText = Warning("CSMR2015", "An operation cannot read a constant text, or may read it with another meaning");
     public static readonly FindingCode NameTaken = Warning("CSMR2016", "A newer operation is not offered, because an older one has its name");
     public static readonly FindingCode IdleThreads = Warning("CSMR2017", "A machine cannot use several threads");

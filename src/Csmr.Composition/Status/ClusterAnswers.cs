@@ -7,17 +7,17 @@ namespace Csmr.Composition.Status;
 [Description("The answer to a health check.")]
 public sealed record HealthAnswer([property: Description("`live` or `ready`.")] string Status);
 
-[Description("The composition and the cluster, as the answering silo sees them.")]
+[Description("The composition and the cluster, as the answering server sees them.")]
 public sealed record ClusterAnswer(
     [property: Description("The composition's name.")] string Composition,
     [property: Description("The manifest's version.")] long Version,
-    [property: Description("The silo that answers.")] string Silo,
+    [property: Description("The server that answers.")] string Silo,
     [property: Description("Whether every group has a leader that answers commands.")] bool Ready,
     [property: Description("The nodes with replicas."), JsonRequired] IReadOnlyList<string> Nodes,
-    [property: Description("The silos in the membership table.")] IReadOnlyList<SiloAnswer> Silos,
+    [property: Description("The servers in the membership table.")] IReadOnlyList<SiloAnswer> Silos,
     [property: Description("The groups.")] IReadOnlyList<GroupSummary> Groups);
 
-[Description("A silo.")]
+[Description("A server.")]
 public sealed record SiloAnswer(
     [property: Description("Its name.")] string Name,
     [property: Description("Its address and generation.")] string Address,
@@ -113,10 +113,10 @@ public sealed record ReplicaAnswer(
     [property: Description("`leader`, `follower`, `candidate` or another state of the consensus protocol.")] string? Role,
     [property: Description("The highest ballot that it has promised.")] string? Promised,
     [property: Description("The last slot in its log.")] long? LastSlot,
-    [property: Description("The replica knows the chosen values of all slots up to this one.")] long? ChosenUpTo,
+    [property: Description("The replica knows the committed entries of all slots up to this one.")] long? ChosenUpTo,
     [property: Description("The replica has executed all slots up to this one; 0 for a witness.")] long? AppliedUpTo,
     [property: Description("The slot of its newest snapshot; 0 if there is none.")] long? SnapshotSlot,
-    [property: Description("The part of its silo's journal that cannot be deleted because this replica needs it, in bytes.")]
+    [property: Description("The part of its server's journal that cannot be deleted because this replica needs it, in bytes.")]
     long? JournalBytes,
     [property: Description("A digest of the state at `appliedUpTo`. Present if a single group is requested.")] string? Digest,
     [property: Description("The reason why the replica has stopped permanently.")] string? Stopped);

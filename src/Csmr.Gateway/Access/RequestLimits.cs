@@ -38,7 +38,7 @@ internal sealed class RequestLimits(RequestDelegate next, RestOptions options)
 
         // A refused request does not count as served, even while its answer is being sent. Otherwise many refused requests could block all others.
         Interlocked.Decrement(ref _served);
-        return RefuseAsync(context, ProblemTypes.Overloaded, "This silo already serves its maximum number of simultaneous requests.");
+        return RefuseAsync(context, ProblemTypes.Overloaded, "This server already serves its maximum number of simultaneous requests.");
     }
 
     private static bool IsWithin(PartitionedRateLimiter<HttpContext> rate, HttpContext context)

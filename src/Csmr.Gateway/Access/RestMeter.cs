@@ -10,7 +10,7 @@ internal static class RestMeter
     private static readonly Meter Meter = new(GrainMeter.Name);
 
     private static readonly StandingCounter Refusals =
-        new(Meter, "csmr.rest.refusals", "{request}", "Requests that access control or a limit has refused", "problem");
+        new(Meter, "csmr.rest.refusals", "{request}", "Requests that access control or a limit of the server has refused", "problem");
 
     private static volatile bool _hasAccessFault;
 

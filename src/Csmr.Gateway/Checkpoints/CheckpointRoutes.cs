@@ -91,7 +91,7 @@ internal static class CheckpointRoutes
             ? JsonAnswer.WriteRecordAsync(context, CheckpointAnswers.Of(found))
             : ProblemWriter.WriteAsync(context, new Problem(
                 ProblemTypes.UnknownJob,
-                $"No silo has a job '{Problem.Shown(id)}'. A silo remembers its last hundred jobs until its process ends. Check the result of the job before you start it again.")));
+                $"No server has a job '{Problem.Shown(id)}'. A server remembers its last hundred jobs until its process ends. Check the result of the job before you start it again.")));
     }
 
     private static Task FindAsync(HttpContext context, IClusterCheckpoints checkpoints, Func<KeptCheckpoint, Task> serve) =>
@@ -133,12 +133,12 @@ internal static class CheckpointRoutes
 
     private static async Task UploadAsync(HttpContext context, IClusterCheckpoints checkpoints, ICheckpoints own)
     {
-        var store = own.Store ?? throw new JobRefusedException(JobRefusal.NotHere, "this silo keeps no checkpoints: start it with --checkpoints DIR, or send the file to a silo that does");
+        var store = own.Store ?? throw new JobRefusedException(JobRefusal.NotHere, "this server keeps no checkpoints: start it with --checkpoints DIR, or send the file to a server that does");
         // A new name is used exactly as it is given, or refused.
         var id = context.Request.RouteValues["checkpoint"] as string ?? "";
         if ((await checkpoints.ListAsync()).Items.FirstOrDefault(kept => string.Equals(kept.Checkpoint.Id, id, StringComparison.Ordinal)) is { } there)
         {
-            throw new JobRefusedException(JobRefusal.Conflict, $"checkpoint '{id}' already exists at silo {there.Silo}: delete it first");
+            throw new JobRefusedException(JobRefusal.Conflict, $"checkpoint '{id}' already exists at server {there.Silo}: delete it first");
         }
 
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)

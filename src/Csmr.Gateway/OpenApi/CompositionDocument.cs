@@ -23,7 +23,7 @@ internal sealed class CompositionDocument(ServedPlan served, RestOptions options
         swaggerDoc.Info = CreateInfo(plan, options);
 
         // Relative to the document's address, because a proxy may serve the gateway below a path of its own.
-        swaggerDoc.Servers = [new OpenApiServer { Url = "..", Description = "The server of this document. All silos serve the same operations." }];
+        swaggerDoc.Servers = [new OpenApiServer { Url = "..", Description = "The server of this document. All servers serve the same operations." }];
         swaggerDoc.Tags = CreateTags(plan);
         swaggerDoc.Paths = [];
         SharedParts.AddTo(swaggerDoc, options);
@@ -42,9 +42,9 @@ internal sealed class CompositionDocument(ServedPlan served, RestOptions options
             $"The operations of the composition `{plan.Name}`. They are replicated and linearizable, with the durability that each group declares.\n\n"
             + $"A request's body is a JSON object with named arguments, of at most {options.BodyBytesMax} bytes. Unknown arguments are refused. "
             + "An answer is `{\"result\": …}`, possibly with further fields.\n\n"
-            + $"A call with the header `{HeaderNames.IdempotencyKey}` is executed once, even if you repeat it. Every error is "
+            + $"A call with the header `{HeaderNames.IdempotencyKey}` is not executed again if you retry it while its answer is kept. Every error is "
             + "`application/problem+json`. Its member `outcome` says whether the call was executed. After status 504 this is unknown: "
-            + "repeat the call with the same key.\n\n"
+            + "retry the call with the same key.\n\n"
             + "Integers have 64 bits (`format: int64`). JavaScript and other languages with floating-point numbers read them exactly only up to 2^53. "
             + "There, read larger integers as text or as big integers.",
     };

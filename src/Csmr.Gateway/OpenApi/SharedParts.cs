@@ -152,12 +152,12 @@ internal static class SharedParts
             ["status"] = new OpenApiSchema { Type = JsonSchemaType.Integer, Format = "int32", Description = "The HTTP status." },
             ["detail"] = Text("The error and its remedy."),
             ["code"] = Text("The stable code: the service's own, such as `log.truncated`, or the last part of `type`."),
-            ["outcome"] = Text("Whether this attempt of the call was executed: `done`, `not-done` (it was not and will not be), or `unknown`. If an earlier attempt with the same key was `unknown`, a later `not-done` does not say whether that one was executed, except if the problem is `refused` or `fault`. After status 429 or 503, repeat the call with the same key until you get another answer."),
-            ["requestId"] = Text("The request's id, for support and for repeating the call."),
+            ["outcome"] = Text("Whether this attempt of the call was executed: `done`, `not-done` (it was not and will not be), or `unknown`. If an earlier attempt with the same key was `unknown`, a later `not-done` does not say whether that one was executed, except if the problem is `refused` or `fault`. After status 429 or 503, retry the call with the same key until you get another answer."),
+            ["requestId"] = Text("The request's id, for support and for a retry of the call."),
             ["traceId"] = Text("The trace, for support."),
             ["argument"] = Text("The argument or header that caused the error."),
-            ["idempotencyKey"] = Text("The key for repeating the call if the outcome is unknown."),
-            ["retryAfterMs"] = new OpenApiSchema { Type = JsonSchemaType.Integer, Format = "int32", Description = "The time to wait before you repeat the call, in milliseconds." },
+            ["idempotencyKey"] = Text("The key for a retry of the call if the outcome is unknown."),
+            ["retryAfterMs"] = new OpenApiSchema { Type = JsonSchemaType.Integer, Format = "int32", Description = "The time to wait before you retry the call, in milliseconds." },
             ["nothingExecuted"] = new OpenApiSchema
             {
                 Type = JsonSchemaType.Boolean,
@@ -202,7 +202,7 @@ internal static class SharedParts
     {
         ["IdempotencyKey"] = Header(
             HeaderNames.IdempotencyKey,
-            "Makes the call exactly-once: a repetition with the same key and arguments gets the first call's answer.",
+            "A retry with the same key and arguments gets the first answer, while the group keeps it: an hour, or 90 s under high load.",
             new OpenApiSchema { Type = JsonSchemaType.String, MinLength = 1, MaxLength = HeaderReader.KeyLengthMax, Pattern = "^[ -~]+$" }),
         ["TimeoutMs"] = Header(
             HeaderNames.TimeoutMs,
@@ -212,7 +212,7 @@ internal static class SharedParts
             HeaderNames.Session,
             $"The caller's session, 32 hexadecimal digits or a UUID, together with `{HeaderNames.Sequence}`. An alternative to the idempotency key.",
             new OpenApiSchema { Type = JsonSchemaType.String, Pattern = "^([0-9a-fA-F]{32}|[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12})$" }),
-        ["Sequence"] = Header(HeaderNames.Sequence, "The request's number in its session or under its idempotency key, starting at 1. A repetition has the same number.", Integer(null)),
+        ["Sequence"] = Header(HeaderNames.Sequence, "The request's number in its session or under its idempotency key, starting at 1. A retry has the same number.", Integer(null)),
         ["AcknowledgedBelow"] = Header(
             HeaderNames.AcknowledgedBelow, "The caller has received the answers to all requests of its session below this number.", Integer(null, "0")),
         ["Explain"] = new OpenApiParameter
@@ -228,11 +228,11 @@ internal static class SharedParts
             Integer(int.MaxValue.ToString(CultureInfo.InvariantCulture), "0")),
         ["WaitWhile"] = Header(
             HeaderNames.WaitWhile,
-            $"Waits for a new answer. The value is the `{HeaderNames.AnswerTag}` of the old answer, or `{AnswerTag.None}` for any answer that means nothing was found: the key does not exist, another caller holds the lock, the queue has no job. The call waits at most for the time in `{HeaderNames.TimeoutMs}`. With a key or session, a repetition gets the lock or job that an earlier try has got.",
+            $"Waits for a new answer. The value is the `{HeaderNames.AnswerTag}` of the old answer, or `{AnswerTag.None}` for any answer that means nothing was found: the key does not exist, another caller holds the lock, the queue has no job. The call waits at most for the time in `{HeaderNames.TimeoutMs}`. With a key or session, a retry gets the lock or job that an earlier try has got.",
             new OpenApiSchema { Type = JsonSchemaType.String, Pattern = $"^({AnswerTag.None}|[0-9a-f]{{32}})$" }),
         ["ExpiresAtMs"] = Header(
             HeaderNames.ExpiresAtMs,
-            $"The time after which the call must not be executed, in milliseconds since 1970-01-01 UTC, at most {CallHeaders.ExpiryHoursMax} hours ahead. A repetition has the same time.",
+            $"The time after which the call must not be executed, in milliseconds since 1970-01-01 UTC, at most {CallHeaders.ExpiryHoursMax} hours ahead. A retry has the same time.",
             Integer(null)),
     };
 
@@ -249,7 +249,7 @@ internal static class SharedParts
         [HeaderNames.AnswerTag] = AnswerHeader($"With `{HeaderNames.WaitWhile}`: a tag that identifies the answer."),
         [HeaderNames.AgeMs] = AnswerHeader($"With `{HeaderNames.MaxAgeMs}`: the maximum age of the state, in milliseconds."),
         [HeaderNames.IdempotencyReplayed] = AnswerHeader("`true` if the answer is the stored one of an earlier attempt of the same request."),
-        ["Retry-After"] = AnswerHeader("The time to wait before you repeat the call, in seconds."),
+        ["Retry-After"] = AnswerHeader("The time to wait before you retry the call, in seconds."),
     };
 
     private static OpenApiHeader AnswerHeader(string description) =>

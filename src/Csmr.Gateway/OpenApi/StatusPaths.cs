@@ -30,7 +30,7 @@ internal static class StatusPaths
         var routed = RoutedOperation(plan);
         replicas.Parameters = [PathParameter("operation", "The operation.", routed?.UniqueName ?? "put"), ArgumentParameter(routed)];
         Add(document, "/v1/operations/{operation}/replicas", replicas);
-        Add(document, "/v1/cluster", Get(document, ClusterTag, "showCluster", "Shows the composition, the silos and the groups.", "Cluster"));
+        Add(document, "/v1/cluster", Get(document, ClusterTag, "showCluster", "Shows the composition, the servers and the groups.", "Cluster"));
         Add(document, "/v1/groups", Get(document, ClusterTag, "listGroups", "Shows every group with its replicas.", "Groups"));
         var group = Get(document, ClusterTag, "showGroup", "Shows one group with its replicas and digests of their states.", "Group", ProblemTypes.UnknownGroup);
         group.Parameters = [PathParameter("group", "The group.", plan.Groups.Count > 0 ? plan.Groups[0].Id.Name : "events")];

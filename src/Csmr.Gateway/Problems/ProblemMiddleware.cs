@@ -59,8 +59,8 @@ internal sealed partial class ProblemMiddleware(RequestDelegate next, ServedPlan
         const string Met = "The gateway has an internal error. Its log contains the details under this request's id.";
         var isRead = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method) || context.GetEndpoint()?.Metadata.GetMetadata<OperationPlan>() is { ChangesNothing: true };
         return isRead
-            ? new Problem(ProblemTypes.Fault, $"{Met} The request changes nothing, so you can repeat it.") { Outcome = Certainty.NotDone }
-            : new Problem(ProblemTypes.Fault, $"{Met} To learn whether a call was executed, repeat it with its idempotency key.");
+            ? new Problem(ProblemTypes.Fault, $"{Met} The request changes nothing, so you can retry it.") { Outcome = Certainty.NotDone }
+            : new Problem(ProblemTypes.Fault, $"{Met} To learn whether a call was executed, retry it with its idempotency key.");
     }
 
     private Problem CreateForStatus(HttpContext context)

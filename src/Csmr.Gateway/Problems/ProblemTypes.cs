@@ -27,10 +27,10 @@ public static class ProblemTypes
         "unknown-group", 404, "Unknown group", "The composition has no such group. GET /v1/groups lists them.");
 
     public static ProblemType UnknownCheckpoint { get; } = new(
-        "unknown-checkpoint", 404, "Unknown checkpoint", "No silo has such a checkpoint. GET /v1/checkpoints lists them.");
+        "unknown-checkpoint", 404, "Unknown checkpoint", "No server has such a checkpoint. GET /v1/checkpoints lists them.");
 
     public static ProblemType UnknownJob { get; } = new(
-        "unknown-job", 404, "Unknown job", "No silo knows such a job. GET /v1/jobs lists the known ones.");
+        "unknown-job", 404, "Unknown job", "No server knows such a job. GET /v1/jobs lists the known ones.");
 
     public static ProblemType MethodNotAllowed { get; } = new(
         "method-not-allowed", 405, "Method not allowed", "The path requires another method. The header Allow names it.");
@@ -78,10 +78,10 @@ public static class ProblemTypes
         "unavailable", 503, "Unavailable", "No leader with a quorum could be reached. Try again after the time in Retry-After.");
 
     public static ProblemType NotReady { get; } = new(
-        "not-ready", 503, "Not ready", "This silo reaches no leader of the groups in the answer.");
+        "not-ready", 503, "Not ready", "This server reaches no leader of the groups in the answer.");
 
     public static ProblemType OutcomeUnknown { get; } = new(
-        "outcome-unknown", 504, "Outcome unknown", "The call may have been executed, or may still be. Repeat it with the same idempotency key to learn its result.")
+        "outcome-unknown", 504, "Outcome unknown", "The call may have been executed, or may still be. Retry it with the same idempotency key to learn its result.")
     {
         Outcome = Certainty.Unknown,
     };

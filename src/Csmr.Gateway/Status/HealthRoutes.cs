@@ -24,7 +24,7 @@ internal static class HealthRoutes
         var health = routes.MapGroup("/health").AllowUnauthenticated().DisableRateLimiting();
         health.MapRead("/live", static context => JsonAnswer.WriteAsync(context, Live));
         health.MapRead("/ready", context =>
-            state.IsDraining ? AnswerAsync(context, "This silo is stopping.", [])
+            state.IsDraining ? AnswerAsync(context, "This server is stopping.", [])
             : view.AwaitedRestore is { } reason ? AnswerAsync(context, reason, [])
             : context.Request.Query["groups"] == "all" ? AnswerGroupsAsync(context, view)
             : state.FindStoppedReplicas().ToArray() is { Length: > 0 } stopped ? AnswerStoppedAsync(context, stopped)
@@ -46,7 +46,7 @@ internal static class HealthRoutes
         ? JsonAnswer.WriteAsync(context, Ready)
         : AnswerAsync(
             context,
-            $"Some replicas of this silo do not take part in their groups: {string.Join("; ", replicas.Absent.Select(static absent => $"{absent.Key}: {absent.Value}"))}.",
+            $"Some replicas of this server do not take part in their groups: {string.Join("; ", replicas.Absent.Select(static absent => $"{absent.Key}: {absent.Value}"))}.",
             [.. replicas.Absent.Keys.Select(static group => group.Name)]);
 
     private static async Task AnswerNotReadyAsync(HttpContext context, IClusterView view, bool isReadyWithLeaders)
@@ -64,7 +64,7 @@ internal static class HealthRoutes
             context,
             missing.Length > 0
                 ? $"No leader answers for {string.Join(" ", reasons)}"
-                : "Every group has a leader again, but this silo has not noticed it yet. Repeat the request.",
+                : "Every group has a leader again, but this server has not noticed it yet. Retry the request.",
             [.. missing.Select(static group => group.Id.Name)]);
     }
 

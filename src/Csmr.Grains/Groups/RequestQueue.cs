@@ -29,7 +29,7 @@ internal sealed partial class RequestQueue(
     private const int EndedMax = 64;
 
     /// <summary>Why a silo that stops gives up requests that it has not sent.</summary>
-    public const string Stopping = "This silo stops: send the call to another one.";
+    public const string Stopping = "This server stops: send the call to another one.";
 
     private readonly Lock _lock = new();
     private readonly Queue<PendingRequest> _waiting = new();

@@ -44,7 +44,7 @@ public static class CsmrSiloBuilderExtensions
         silo.AddCsmrGateway(ports.Plan);
         silo.Services.AddSingleton(ports);
         silo.Services.AddSingleton(_ => ports.Level is null ? new SiloLevelInMemory() : ports.Level() ?? throw new InvalidOperationException(
-            "The stored level of the silo is not there yet. Open the journal before any service is used."));
+            "The stored level of the server is not there yet. Open the journal before any service is used."));
         silo.Services.AddSingleton<AgreedLevels>();
         silo.Services.AddSingleton<UpgradeCountdown>();
         silo.Services.AddHostedService<UpgradeWatch>();

@@ -22,10 +22,10 @@ internal sealed partial class FatalErrorStop(IHostApplicationLifetime lifetime, 
     {
         var cause = context?.Split('\n')[0] ?? exception?.Message ?? "unknown";
         LogFatal(self.Name, cause);
-        reason.Note(cause.Contains("I am dead", StringComparison.Ordinal) ? "the other silos have declared it dead, because it did not answer them in time. Start it again" : cause.TrimEnd('.'));
+        reason.Note(cause.Contains("I am dead", StringComparison.Ordinal) ? "the other servers have declared it dead, because it did not answer them in time. Start it again" : cause.TrimEnd('.'));
         lifetime.StopApplication();
     }
 
-    [LoggerMessage(Level = LogLevel.Critical, Message = "Silo {Name} cannot stay in the cluster and stops: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Critical, Message = "Server {Name} cannot stay in the cluster and stops: {Reason}")]
     private partial void LogFatal(string name, string reason);
 }

@@ -50,7 +50,7 @@ internal sealed partial class NameCheck(
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 throw new IncompatibleSiloException(
-                    $"Silo {self.Name} runs already, at {other.SiloAddress.Endpoint}. Give this silo a name of its own, or stop the other one first.");
+                    $"Server {self.Name} runs already, at {other.SiloAddress.Endpoint}. Give this server a name of its own, or stop the other one first.");
             }
 
             await Task.Delay(Pause, clock, cancellationToken);
@@ -112,14 +112,14 @@ internal sealed partial class NameCheck(
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Another silo {Name} runs at {Other}. This silo waits a few seconds for it to stop.")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Another server {Name} runs at {Other}. This server waits a few seconds for it to stop.")]
     private partial void LogWaits(string name, SiloAddress other);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Another silo {Name} runs at {Other}, and has no data. This silo has the data of that name, so it takes the other one's place.")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Another server {Name} runs at {Other}, and has no data. This server has the data of that name, so it takes the other one's place.")]
     private partial void LogTakesName(string name, SiloAddress other);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "Another silo {Name} at {Other} does not answer. This silo has an empty disk, so it waits until the other one is declared dead.")]
+        Message = "Another server {Name} at {Other} does not answer. This server has an empty disk, so it waits until the other one is declared dead.")]
     private partial void LogWaitsForDeath(string name, SiloAddress other);
 }

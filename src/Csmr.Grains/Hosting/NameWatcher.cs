@@ -27,7 +27,7 @@ internal sealed partial class NameWatcher(
             if (view.Members.Values.FirstOrDefault(IsNewerNamesake) is { } newer)
             {
                 LogNamesake(self.Name, newer.SiloAddress);
-                reason.Note($"a newer silo with its name has joined the cluster, at {newer.SiloAddress.Endpoint}. Give each silo a name of its own");
+                reason.Note($"a newer server with its name has joined the cluster, at {newer.SiloAddress.Endpoint}. Give each server a name of its own");
                 lifetime.StopApplication();
                 return;
             }
@@ -40,6 +40,6 @@ internal sealed partial class NameWatcher(
         && !member.SiloAddress.Equals(self.SiloAddress)
         && member.SiloAddress.Generation > self.SiloAddress.Generation;
 
-    [LoggerMessage(Level = LogLevel.Critical, Message = "A newer silo has the name {Name} too ({Newer}). This silo stops. Give each silo a name of its own.")]
+    [LoggerMessage(Level = LogLevel.Critical, Message = "A newer server has the name {Name} too ({Newer}). This server stops. Give each server a name of its own.")]
     private partial void LogNamesake(string name, SiloAddress newer);
 }

@@ -62,6 +62,6 @@ internal sealed partial class ReplicaLifecycle(
 
     private IPaxosLogGrain GetGrain(GroupPlan group) => grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(local.Silo, group.Id));
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Silo {Silo} stops without having handed over all leaderships: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Server {Silo} stops without having handed over all leaderships: {Reason}")]
     private partial void LogNoHandOver(string silo, string reason);
 }

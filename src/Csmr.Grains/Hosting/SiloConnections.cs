@@ -93,7 +93,7 @@ internal sealed class SiloConnections(ILocalSiloDetails self, TimeProvider clock
     {
         if (self.SiloAddress.CompareTo(other) > 0 && _opened.TryRemove(Normalize(other.Endpoint), out var own))
         {
-            own.Abort(new ConnectionAbortedException("the other silo has opened one too"));
+            own.Abort(new ConnectionAbortedException("the other server has opened one too"));
             await Task.Delay(ClosingPause, clock);
         }
     }

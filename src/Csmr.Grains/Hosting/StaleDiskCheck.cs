@@ -145,7 +145,7 @@ internal sealed partial class StaleDiskCheck(
             {
                 if (!options.Value.AcceptsOlderData)
                 {
-                    return $"The data of silo {self.Name} are an older copy: silo {silo.Endpoint} remembers a later state of this disk. Writes that were acknowledged since could be lost. " +
+                    return $"The data of server {self.Name} are an older copy: server {silo.Endpoint} remembers a later state of this disk. Writes that were acknowledged since could be lost. " +
                         "Empty the directory and replace the replicas (csmr remove-replica, csmr add-replica). If no newer data are left anywhere, start with --accept-older-data";
                 }
 
@@ -186,9 +186,9 @@ internal sealed partial class StaleDiskCheck(
     [LoggerMessage(Level = LogLevel.Critical, Message = "{Reason}")]
     private partial void LogOlder(string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Silo {Name} starts with an older copy of its data, as --accept-older-data says. Silo {Other} remembers a later state. Acknowledged writes may be lost.")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Server {Name} starts with an older copy of its data, as --accept-older-data says. Server {Other} remembers a later state. Acknowledged writes may be lost.")]
     private partial void LogAccepted(string name, SiloAddress other);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Silo {Name} could not write the mark of its disk: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Server {Name} could not write the mark of its disk: {Reason}")]
     private partial void LogNotKept(string name, string reason);
 }

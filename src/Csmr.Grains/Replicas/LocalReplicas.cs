@@ -201,7 +201,7 @@ internal sealed partial class LocalReplicas
     {
         if (!ReplicaKey.TryRead(key, out var silo, out var id) || !string.Equals(silo, Silo, StringComparison.Ordinal))
         {
-            throw new InvalidOperationException($"Replica '{key}' does not belong to silo '{Silo}'.");
+            throw new InvalidOperationException($"Replica '{key}' does not belong to server '{Silo}'.");
         }
 
         var group = Groups.FirstOrDefault(group => group.Id == id)

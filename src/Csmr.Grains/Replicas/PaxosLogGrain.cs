@@ -60,7 +60,7 @@ internal sealed class PaxosLogGrain(
 
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
-        _stopped ??= "its silo is stopping";
+        _stopped ??= "its server is stopping";
         _replica?.Stop();
         if (_tick is not null)
         {

@@ -36,7 +36,7 @@ internal sealed class ReplicaUnavailableException : Exception
     /// <summary>Creates the exception.</summary>
     /// <param name="key">The replica's key.</param>
     public ReplicaUnavailableException(string key)
-        : base($"The silo of replica '{key}' is not in the cluster.")
+        : base($"The server of replica '{key}' is not in the cluster.")
     {
     }
 }

@@ -108,27 +108,27 @@ internal sealed record SiloHello(
         if (Protocol < other.OldestProtocol || other.Protocol < OldestProtocol)
         {
             return $"this program ({Program}) speaks version {Protocol} of the protocol and understands {OldestProtocol} and later; " +
-                $"silo {name} ({other.Program}) speaks {other.Protocol} and understands {other.OldestProtocol} and later. Upgrade by way of a release that understands both";
+                $"server {name} ({other.Program}) speaks {other.Protocol} and understands {other.OldestProtocol} and later. Upgrade by way of a release that understands both";
         }
 
         if (FindOldMachine(this, other) is { } machine)
         {
-            return $"{machine} here, and silo {name} works with more: use the newer assembly";
+            return $"{machine} here, and server {name} works with more: use the newer assembly";
         }
 
         if (FindOldMachine(other, this) is { } theirMachine)
         {
-            return $"{theirMachine} at silo {name}, and this silo works with more: use the newer assembly there";
+            return $"{theirMachine} at server {name}, and this server works with more: use the newer assembly there";
         }
 
         if (Versions?.FirstOrDefault(own => other.Versions?.GetValueOrDefault(own.Key) is { } theirs && !string.Equals(own.Value, theirs, StringComparison.Ordinal)) is { Key: { } differs })
         {
-            return $"state machine {differs} is not the same here and at silo {name}. If a machine gives other answers than before, it needs a new version";
+            return $"state machine {differs} is not the same here and at server {name}. If a machine gives other answers than before, it needs a new version";
         }
 
         if (Settings?.FirstOrDefault(own => (other.Settings?.GetValueOrDefault(own.Key) ?? own.Value) != own.Value) is { Key: { } setting })
         {
-            return $"setting {setting} is {Settings[setting]} here and {other.Settings![setting]} at silo {name}. "
+            return $"setting {setting} is {Settings[setting]} here and {other.Settings![setting]} at server {name}. "
                 + "The settings of a service cannot change: give the old value in the manifest";
         }
 
@@ -136,12 +136,12 @@ internal sealed record SiloHello(
         {
             if (other.Groups.TryGetValue(group, out var theirs) && !string.Equals(own, theirs, StringComparison.Ordinal))
             {
-                return $"group '{group}' is {own} here and {theirs} at silo {name}. All silos of a cluster need manifests that agree on this";
+                return $"group '{group}' is {own} here and {theirs} at server {name}. All servers of a cluster need manifests that agree on this";
             }
 
             if (other.Keys?.GetValueOrDefault(group) is { } keys && GroupPlan.HasOtherKeys(keys, Keys![group]))
             {
-                return $"group '{group}' has the keys {string.Join(", ", Keys[group])} here and {string.Join(", ", keys)} at silo {name}. {GroupPlan.KeysStay}";
+                return $"group '{group}' has the keys {string.Join(", ", Keys[group])} here and {string.Join(", ", keys)} at server {name}. {GroupPlan.KeysStay}";
             }
         }
 

@@ -5,7 +5,7 @@ internal abstract class SiloOnlyGrain : Grain, IIncomingGrainCallFilter
 {
     /// <inheritdoc/>
     public Task Invoke(IIncomingGrainCallContext context) => IsClient(context.SourceId)
-        ? throw new UnauthorizedAccessException("This grain takes calls from silos only: clients call the proxy grain (IProxyGrain).")
+        ? throw new UnauthorizedAccessException("This grain takes calls from servers only: clients call the proxy grain (IProxyGrain).")
         : context.Invoke();
 
     /// <summary>Tells whether the caller is a client outside of the silos. The name of a client inside a silo begins with <c>hosted-</c>.</summary>

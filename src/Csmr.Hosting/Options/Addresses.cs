@@ -62,7 +62,7 @@ internal static partial class Addresses
             : IsLocalhost(value) ? "other machines cannot reach this name. If all processes run on one machine, remove the flag"
             : Uri.CheckHostName(value) != UriHostNameType.Dns || char.IsAsciiDigit(value.TrimEnd('.')[^1]) && value.Contains('.', StringComparison.Ordinal) ? "this is neither an address nor a name"
             : null;
-        return reason is null ? value : throw SettingsReader.Refusal($"{given.DescribeSource(flag)} must be the IP address or host name that other silos connect to, or auto, not '{value}': {reason}");
+        return reason is null ? value : throw SettingsReader.Refusal($"{given.DescribeSource(flag)} must be the IP address or host name that other servers connect to, or auto, not '{value}': {reason}");
     }
 
     /// <summary>Reads the host names that callers may use for REST.</summary>

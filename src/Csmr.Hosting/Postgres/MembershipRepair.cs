@@ -117,6 +117,6 @@ internal sealed partial class MembershipRepair(
         return command;
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The membership table in the database is older than before, for example because a backup was restored. Silo {Name} and the others write themselves into it again. Calls are not affected.")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The membership table in the database is older than before, for example because a backup was restored. Server {Name} and the others write themselves into it again. Calls are not affected.")]
     private partial void LogGoneBack(string name);
 }

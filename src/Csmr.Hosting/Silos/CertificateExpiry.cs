@@ -37,7 +37,7 @@ internal sealed class CertificateExpiry : IDisposable
                 "csmr.certificate.remaining",
                 () => _uses.Select(use => new Measurement<double>((FirstToExpire(use.Files.Current).End - _time.GetUtcNow()).TotalSeconds, new KeyValuePair<string, object?>("use", use.Name))),
                 "s",
-                "Time until the first certificate of the chain expires; negative afterwards");
+                "Time until the first certificate of the chain expires, its authority included; negative afterwards");
         }
 
         _timer = time.CreateTimer(_ => Look(), null, TimeSpan.Zero, LookEvery);

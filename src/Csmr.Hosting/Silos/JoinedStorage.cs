@@ -50,6 +50,6 @@ internal sealed partial class JoinedStorage(NodeStorage storage, IHostApplicatio
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Warning}")]
     private partial void LogWarning(string warning);
 
-    [LoggerMessage(Level = LogLevel.Critical, Message = "The silo stops, because its disk has failed: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Critical, Message = "The server stops, because its disk has failed: {Reason}")]
     private partial void LogFailed(string reason);
 }

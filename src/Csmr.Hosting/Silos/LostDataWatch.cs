@@ -42,7 +42,7 @@ internal sealed partial class LostDataWatch(IClusterView view, SiloSettings silo
 
     private static string GetHint(string directory, bool isRepaired) =>
         Path.GetDirectoryName(directory) is { } above && File.Exists(Path.Combine(above, "identity"))
-        ? $"{above} is itself the data directory of a silo: --data may be one level too deep"
+        ? $"{above} is itself the data directory of a server: --data may be one level too deep"
         : isRepaired ? "The balancer replaces these replicas"
         : "If --data named another directory before, start the server with that one. If the disk was lost, replace the replicas (csmr remove-replica, csmr add-replica)";
 

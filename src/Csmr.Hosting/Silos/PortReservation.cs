@@ -51,7 +51,7 @@ internal static class PortReservation
         }
         catch (SocketException cause) when (cause.SocketErrorCode == SocketError.AddressNotAvailable)
         {
-            throw new StartException(StartException.Usage, $"--advertise {advertised} is no address of this machine, so its silos cannot reach each other", cause);
+            throw new StartException(StartException.Usage, $"--advertise {advertised} is no address of this machine, so its servers cannot reach each other", cause);
         }
     }
 

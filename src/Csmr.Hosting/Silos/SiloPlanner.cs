@@ -141,7 +141,7 @@ internal static class SiloPlanner
         if (options.Role != ServerRole.Gateway && GroupPropertiesFile.IsDataDirectory(data) && !plan.Nodes.Any(node => GroupPropertiesFile.IsDataDirectory(Path.Combine(data, node))))
         {
             throw new StartException(
-                StartException.Usage, $"--data {options.DataDirectory} is itself the data directory of a silo. Use its parent directory: {Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(data))}");
+                StartException.Usage, $"--data {options.DataDirectory} is itself the data directory of a server. Use its parent directory: {Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(data))}");
         }
     }
 

@@ -131,8 +131,8 @@ internal sealed partial class SiloSet : IAsyncDisposable
 
         // If several containers or machines advertise the same address, each new silo replaces the one before.
         var isReplaced = services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Keys.Any(other => other.IsSuccessorOf(self));
-        return $"silo {silo.Name} has stopped unexpectedly{reason}" + (isReplaced
-            ? $". Another silo advertises {silo.Advertised}:{silo.SiloPort} too. If the cluster has several machines or containers, start each process with --advertise and its IP address, its host name, or auto"
+        return $"server {silo.Name} has stopped unexpectedly{reason}" + (isReplaced
+            ? $". Another server advertises {silo.Advertised}:{silo.SiloPort} too. If the cluster has several machines or containers, start each process with --advertise and its IP address, its host name, or auto"
             : "");
     }
 
@@ -211,7 +211,7 @@ internal sealed partial class SiloSet : IAsyncDisposable
         catch (TimeoutException)
         {
             Fail(
-                $"silo {node.Settings.Name} has not stopped within {StopLimit.TotalSeconds:0.#} s. The process ends anyway. Acknowledged writes are on the disk.");
+                $"server {node.Settings.Name} has not stopped within {StopLimit.TotalSeconds:0.#} s. The process ends anyway. Acknowledged writes are on the disk.");
         }
     }
 

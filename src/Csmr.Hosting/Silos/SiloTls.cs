@@ -27,6 +27,6 @@ internal static partial class SiloTls
         });
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "TLS between silos: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "TLS between servers: {Reason}")]
     private static partial void Refused(ILogger logger, string reason);
 }

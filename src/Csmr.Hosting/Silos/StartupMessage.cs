@@ -83,7 +83,7 @@ internal static class StartupMessage
             var clients = options.Role == ServerRole.All && silo.Directory is not null
                 ? ""
                 : string.Create(CultureInfo.InvariantCulture, $", clients at {silo.GatewayPort}{taken}");
-            await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"silo {silo.Name}: {silo.Advertised}:{silo.SiloPort}{clients}{data}"));
+            await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"server {silo.Name}: {silo.Advertised}:{silo.SiloPort}{clients}{data}"));
         }
     }
 

@@ -40,7 +40,7 @@ internal sealed class DataDirectory : IDisposable
             return files.TryLock(Path.Combine(path, LockName)) is { } held
                 ? new DataDirectory(files, path, held)
                 : throw new DataDirectoryException(
-                    DataDirectoryProblem.InUse, path, "another process uses it; stop that process, or give this silo a directory of its own");
+                    DataDirectoryProblem.InUse, path, "another process uses it; stop that process, or give this server a directory of its own");
         }
         catch (Exception exception) when (exception is UnauthorizedAccessException or IOException)
         {
@@ -77,7 +77,7 @@ internal sealed class DataDirectory : IDisposable
             $"the file {IdentityName} is damaged; keep the directory for examination, start with an empty one and let the replicas be replaced");
         return identity.Level.Level <= Levels.Newest
             ? Require(identity, options)
-            : throw Problem(DataDirectoryProblem.FormatTooNew, $"its silo works at level {identity.Level.Level}, and this version knows {Levels.Newest}; start the newer version again");
+            : throw Problem(DataDirectoryProblem.FormatTooNew, $"its server works at level {identity.Level.Level}, and this version knows {Levels.Newest}; start the newer version again");
     }
 
     /// <summary>Writes the identity. This is the last step when a directory is created: without an identity, a directory is empty.</summary>

@@ -62,7 +62,7 @@ public sealed class DiskHistory : IDiskHistory
         }
         catch (JsonException cause)
         {
-            onWarning?.Invoke($"{Path.Combine(directory, Name)} is damaged ({cause.Message}): the other silos may take this disk for an older copy");
+            onWarning?.Invoke($"{Path.Combine(directory, Name)} is damaged ({cause.Message}): the other servers may take this disk for an older copy");
             return new DiskHistory(files, directory, null);
         }
     }

@@ -113,7 +113,7 @@ internal sealed class SegmentAllocator
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            _options.OnWarning?.Invoke($"segment {number} of the journal in {_directory.DirectoryPath} could not be prepared: {exception.Message}. The journal tries again when it needs the segment, and stops if that fails: free {Math.Max(1, _options.SegmentBytes >> 20)} MiB for each silo with data on this disk.");
+            _options.OnWarning?.Invoke($"segment {number} of the journal in {_directory.DirectoryPath} could not be prepared: {exception.Message}. The journal tries again when it needs the segment, and stops if that fails: free {Math.Max(1, _options.SegmentBytes >> 20)} MiB for each server with data on this disk.");
         }
     }
 }

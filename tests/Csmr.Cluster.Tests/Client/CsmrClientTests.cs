@@ -178,7 +178,7 @@ public sealed class CsmrClientTests : IAsyncDisposable
             ClusterId = "csmr",
             Configure = static builder => builder.UseStaticClustering(Array.Empty<IPEndPoint>()).UseConnectionRetryFilter(static (_, _) => Task.FromResult(false)),
         }));
-        Assert.StartsWith("No silo of cluster 'csmr' was reached. ", thrown.Message, StringComparison.Ordinal);
+        Assert.StartsWith("No server of cluster 'csmr' was reached. ", thrown.Message, StringComparison.Ordinal);
     }
 
     [Fact]

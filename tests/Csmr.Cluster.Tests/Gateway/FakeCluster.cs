@@ -180,5 +180,5 @@ internal sealed class FakeCheckpoints : ICheckpoints, IClusterCheckpoints
 
     public Task<JobStatus> RestoreAsync(string id, IReadOnlyDictionary<string, string>? services, string? key) => throw NotHere();
 
-    private static JobRefusedException NotHere() => new(JobRefusal.NotHere, "this silo keeps no checkpoints");
+    private static JobRefusedException NotHere() => new(JobRefusal.NotHere, "this server keeps no checkpoints");
 }

@@ -32,7 +32,7 @@ public sealed class NamesakeTests
         await using (var second = SiloNode.Open(settings))
         {
             var refusal = await Assert.ThrowsAnyAsync<Exception>(() => second.StartAsync(TestContext.Current.CancellationToken));
-            Assert.Contains($"Silo {name} runs already, at {place}", Assert.IsType<IncompatibleSiloException>(refusal.GetBaseException()).Message, StringComparison.Ordinal);
+            Assert.Contains($"Server {name} runs already, at {place}", Assert.IsType<IncompatibleSiloException>(refusal.GetBaseException()).Message, StringComparison.Ordinal);
         }
 
         Assert.False(other.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested);
@@ -75,7 +75,7 @@ public sealed class NamesakeTests
         await cluster.StartSiloAsync("n2");
         var reason = empty.Host.Services.GetRequiredService<StopReason>();
         await Until.TrueAsync(() => reason.Text is not null, "the empty silo stops itself");
-        Assert.StartsWith("a newer silo with its name has joined", reason.Text, StringComparison.Ordinal);
+        Assert.StartsWith("a newer server with its name has joined", reason.Text, StringComparison.Ordinal);
         await cluster.UntilEveryReplicaFollowsAsync("kv");
     }
 

@@ -34,7 +34,7 @@ public sealed class OlderCopyTests
         await using (var older = SiloNode.Open(cluster.SettingsOf("n3")))
         {
             var refusal = await Assert.ThrowsAnyAsync<Exception>(() => older.StartAsync(TestContext.Current.CancellationToken));
-            Assert.Contains("The data of silo n3 are an older copy", Assert.IsType<IncompatibleSiloException>(refusal.GetBaseException()).Message, StringComparison.Ordinal);
+            Assert.Contains("The data of server n3 are an older copy", Assert.IsType<IncompatibleSiloException>(refusal.GetBaseException()).Message, StringComparison.Ordinal);
         }
 
         // With the right data it starts, and the write is there.

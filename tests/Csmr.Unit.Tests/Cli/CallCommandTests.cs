@@ -216,7 +216,7 @@ public sealed partial class CallCommandTests
         var (code, _, error, requests) = await GatewayDouble.RunAsync("", [Operations, ("504 Gateway Timeout", """{"title":"Outcome unknown","detail":"why","outcome":"unknown"}""")], "put", "a", "1", "--timeout", "1");
 
         Assert.Equal(ExitCode.Unknown, code);
-        Assert.EndsWith($" To repeat the command safely, add --key {Key().Match(requests[1]).Groups["key"].Value}\n", error, StringComparison.Ordinal);
+        Assert.EndsWith($" To retry the command safely, add --key {Key().Match(requests[1]).Groups["key"].Value}\n", error, StringComparison.Ordinal);
     }
 
     [Fact]

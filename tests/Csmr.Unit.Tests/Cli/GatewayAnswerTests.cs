@@ -146,7 +146,7 @@ public sealed class GatewayAnswerTests
             "--into",
             "spare");
 
-        Assert.Equal((ExitCode.Unknown, "csmr: Forbidden: no role\ncsmr: the job may have been executed. Check the current state before you repeat it.\n"), (code, error));
+        Assert.Equal((ExitCode.Unknown, "csmr: Forbidden: no role\ncsmr: the job may have been executed. Check the current state before you retry it.\n"), (code, error));
     }
 
     [Theory]

@@ -126,7 +126,7 @@ public sealed class UndoManifestTests
         var text = new PlanText(plan).Operation(plan.Operations.Single(static operation => operation.Name == "transfer"));
 
         Assert.Equal(
-            ["phase 1: taken back if a step is refused", "phase 1: taken back if a step is refused", "phase 2: runs when no step can be refused any more"],
+            ["phase 1: rolled back if a step is refused", "phase 1: rolled back if a step is refused", "phase 2: runs when no step can be refused any more"],
             text.Split('\n').Select(static line => line.Trim()).Where(static line => line.StartsWith("phase", StringComparison.Ordinal)));
         Assert.DoesNotContain("phase", new PlanText(Compile("csmr/v1", Transfer).Plan!).Whole(), StringComparison.Ordinal);
     }

@@ -6,7 +6,7 @@ import { parse, show, showName, visible } from './json.js';
 import { Part, count, head, setTitle } from './parts.js';
 import './picture.js';
 
-const states = { done: 'done', skipped: 'skipped', 'not-reached': 'not reached', refused: 'refused', faulted: 'failed', undone: 'taken back' };
+const states = { done: 'done', skipped: 'skipped', 'not-reached': 'not reached', refused: 'refused', faulted: 'failed', undone: 'rolled back' };
 const outcomes = { done: 'A part was done', 'not-done': 'Not done', unknown: 'It is not known whether it was done' };
 
 // A longer list shows only the operations of one service at a time.

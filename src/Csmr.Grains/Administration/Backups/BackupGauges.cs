@@ -48,7 +48,10 @@ internal sealed class BackupGauges(string silo, TimeProvider clock)
         meter.CreateObservableGauge(
             "csmr.backup.size", () => Measure(static gauges => gauges._look.Newest?.Bytes ?? 0), "By", "Size of the newest good backup");
         meter.CreateObservableGauge(
-            "csmr.backup.overdue", () => Measure(static gauges => gauges.OverdueSeconds), "s", "Time since a backup became due");
+            "csmr.backup.overdue",
+            () => Measure(static gauges => gauges.OverdueSeconds),
+            "s",
+            "Time since the first due time without a good backup; 0 if all have one, or if the cluster has no data yet");
         meter.CreateObservableCounter(
             "csmr.backup.failures",
             () => Measure(static gauges => gauges.Failures),

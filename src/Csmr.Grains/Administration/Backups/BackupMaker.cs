@@ -47,7 +47,7 @@ internal sealed partial class BackupMaker(
     /// <summary>The latest plausible time of a backup. Later ones were made by a wrong clock, and must not stop the schedule.</summary>
     private DateTimeOffset Horizon => clock.GetUtcNow().AddHours(1);
 
-    private IBackupStore Target => options.Target ?? throw new JobRefusedException(JobRefusal.NotHere, "this silo makes no backups");
+    private IBackupStore Target => options.Target ?? throw new JobRefusedException(JobRefusal.NotHere, "this server makes no backups");
 
     public async Task<BackupList> ListAsync()
     {

@@ -17,7 +17,7 @@ internal sealed class ClusterBackups(ClusterCheckpoints silos, ILocalSiloDetails
         }
         catch (Exception cause) when (cause is not JobRefusedException)
         {
-            throw new JobRefusedException(JobRefusal.Unreachable, $"silo {maker} makes the backups, and does not answer: try again");
+            throw new JobRefusedException(JobRefusal.Unreachable, $"server {maker} makes the backups, and does not answer: try again");
         }
     }
 
@@ -37,8 +37,8 @@ internal sealed class ClusterBackups(ClusterCheckpoints silos, ILocalSiloDetails
         var (duties, silent) = await AskAsync();
         return duties.FirstOrDefault(static silo => silo.Duty.Makes).Name ?? throw (silent.Count > 0
             ? new JobRefusedException(
-                JobRefusal.Unreachable, $"silo {string.Join(", ", silent)} cannot be asked, and no other one makes backups")
-            : new JobRefusedException(JobRefusal.NotHere, "no silo that runs makes backups: start one with --backup-to"));
+                JobRefusal.Unreachable, $"server {string.Join(", ", silent)} cannot be asked, and no other one makes backups")
+            : new JobRefusedException(JobRefusal.NotHere, "no server that runs makes backups: start one with --backup-to"));
     }
 
     private async Task<(IReadOnlyList<(string Name, BackupDuty Duty)> Duties, IReadOnlyList<string> Silent)> AskAsync()

@@ -143,7 +143,7 @@ internal sealed class CheckpointKeeper(
         KeeperSubject.Report => KeeperAnswer.Pack([Report()]),
         KeeperSubject.QueueLengths => KeeperAnswer.Pack(calls.Lengths.List(new GroupId(question.Id!), question.Key!)),
         KeeperSubject.Read => Read(question.Id!, question.Sha256, question.Offset),
-        _ => throw new JobRefusedException(JobRefusal.Unreachable, "this silo is of an older release, which does not know the request"),
+        _ => throw new JobRefusedException(JobRefusal.Unreachable, "this server is of an older release, which does not know the request"),
     };
 
     private SiloReport Report() => new(

@@ -165,7 +165,7 @@ internal sealed class CheckpointService : ICheckpoints
     }
 
     private ICheckpointStore RequireStore() => Store
-        ?? throw new JobRefusedException(JobRefusal.NotHere, "this silo keeps no checkpoints: start it with --checkpoints DIR, or ask another one");
+        ?? throw new JobRefusedException(JobRefusal.NotHere, "this server keeps no checkpoints: start it with --checkpoints DIR, or ask another one");
 
     private (ICheckpointStore Store, StoredCheckpoint Checkpoint) Require(string id)
     {

@@ -59,7 +59,7 @@ internal sealed class ClusterCheckpoints(CheckpointKeeper own, ILocalSiloDetails
         var (answers, silent) = await AskAllAsync(new KeeperQuestion(KeeperSubject.Checkpoints, id ?? ""));
         if (answers.SelectMany(ReadCheckpoints).FirstOrDefault() is { } there)
         {
-            throw new JobRefusedException(JobRefusal.Conflict, $"checkpoint '{id}' is there already, at silo {there.Silo}: delete it first, or take another name");
+            throw new JobRefusedException(JobRefusal.Conflict, $"checkpoint '{id}' is there already, at server {there.Silo}: delete it first, or take another name");
         }
 
         var keepers = answers.Where(static answer => answer.Answer.KeepsCheckpoints).Select(static answer => answer.Silo).Order(StringComparer.Ordinal).ToArray();
@@ -82,11 +82,11 @@ internal sealed class ClusterCheckpoints(CheckpointKeeper own, ILocalSiloDetails
         answer.Answer.Read<StoredCheckpoint>().Select(checkpoint => new KeptCheckpoint(answer.Silo, checkpoint));
 
     private static JobRefusedException Silent(string what, IReadOnlyList<string> silent) =>
-        new(JobRefusal.Unreachable, $"{what} may be at silo {string.Join(", ", silent)}, which cannot be asked now (it is down, or of an older release): try again, or ask there");
+        new(JobRefusal.Unreachable, $"{what} may be at server {string.Join(", ", silent)}, which cannot be asked now (it is down, or of an older release): try again, or ask there");
 
     private static JobRefusedException NobodyKeepsAny(IReadOnlyList<string> silent) => silent.Count > 0
         ? Silent("the checkpoints", silent)
-        : new JobRefusedException(JobRefusal.NotHere, "no silo keeps checkpoints: start one with --checkpoints DIR");
+        : new JobRefusedException(JobRefusal.NotHere, "no server keeps checkpoints: start one with --checkpoints DIR");
 
     private bool IsSelf(string silo) => string.Equals(silo, self.Name, StringComparison.Ordinal);
 
@@ -131,7 +131,7 @@ internal sealed class ClusterCheckpoints(CheckpointKeeper own, ILocalSiloDetails
         }
         catch (Exception cause) when (cause is not JobRefusedException)
         {
-            throw new JobRefusedException(JobRefusal.Unclear, $"silo {silo} has not said whether it has begun: GET /v1/jobs tells");
+            throw new JobRefusedException(JobRefusal.Unclear, $"server {silo} has not said whether it has begun: GET /v1/jobs tells");
         }
     }
 

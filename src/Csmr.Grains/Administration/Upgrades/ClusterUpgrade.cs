@@ -101,7 +101,7 @@ internal sealed class ClusterUpgrade(
     {
         if (silo.Hello is not { } hello)
         {
-            yield return $"silo {silo.Name} does not answer: wait until it does, or stop it";
+            yield return $"server {silo.Name} does not answer: wait until it does, or stop it";
             yield break;
         }
 
@@ -169,7 +169,7 @@ internal sealed class ClusterUpgrade(
         }
         catch (Exception cause)
         {
-            return $"silo {silo} could not agree ({cause.Message}): finish the upgrade again";
+            return $"server {silo} could not agree ({cause.Message}): finish the upgrade again";
         }
     }
 

@@ -10,8 +10,8 @@ internal static class UpkeepMeter
     private static readonly Meter Meter = new(GrainMeter.Name);
     private static readonly ConcurrentDictionary<string, (BalanceView View, int Obstacles)> Looks = new(StringComparer.Ordinal);
 
-    private static readonly StandingCounter Steps =
-        new(Meter, "csmr.balance.steps", "{step}", "Steps that the balancer has ended", "kind", "outcome");
+    private static readonly StandingCounter Steps = new(
+        Meter, "csmr.balance.steps", "{step}", "Steps of the balancer: add, remove, leader or split; done or failed", "kind", "outcome");
 
     private static readonly Dictionary<Type, string> Kinds = new()
     {

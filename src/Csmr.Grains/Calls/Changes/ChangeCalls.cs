@@ -65,7 +65,7 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
                 // An empty page would say that the client has all changes.
                 if (store.All.Holders.Where(group => _feeds[group].IsCutOff).ToArray() is [var silent, ..])
                 {
-                    return CallReplies.NoLeader(silent, groups[silent].Leaders.Trouble ?? "Its leader does not answer this silo.");
+                    return CallReplies.NoLeader(silent, groups[silent].Leaders.Trouble ?? "Its leader does not answer this server.");
                 }
 
                 await Task.WhenAny([ended, .. waits.Select(static wait => wait.Task)]);
@@ -84,7 +84,7 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
         while (!over.IsCancellationRequested);
 
         // After an empty page, a client asks again at once.
-        return groups.Stopping.IsCancellationRequested ? CallReplies.NoLeader(store.All.Holders[0], "This silo is stopping.") : null;
+        return groups.Stopping.IsCancellationRequested ? CallReplies.NoLeader(store.All.Holders[0], "This server is stopping.") : null;
     }
 
     /// <summary>Gives the follower one page of each group.</summary>

@@ -49,7 +49,7 @@ internal sealed partial class Handshake(
             }
             else if (await answer is { } reason)
             {
-                throw new IncompatibleSiloException($"Silo {self.Name} cannot join the cluster: {reason}.");
+                throw new IncompatibleSiloException($"Server {self.Name} cannot join the cluster: {reason}.");
             }
         }
     }
@@ -102,7 +102,7 @@ internal sealed partial class Handshake(
         return null;
     }
 
-    [LoggerMessage(Level = LogLevel.Critical, Message = "Silo {Name} cannot stay in the cluster and stops: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Critical, Message = "Server {Name} cannot stay in the cluster and stops: {Reason}")]
     private partial void LogIncompatible(string name, string reason);
 }
 
