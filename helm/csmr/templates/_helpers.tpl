@@ -362,7 +362,7 @@ capabilities: {drop: [ALL]}
 - {name: orleans, containerPort: 30000, protocol: TCP}
 {{- end -}}
 
-{{/* Alive: it answers, whatever its neighbours do. Ready: see docs/use/http.md. Until it is up, only the start's own limit counts.
+{{/* Alive: it answers, whatever its neighbours do. Ready: see docs/operate/configuration.md. Until it is up, only the start's own limit counts.
 At a port of their own: the server takes so many connections at each (`--connections`), and clients that use them all up must not have it started again. */}}
 {{- define "csmr.probes" -}}
 {{- $scheme := include "csmr.scheme" .root | upper -}}

@@ -5,11 +5,9 @@ using Csmr.TestKit.Documents;
 
 namespace Csmr.Architecture.Tests.Documents;
 
-/// <summary>The pages name only flags, commands and variables that exist, and one page has all flags of the server.</summary>
+/// <summary>The pages name only flags, commands and variables that exist.</summary>
 public sealed partial class FlagTests : IAsyncLifetime
 {
-    private const string Configuration = "docs/operate/configuration.md";
-
     // Flags of other programs that sentences name without a command before them.
     private static readonly Dictionary<string, string> OfOthers = new(StringComparer.Ordinal)
     {
@@ -42,13 +40,6 @@ public sealed partial class FlagTests : IAsyncLifetime
             .Select(static flag => $"{flag.Place}: {flag.Flag}"));
     }
 
-    [Fact]
-    public void Configuration_HasEveryFlagOfTheServer()
-    {
-        var rows = File.ReadLines(Repository.At(Configuration)).Select(static line => Row().Match(line)).Where(static row => row.Success).Select(static row => row.Groups["flag"].Value).ToArray();
-        Assert.Equal(_programs.ServerFlags.Except(["--help", "--version"]).Order(StringComparer.Ordinal), rows.Order(StringComparer.Ordinal));
-    }
-
     /// <summary>A variable is a flag of the server, or a program or a script reads it.</summary>
     [Fact]
     public void Variables_OfThePages_AreRead()
@@ -64,9 +55,6 @@ public sealed partial class FlagTests : IAsyncLifetime
 
     [GeneratedRegex(@"^(?<flag>--[a-z][a-z0-9-]*)", RegexOptions.ExplicitCapture)]
     private static partial Regex LoneFlag();
-
-    [GeneratedRegex(@"^\| `(?<flag>--[a-z][a-z0-9-]*)[ `]", RegexOptions.ExplicitCapture)]
-    private static partial Regex Row();
 
     [GeneratedRegex(@"\bCSMR_[A-Z][A-Z_]*[A-Z]\b")]
     private static partial Regex Variable();

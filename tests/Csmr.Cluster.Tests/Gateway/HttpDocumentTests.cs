@@ -7,10 +7,10 @@ using Csmr.Replication.Machine;
 
 namespace Csmr.Cluster.Tests.Gateway;
 
-/// <summary>Holds <c>docs/use/http.md</c> against the code.</summary>
+/// <summary>Holds <c>docs/use/http-reference.md</c> against the code.</summary>
 public sealed class HttpDocumentTests(RestHost host) : IClassFixture<RestHost>
 {
-    private static readonly string[] Lines = File.ReadAllLines(Repository.At("docs", "use", "http.md"));
+    private static readonly string[] Lines = File.ReadAllLines(Repository.At("docs", "use", "http-reference.md"));
 
     [Fact]
     public void ProblemTable_EqualsTheCode() => Assert.Equal(

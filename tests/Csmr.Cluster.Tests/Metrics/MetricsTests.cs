@@ -4,19 +4,21 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Upkeep;
 using Csmr.Harness;
 using Csmr.Hosting.Backups;
+using Csmr.Hosting.Options;
+using Csmr.Hosting.Seeds;
 using Csmr.Hosting.Silos;
 using Csmr.TestKit.Checking;
 using Csmr.TestKit.Documents;
+using Csmr.TestKit.Security;
 
 namespace Csmr.Cluster.Tests.Metrics;
 
 /// <summary>What <c>/metrics</c> serves, what <c>docs/operate/metrics.md</c> says of it, and what the dashboard asks for, are the same.</summary>
 public sealed partial class MetricsTests
 {
-    private static readonly string[] Documented = [.. File.ReadLines(Repository.At("docs", "operate", "metrics.md")).Select(static line => Row().Match(line)).Where(static row => row.Success).Select(static row => row.Groups["metric"].Value)];
+    private static readonly string Page = Repository.At("docs", "operate", "metrics.md");
 
-    // They are there with a certificate, and with seeds.
-    private static readonly string[] Rare = ["csmr_certificate_remaining_seconds", "csmr_seed_voting"];
+    private static readonly string[] Documented = [.. File.ReadLines(Page).Select(static line => Row().Match(line)).Where(static row => row.Success).Select(static row => row.Groups["metric"].Value)];
 
     // A member of tokens, in an example.
     private static readonly string[] Claims = ["csmr_roles"];
@@ -32,6 +34,14 @@ public sealed partial class MetricsTests
         await using var cluster = await SiloCluster.StartAsync(
             plan with { Groups = [.. plan.Groups, plan.Groups[^1] with { Id = new GroupId("kv.spare0"), IsSpare = true }, .. measured] },
             static silo => silo.Configure<UpkeepOptions>(static options => options.Period = TimeSpan.FromMilliseconds(250)));
+
+        // These have metrics of their own.
+        using var certificates = new TestCertificates();
+        var withTls = new ServerOptions { TlsDirectory = certificates.Make("rest", "localhost") };
+        using var expiry = new CertificateExpiry(withTls, static _ => { }, TimeProvider.System);
+        var list = SeedList.Parse($"n1=127.0.0.1:{PortAllocator.Next()}", "--seeds");
+        await using var seeds = new SeedMembership(new SeedSettings("test", "metrics", list, cluster.DirectoryOf("seeds")));
+
         using var port = PortReservation.Hold();
         var url = new Uri($"http://127.0.0.1:{PortReservation.GetPort(port)}");
         var backups = new BackupFlags { Target = cluster.DirectoryOf("backups") }.ToOptions("store", doesTheWork: true);
@@ -41,9 +51,10 @@ public sealed partial class MetricsTests
         using var answer = await http.PostAsync("/v1/put", Bodies.Json("""{"key": "a", "value": 1}"""), TestContext.Current.CancellationToken);
         var text = "";
         await Until.TrueAsync(
-            async () => Documented.Except(NamesOf(text = await http.GetStringAsync("/metrics", TestContext.Current.CancellationToken))).All(Rare.Contains),
+            async () => !Documented.Except(NamesOf(text = await http.GetStringAsync("/metrics", TestContext.Current.CancellationToken))).Any(),
             "the metrics have all that is documented");
-        Assert.Empty(NamesOf(text).Where(static name => name.StartsWith("csmr_", StringComparison.Ordinal)).Except(Documented));
+        var page = PageTable.WithRows(File.ReadAllText(Page), "| metric | Prometheus | labels | meaning |", MetricTable.ListRows(text));
+        Assert.Equal(Approval.Read(Page, page), page);
         Assert.Contains("outcome=\"Done\"", text, StringComparison.Ordinal);
 
         // No call of it was made: an alert sees the first failure only as an increase.

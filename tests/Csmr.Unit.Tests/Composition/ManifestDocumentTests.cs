@@ -7,40 +7,34 @@ namespace Csmr.Unit.Tests.Composition;
 /// <summary>The pages about manifests explain every finding, and their examples hold.</summary>
 public sealed partial class ManifestDocumentTests
 {
+    public static TheoryData<string> UseCases => [.. Directory.GetFiles(Repository.At("docs", "use", "cases"))
+        .Select(static file => Path.GetFileNameWithoutExtension(file)).Except(["README"]).Order(StringComparer.Ordinal)];
+
     [Fact]
-    public void Table_OfFindings_IsThatOfTheCode() =>
+    public void Tables_OfFindings_AreThoseOfTheCode()
+    {
+        var (page, warnings) = (Page("findings"), Page("findings").IndexOf("## Warnings", StringComparison.Ordinal));
         Assert.Equal(
-            FindingCodes.All.Select(static code => (code.Id, code.Severity.ToString().ToLowerInvariant(), code.Title)),
-            Row().Matches(Page("findings")).Select(static row => (row.Groups["id"].Value, row.Groups["severity"].Value, row.Groups["title"].Value)));
+            FindingCodes.All.Select(static code => (code.Id, code.Severity, code.Title)),
+            Row().Matches(page).Select(row =>
+                (row.Groups["id"].Value, row.Index < warnings ? Severity.Error : Severity.Warning, row.Groups["title"].Value)));
+    }
 
     [Fact]
     public void Codes_AreInOrderAndGivenOnce() =>
         Assert.Equal(FindingCodes.All.Select(static code => code.Id).Distinct().Order(StringComparer.Ordinal), FindingCodes.All.Select(static code => code.Id));
 
     [Theory]
-    [InlineData("audited-store", "audited-store")]
-    [InlineData("guarded-config", "guarded-config")]
-    [InlineData("sharded-store", "sharded")]
-    [InlineData("payments", "payments")]
-    [InlineData("jobs", "jobs")]
-    [InlineData("leader", "leader")]
-    public void PageOfAUseCase_ShowsItsManifestAsItIs(string page, string manifest)
+    [MemberData(nameof(UseCases))]
+    public void PageOfAUseCase_ShowsAnOperationOfItsManifest(string page)
     {
-        var text = File.ReadAllText(Repository.At("docs", "use", "cases", $"{page}.md"));
-        var shown = Block().Matches(text).Select(static block => block.Groups["text"].Value.Trim());
+        var text = Page($"cases/{page}");
+        var shown = Block().Match(text).Groups["text"].Value.Trim();
 
-        Assert.Contains(File.ReadAllText(Path.Combine(ShippedCompiler.Samples, $"{manifest}.yaml")).Trim(), shown);
-    }
-
-    [Fact]
-    public void PageOfTheOutbox_ShowsAnOperationOfItsManifest()
-    {
-        var shown = Block().Match(File.ReadAllText(Repository.At("docs", "use", "cases", "outbox.md"))).Groups["text"].Value.Trim();
-
-        Assert.StartsWith("grain-save:", shown, StringComparison.Ordinal);
+        Assert.Contains("steps:", shown, StringComparison.Ordinal);
         Assert.Contains(
             shown.Replace("\n", "\n      ", StringComparison.Ordinal),
-            File.ReadAllText(Path.Combine(ShippedCompiler.Samples, "orleans.yaml")),
+            File.ReadAllText(Repository.At(Sample().Match(text).Value)),
             StringComparison.Ordinal);
     }
 
@@ -63,11 +57,11 @@ public sealed partial class ManifestDocumentTests
         Assert.Empty(shown.Where(line => !samples.Contains(line)));
     }
 
-    /// <summary>The table of atomic and independent operations names the tests that hold it.</summary>
+    /// <summary>The page about atomic calls names the tests that hold their promises.</summary>
     [Fact]
     public void Tests_ThatThePageNames_Exist()
     {
-        var named = TestName().Matches(Page("composing"));
+        var named = TestName().Matches(Page("../inside/multicast"));
 
         Assert.NotEmpty(named);
         Assert.All(named, static test => Assert.Contains(
@@ -82,8 +76,11 @@ public sealed partial class ManifestDocumentTests
     /// <summary>A line without its comment, and without spaces that only align it.</summary>
     private static string Plain(string line) => string.Join(' ', line.Split(" #")[0].Split(' ', StringSplitOptions.RemoveEmptyEntries));
 
-    [GeneratedRegex(@"^\| (?<id>CSMR[0-9]{4}) \| (?<severity>\w+) \| (?<title>[^|]+) \| [^|]+ \|$", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"^\| (?<id>CSMR[0-9]{4}) \| (?<title>[^|]+?)(\. [^|]+)? \|$", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
     private static partial Regex Row();
+
+    [GeneratedRegex(@"samples/compositions/[\w-]+\.yaml")]
+    private static partial Regex Sample();
 
     [GeneratedRegex("```yaml\n(?<text>.*?)```", RegexOptions.Singleline | RegexOptions.ExplicitCapture)]
     private static partial Regex Block();

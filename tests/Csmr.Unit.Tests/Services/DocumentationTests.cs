@@ -5,58 +5,76 @@ using Csmr.TestKit.Documents;
 namespace Csmr.Unit.Tests.Services;
 
 /// <summary>
-/// <c>docs/use/services.md</c> has everything that the shipped machines declare. <c>CSMR_APPROVE=1</c> writes its tables from the
-/// definitions. People write the last cell of an operation or a setting, and it stays.
+/// The pages of <c>docs/use/services</c> have everything that the shipped machines declare. <c>CSMR_APPROVE=1</c> writes their tables from
+/// the definitions. People write the last cell of an operation or a setting, and it stays.
 /// </summary>
 public sealed class DocumentationTests
 {
-    private static readonly string PageFile = Repository.At("docs", "use", "services.md");
+    public static TheoryData<string> Machines => [.. Definitions.Select(static machine => machine.Name)];
 
-    public static TheoryData<string> Machines => [.. ShippedMachines.All.Select(static machine => machine.Definition.Name)];
-
-    private static string Page => File.ReadAllText(PageFile);
-
-    [Fact]
-    public void Tables_AreThoseOfTheDefinitions()
-    {
-        var page = WithRows(Page, "| type | arguments |", ListArguments());
-        foreach (var machine in ShippedMachines.All.Select(static machine => machine.Definition))
-        {
-            var section = Section(machine.Name);
-            var written = WithRows(section, "| operation | answer | kind | |", [.. machine.Offered.Select(operation =>
-                $"{Row(operation)} {FindText(section, $"| `{operation.OfferedName}(") ?? Describe(machine, operation)} |")]);
-            written = WithRows(written, "| setting | type | default | meaning |", [.. machine.Settings.Select(setting =>
-                $"| `{setting.Name}` | {setting.Type} | {setting.Default} | {FindText(section, $"| `{setting.Name}` | {setting.Type} |") ?? setting.Summary} |")]);
-            page = page.Replace(section, written, StringComparison.Ordinal);
-        }
-
-        Assert.Equal(Approval.Read(PageFile, page), page);
-    }
+    private static IEnumerable<MachineDefinition> Definitions => ShippedMachines.All.Select(static machine => machine.Definition);
 
     [Theory]
     [MemberData(nameof(Machines))]
-    public void Texts_OfOperations_NameTheirRefusalsAndNewParts(string machine)
+    public void Tables_OfAMachine_AreThoseOfItsDefinition(string name)
     {
-        var definition = ShippedMachines.Catalog.Find(machine)!.Definition;
-        foreach (var operation in definition.Offered)
+        var (machine, page) = (ShippedMachines.Catalog.Find(name)!.Definition, File.ReadAllText(FileOf(name)));
+        var written = PageTable.WithRows(page, "| operation | answer | kind | |", machine.Offered.Select(operation =>
+            $"{Row(operation)} {FindText(page, operation) ?? Describe(operation)} |"));
+        if (machine.Settings.Count > 0)
         {
-            var (text, first) = (FindText(Section(machine), $"| `{operation.OfferedName}(") ?? "", definition.Find(operation.OfferedName)!);
-            Assert.All(operation.Refusals, refusal => Assert.Contains($"`{refusal.Code}`", text, StringComparison.Ordinal));
-            Assert.Equal(Mark(first), text.StartsWith("(*v", StringComparison.Ordinal) ? text[..7] : "");
-            Assert.All(ListParts(first).Where(part => part.Since > first.Since), part =>
-                Assert.Contains($"`{part.Name}` (*v{(part.Since < Levels.ThirdManifestVersion ? 2 : 3)}*)", text,
-                    StringComparison.Ordinal));
-            Assert.All(ListParts(operation).Except(ListParts(first)), part => Assert.Contains($"`{part.Name}` (*v3*)", text, StringComparison.Ordinal));
+            written = PageTable.WithRows(written, "| setting | type | default | meaning |", machine.Settings.Select(setting =>
+                $"| `{setting.Name}` | {setting.Type} | {setting.Default} "
+                + $"| {FindText(page, $"| `{setting.Name}` | {setting.Type} |") ?? setting.Summary} |"));
         }
+
+        Assert.Equal(Approval.Read(FileOf(name), written), written);
+        Assert.All(machine.Offered, operation => Assert.All(operation.Refusals, refusal =>
+            Assert.Contains($"`{refusal.Code}`", FindText(written, operation), StringComparison.Ordinal)));
     }
 
-    /// <summary>The text of a row that the page does not have yet.</summary>
-    private static string Describe(MachineDefinition machine, OperationDefinition operation) =>
-        $"{Mark(machine.Find(operation.OfferedName)!)}{operation.Summary}"
-        + string.Concat(operation.Refusals.Select(static refusal => $" `{refusal.Code}`: {refusal.Summary}"));
+    [Fact]
+    public void Table_OfArguments_HasTheirTypes()
+    {
+        var page = PageTable.WithRows(File.ReadAllText(FileOf("README")), "| type | arguments |", ListArguments());
 
-    private static string Mark(OperationDefinition operation) =>
-        operation.Since >= Levels.ThirdManifestVersion ? "(*v3*) " : operation.Since > MachineDefinition.FirstVersion ? "(*v2*) " : "";
+        Assert.Equal(Approval.Read(FileOf("README"), page), page);
+    }
+
+    [Fact]
+    public void Table_OfVersions_HasEachNewPart()
+    {
+        var file = Repository.At("docs", "operate", "versions.md");
+        var rows = Definitions.Select(static machine => (machine.Name, Parts: machine.Offered.SelectMany(one => ListNew(machine, one))))
+            .Where(static machine => machine.Parts.Any())
+            .Select(static machine => $"| `{machine.Name}` | {Join(machine.Parts, 2)} | {Join(machine.Parts, 3)} |");
+        var page = PageTable.WithRows(File.ReadAllText(file), "| machine | `csmr/v2` adds | `csmr/v3` adds |", rows);
+
+        Assert.Equal(Approval.Read(file, page), page);
+
+        static string Join(IEnumerable<(int Version, string Text)> parts, int version) =>
+            string.Join(", ", parts.Where(part => part.Version == version).Select(static part => $"`{part.Text}`"));
+    }
+
+    private static string FileOf(string page) => Repository.At("docs", "use", "services", $"{page}.md");
+
+    /// <summary>The text of a row that the page does not have yet.</summary>
+    private static string Describe(OperationDefinition operation) =>
+        operation.Summary + string.Concat(operation.Refusals.Select(static refusal => $" `{refusal.Code}`: {refusal.Summary}"));
+
+    /// <summary>An operation that came after the first version, and its parts that came after the operation.</summary>
+    private static IEnumerable<(int Version, string Text)> ListNew(MachineDefinition machine, OperationDefinition operation)
+    {
+        var first = machine.Find(operation.OfferedName)!;
+        var older = ListParts(first).DistinctBy(static part => part.Name).ToDictionary(StringComparer.Ordinal);
+        var parts = ListParts(operation).Select(static part => part.Name).Distinct()
+            .GroupBy(name => older.TryGetValue(name, out var since) ? ToVersion(since) : ToVersion(operation.Since))
+            .Where(names => names.Key > ToVersion(first.Since))
+            .Select(names => (names.Key, $"{operation.OfferedName}({string.Join(", ", names)})"));
+        return ToVersion(first.Since) > 1 ? parts.Prepend((ToVersion(first.Since), operation.OfferedName)) : parts;
+
+        static int ToVersion(int since) => since >= Levels.ThirdManifestVersion ? 3 : since > MachineDefinition.FirstVersion ? 2 : 1;
+    }
 
     private static IEnumerable<(string Name, int Since)> ListParts(OperationDefinition operation) => operation.Parameters.Select(static parameter => (parameter.Name, parameter.Since))
         .Concat(operation.Fields.SelectMany(static field => (field.Type.Element?.Fields ?? []).Prepend(field)).Select(static field => (field.Name, field.Since)));
@@ -75,23 +93,11 @@ public sealed class DocumentationTests
         ];
     }
 
-    /// <summary>Replaces the rows of the first table with a header.</summary>
-    private static string WithRows(string text, string header, string[] rows)
-    {
-        var lines = text.Split('\n');
-        var first = Array.IndexOf(lines, header) + 2;
-        if (first < 2)
-        {
-            Assert.True(rows.Length == 0, $"docs/use/services.md lacks a table '{header}' for: {string.Join('\n', rows)}");
-            return text;
-        }
-
-        return string.Join('\n', [.. lines[..first], .. rows, .. lines[first..].SkipWhile(static line => line.StartsWith('|'))]);
-    }
+    private static string? FindText(string page, OperationDefinition operation) => FindText(page, $"| `{operation.OfferedName}(");
 
     /// <summary>The fourth cell of the row that begins so; null if there is no such row.</summary>
-    private static string? FindText(string section, string beginning) =>
-        section.Split('\n').FirstOrDefault(line => line.StartsWith(beginning, StringComparison.Ordinal))?.Split('|', 5)[4][1..^2];
+    private static string? FindText(string page, string beginning) =>
+        page.Split('\n').FirstOrDefault(line => line.StartsWith(beginning, StringComparison.Ordinal))?.Split('|', 5)[4][1..^2];
 
     private static string Row(OperationDefinition operation)
     {
@@ -101,13 +107,4 @@ public sealed class DocumentationTests
     }
 
     private static string TypeOf(ValueType type) => type.Element is { Fields.Count: > 0 } record ? $"list of {{{string.Join(", ", record.Fields.Select(static field => field.Name))}}}" : $"{type}";
-
-    private static string Section(string machine)
-    {
-        var heading = $"## {machine}";
-        var start = Page.IndexOf($"\n{heading}\n", StringComparison.Ordinal);
-        Assert.True(start >= 0, $"There is no '{heading}' in docs/use/services.md.");
-        var stop = Page.IndexOf("\n## ", start + heading.Length, StringComparison.Ordinal);
-        return stop >= 0 ? Page[start..stop] : Page[start..];
-    }
 }

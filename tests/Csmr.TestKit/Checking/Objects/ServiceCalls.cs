@@ -8,7 +8,7 @@ namespace Csmr.TestKit.Checking.Objects;
 /// <param name="Call">The call.</param>
 internal readonly record struct NamedCall(string Object, ObjectCall Call);
 
-/// <summary>Reads the operations of the shipped services as calls of objects (docs/use/services.md has their fields).</summary>
+/// <summary>Reads the operations of the shipped services as calls of objects (docs/use/services has their fields).</summary>
 internal static class ServiceCalls
 {
     /// <summary>The call of an operation; none where it was refused without looking at any object.</summary>
