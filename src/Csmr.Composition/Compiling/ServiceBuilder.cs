@@ -149,7 +149,7 @@ internal sealed class ServiceBuilder(CompilationContext context, ManifestLoader 
                 node.Machine.Position,
                 $"there is no machine '{Suggestion.Shown(node.Machine.Value)}'",
                 Suggestion.Among(node.Machine.Value, "there are", loader.Catalog.Machines.Select(static known => known.Definition.Name))
-                    + "; use 'assemblies' for your own machines");
+                    + "; for your own machines, use 'assemblies', or --assembly of csmr");
         }
 
         return machine;

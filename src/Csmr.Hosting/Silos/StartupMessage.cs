@@ -99,7 +99,12 @@ internal static class StartupMessage
         var offered = plan.Operations.Where(static operation => operation.RemovedReason is null).ToArray();
         OperationPlan?[] chosen =
         [
-            Array.Find(offered, static operation => operation.Name == "put") ?? Array.Find(offered, static operation => operation.Access == OperationAccess.Update),
+            // An operation that needs a token would fail as a first call.
+            Array.Find(offered, static operation => operation.Name == "put")
+                ?? offered.Where(static operation => operation.Access == OperationAccess.Update)
+                    .OrderBy(static operation => operation.Parameters.Any(static parameter => parameter.Name is "token" or "job"))
+                    .ThenBy(static operation => operation.Steps.Count == 1)
+                    .FirstOrDefault(),
             Array.Find(offered, static operation => operation.Name == "get") ?? Array.Find(offered, static operation => operation.Access == OperationAccess.Read),
         ];
         foreach (var operation in chosen)
