@@ -18,6 +18,7 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
     [
         ("and so on, for each item that the client gives", "and the same for each further item of the client's list"),
         ("goes on where it is refused", "continues after a refusal"),
+        ("taken back if a step is refused", "rolled back if a step is refused"),
     ];
 
     private const int CallsPerOperation = 3;
