@@ -30,7 +30,7 @@ public sealed class LaneTests
 
         await rest.RequireAsync(ExitCode.Good, @"(?m)^kv .* lanes led by n\d, n\d, n\d$", "groups");
         await rest.RequireAsync(ExitCode.Good, @"^kv: kv, configuration \d+, lanes led by n\d, n\d, n\d\n", "groups", "kv");
-        await rest.RequireAsync(ExitCode.Good, @"follower, leads lane 3, chosen", "groups", "kv");
+        await rest.RequireAsync(ExitCode.Good, @"follower, leads lane 3, committed", "groups", "kv");
         await Until.TrueAsync(() => log.Messages.Any(static line => line.GetValueOrDefault("Lane") is 3), "lane 3 is in the log");
 
         // The server of each replica writes through its own lane.
