@@ -64,7 +64,8 @@ internal static class ServerFlags
             new("backup-schedule", "CRON", "`0 * * * *`", "The times of backups, in UTC"),
             new("backups-kept", "N", "48", "The number of backups that stay, the newest ones. 0: all"),
             new("restore-from", "SOURCE", "none",
-                "The backup that a new cluster restores before it takes calls",
+                "The backup that a new cluster restores before it takes calls: `latest` or a name in `--backup-to`, "
+                + "another folder or file, or `wait` if another server restores it",
                 "docs/operate/backups.md#restore-a-new-cluster"),
             new("s3-endpoint", "URL", "Amazon S3", "The address of another S3 service"),
             new("s3-region", "NAME", "`AWS_REGION`; `us-east-1` with `--s3-endpoint`", "The bucket's region"),
