@@ -80,7 +80,11 @@ public sealed class GatewayReportTests
         using var gateway = new ClockedGateway(Manifest, new GatewayOptions());
         await gateway.CallAsync("put", """{"key": "a", "value": 1}""");
         gateway["store"].IsSendAgain = true;
+        var batches = gateway["store"].Batches;
         var call = gateway.CallAsync("put", """{"key": "a", "value": 2}""", timeoutMs: 1_000);
+
+        // If its time ends before it is sent, the call is not executed.
+        await Until.TrueAsync(() => gateway["store"].Batches > batches, "the leader has the call");
         await Until.TrueAsync(() => Advance() && call.IsCompleted, "the call has ended");
 
         var listed = Assert.Single(gateway.Runner.Notable.List());
