@@ -12,6 +12,12 @@ namespace Csmr.Load;
 /// <param name="Only">Takes only rows whose names contain one of these texts, and the first one; all if there is no text.</param>
 public sealed record CostOptions(TimeSpan Time, int Rounds, int Clients, IReadOnlyList<string> Only);
 
+/// <summary>What one kind of call costs: the medians of its rounds.</summary>
+/// <param name="Name">The kind of call.</param>
+/// <param name="Alone">With one client.</param>
+/// <param name="Many">With many clients.</param>
+public sealed record CostRow(string Name, Measured Alone, Measured Many);
+
 /// <summary>
 /// What atomic calls cost: plain puts, puts with an append in both modes, puts into four partitions, transfers, and plain puts beside atomic calls.
 /// Transfers are measured with and without the votes that let groups take back a refused step.
@@ -108,8 +114,9 @@ public static class CompositeCost
     /// <param name="options">How.</param>
     /// <param name="log">Is told what is done.</param>
     /// <param name="cancellationToken">Ends it.</param>
-    /// <returns>A table in Markdown.</returns>
-    public static async Task<string> MeasureAsync(CostOptions options, Action<string> log, CancellationToken cancellationToken)
+    /// <returns>A row for each kind of call. The first is the plain put.</returns>
+    public static async Task<IReadOnlyList<CostRow>> MeasureAsync(
+        CostOptions options, Action<string> log, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(log);
@@ -138,7 +145,8 @@ public static class CompositeCost
             log($"round {round} of {options.Rounds}");
         }
 
-        return Table(cells, options);
+        return [.. cells.Keys.Select(static key => key.Row).Distinct()
+            .Select(row => new CostRow(row, Median(cells[(row, true)]), Median(cells[(row, false)])))];
 
         async Task TakeAsync(string row, CallKind kind, CallKind? beside, double share)
         {
@@ -205,15 +213,14 @@ public static class CompositeCost
     private static string Beside(CallKind kind, string keys, double share) =>
         string.Create(CultureInfo.InvariantCulture, $"{kind.Name}, beside {share:P0} atomic calls on {keys} keys");
 
-    private static string Table(Dictionary<(string Row, bool IsAlone), List<Measured>> cells, CostOptions options)
+    internal static string Table(IReadOnlyList<CostRow> rows, CostOptions options)
     {
         var text = new StringBuilder();
         text.AppendLine(CultureInfo.InvariantCulture, $"| calls | p50 ms, 1 client | p99 ms | p50 to plain put | calls/s, {options.Clients} clients | p50 ms | to plain put | log entries a call |");
         text.AppendLine("|---|--:|--:|--:|--:|--:|--:|--:|");
-        var (baseAlone, baseMany) = (Median(cells[(Plain.Name, true)]), Median(cells[(Plain.Name, false)]));
-        foreach (var row in cells.Keys.Select(static key => key.Row).Distinct())
+        var (_, baseAlone, baseMany) = rows[0];
+        foreach (var (row, alone, many) in rows)
         {
-            var (alone, many) = (Median(cells[(row, true)]), Median(cells[(row, false)]));
             text.AppendLine(
                 CultureInfo.InvariantCulture,
                 $"| {row} | {alone.P50Ms:F2} | {alone.P99Ms:F2} | {alone.P50Ms / baseAlone.P50Ms:F2} | {many.PerSecond:F0} | {many.P50Ms:F2} | {many.PerSecond / baseMany.PerSecond:F2} | {many.Entries:F2} |");

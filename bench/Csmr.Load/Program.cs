@@ -3,7 +3,6 @@ using Csmr.Load;
 using Csmr.Load.Compare;
 using Csmr.Load.Compare.Serving;
 using Csmr.Load.Storage;
-using Csmr.Load.Upkeep;
 
 var seconds = new Option<double>("--seconds") { Description = "How long one measurement takes.", DefaultValueFactory = static _ => 4 };
 var rounds = new Option<int>("--rounds") { Description = "How often each is taken, in turn with the others; the median counts.", DefaultValueFactory = static _ => 5 };
@@ -15,7 +14,9 @@ var composite = new Command("composite", "What atomic calls cost beside plain an
 composite.SetAction(async (result, cancellation) =>
 {
     var options = new CostOptions(TimeSpan.FromSeconds(result.GetValue(seconds)), result.GetValue(rounds), result.GetValue(clients), result.GetValue(only)!);
-    var table = await (result.GetValue(other) is { } build ? CompositeCost.CompareAsync(options, build.FullName, cancellation) : CompositeCost.MeasureAsync(options, Console.WriteLine, cancellation));
+    var table = result.GetValue(other) is { } build
+        ? await CompositeCost.CompareAsync(options, build.FullName, cancellation)
+        : CompositeCost.Table(await CompositeCost.MeasureAsync(options, Console.WriteLine, cancellation), options);
     await TellAsync(table, result.GetValue(output), cancellation);
     return 0;
 });
@@ -33,8 +34,7 @@ storage.SetAction(async (result, cancellation) =>
 });
 return await new RootCommand("Closed-loop load, measured.")
 {
-    CompareCommand.Make(), VersusCommand.Make(), EntitiesCommand.Make(), UpkeepCommand.Make(), RestartCommand.Make(),
-    composite, storage, ServeCommand.Make(),
+    CompareCommand.Make(), VersusCommand.Make(), RestartCommand.Make(), composite, storage, ServeCommand.Make(),
 }.Parse(args).InvokeAsync();
 
 static async Task TellAsync(string table, FileInfo? file, CancellationToken cancellation)

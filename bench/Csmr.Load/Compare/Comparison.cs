@@ -4,12 +4,16 @@ using Csmr.Load.Compare.Research;
 using Csmr.Load.Compare.Small;
 using Csmr.Load.Compare.Systems;
 using Csmr.Load.Storage;
+using Csmr.Load.Upkeep;
 
 namespace Csmr.Load.Compare;
 
 /// <summary>The parts of the comparison, each with its systems.</summary>
 public sealed class Comparison
 {
+    // A round of the part research takes some seven minutes.
+    private const int ResearchPairsMax = 3;
+
     private readonly Contest _contest;
     private readonly Results _results;
     private readonly Action<string> _log;
@@ -18,9 +22,13 @@ public sealed class Comparison
     private Comparison(Contest contest, Results results, Action<string> log, CancellationToken cancellation) =>
         (_contest, _results, _log, _cancellation) = (contest, results, log, cancellation);
 
+    /// <summary>The parts that a quick look leaves out.</summary>
+    public static IReadOnlyList<string> LongParts { get; } =
+        ["entities", "composite", .. SmallMachines.Parts, "research", .. UpkeepFigures.Parts];
+
     /// <summary>The parts.</summary>
     public static IReadOnlyList<string> Parts { get; } =
-        ["http", "native", "atomic", "redis", "rabbitmq", "orleans", "sizes", .. OwnComparison.Parts, .. SmallMachines.Parts, "research"];
+        ["http", "native", "atomic", "redis", "rabbitmq", "orleans", "sizes", .. OwnComparison.Parts, .. LongParts];
 
     /// <summary>Measures, and writes the results after each part.</summary>
     /// <param name="options">How.</param>
@@ -38,11 +46,13 @@ public sealed class Comparison
         var results = Results.Read(file);
         results.Cells.RemoveAll(cell => parts.Contains(cell.Section));
         results.Figures.RemoveAll(figure => parts.Contains(figure.Section));
-        var comparison = new Comparison(new Contest(options, await Machine.FindAsync(), results, log), results, log, cancellation);
+        var machine = await Machine.FindAsync();
         var watch = Stopwatch.StartNew();
         var isWhole = true;
         foreach (var part in parts)
         {
+            var pairs = part == "research" ? Math.Min(options.Pairs, ResearchPairsMax) : options.Pairs;
+            var comparison = new Comparison(new Contest(options with { Pairs = pairs }, machine, results, log), results, log, cancellation);
             var before = Machine.LoadAverage;
             var begun = watch.Elapsed;
             var end = "";
@@ -59,7 +69,7 @@ public sealed class Comparison
 
             results.Conditions[part] = string.Create(
                 CultureInfo.InvariantCulture,
-                $"{DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC, {(watch.Elapsed - begun).TotalMinutes:F1} minutes, {options.Pairs} rounds of {options.Time.TotalSeconds:0.##} s; load average {before} before, {Machine.LoadAverage} after{end}");
+                $"{DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC, {(watch.Elapsed - begun).TotalMinutes:F1} minutes, {pairs} rounds of {options.Time.TotalSeconds:0.##} s; load average {before} before, {Machine.LoadAverage} after{end}");
             results.Write(file);
             Report.Write(results, folder);
         }
@@ -76,8 +86,11 @@ public sealed class Comparison
         "rabbitmq" => RabbitAsync(),
         "orleans" => OrleansAsync(),
         "sizes" => Sizes.MeasureAsync(_contest.Options, _results, _log, _cancellation),
+        "entities" => new EntityFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
+        "composite" => CompositeFigures.MeasureAsync(_contest.Options, _results, _log, _cancellation),
         "research" => new ResearchFigures(_contest.Options, _results, _log, _cancellation).MeasureAsync(),
         _ when SmallMachines.Parts.Contains(part) => new SmallMachines(_results, _log).MeasureAsync(part),
+        _ when UpkeepFigures.Parts.Contains(part) => UpkeepFigures.MeasureAsync(part, _results, _log),
         _ => new OwnComparison(_contest, _results, _log, _cancellation).MeasureAsync(part),
     };
 

@@ -82,7 +82,7 @@ public static class VersusCommand
         }
     }
 
-    internal static string Told(SideResult side) => string.Create(
+    private static string Told(SideResult side) => string.Create(
         CultureInfo.InvariantCulture,
         $"{side.Name} {side.Median(static sample => sample.PerSecond):N0}/s p50 {side.Median(static sample => sample.P50Ms):F2} p99 {side.Median(static sample => sample.P99Ms):F2} ms, {side.ServerCpuPer1000:F3} CPU s per 1,000 and {side.ClientCpuPer1000:F3} of the load generator, {side.Median(static sample => sample.MemoryMib):N0} MiB");
 

@@ -10,7 +10,7 @@ namespace Csmr.Load.Storage;
 public sealed class EtcdCluster : IAsyncDisposable
 {
     /// <summary>The name under which the results note its version.</summary>
-    internal const string VersionCondition = "etcd of the parts http, start, rest, small and starved";
+    internal const string VersionCondition = "etcd";
 
     private const int PutsPerTransaction = 100;
     private const int Loaders = 8;

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Diagnostics;
 using System.Text.Json;
 using Csmr.Harness;
@@ -7,7 +6,7 @@ using Csmr.Load.Compare;
 namespace Csmr.Load.Upkeep;
 
 /// <summary>Measures what the balancer gains, and what a verification costs.</summary>
-public static class UpkeepCommand
+internal static class UpkeepFigures
 {
     private const int Clients = 12;
 
@@ -15,33 +14,26 @@ public static class UpkeepCommand
     private static readonly CallKind LargePuts =
         new("large", static random => ("put", new { key = $"k{random.Next(240)}", value = Large }));
 
-    private static readonly Dictionary<string, Func<Task>> Parts = new()
-    {
-        ["grow"] = GrowAsync,
-        ["zipf"] = ZipfAsync,
-        ["heal"] = HealAsync,
-        ["split"] = SplitAsync,
-        ["verify"] = VerifyAsync,
-    };
+    private static readonly (string Part, string What, Func<Task<FormattableString>> Measure)[] Cases =
+    [
+        ("grow", "puts of 16 KiB per second on limited links, with three nodes and with six", GrowAsync),
+        ("zipf", "load of the busiest node to the mean load, before and after splits", ZipfAsync),
+        ("heal", "time until all groups are whole, with deadMinutes: 1", HealAsync),
+        ("split", "one partition gets 200 MiB, with splitMib: 64", SplitAsync),
+        ("verify", "one verification of 1,000,000 keys, under 64 clients", VerifyAsync),
+    ];
 
-    public static Command Make()
+    public static IReadOnlyList<string> Parts { get; } = [.. Cases.Select(static one => one.Part)];
+
+    public static async Task MeasureAsync(string part, Results results, Action<string> log)
     {
-        var parts = new Option<string[]>("--parts") { AllowMultipleArgumentsPerToken = true, DefaultValueFactory = static _ =>
-            [.. Parts.Keys] };
-        parts.AcceptOnlyFromAmong([.. Parts.Keys]);
-        var command = new Command("upkeep", "What the balancer gains, and what a verification costs. The part grow needs root.") { parts };
-        command.SetAction(async (result, _) =>
-        {
-            foreach (var part in result.GetValue(parts)!)
-            {
-                await Parts[part]();
-                Console.WriteLine($"    load average: {Machine.LoadAverage}");
-            }
-        });
-        return command;
+        var (_, what, measure) = Cases.Single(one => one.Part == part);
+        var text = FormattableString.Invariant(await measure());
+        results.Figures.Add(new FurtherFigure(part, what, text, ""));
+        log($"{part}: {text}");
     }
 
-    private static async Task GrowAsync()
+    private static async Task<FormattableString> GrowAsync()
     {
         await using var links = new LimitedLinks();
         await using var cluster = await BalancedCluster.StartAsync(6, "leaders: spread", "partitions: {hash: {groups: 6}}", links);
@@ -49,8 +41,7 @@ public static class UpkeepCommand
         var (three, _) = await MeasureAsync("2 2 2 0 0 0");
         await cluster.SendAsync(HttpMethod.Delete, "/v1/cluster/drain");
         var (six, time) = await MeasureAsync("1 1 1 1 1 1");
-        Console.WriteLine($"grow: {three:F0} puts of 16 KiB in a second on three nodes, {six:F0} on six: {six / three:F2} times. "
-            + $"Links of {LimitedLinks.UsualMbit} Mbit/s; the moves took {time.TotalSeconds:F0} s");
+        return $"{three:F0} and {six:F0}: {six / three:F2} times; the moves took {time.TotalSeconds:F0} s";
 
         async Task<(double PerSecond, TimeSpan Time)> MeasureAsync(string leaders)
         {
@@ -59,7 +50,7 @@ public static class UpkeepCommand
         }
     }
 
-    private static async Task ZipfAsync()
+    private static async Task<FormattableString> ZipfAsync()
     {
         const string Ranges = "partitions: {ranges: [{to: k2500}, {from: k2500, to: k5000}, {from: k5000, to: k7500}, {from: k7500}]}";
         await using var cluster =
@@ -81,13 +72,12 @@ public static class UpkeepCommand
 
             return quiet.Elapsed > TimeSpan.FromSeconds(100);
         });
-        Console.WriteLine($"zipf: the busiest node has {Skew(before):F2} times the mean load before, and {Skew(after):F2} times after "
-            + $"{CountSplits(after)} splits and {(time - quiet.Elapsed).TotalSeconds:F0} s");
+        return $"{Skew(before):F2} and {Skew(after):F2}; {CountSplits(after)} splits took {(time - quiet.Elapsed).TotalSeconds:F0} s";
 
         static double Skew(JsonElement balance) => Read(balance, "load").Max() / Read(balance, "load").Average();
     }
 
-    private static async Task HealAsync()
+    private static async Task<FormattableString> HealAsync()
     {
         await using var cluster = await BalancedCluster.StartAsync(4, "deadMinutes: 1", "partitions: {hash: {groups: 4}}");
         await cluster.MeasureAsync(LargePuts, Clients, TimeSpan.FromSeconds(5));
@@ -100,24 +90,22 @@ public static class UpkeepCommand
         await cluster.Servers["n1"].KillAsync();
         var (_, node) = await cluster.SettleAsync(LargePuts, 2, static balance =>
             IsWhole(balance) && Read(balance, "replicas").First() == 0);
-        Console.WriteLine(
-            $"heal: an emptied disk after {disk.TotalSeconds:F0} s, a killed node after {node.TotalSeconds:F0} s with deadMinutes: 1");
+        return $"{disk.TotalSeconds:F0} s after an emptied disk, {node.TotalSeconds:F0} s after a killed node";
 
         static bool IsWhole(JsonElement balance) =>
             Read(balance, "replicas").Sum() == 12 && balance.GetProperty("obstacles").GetArrayLength() == 0;
     }
 
-    private static async Task SplitAsync()
+    private static async Task<FormattableString> SplitAsync()
     {
         await using var cluster = await BalancedCluster.StartAsync(3, "splitMib: 64", "partitions: {hash: {groups: 1}}, spares: 4");
         await cluster.FillAsync(keys: 200 * 64, Large);
         var reads = new CallKind("reads", static random => ("get", new { key = $"k{random.Next(200 * 64):d7}" }));
         var (balance, time) = await cluster.SettleAsync(reads, 2, static balance => CountSplits(balance) >= 3);
-        Console.WriteLine(
-            $"split: 200 MiB with splitMib: 64 are in {CountSplits(balance) + 1} groups {time.TotalSeconds:F0} s after the last put");
+        return $"{CountSplits(balance) + 1} groups, {time.TotalSeconds:F0} s after the last put";
     }
 
-    private static async Task VerifyAsync()
+    private static async Task<FormattableString> VerifyAsync()
     {
         await using var cluster = await BalancedCluster.StartAsync(3, "replicas: false", "f: 1");
         await cluster.FillAsync(keys: 1_000_000, Data.Values[0]);
@@ -135,8 +123,7 @@ public static class UpkeepCommand
         }
 
         var loss = Statistics.Median([.. losses]);
-        Console.WriteLine($"verify: with 1,000,000 keys, one verification costs the puts of {loss:F2} s "
-            + $"({losses.Min():F2} to {losses.Max():F2}). That is {loss / period.TotalSeconds:P2} of ten minutes");
+        return $"costs the puts of {loss:F2} s ({losses.Min():F2} to {losses.Max():F2}): {loss / period.TotalSeconds:P2} of ten minutes";
     }
 
     private static IEnumerable<long> Read(JsonElement balance, string name) =>
