@@ -17,10 +17,11 @@ internal static class Failures
         }
         catch (CsmrOutcomeUnknownException cause)
         {
-            // The client's message advises an idempotency key, which a grain cannot give.
+            // The server's message advises a retry with the same key, which a grain cannot give.
+            var reason = cause.InnerException is { } inner ? $" Last attempt: {inner.Message}" : "";
             throw new OrleansException(
                 $"A call of the CSMR cluster failed with '{cause.Code}': it got no answer in time, and may have been executed. "
-                + "Read the data, or write them again.");
+                + $"Read the data, or write them again.{reason}");
         }
         catch (CsmrException cause)
         {

@@ -49,6 +49,22 @@ public sealed class UnknownOutcomeTests
         Assert.Empty(await Outbox.TakeJobsAsync(cluster));
     }
 
+    [Fact]
+    public async Task Write_ThatTimesOut_SaysWhy_AndWhatAGrainCanDo()
+    {
+        var cluster = SharedServer.InMemory();
+        using var silo = Silos.Build(cluster, static silo => silo.AddCsmrGrainStorageAsDefault());
+        cluster.FailNext(new CsmrOutcomeUnknownException("Retry it with the same key.", new IOException("The connection was reset.")));
+
+        var failure = await Assert.ThrowsAsync<OrleansException>(() => silo.Services.GetStorage()
+            .WriteStateAsync("order", GrainId.Create("order", "1"), new GrainState<Order>(new Order()), Silos.Stop));
+
+        Assert.EndsWith(
+            "may have been executed. Read the data, or write them again. Last attempt: The connection was reset.",
+            failure.Message,
+            StringComparison.Ordinal);
+    }
+
     private static async Task RunAsync(bool deletes, Defect defect)
     {
         var (cluster, random) = (SharedServer.InMemory(), new Random(1));
