@@ -66,7 +66,7 @@ internal sealed class CsmrCache(ICsmrCaller client, CsmrCacheOptions settings, T
                 KeyOf(key), JsonSerializer.SerializeToElement(entry, Format), entry.GetSecondsToLive(now), cancellationToken: token)
                 .ConfigureAwait(false);
         }
-        catch (CsmrInvalidCallException cause) when (cause.Status == CallStatus.TooLarge)
+        catch (CsmrException cause) when (cause is { Status: CallStatus.TooLarge } or { Code: "kv.value-too-large" })
         {
             throw new ArgumentException(
                 $"The entry has {value.Length} bytes, and a third more in base64. {cause.Message}", nameof(value), cause);

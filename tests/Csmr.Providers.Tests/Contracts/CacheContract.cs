@@ -87,7 +87,7 @@ public sealed class DotnetCacheTests() : CacheContract(static (services, time) =
     }
 }
 
-public sealed class CsmrCacheTests() : CacheContract(static (services, time) =>
+public sealed class CsmrCacheTests(SharedServer shared) : CacheContract(static (services, time) =>
     services.AddSingleton(time).AddSingleton<ICsmrCaller>(SharedServer.InMemory(time)).AddCsmrCache())
 {
     [Fact]
@@ -104,6 +104,23 @@ public sealed class CsmrCacheTests() : CacheContract(static (services, time) =>
         Assert.Equal([1], cache.Get("a"));
         clusterTime.Advance(TimeSpan.FromSeconds(11));
         Assert.Equal([2], cache.Get("a"));
+    }
+
+    // A server refuses the call for its size. A cluster in memory has no such limit, so there the store refuses the value.
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Entry_ThatIsTooLarge_IsAWrongArgument_AndTheOldOneStays(bool isServer)
+    {
+        ICsmrCaller caller = isServer ? await shared.GetClientAsync() : SharedServer.InMemory();
+        await using var services = new ServiceCollection().AddSingleton(caller).AddCsmrCache().BuildServiceProvider();
+        var (cache, key) = (services.GetRequiredService<IDistributedCache>(), Silos.NewName());
+        await cache.SetAsync(key, new byte[750 << 10], Silos.Stop);
+
+        var refusal = await Assert.ThrowsAsync<ArgumentException>(() => cache.SetAsync(key, new byte[800_000], Silos.Stop));
+
+        Assert.StartsWith("The entry has 800000 bytes", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(750 << 10, (await cache.GetAsync(key, Silos.Stop))!.Length);
     }
 
     private sealed class InterruptedClock : TimeProvider
