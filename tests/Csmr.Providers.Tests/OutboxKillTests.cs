@@ -35,7 +35,7 @@ public sealed class OutboxKillTests(ITestOutputHelper output)
             "mail",
             static worker => (worker.Parallelism, worker.Lease) = (16, TimeSpan.FromSeconds(10)));
 
-        // Writes end sooner than a failover, so that some have an unknown outcome.
+        // Writes give up soon, so the servers need only a short pause to leave their outcomes unknown.
         builder.UseOrleans(static silo => Silos.Alone(silo).UseCsmrClustering()
             .AddCsmrGrainStorageAsDefault(static storage => storage.Timeout = TimeSpan.FromSeconds(1.5)));
         using var host = builder.Build();
@@ -44,9 +44,11 @@ public sealed class OutboxKillTests(ITestOutputHelper output)
         IOrderGrain[] orders = [.. Enumerable.Range(0, Grains).Select(number => grains.GetGrain<IOrderGrain>($"{number}"))];
         await Task.WhenAll(orders.Select(order => PayAsync(order, "before")));
 
+        await PayWithoutAMajorityAsync(cluster, orders);
+
         var leader = (await cluster.LeaderOfAsync("states.0", Silos.Stop))!;
         var paying = Task.WhenAll(orders.Select(order => PayAsync(order, "during")));
-        await Silos.UntilAsync("payments run", () => _answered.Count > Grains + 4);
+        await Silos.UntilAsync("payments run", () => _answered.Count > (2 * Grains) + 4);
         await leader.KillAsync();
         await paying;
         await Task.WhenAll(orders.Select(order => PayAsync(order, "after")));
@@ -67,6 +69,20 @@ public sealed class OutboxKillTests(ITestOutputHelper output)
         var state = new GrainState<Order>();
         await storage.ReadStateAsync("order", order.GetGrainId(), state, Silos.Stop);
         return state.State!;
+    }
+
+    /// <summary>A leader takes writes that it cannot commit, so grains give up on writes that may be executed later.</summary>
+    private async Task PayWithoutAMajorityAsync(ServerCluster cluster, IOrderGrain[] orders)
+    {
+        var leader = await cluster.LeaderOfAsync("states.0", Silos.Stop);
+        ClusterServer[] followers = [.. cluster.Replicas.Where(server => server != leader)];
+        await Task.WhenAll(followers.Select(static follower => follower.PauseAsync()));
+        _failures.Clear();
+        var paying = Task.WhenAll(orders.Select(order => PayAsync(order, "paused")));
+        await Silos.UntilAsync("a write has an unknown outcome", () =>
+            _failures.Any(static failure => failure.Message.Contains("'outcome-unknown'", StringComparison.Ordinal)));
+        Array.ForEach(followers, static follower => follower.Continue());
+        await paying;
     }
 
     /// <summary>Pays once, and then writes until the payment is stored. A conflict fails the test.</summary>

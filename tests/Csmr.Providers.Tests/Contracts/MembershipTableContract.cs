@@ -1,6 +1,8 @@
 using System.Net;
+using Csmr.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.TestingHost;
 
@@ -11,7 +13,7 @@ public abstract class MembershipTableContract : IAsyncLifetime
 {
     protected const string Cluster = "shop";
 
-    private static readonly DateTime Start = new(2026, 1, 2, 3, 4, 5, DateTimeKind.Utc);
+    protected static readonly DateTime Start = new(2026, 1, 2, 3, 4, 5, DateTimeKind.Utc);
 
     private IMembershipTable _table = null!;
 
@@ -120,7 +122,7 @@ public abstract class MembershipTableContract : IAsyncLifetime
 
     protected abstract Task<IMembershipTable> OpenAsync();
 
-    private static MembershipEntry NewEntry(int number, SiloStatus status = SiloStatus.Active) => new()
+    protected static MembershipEntry NewEntry(int number, SiloStatus status = SiloStatus.Active) => new()
     {
         SiloAddress = SiloAddress.New(number % 2 == 0 ? IPAddress.IPv6Loopback : IPAddress.Loopback, 11_000 + number, 7),
         Status = status,
@@ -136,13 +138,13 @@ public abstract class MembershipTableContract : IAsyncLifetime
 
     private Task<MembershipTableData> ReadAsync() => _table.ReadAllAsync(Silos.Stop);
 
-    private Task SignAsync(int number, DateTime time) =>
+    protected Task SignAsync(int number, DateTime time) =>
         _table.UpdateIAmAliveAsync(new MembershipEntry { SiloAddress = NewEntry(number).SiloAddress, IAmAliveTime = time }, Silos.Stop);
 
     private Task<bool> UpdateAsync(MembershipTableData read, MembershipEntry entry) =>
         _table.UpdateRowAsync(entry, read.TryGet(entry.SiloAddress)!.Item2, read.Version.Next(), Silos.Stop);
 
-    private async Task InsertAsync(params MembershipEntry[] entries)
+    protected async Task InsertAsync(params MembershipEntry[] entries)
     {
         foreach (var entry in entries)
         {
@@ -164,6 +166,21 @@ public sealed class OrleansMembershipTableTests : MembershipTableContract
 public sealed class CsmrMembershipTableTests(SharedServer shared) : MembershipTableContract
 {
     protected override bool KeepsLaterSigns => true;
+
+    [Fact]
+    public async Task Cleanup_RemovesOldSignsOfLife_OfSilosWithoutARow()
+    {
+        var table = Silo!.Services.GetRequiredService<IMembershipTable>();
+        await InsertAsync(NewEntry(1, SiloStatus.Dead), NewEntry(2));
+        await Task.WhenAll(SignAsync(1, Start), SignAsync(2, Start), SignAsync(3, Start), SignAsync(4, Start.AddHours(2)));
+
+        await table.CleanupDefunctSiloEntriesAsync(new DateTimeOffset(Start.AddHours(1)), Silos.Stop);
+
+        var prefix = $"{Silo.Services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId}/{Cluster}/alive/";
+        var store = (await shared.GetClientAsync()).Service<IKeyValueStore>("members");
+        var signs = await store.ListAsync(prefix, cancellationToken: Silos.Stop).ToArrayAsync(Silos.Stop);
+        Assert.Equal([11_002, 11_004], signs.Select(sign => SiloAddress.FromParsableString(sign.Key[prefix.Length..]).Endpoint.Port));
+    }
 
     protected override async Task<IMembershipTable> OpenAsync()
     {
