@@ -24,8 +24,12 @@ public sealed class VerifyTests
         await rest.RequireAsync(ExitCode.Good, @"^events at slot \d+: 3 replicas are equal.\nkv at slot \d+: 3 replicas are equal.\n$",
             "verify");
 
+        // A wrong leader gives wrong answers. So the leader is pinned, or it may move to the node that leads the other group.
+        var (leader, wrong) = (Plans.Nodes[0], Plans.Nodes[1]);
+        await cluster.UntilEveryReplicaFollowsAsync("events");
+        await rest.RequireAsync(ExitCode.Good, leader, "move-leader", "events", "--node", leader);
+
         // The wrong state gets into a snapshot, which the next replica on that node must not find.
-        var wrong = Plans.Nodes.Except([await cluster.LeaderAsync("events")]).First();
         Corrupt(wrong, "events", "append", Value.OfJson("0"u8.ToArray()));
         var load = AppendLoad.Start(cluster, workers: 4);
         await Until.TrueAsync(
