@@ -14,6 +14,8 @@ using Csmr.TestKit.Security;
 namespace Csmr.Cluster.Tests.Metrics;
 
 /// <summary>What <c>/metrics</c> serves, what <c>docs/operate/metrics.md</c> says of it, and what the dashboard asks for, are the same.</summary>
+/// <remarks>All servers of a process share their meters. A test beside these could end a metric by disposing its own meter.</remarks>
+[Collection(AloneCollection.Name)]
 public sealed partial class MetricsTests
 {
     private static readonly string Page = Repository.At("docs", "operate", "metrics.md");
@@ -52,7 +54,8 @@ public sealed partial class MetricsTests
         var text = "";
         await Until.TrueAsync(
             async () => !Documented.Except(NamesOf(text = await http.GetStringAsync("/metrics", TestContext.Current.CancellationToken))).Any(),
-            "the metrics have all that is documented");
+            "the metrics have all that is documented",
+            () => Task.FromResult($"Missing: {string.Join(", ", Documented.Except(NamesOf(text)))}. The put got {answer.StatusCode}."));
         var page = PageTable.WithRows(File.ReadAllText(Page), "| metric | Prometheus | labels | meaning |", MetricTable.ListRows(text));
         Assert.Equal(Approval.Read(Page, page), page);
         Assert.Contains("outcome=\"Done\"", text, StringComparison.Ordinal);
