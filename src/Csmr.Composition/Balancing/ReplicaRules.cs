@@ -36,7 +36,7 @@ internal sealed class ReplicaRules
     {
         // Z2: a server that restarts would look like a node without room.
         var members = _groups.Where(IsDurable).SelectMany(static group => group.Members);
-        if (_learners > 0 || members.Any(member => !member.Answers && !IsDead(member)))
+        if (_learners > 0 || members.Any(member => !IsUp(member) && !IsDead(member)))
         {
             return null;
         }
@@ -144,7 +144,7 @@ internal sealed class ReplicaRules
     {
         var old = FindRemovable(group).Where(member => HasTooMany(group, member.IsWitness))
             .MinBy(member => (CountZonePairs(NodesWithout(group, member)), -CountReplicas(member.Node), member.Node == group.Leader));
-        return old is null || _view.Disagreement is not null || !group.Members.All(static member => member.Answers)
+        return old is null || _view.Disagreement is not null || !group.Members.All(IsUp)
             ? null
             : Remove(group, old, $"the group has {group.Members.Count} of {group.Plan.Replicas.Count} replicas, and {Describe(old.Node)}");
     }
@@ -167,6 +167,9 @@ internal sealed class ReplicaRules
         : node.IsDrained ? $"{member.Node} is drained"
         : group.Plan.AllowedNodes?.Contains(member.Node) == false ? $"{member.Node} is not in the placement of the service"
         : null;
+
+    // Z4: a server that has just returned may answer for its replicas before it has told its zone.
+    private bool IsUp(MemberView member) => member.Answers && _nodes.GetValueOrDefault(member.Node)?.IsUp != false;
 
     // Z2.
     private bool IsDead(MemberView member) => member.SilentFor >= _view.Settings.DeadAfter;

@@ -26,7 +26,7 @@ internal static class ServerFlags
                 "The zone of a replica's server, if the manifest names none for it. An empty name means unknown"),
             new("zone-from-service", "NAME", "none",
                 "Without `--zone`, a pod reads its zone from the endpoints of this Kubernetes service. If that fails for 15 s, it "
-                + "logs a warning and starts without a zone",
+                + "logs a warning, starts, and keeps asking",
                 "docs/operate/kubernetes.md#zones"),
             new("finish-upgrade-hours", "HOURS", "24",
                 "The time after which the cluster finishes an upgrade without a command: 0 to 8,760, or `never`. It begins when the "

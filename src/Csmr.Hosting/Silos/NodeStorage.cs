@@ -55,7 +55,7 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
             options.SnapshotJournalPercent = settings.SnapshotJournalPercent;
         });
         silo.Configure<UpgradeOptions>(options => options.FinishAfter = settings.FinishUpgradeAfter);
-        silo.Configure<UpkeepOptions>(options => options.Zone = settings.Zone);
+        silo.Configure<UpkeepOptions>(options => options.FindZone = settings.FindZone);
         silo.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<LostDataWatch>(services, settings));
         silo.Configure<NameCheckOptions>(options =>
         {

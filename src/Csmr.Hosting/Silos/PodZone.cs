@@ -9,66 +9,84 @@ namespace Csmr.Hosting.Silos;
 
 /// <summary>
 /// Reads the zone of this pod from Kubernetes, which writes it beside the pod's address into the endpoints of a service.
-/// A server whose zone is unknown starts all the same.
+/// A server whose zone is unknown starts all the same, and keeps asking: after the failure of a zone, the API may return last.
 /// </summary>
 /// <param name="account">The directory with the pod's token, its namespace and the authority of the API.</param>
 /// <param name="environment">Reads an environment variable.</param>
 internal sealed class PodZone(string account, Func<string, string?> environment)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+    private const string NoAnswer = "the Kubernetes API does not answer. Check the network policy";
 
-    public static PodZone OfThisProcess { get; } = new("/var/run/secrets/kubernetes.io/serviceaccount", Environment.GetEnvironmentVariable);
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>The longest wait. A new pod is listed a moment after it has got its address.</summary>
+    private volatile string _reason = NoAnswer;
+    private volatile string? _zone;
+
+    public static PodZone OfThisProcess => new("/var/run/secrets/kubernetes.io/serviceaccount", Environment.GetEnvironmentVariable);
+
+    /// <summary>The longest wait at the start. A new pod is listed a moment after it has got its address.</summary>
     public TimeSpan Limit { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>Finds the zone.</summary>
-    /// <returns>Null if the pod's host has no zone, or after a warning.</returns>
-    public async Task<string?> FindAsync(string service, IPAddress address, TextWriter warnings, CancellationToken cancellationToken)
+    /// <summary>Waits for the zone until <see cref="Limit"/>, and warns if it is still unknown then.</summary>
+    /// <returns>Gives the zone; null while it is unknown, and if the pod's host has none.</returns>
+    public async Task<Func<string?>> ReadAsync(string service, IPAddress address, TextWriter warnings, CancellationToken stop)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(Limit);
-        var reason = "the Kubernetes API does not answer. Check the network policy";
+        string? trouble = null;
         try
         {
-            using var http = Connect();
-            var space = Uri.EscapeDataString(Read("namespace"));
-            var selector = Uri.EscapeDataString($"kubernetes.io/service-name={service}");
-            var path = new Uri($"/apis/discovery.k8s.io/v1/namespaces/{space}/endpointslices?labelSelector={selector}", UriKind.Relative);
-            while (true)
-            {
-                try
-                {
-                    if (FindEndpoint(JsonElement.Parse(await http.GetStringAsync(path, limit.Token)), address) is { } endpoint)
-                    {
-                        return endpoint.TryGetProperty("zone", out var zone) ? zone.GetString() : null;
-                    }
-
-                    reason = $"the service {service} does not list the address {address}. It needs publishNotReadyAddresses";
-                }
-                catch (Exception error) when (error is HttpRequestException or SocketException)
-                {
-                    // Also 403 is tried again, because the role may be made after the pod.
-                    reason = error is HttpRequestException { StatusCode: HttpStatusCode.Forbidden }
-                        ? "the pod's account may not list endpointslices"
-                        : error.Message;
-                }
-
-                await Task.Delay(Pause, limit.Token);
-            }
+            await AskUntilListedAsync(service, address, stop).WaitAsync(Limit, stop);
+        }
+        catch (TimeoutException)
+        {
+            trouble = $"{_reason.TrimEnd('.')}. The server keeps asking. Until then, the balancer cannot spread its replicas over zones";
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException or JsonException)
         {
-            reason = error.Message;
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            // The last reason counts.
+            trouble = $"{error.Message.TrimEnd('.')}. The balancer cannot spread its replicas over zones. "
+                + "Correct this and restart the server, or give --zone";
         }
 
-        await warnings.WriteLineAsync($"The zone of this server is unknown: {reason.TrimEnd('.')}. The balancer cannot spread its replicas "
-            + "over zones. Correct this and restart the server, or give --zone");
-        return null;
+        if (trouble is not null)
+        {
+            await warnings.WriteLineAsync($"The zone of this server is unknown: {trouble}");
+        }
+
+        return () => _zone;
+    }
+
+    private async Task AskUntilListedAsync(string service, IPAddress address, CancellationToken stop)
+    {
+        var selector = Uri.EscapeDataString($"kubernetes.io/service-name={service}");
+        for (var pause = FirstPause; ; pause = pause * 1.5 < PauseMax ? pause * 1.5 : PauseMax)
+        {
+            // Kubernetes renews the token, so each request reads it again.
+            using var http = Connect();
+            var path = $"/apis/discovery.k8s.io/v1/namespaces/{Uri.EscapeDataString(Read("namespace"))}/endpointslices";
+            try
+            {
+                var slices = await http.GetStringAsync(new Uri($"{path}?labelSelector={selector}", UriKind.Relative), stop);
+                if (FindEndpoint(JsonElement.Parse(slices), address) is { } endpoint)
+                {
+                    _zone = endpoint.TryGetProperty("zone", out var zone) ? zone.GetString() : null;
+                    return;
+                }
+
+                _reason = $"the service {service} does not list the address {address}. It needs publishNotReadyAddresses";
+            }
+            catch (Exception error) when (error is HttpRequestException or SocketException or { InnerException: TimeoutException })
+            {
+                // Also 403 is tried again, because the role may be made after the pod.
+                _reason = error switch
+                {
+                    HttpRequestException { StatusCode: HttpStatusCode.Forbidden } => "the pod's account may not list endpointslices",
+                    OperationCanceledException => NoAnswer,
+                    _ => error.Message,
+                };
+            }
+
+            await Task.Delay(pause, stop);
+        }
     }
 
     private static JsonElement? FindEndpoint(JsonElement slices, IPAddress address) => List(slices, "items")
@@ -96,6 +114,7 @@ internal sealed class PodZone(string account, Func<string, string?> environment)
         {
             BaseAddress = new UriBuilder(Uri.UriSchemeHttps, host, port).Uri,
             DefaultRequestHeaders = { Authorization = token },
+            Timeout = TimeSpan.FromSeconds(10),
         };
     }
 

@@ -25,9 +25,9 @@ internal static class SiloPlanner
         options.Backups.RequireFit(plan);
         plan = AddUpkeep(options, plan);
         options = options.AdvertisedName is { } advertised ? options with { Advertised = await OwnAddress.FindAsync(advertised, cancellationToken), AdvertisedName = null } : options;
-        var zone = options is { Zone: null, ZoneService: { } service }
-            ? await PodZone.OfThisProcess.FindAsync(service, options.Advertised, output, cancellationToken)
-            : options.Zone;
+        var findZone = options is { Zone: null, ZoneService: { } service }
+            ? await PodZone.OfThisProcess.ReadAsync(service, options.Advertised, output, cancellationToken)
+            : () => options.Zone;
         var cluster = options.Cluster ?? plan.Name;
         CheckDepth(options, plan);
         if (options.Role == ServerRole.All)
@@ -66,7 +66,7 @@ internal static class SiloPlanner
                 ? silo => silo.ConfigureCsmrMembership(tuning => tuning.MissedProbesMax = Math.Max(1, seconds * 1000 / tuning.ProbeTimeoutMs))
                 : null,
             AcceptsOlderData = options.AcceptOlderData == Toggle.On,
-            Zone = zone,
+            FindZone = findZone,
             HasAllNodes = options.Role == ServerRole.All,
             ReplacedBuilds = options.ReplacedBuilds,
             FinishUpgradeAfter = options.FinishUpgradeHours is { } hours ? TimeSpan.FromHours(hours) : null,

@@ -62,8 +62,8 @@ internal sealed record SiloSettings
     /// <summary>Whether the silo starts with an older copy of its data, although other silos remember a later state.</summary>
     public bool AcceptsOlderData { get; init; }
 
-    /// <inheritdoc cref="ServerOptions.Zone"/>
-    public string? Zone { get; init; }
+    /// <summary>Gives the zone of the server; null while it is not known.</summary>
+    public Func<string?> FindZone { get; init; } = static () => null;
 
     /// <inheritdoc cref="ReplicaPorts.HasAllNodes"/>
     public bool HasAllNodes { get; init; }

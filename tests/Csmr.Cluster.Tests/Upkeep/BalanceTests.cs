@@ -23,7 +23,7 @@ public sealed class BalanceTests
         var zones = new Dictionary<string, string> { ["n1"] = "a", ["n2"] = "a", ["n3"] = "b", ["n4"] = "c", ["n5"] = "b" };
         var plan = Plans.Store() with { Nodes = [.. zones.Keys], Balance = new BalanceSettings { DeadAfter = TimeSpan.FromSeconds(5) } };
         await using var cluster =
-            await SiloCluster.StartAdjustedAsync(plan, silo => silo with { Zone = zones.GetValueOrDefault(silo.Name) }, Hurry);
+            await SiloCluster.StartAdjustedAsync(plan, silo => silo with { FindZone = () => zones.GetValueOrDefault(silo.Name) }, Hurry);
         await using var rest = await RestHost.OverAsync(cluster);
         var load = AppendLoad.Start(cluster, workers: 1);
         await UntilAsync(cluster, "1 1 1 2 1");
@@ -52,6 +52,22 @@ public sealed class BalanceTests
         await load.StopAsync();
         await load.CheckAsync();
         await cluster.UntilEqualAsync("events", 3);
+    }
+
+    [Fact]
+    [Trait("Long", "silos")]
+    public async Task Server_ThatReturnsAfterTheBalancersLook_TellsItsZoneBeforeTheNextOne()
+    {
+        await using var cluster = await SiloCluster.StartAdjustedAsync(
+            Plans.Store(),
+            static silo => silo with { FindZone = () => $"zone of {silo.Name}" },
+            static silo => silo.Services.Configure<UpkeepOptions>(static options => options.Period = TimeSpan.FromHours(1)));
+        await cluster.StopSiloAsync("n3");
+        var upkeep = cluster.ServicesOf("gateway").GetRequiredService<IClusterUpkeep>();
+        Assert.Null((await upkeep.GetBalanceAsync()).Nodes[2].Zone);
+
+        await cluster.StartSiloAsync("n3");
+        await Until.TrueAsync(async () => (await upkeep.GetBalanceAsync()).Nodes[2].Zone == "zone of n3", "the balancer knows the zone");
     }
 
     [Fact]

@@ -111,6 +111,22 @@ public sealed class BalanceTests
     }
 
     [Fact]
+    public void Replicas_OfAServerThatHasNotToldItsZoneYet_AreNeitherSpreadNorRemoved()
+    {
+        // Each group is on n1 to n3. N3 and the empty n4 are both in zone c.
+        var view = View();
+        NodeView[] nodes = [new("n1", IsUp: true, "a"), new("n2", IsUp: true, "b"), new("n3", IsUp: false), new("n4", IsUp: true, "c")];
+        view = view with { Settings = view.Settings with { SpreadsLeaders = false }, Nodes = nodes };
+        Assert.Null(BalancePlanner.Decide(view).Step);
+
+        var grown = view.With(view.Groups[0] with { Members = [.. view.Groups[0].Members, new MemberView(new ReplicaId(3), "n4")] });
+        Assert.Null(BalancePlanner.Decide(grown).Step);
+
+        nodes[2] = new NodeView("n3", IsUp: true, "c");
+        Assert.Equal("n3", Assert.IsType<RemoveStep>(BalancePlanner.Decide(grown).Step).Member.Node);
+    }
+
+    [Fact]
     public void Report_NamesTheNextSteps_AndTheGroupsThatOneZoneStops()
     {
         var view = View();

@@ -28,7 +28,7 @@ internal sealed class ClusterObserver : IDisposable
     private readonly SemaphoreSlim _turn = new(1);
     private readonly Dictionary<GroupId, GroupView> _groups = [];
     private readonly Dictionary<string, string?> _zones = new(StringComparer.Ordinal);
-    private Dictionary<string, SiloReport> _reports = [];
+    private readonly Dictionary<string, SiloReport> _reports = [];
     private Deadline _nextLook;
 
     public ClusterObserver(
@@ -42,6 +42,9 @@ internal sealed class ClusterObserver : IDisposable
     }
 
     private TimeSpan Now => _clock.GetElapsedTime(0);
+
+    private IEnumerable<string> ActiveSilos => _membership.CurrentSnapshot.Members.Values
+        .Where(static silo => silo.Status == SiloStatus.Active).Select(static silo => silo.Name).Distinct(StringComparer.Ordinal);
 
     /// <summary>Returns the view, with new answers if the period is over.</summary>
     /// <param name="again">The groups to ask now, even if the period is not over.</param>
@@ -57,7 +60,17 @@ internal sealed class ClusterObserver : IDisposable
                 _keys.Forget(group);
             }
 
-            await (_nextLook.IsOver ? AskAllAsync() : AskGroupsAsync(_plan.Groups.IntersectBy(again, static group => group.Id)));
+            if (_nextLook.IsOver)
+            {
+                await AskAllAsync();
+            }
+            else
+            {
+                // A node that has returned since the last look need not wait for the next one to tell its zone.
+                await AskSilosAsync(ActiveSilos.Intersect(_plan.Nodes).Except(_reports.Keys));
+                await AskGroupsAsync(_plan.Groups.IntersectBy(again, static group => group.Id));
+            }
+
             return MakeView();
         }
         finally
@@ -79,23 +92,14 @@ internal sealed class ClusterObserver : IDisposable
 
     private async Task AskAllAsync()
     {
-        var silos = _membership.CurrentSnapshot.Members.Values.Where(static silo => silo.Status == SiloStatus.Active)
-            .Select(static silo => silo.Name).Distinct(StringComparer.Ordinal);
-        var reports = await Task.WhenAll(silos.Select(async name =>
-            (Name: name, Report: await _grains.TryAskAsync(name, static silo => silo.DescribeAsync()), At: Now)));
-        _reports = reports.Where(static silo => silo.Report is not null)
-            .ToDictionary(static silo => silo.Name, static silo => silo.Report!);
-        foreach (var node in _plan.Nodes.Where(_reports.ContainsKey))
-        {
-            _zones[node] = _reports[node].Zone;
-        }
-
+        _reports.Clear();
+        var answeredAt = await AskSilosAsync(ActiveSilos);
         await AskGroupsAsync(_plan.Groups);
         foreach (var group in _groups.Values)
         {
             if (FindTotals(group) is { } totals)
             {
-                _loads.Note(group.Id, group.Leader!, totals.Calls, totals.Bytes, Array.Find(reports, silo => silo.Name == group.Leader).At);
+                _loads.Note(group.Id, group.Leader!, totals.Calls, totals.Bytes, answeredAt[group.Leader!]);
             }
         }
 
@@ -105,6 +109,23 @@ internal sealed class ClusterObserver : IDisposable
         }
 
         _nextLook = Deadline.After(_period, _clock);
+    }
+
+    /// <summary>Notes the reports of silos, and returns when each one has answered.</summary>
+    private async Task<Dictionary<string, TimeSpan>> AskSilosAsync(IEnumerable<string> silos)
+    {
+        var answers = await Task.WhenAll(silos.Select(async name =>
+            (Name: name, Report: await _grains.TryAskAsync(name, static silo => silo.DescribeAsync()), At: Now)));
+        foreach (var (name, report, _) in answers.Where(static silo => silo.Report is not null))
+        {
+            _reports[name] = report!;
+            if (_plan.Nodes.Contains(name))
+            {
+                _zones[name] = report!.Zone;
+            }
+        }
+
+        return answers.ToDictionary(static silo => silo.Name, static silo => silo.At);
     }
 
     private async Task AskGroupsAsync(IEnumerable<GroupPlan> groups)

@@ -107,7 +107,7 @@ internal sealed class UpkeepGrain(Plan plan, IOptions<UpkeepOptions> options) : 
         var counters = ServiceProvider.GetService<LocalReplicas>()?.Counters.AsEnumerable() ?? [];
         var calls = counters.ToDictionary(static group => group.Key.Name, static group =>
             new CallTotals(group.Value.Calls, group.Value.Bytes));
-        return Task.FromResult(new SiloReport(_layout, options.Value.Zone, calls));
+        return Task.FromResult(new SiloReport(_layout, options.Value.FindZone(), calls));
     }
 
     public async Task<KeyReport> SurveyAsync(string group)

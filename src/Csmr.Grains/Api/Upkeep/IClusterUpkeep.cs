@@ -24,8 +24,8 @@ public interface IClusterUpkeep
 /// <summary>The settings of a server for the balancer.</summary>
 public sealed class UpkeepOptions
 {
-    /// <summary>The zone of this server; null if it is not known.</summary>
-    public string? Zone { get; set; }
+    /// <summary>Gives the zone of this server; null while it is not known.</summary>
+    public Func<string?> FindZone { get; set; } = static () => null;
 
     /// <summary>The time between two looks at all groups.</summary>
     public TimeSpan Period { get; set; } = TimeSpan.FromSeconds(10);
