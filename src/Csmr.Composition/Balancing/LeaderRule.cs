@@ -26,7 +26,7 @@ internal sealed class LeaderRule
 
         // The move of a nearly idle leader would stop its calls for a moment, and relieve no node.
         var weightMin = Margin * led.Select(Weigh).DefaultIfEmpty().Average();
-        _movable = led.Where(group => group is { MayChange: true, IsPinned: false } && Weigh(group) >= weightMin)
+        _movable = led.Where(group => group is { MayChange: true, IsPinned: false, Differs: false } && Weigh(group) >= weightMin)
             .OrderByDescending(Weigh).ToLookup(static group => group.Leader!);
     }
 

@@ -7,9 +7,11 @@ namespace Csmr.Grains.Replicas;
 /// flushes, instead of all nodes (docs/inside/performance.md). A leader transfers its leadership if it finds, twice in a row, that another node leads most
 /// of these groups. It does not if an operator has pinned it. Used within the log grain's turns only.
 /// </summary>
+/// <param name="verifications">K4: if the replicas differ, the other node may have the wrong state. So the leader stays.</param>
 /// <param name="handOver">Transfers the leadership to another replica.</param>
 internal sealed class LeaderPlacement(
-    GroupId group, ILogNode node, LeaderTable leaders, PeerLinks peers, Action<ReplicaId> handOver, TimeProvider clock)
+    GroupId group, ILogNode node, LeaderTable leaders, VerificationStore verifications, PeerLinks peers, Action<ReplicaId> handOver,
+    TimeProvider clock)
 {
     /// <summary>Ticks between two checks: one second by default.</summary>
     private const int CheckTicks = 40;
@@ -33,7 +35,10 @@ internal sealed class LeaderPlacement(
     public bool IsPinned => _leader is not null && string.Equals(_leader, _pinned, StringComparison.Ordinal);
 
     /// <summary>Whether another node leads more of these groups than the group's leader does, and should get this one too.</summary>
-    public bool WantsMove => Gathers && !IsPinned && leaders.FindPreferredLeader(_nodes) is { } preferred && preferred != _leader;
+    public bool WantsMove => Gathers && !IsPinned && leaders.FindPreferredLeader(_nodes) is { } preferred && preferred != _leader
+        && !Differs;
+
+    private bool Differs => verifications.FindLast(group) is { Differs: true };
 
     /// <summary>Pins the leadership to a node until that node loses it. A pinned leader attracts no other leaders.</summary>
     public void Pin(string leader)
@@ -65,7 +70,7 @@ internal sealed class LeaderPlacement(
         var (before, preferred) = (_preferred, _preferred = leaders.FindPreferredLeader(_nodes));
         if (preferred is not null && string.Equals(preferred, before, StringComparison.Ordinal)
             && node.Configuration.Members.FirstOrDefault(member => MayLead(member) && string.Equals(member.Node, preferred, StringComparison.Ordinal)) is { } member
-            && member.Id != node.Options.Self && peers.GetSilence(member.Id) <= SilenceMax)
+            && member.Id != node.Options.Self && peers.GetSilence(member.Id) <= SilenceMax && !Differs)
         {
             // A leader that waits for its turn stays awake, so it asks again at once.
             var mayMove = leaders.TryStartMove(clock);

@@ -75,7 +75,8 @@ internal sealed class RunningReplica
         // A heartbeat may be late by two ticks.
         var heartbeatLimit = TimeSpan.FromMilliseconds((local.Options.HeartbeatTicks + 2) * local.Options.TickMs);
         _leaderCheck = new LeaderCheck(_peers, heartbeatLimit, replica => Step(node => node.Suspect(replica)));
-        _placement = new LeaderPlacement(group.Id, node, local.Leaders, _peers, next => _ = _handOver.RunAsync(next, PlacementLimit), clock)
+        _placement = new LeaderPlacement(
+            group.Id, node, local.Leaders, local.Verifications, _peers, next => _ = _handOver.RunAsync(next, PlacementLimit), clock)
         {
             Gathers = !local.SpreadsLeaders,
         };

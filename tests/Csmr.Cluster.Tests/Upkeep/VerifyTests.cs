@@ -3,6 +3,8 @@ using Csmr.Cli;
 using Csmr.Client;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Composition.Plans;
+using Csmr.Grains.Groups;
+using Csmr.Grains.Silos;
 using Csmr.Grains.Upkeep;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -46,12 +48,38 @@ public sealed class VerifyTests
         await cluster.UntilEqualAsync("events", 3);
 
         Corrupt(wrong, "events", "append", Value.OfJson("0"u8.ToArray()));
+        await rest.RequireAsync(ExitCode.Good, wrong, "move-leader", "events", "--node", wrong);
         await rest.RequireAsync(ExitCode.Bad, $"r3@{wrong} differs .* replaced less than 24 hours ago", "verify", "events");
+        await Until.TrueAsync(async () => await cluster.LeaderAsync("events") != wrong, "a right replica leads");
 
         Corrupt("n1", "kv", "put", Value.Of("a"), Value.OfJson("1"u8.ToArray()));
         Corrupt("n2", "kv", "put", Value.Of("a"), Value.OfJson("2"u8.ToArray()));
         await rest.RequireAsync(ExitCode.Bad, "the replicas differ: r0@n1 against r1@n2 against r2@n3. Too few", "verify", "kv");
         await rest.RequireAsync(ExitCode.Bad, "no group 'kw'; did you mean 'kv'", "verify", "kw");
+    }
+
+    [Fact]
+    [Trait("Long", "silos")]
+    public async Task WrongReplica_ThatIsNotRepaired_GetsNoLeadershipWhenLeadersGather()
+    {
+        await using var cluster = await StartAsync(_plan with { Groups = [.. _plan.Groups, _plan.Groups[0] with { Id = new("more") }] });
+        await using var rest = await RestHost.OverAsync(cluster);
+        foreach (var group in (string[])["events", "more"])
+        {
+            await cluster.UntilEveryReplicaFollowsAsync(group);
+            await rest.RequireAsync(ExitCode.Good, "n2", "move-leader", group, "--node", "n2");
+        }
+
+        await ElectAsync(cluster, "kv", "n1");
+        Corrupt("n1", "events", "append", Value.OfJson("0"u8.ToArray()));
+        await rest.RequireAsync(ExitCode.Bad, "r0@n1 differs", "verify", "events", "--no-repair");
+
+        // N1 leads most groups, or is the first of those that lead one. When 'more' has gone there, 'events' has made as many checks.
+        await ElectAsync(cluster, "events", "n3");
+        await ElectAsync(cluster, "more", "n1");
+        await ElectAsync(cluster, "more", "n2");
+        await Until.TrueAsync(async () => await cluster.LeaderAsync("more") == "n1", "the leaders gather at n1");
+        Assert.Equal("n3", await cluster.LeaderAsync("events"));
     }
 
     [Fact]
@@ -68,6 +96,21 @@ public sealed class VerifyTests
         Assert.StartsWith("""{"result":null""", System.Text.Encoding.UTF8.GetString(reply.Body), StringComparison.Ordinal);
         await cluster.UntilEqualAsync("kv", 3);
     }
+
+    /// <summary>Moves a leader without pinning it.</summary>
+    private static Task ElectAsync(SiloCluster cluster, string group, string node) => Until.TrueAsync(
+        async () =>
+        {
+            var leader = await cluster.LeaderAsync(group);
+            var grains = cluster.ServicesOf("gateway").GetRequiredService<IGrainFactory>();
+            if (leader != node)
+            {
+                await grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(leader, new GroupId(group))).HandOverAsync(node);
+            }
+
+            return leader == node;
+        },
+        $"{node} leads {group}");
 
     private Task<SiloCluster> StartAsync(Plan plan) => SiloCluster.StartAdjustedAsync(
         plan,

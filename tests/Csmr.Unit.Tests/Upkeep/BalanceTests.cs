@@ -111,6 +111,15 @@ public sealed class BalanceTests
     }
 
     [Fact]
+    public void Leader_OfAGroupWhoseReplicasDiffer_Stays()
+    {
+        var view = View();
+        view = view with { Groups = [.. view.Groups.Select(static group => group with { Load = 100 })] };
+        Assert.IsType<LeaderStep>(BalancePlanner.Decide(view).Step);
+        Assert.Null(BalancePlanner.Decide(view with { Groups = [.. view.Groups.Select(static one => one with { Differs = true })] }).Step);
+    }
+
+    [Fact]
     public void Replicas_OfAServerThatHasNotToldItsZoneYet_AreNeitherSpreadNorRemoved()
     {
         // Each group is on n1 to n3. N3 and the empty n4 are both in zone c.

@@ -15,6 +15,14 @@ internal sealed record Comparison(IReadOnlyList<Member> Executing, Slot Slot, Ve
         _ => VerifyAnswer.Different,
     };
 
+    /// <summary>Finds a node with the right state, if the replica of the leader is wrong; otherwise null.</summary>
+    public string? FindSuccessor(string leader)
+    {
+        var compared = Executing.IntersectBy(Verdict.Compared.Select(static digest => digest.Replica), static member => member.Id)
+            .ToLookup(member => Verdict.Wrong.Contains(member.Id), static member => member.Node);
+        return compared[true].Contains(leader) ? compared[false].First() : null;
+    }
+
     public string Describe(bool repairs)
     {
         var answered = Verdict.Compared.Select(static digest => digest.Replica).ToArray();

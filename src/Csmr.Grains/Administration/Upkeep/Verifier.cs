@@ -6,6 +6,7 @@ using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas.Membership;
 using Csmr.Grains.Routing;
+using Csmr.Grains.Silos;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Verifying;
@@ -32,6 +33,11 @@ internal sealed partial class Verifier(
         {
             UpkeepMeter.Differences.Add(group.Id.Name);
             LogDifference(group.Id.Name, found.Slot.Number, found.Describe(repairs));
+        }
+
+        if (repairs && found.Verdict.Kind == VerdictKind.Outvoted)
+        {
+            await ReplaceWrongLeaderAsync(group, found);
         }
 
         if (found.Repair.Steps.Count == 0)
@@ -96,6 +102,24 @@ internal sealed partial class Verifier(
         catch (NotDoneException cause)
         {
             throw new JobRefusedException(JobRefusal.Unreachable, cause.Message);
+        }
+    }
+
+    // K4. A wrong replica stays in the group if it was repaired a short time ago (K3), but it need not answer calls.
+    private async Task ReplaceWrongLeaderAsync(GroupPlan group, Comparison found)
+    {
+        if ((await view.AskAsync(group)).Leader is not { } leader || found.FindSuccessor(leader) is not { } successor)
+        {
+            return;
+        }
+
+        try
+        {
+            await grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(leader, group.Id)).HandOverAsync(successor);
+        }
+        catch (Exception cause)
+        {
+            LogRepair(group.Id.Name, $"the wrong leader {leader} could not hand over to {successor}: {cause.Message}");
         }
     }
 
