@@ -67,9 +67,11 @@ public sealed class Comparison
                 log($"{part} is not finished: {cause}");
             }
 
+            var hasRounds = part is "sizes" or "composite" or "research" || results.Cells.Exists(cell => cell.Section == part);
+            var rounds = hasRounds ? FormattableString.Invariant($", {pairs} rounds of {options.Time.TotalSeconds:0.##} s") : "";
             results.Conditions[part] = string.Create(
                 CultureInfo.InvariantCulture,
-                $"{DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC, {(watch.Elapsed - begun).TotalMinutes:F1} minutes, {pairs} rounds of {options.Time.TotalSeconds:0.##} s; load average {before} before, {Machine.LoadAverage} after{end}");
+                $"{DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC, {(watch.Elapsed - begun).TotalMinutes:F1} minutes{rounds}; load average {before} before, {Machine.LoadAverage} after{end}");
             results.Write(file);
             Report.Write(results, folder);
         }
