@@ -53,7 +53,8 @@ public sealed class PodZoneTests : IDisposable
 
         await File.WriteAllTextAsync(Path.Combine(_account, "next"), "renewed", TestContext.Current.CancellationToken);
         File.Move(Path.Combine(_account, "next"), Path.Combine(_account, "token"), overwrite: true);
-        await Wait.UntilAsync(TimeSpan.FromMinutes(1), () => Task.FromResult(findZone() is not null), TestContext.Current.CancellationToken);
+        await Wait.UntilAsync(
+            TimeSpan.FromMinutes(1), () => Task.FromResult(findZone() is not null), TestContext.Current.CancellationToken);
         Assert.Equal("b", findZone());
     }
 
