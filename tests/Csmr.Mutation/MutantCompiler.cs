@@ -22,7 +22,9 @@ public sealed class MutantCompiler
         global using System.Threading.Tasks;
         """;
 
-    private static readonly CSharpParseOptions Syntax = new(LanguageVersion.Latest, DocumentationMode.None);
+    // The analysis of null references only warns, and changes no code.
+    private static readonly CSharpParseOptions Syntax =
+        new CSharpParseOptions(LanguageVersion.Latest, DocumentationMode.None).WithFeatures([new("run-nullable-analysis", "never")]);
 
     private readonly Dictionary<string, SyntaxTree> _sources = new(StringComparer.Ordinal);
     private readonly Func<string, string> _adapt;
@@ -107,10 +109,9 @@ public sealed class MutantCompiler
 
     private SyntaxTree Parse(string file, string text) => CSharpSyntaxTree.ParseText(SourceText.From(_adapt(text)), Syntax, file);
 
-    /// <summary>The framework and the product's other assemblies: all that the running process may load, this project left out.</summary>
-    private IEnumerable<MetadataReference> References() =>
-        ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(path => Path.GetFileNameWithoutExtension(path) is var name
-                && name != _name && (name is "YamlDotNet" or "Cronos" || name.StartsWith("System", StringComparison.Ordinal) || name.StartsWith("Csmr.", StringComparison.Ordinal)))
-            .Select(path => MetadataReference.CreateFromFile(path));
+    /// <summary>The framework and the product's other assemblies.</summary>
+    private IEnumerable<MetadataReference> References() => LoadableAssemblies.Where(name => name != _name
+        && (name is "YamlDotNet" or "Cronos"
+            || name.StartsWith("System", StringComparison.Ordinal)
+            || name.StartsWith("Csmr.", StringComparison.Ordinal)));
 }

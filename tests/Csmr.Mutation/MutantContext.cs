@@ -8,7 +8,8 @@ namespace Csmr.Mutation;
 /// Where a compiled project runs beside the built one: it, and fresh copies of the test assemblies that use it, are loaded
 /// apart; all else is shared with the process. So the tests in here meet the mutant and nobody else does.
 /// </summary>
-public sealed class MutantContext : AssemblyLoadContext, IDisposable
+/// <remarks>It stays loaded, because the runtime would otherwise optimize each method before its first call.</remarks>
+public sealed class MutantContext : AssemblyLoadContext
 {
     private readonly Dictionary<string, Assembly> _apart = new(StringComparer.Ordinal);
 
@@ -16,12 +17,7 @@ public sealed class MutantContext : AssemblyLoadContext, IDisposable
     /// <param name="compiled">The compiled project's bytes.</param>
     /// <param name="users">The assemblies to be loaded afresh, each after those it uses.</param>
     public MutantContext(byte[] compiled, params IReadOnlyList<Assembly> users)
-        : this(compiled, isCollectible: true, users)
-    {
-    }
-
-    internal MutantContext(byte[] compiled, bool isCollectible, IReadOnlyList<Assembly> users)
-        : base("mutant", isCollectible)
+        : base("mutant")
     {
         using var stream = new MemoryStream(compiled);
         Project = LoadFromStream(stream);
@@ -53,9 +49,6 @@ public sealed class MutantContext : AssemblyLoadContext, IDisposable
             throw;
         }
     }
-
-    /// <inheritdoc/>
-    public void Dispose() => Unload();
 
     /// <inheritdoc/>
     protected override Assembly? Load(AssemblyName assemblyName) => _apart.GetValueOrDefault(assemblyName.Name!);

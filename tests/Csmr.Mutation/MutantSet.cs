@@ -35,8 +35,7 @@ public sealed class MutantSet
         var (context, ids) = _switched.Value;
         if (mutant is not null && !ids.ContainsKey(mutant.Name))
         {
-            using var own = new MutantContext(_compiler.Compile(mutant), _users);
-            return run(own);
+            return run(new MutantContext(_compiler.Compile(mutant), _users));
         }
 
         lock (_turn)
@@ -49,9 +48,7 @@ public sealed class MutantSet
     private (MutantContext, IReadOnlyDictionary<string, int>) Load(IReadOnlyList<Mutant> mutants)
     {
         var (compiled, ids) = _compiler.CompileSwitched(mutants);
-
-        // The runtime compiles the code of a context that stays only once, and optimizes it when it is hot.
-        var context = new MutantContext(compiled, isCollectible: false, _users);
+        var context = new MutantContext(compiled, _users);
 
         // A static value that was computed under one mutant would carry its defect to all later ones.
         foreach (var type in context.Project.GetTypes().Where(static type => !type.ContainsGenericParameters))

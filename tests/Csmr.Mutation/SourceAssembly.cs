@@ -9,10 +9,8 @@ public static class SourceAssembly
     /// <summary>Replaces the file at once, so that a running server keeps the one that it has loaded.</summary>
     public static void Write(string path, string source)
     {
-        var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(static file => Path.GetFileNameWithoutExtension(file) is "Csmr.Abstractions" or "Csmr.Entities"
-                or "System.Private.CoreLib" or "System.Runtime" or "System.Memory" or "System.Collections")
-            .Select(static file => MetadataReference.CreateFromFile(file));
+        var references = LoadableAssemblies.Where(static name => name is "Csmr.Abstractions" or "Csmr.Entities"
+            or "System.Private.CoreLib" or "System.Runtime" or "System.Memory" or "System.Collections");
         var options = new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, deterministic: true);
         var compilation = CSharpCompilation.Create(
             Path.GetFileNameWithoutExtension(path), [CSharpSyntaxTree.ParseText(source)], references, options);

@@ -11,7 +11,7 @@ namespace Csmr.Simulation.Tests.Released;
 /// <summary>
 /// A build of the product that is loaded apart from the one of the tests: a released one, or today's with a mutant. <c>Build.cs</c> is compiled against it.
 /// </summary>
-internal sealed class BuildContext : AssemblyLoadContext, IDisposable
+internal sealed class BuildContext : AssemblyLoadContext
 {
     private const string ImplicitUsings = "global using System; global using System.Collections.Generic; global using System.IO; global using System.Linq;";
 
@@ -21,14 +21,16 @@ internal sealed class BuildContext : AssemblyLoadContext, IDisposable
 
     private static readonly Dictionary<ReleasedFiles, Lazy<BuildContext>> Releases = ReleasedFiles.All.ToDictionary(
         static files => files,
-        static files => new Lazy<BuildContext>(() => new($"RELEASED_{files.Commit.ToUpperInvariant()}", files.ReadAssemblies(), false)));
+        static files => new Lazy<BuildContext>(() => new($"RELEASED_{files.Commit.ToUpperInvariant()}", files.ReadAssemblies())));
+
+    private static readonly Lazy<byte[]> TodaysBuild = new(static () => CompileBuild("TODAY", ReadToday()));
 
     private readonly Dictionary<string, Assembly> _apart = new(StringComparer.Ordinal);
 
-    private BuildContext(string name, IReadOnlyDictionary<string, byte[]> assemblies, bool isCollectible = true)
-        : base(name, isCollectible)
+    private BuildContext(string name, IReadOnlyDictionary<string, byte[]> assemblies, byte[]? build = null)
+        : base(name)
     {
-        foreach (var (room, bytes) in assemblies.Append(new("Csmr.Build", CompileBuild(name, assemblies))))
+        foreach (var (room, bytes) in assemblies.Append(new("Csmr.Build", build ?? CompileBuild(name, assemblies))))
         {
             using var stream = new MemoryStream(bytes);
             _apart.Add(room, LoadFromStream(stream));
@@ -49,21 +51,19 @@ internal sealed class BuildContext : AssemblyLoadContext, IDisposable
     /// <param name="room">The assembly's name.</param>
     /// <param name="mutant">Its bytes.</param>
     /// <returns>The build.</returns>
-    public static BuildContext OfToday(string room, byte[] mutant) =>
-        new("TODAY", Rooms.ToDictionary(static name => name, name => name == room ? mutant : File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, $"{name}.dll"))));
-
-    /// <inheritdoc/>
-    public void Dispose() => Unload();
+    public static IBuild OfToday(string room, byte[] mutant) =>
+        new BuildContext("TODAY", new Dictionary<string, byte[]>(ReadToday()) { [room] = mutant }, TodaysBuild.Value).Build;
 
     /// <inheritdoc/>
     protected override Assembly? Load(AssemblyName assemblyName) => _apart.GetValueOrDefault(assemblyName.Name!);
 
+    private static Dictionary<string, byte[]> ReadToday() =>
+        Rooms.ToDictionary(static name => name, static name => File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, $"{name}.dll")));
+
     private static byte[] CompileBuild(string name, IReadOnlyDictionary<string, byte[]> assemblies)
     {
         var syntax = new CSharpParseOptions(LanguageVersion.Latest, DocumentationMode.None, preprocessorSymbols: [name]);
-        var others = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(path => Path.GetFileNameWithoutExtension(path) is var room && !assemblies.ContainsKey(room) && !Rooms.Contains(room))
-            .Select(static path => MetadataReference.CreateFromFile(path));
+        var others = LoadableAssemblies.Where(room => !assemblies.ContainsKey(room) && !Rooms.Contains(room));
         var compilation = CSharpCompilation.Create(
             "Csmr.Build",
             [CSharpSyntaxTree.ParseText(File.ReadAllText(Path.Combine(Folder, "Build.cs")), syntax), CSharpSyntaxTree.ParseText(ImplicitUsings, syntax)],

@@ -63,10 +63,10 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
     {
         var mutant = Mutant.Read(Path.Combine(Mutants, name + ".txt"));
         var room = mutant.Edits[0].File.Split('/')[1];
-        using var changed = BuildContext.OfToday(room, new MutantCompiler(System.Reflection.Assembly.Load(room)).Compile(mutant));
+        var changed = BuildContext.OfToday(room, new MutantCompiler(System.Reflection.Assembly.Load(room)).Compile(mutant));
         foreach (var means in mutant.Catches)
         {
-            var replay = new ReleaseReplay(changed.Build, ReleasedFiles.Of(means.Means));
+            var replay = new ReleaseReplay(changed, ReleasedFiles.Of(means.Means));
             var found = Enumerable.Range((int)means.FirstSeed, means.SeedsMax)
                 .Select(seed => replay.Run((ulong)seed))
                 .FirstOrDefault(static outcome => outcome.Violation is not null);

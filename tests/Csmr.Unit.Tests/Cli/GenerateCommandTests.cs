@@ -5,6 +5,7 @@ using Csmr.Client;
 using Csmr.Client.InMemory;
 using Csmr.Composition.Json;
 using Csmr.Harness;
+using Csmr.Mutation;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 
@@ -72,11 +73,8 @@ public sealed class GenerateCommandTests : IDisposable
 
     private static readonly CSharpParseOptions Syntax = new(LanguageVersion.Latest, DocumentationMode.Diagnose);
 
-    private static readonly MetadataReference[] References = [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
-        .Split(Path.PathSeparator)
-        .Where(static path => Path.GetFileNameWithoutExtension(path)
-            is "System.Private.CoreLib" or "System.Runtime" or "System.Collections" or "System.Text.Json" or "Csmr.Client.Core")
-        .Select(static path => MetadataReference.CreateFromFile(path))];
+    private static IEnumerable<MetadataReference> References => LoadableAssemblies.Where(static name =>
+        name is "System.Private.CoreLib" or "System.Runtime" or "System.Collections" or "System.Text.Json" or "Csmr.Client.Core");
 
     private readonly TemporaryDirectory _directory = new();
 

@@ -18,8 +18,9 @@ public sealed partial class MutantTests
 {
     private static readonly IReadOnlyList<Mutant> All = Mutant.ReadAll("tests/Csmr.Unit.Tests/Mutants");
 
-    private static readonly Dictionary<Assembly, MutantSet> Sets =
-        All.GroupBy(ProjectOf).ToDictionary(static mutants => mutants.Key, static mutants => MakeSet(mutants.Key, [.. mutants]));
+    // Lazy, because each run of the project asks for the names, also one that plants no defect.
+    private static readonly Dictionary<Assembly, Lazy<MutantSet>> Sets = All.GroupBy(ProjectOf)
+        .ToDictionary(static mutants => mutants.Key, static mutants => new Lazy<MutantSet>(() => MakeSet(mutants.Key, [.. mutants])));
 
     public static TheoryData<string> Names => [.. All.Select(static mutant => mutant.Name)];
 
@@ -63,7 +64,7 @@ public sealed partial class MutantTests
         mutants,
         [.. MutantHunt.Projects.SkipWhile(built => built != project).Skip(1), typeof(MachineUnderTest).Assembly, typeof(MutantHunt).Assembly]);
 
-    private static string? Run(Assembly project, Mutant? mutant, string test) => Sets[project].Run(mutant, context =>
+    private static string? Run(Assembly project, Mutant? mutant, string test) => Sets[project].Value.Run(mutant, context =>
     {
         Assert.Equal(context.Project.ManifestModule.ModuleVersionId, context.Call(typeof(MutantHunt), nameof(MutantHunt.Find), context.Project.GetName().Name!));
         return (string?)context.Call(typeof(MutantHunt), nameof(MutantHunt.Run), test);
