@@ -187,7 +187,7 @@ public sealed partial class WholeServerTests(WholeServerTests.Server server) : I
 
     private async Task AssertPageShowsAsync(string path, params string[] texts)
     {
-        var chromium = Browser.FindChromium();
+        var chromium = Chromium.Find();
         using var profile = new TemporaryDirectory();
         var start = new ProcessStartInfo(chromium) { RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false };
         foreach (var argument in new[]
