@@ -12,12 +12,10 @@ namespace Csmr.EndToEnd.Tests;
 [Trait("Long", "surroundings")]
 public sealed class SurroundingsTests(ITestOutputHelper output)
 {
-    [Theory]
-    [InlineData(201, "cut-out-of-leader,slow-lossy-network")]
-    [InlineData(202, "disk-full,disk-broken,clock-leader-ahead")]
-    public async Task Cluster_InBadSurroundings_KeepsItsPromises(int seed, string kinds)
+    [Fact]
+    public async Task Cluster_InBadSurroundings_KeepsItsPromises()
     {
-        var faults = kinds.Split(',');
+        string[] faults = ["cut-out-of-leader", "slow-lossy-network", "disk-full", "disk-broken", "clock-leader-ahead"];
         var whyNot = PostgresServer.WhyNot ?? faults.Select(static name => FaultCatalog.Make(name)!.WhyNot).FirstOrDefault(static reason => reason is not null);
         Assert.SkipWhen(whyNot is not null, whyNot ?? "");
         var report = await ChaosRun.RunAsync(
@@ -25,7 +23,7 @@ public sealed class SurroundingsTests(ITestOutputHelper output)
             {
                 Duration = TimeSpan.FromHours(1),
                 IsScripted = true,
-                Seed = seed,
+                Seed = 201,
                 Faults = faults,
                 Log = output.WriteLine,
                 Load = ChaosTests.Light,
