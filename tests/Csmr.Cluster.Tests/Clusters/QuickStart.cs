@@ -1,0 +1,31 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Serialization.Configuration;
+using Orleans.Serialization.TypeSystem;
+using Orleans.Statistics;
+
+namespace Csmr.Cluster.Tests.Clusters;
+
+/// <summary>Saves work that Orleans would do again for each of the hundreds of silos in this process.</summary>
+internal static class QuickStart
+{
+    private static readonly ConcurrentDictionary<int, TypeConverter> ByCountOfTypes = [];
+
+    public static void Use(IServiceCollection services)
+    {
+        // It lists the names of all types that can be sent. These are the same in each silo, until another assembly is loaded.
+        services.AddSingleton(static silo => ByCountOfTypes.GetOrAdd(
+            silo.GetRequiredService<IOptions<TypeManifestOptions>>().Value.Serializers.Count,
+            static (_, silo) => ActivatorUtilities.CreateInstance<TypeConverter>(silo),
+            silo));
+
+        // Orleans' own provider collects the garbage of the process when it is made. The product reads none of its numbers.
+        services.AddSingleton<IEnvironmentStatisticsProvider, NoStatistics>();
+    }
+
+    private sealed class NoStatistics : IEnvironmentStatisticsProvider
+    {
+        public EnvironmentStatistics GetEnvironmentStatistics() => default;
+    }
+}
