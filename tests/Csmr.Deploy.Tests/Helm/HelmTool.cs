@@ -11,6 +11,9 @@ internal static class HelmTool
 
     private const string Newest = "v35";
 
+    // Helm ends within a second. Without collections of garbage it needs a quarter less processor time.
+    private const string NoCollections = "GOGC=off";
+
     private static readonly string Folder = Repository.At("tests", "Csmr.Deploy.Tests", "Helm");
     private static readonly Lock Gate = new();
 
@@ -31,7 +34,7 @@ internal static class HelmTool
 
     /// <summary>Runs Helm.</summary>
     public static Task<string> HelmAsync(string version, params IReadOnlyList<string> arguments) =>
-        Tool.RunAsync([Extract(version, "helm"), .. arguments]);
+        Tool.RunAsync(["env", NoCollections, Extract(version, "helm"), .. arguments]);
 
     /// <summary>Runs Helm with a cluster: with nothing of this machine's own settings.</summary>
     /// <param name="server">The address of its API.</param>
@@ -39,7 +42,7 @@ internal static class HelmTool
     /// <param name="version">Which Helm.</param>
     /// <param name="arguments">What it is told.</param>
     public static Task<string> HelmAtAsync(string server, string home, string version, params IReadOnlyList<string> arguments) =>
-        Tool.RunAsync(["env", "-i", $"HOME={home}", $"HELM_KUBEAPISERVER={server}", Extract(version, "helm"), .. arguments]);
+        Tool.RunAsync(["env", "-i", NoCollections, $"HOME={home}", $"HELM_KUBEAPISERVER={server}", Extract(version, "helm"), .. arguments]);
 
     /// <summary>Runs kubectl.</summary>
     public static Task<string> KubectlAsync(params IReadOnlyList<string> arguments) => Tool.RunAsync([Extract(Newest, "kubectl"), .. arguments]);

@@ -91,7 +91,16 @@ public sealed class PackageFeed : IDisposable
     private async Task CopyChangesAsync()
     {
         await RunAsync(Repository.Root, "git", "--git-dir", Path.Combine(Clone, ".git"), "--work-tree", ".", "add", "--all");
-        await RunAsync(Clone, "git", "-c", "user.name=Test", "-c", "user.email=test@example.org", "commit", "--quiet", "--allow-empty", "--no-gpg-sign", "--no-verify", "--message", "Working tree");
+
+        // Each assembly names its commit. With the same commit, those that were compiled ahead fit again.
+        if (await RunAsync(Clone, "git", "diff", "--cached", "--name-only") is "")
+        {
+            return;
+        }
+
+        await RunAsync(
+            Clone, "git", "-c", "user.name=Test", "-c", "user.email=test@example.org",
+            "commit", "--quiet", "--no-gpg-sign", "--no-verify", "--message", "Working tree");
         await RunAsync(Clone, "git", "reset", "--quiet", "--hard");
         await RunAsync(Clone, "git", "clean", "--quiet", "--force", "-d");
     }
