@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 
 namespace Csmr.Mutation;
 
-/// <summary>The assemblies that this process can load, as references of a compilation. Each is read once, when it is first wanted.</summary>
+/// <summary>The assemblies that this process can load, as references of a compilation. Each is read at most once.</summary>
 public static class LoadableAssemblies
 {
     private static readonly (string Name, Lazy<MetadataReference> Reference)[] All =
