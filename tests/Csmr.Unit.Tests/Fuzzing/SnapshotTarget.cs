@@ -14,12 +14,10 @@ internal static class SnapshotTarget
 
     private static readonly IStateMachineType[] Machines = [.. ShippedMachines.All];
 
-    // Lazy, because each run of the project asks for the names of the targets, and these samples take seconds.
-    private static readonly Lazy<InputMutator> Mutator = new(static () => new([.. OfCompositeOperations(), .. OfMachines()], []));
+    private static readonly InputMutator Mutator = new([.. OfCompositeOperations(), .. OfMachines()], []);
 
     // The first byte chooses the group of lists, or the shipped machine; it is the right one for a sample that was not changed.
-    public static FuzzTarget Target { get; } =
-        new("snapshot", Share: 10, static random => Mutator.Value.Next(random), Check, static bytes => (64 << 10) + (256L * bytes));
+    public static FuzzTarget Target { get; } = new("snapshot", Share: 10, Mutator.Next, Check, static bytes => (64 << 10) + (256L * bytes));
 
     public static bool Check(byte[] input)
     {
