@@ -35,6 +35,9 @@ public static class CrashMatrix
     private const long DownUs = 150_000;
     private const long PauseUs = 600_000;
 
+    // A run goes on for at least two election time-outs after the end of its fault.
+    private const long AfterFaultUs = 200_000;
+
     /// <summary>Gateways suggest clocks in the one, and none in the other (<see cref="SimulatedClocks"/>).</summary>
     private static readonly ulong[] Seeds = [7, 8];
 
@@ -63,20 +66,20 @@ public static class CrashMatrix
         var runs = from program in Programs.Concat(Undoable) from seed in SeedsOf(program.Key, part) select (program, seed);
         foreach (var ((name, steps), seed) in runs)
         {
-            var marks = new List<(long Event, string Step)>();
+            var marks = new List<StepMark>();
             var plan = Plan(steps.Max(static step => step.Group) + 1, seed, Undoable.ContainsKey(name));
             cases.Add(new CrashCase(name, "", "nobody", "none", GroupsSimulation.Run(plan, new Probes(), Requests(plan, steps), marks)));
 
             // Several steps can happen in one event. One run then stands for all of them.
             var faulty =
-                from happened in marks.Distinct().GroupBy(static mark => mark.Event, static mark => mark.Step)
+                from happened in marks.Distinct().GroupBy(static mark => mark.Event)
                 from victim in Victims(plan)
                 from fault in Faults
-                select (Event: happened.Key, Steps: happened, Victim: victim, Fault: fault);
+                select (Marks: happened, Victim: victim, Fault: fault);
             cases.AddRange(faulty.ToArray().AsParallel().AsOrdered().SelectMany(one =>
             {
-                var outcome = Run(plan, steps, one.Event, one.Victim, one.Fault);
-                return one.Steps.Select(step => new CrashCase(name, step, one.Victim, one.Fault, outcome));
+                var outcome = Run(plan, steps, one.Marks.First(), one.Victim, one.Fault);
+                return one.Marks.Select(mark => new CrashCase(name, mark.Step, one.Victim, one.Fault, outcome));
             }));
         }
 
@@ -115,8 +118,16 @@ public static class CrashMatrix
         return cases.Length == 0 ? "" : broken == 0 ? cases.Length.ToString(CultureInfo.InvariantCulture) : $"**{broken} of {cases.Length} broken**";
     }
 
-    private static RunOutcome Run(GroupsPlan plan, (int Group, bool IsRead, string Key, int After)[] steps, long at, string victim, string fault) =>
-        GroupsSimulation.Run(plan, new Probes(), Requests(plan, steps), marks: null, new Injection(at, fault == Faults[0], simulation => Hit(simulation, victim, fault)));
+    private static RunOutcome Run(
+        GroupsPlan plan, (int Group, bool IsRead, string Key, int After)[] steps, StepMark at, string victim, string fault)
+    {
+        var healUs = at.AtUs + LengthOf(fault) + AfterFaultUs;
+        var shortened = plan with { Groups = [.. plan.Groups.Select(group => group with { HealUs = healUs })] };
+        var injection = new Injection(at.Event, fault == Faults[0], simulation => Hit(simulation, victim, fault));
+        return GroupsSimulation.Run(shortened, new Probes(), Requests(plan, steps), marks: null, injection);
+    }
+
+    private static long LengthOf(string fault) => fault == Faults[2] ? PauseUs : DownUs;
 
     private static IEnumerable<string> Victims(GroupsPlan plan) =>
     [
@@ -151,7 +162,7 @@ public static class CrashMatrix
             throw new ViolationException("L1", $"there is no {victim} at this step");
         }
 
-        group.Begin(new Fault(simulation.NowUs, isPause ? FaultKind.Pause : FaultKind.Crash, target, isPause ? PauseUs : DownUs, 0), 0);
+        group.Begin(new Fault(simulation.NowUs, isPause ? FaultKind.Pause : FaultKind.Crash, target, LengthOf(fault), 0), 0);
     }
 
     // Client 0 makes the composite call; client 1 looks at its first group and writes at its second one.

@@ -14,11 +14,11 @@ internal sealed partial class GroupsSimulation
     private readonly GroupsPlan _plan;
     private readonly Probes _probes;
     private readonly EventQueue _events = new();
-    private readonly List<(long Event, string Step)>? _marks;
+    private readonly List<StepMark>? _marks;
     private long _healedUs;
     private ulong _trace;
 
-    private GroupsSimulation(GroupsPlan plan, Probes probes, Func<int, RequestId, long, ListRequest>? requests, List<(long Event, string Step)>? marks)
+    private GroupsSimulation(GroupsPlan plan, Probes probes, Func<int, RequestId, long, ListRequest>? requests, List<StepMark>? marks)
     {
         (_plan, _probes, _marks, _trace) = (plan, probes, marks, plan.Seed);
         Groups = [.. plan.Groups.Select((group, i) => new TimedGroup(i, group, this, probes, HostBug.None, outcomesOnly: false))];
@@ -55,11 +55,11 @@ internal sealed partial class GroupsSimulation
     /// <param name="plan">The plan.</param>
     /// <param name="probes">Where rare paths are counted.</param>
     /// <param name="requests">Makes a client's next call; null for random ones.</param>
-    /// <param name="marks">Gets the steps of the protocol as they happen, with the numbers of their events.</param>
+    /// <param name="marks">Gets the steps of the protocol as they happen.</param>
     /// <param name="injection">What is done before or after an event.</param>
     /// <returns>How it ended.</returns>
     public static RunOutcome Run(
-        GroupsPlan plan, Probes probes, Func<int, RequestId, long, ListRequest>? requests = null, List<(long Event, string Step)>? marks = null, Injection? injection = null)
+        GroupsPlan plan, Probes probes, Func<int, RequestId, long, ListRequest>? requests = null, List<StepMark>? marks = null, Injection? injection = null)
     {
         var simulation = new GroupsSimulation(plan, probes, requests, marks);
         Violation? violation = null;
@@ -91,7 +91,7 @@ internal sealed partial class GroupsSimulation
 
     /// <summary>A step of the protocol happens.</summary>
     /// <param name="step">The step.</param>
-    public void Mark(string step) => _marks?.Add((EventNumber, step));
+    public void Mark(string step) => _marks?.Add(new StepMark(EventNumber, NowUs, step));
 
     private void Run(Injection? injection)
     {
