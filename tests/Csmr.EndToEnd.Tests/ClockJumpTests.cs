@@ -1,5 +1,4 @@
 using Csmr.Chaos.Clocks;
-using Csmr.Chaos.Clusters;
 using Csmr.Harness;
 using Csmr.Harness.Clusters;
 using Npgsql;
@@ -23,7 +22,7 @@ public sealed class ClockJumpTests
     {
         Assert.SkipWhen(PostgresServer.WhyNot is not null, PostgresServer.WhyNot ?? "");
         Assert.SkipWhen(FakeClocks.WhyNot is not null, FakeClocks.WhyNot ?? "");
-        var options = new ServerClusterOptions { Manifest = ChaosManifest.Text, Gateways = 1, IsArchived = false };
+        var options = new ServerClusterOptions { Manifest = StoreManifest.Text, Replicas = 1, Gateways = 1, IsArchived = false };
         await FakeClocks.PrepareAsync(options);
         await using var cluster = await ServerCluster.StartAsync(options, TestContext.Current.CancellationToken);
         var clocks = options.Belongings.OfType<FakeClocks>().Single();

@@ -1,5 +1,4 @@
 using System.Net.Http.Json;
-using Csmr.Chaos.Clusters;
 using Csmr.Harness;
 using Csmr.Harness.Clusters;
 
@@ -25,7 +24,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         await Tool.RunAsync("mount", "-t", "tmpfs", "-o", "size=80m", "csmr", directory.Path);
         try
         {
-            var options = new ServerClusterOptions { Manifest = ChaosManifest.Text, Gateways = 1, SnapshotJournalMib = 1024, Log = output.WriteLine };
+            var options = new ServerClusterOptions { Manifest = StoreManifest.Text, Gateways = 1, SnapshotJournalMib = 1024, Log = output.WriteLine };
             options.Change("n3", place => place with { DataDirectory = directory.Path });
             await using var cluster = await ServerCluster.StartAsync(options, TestContext.Current.CancellationToken);
             var http = cluster.Gateways[0].Process!.Http;
@@ -53,7 +52,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
 
             await Tool.RunAsync("mount", "-o", "remount,size=1g", directory.Path);
             await cluster.WaitWholeAsync(Limit, TestContext.Current.CancellationToken);
-            Assert.True(await Wait.UntilAsync(Limit, async () => IsEqual(await cluster.GroupAsync("early"))), "all replicas have the same state");
+            Assert.True(await Wait.UntilAsync(Limit, async () => IsEqual(await cluster.GroupAsync("store"))), "all replicas have the same state");
             output.WriteLine($"{cluster["n3"].UnaskedExits} exits until there was space");
         }
         finally
@@ -92,7 +91,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
 
     private static async Task<bool> TryMoveLeaderAsync(ServerCluster cluster)
     {
-        var answer = await cluster.AdministerAsync(HttpMethod.Post, "/v1/groups/early/leader", JsonContent.Create(new { }));
+        var answer = await cluster.AdministerAsync(HttpMethod.Post, "/v1/groups/store/leader", JsonContent.Create(new { }));
         return answer.StartsWith("200", StringComparison.Ordinal);
     }
 

@@ -69,7 +69,7 @@ public sealed class SeedTests(ITestOutputHelper output)
     }
 
     private static async Task UntilVotingAsync(ServerCluster cluster, int count) => Assert.True(
-        await Wait.UntilAsync(
+        await Wait.SparinglyAsync(
             Limit,
             async () => (await cluster.Gateways[0].Process!.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative), Cancellation))
                 .Split('\n').Count(static line => line.StartsWith("csmr_seed_voting{", StringComparison.Ordinal) && line.Contains("} 1"))

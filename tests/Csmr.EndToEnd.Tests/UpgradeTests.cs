@@ -1,3 +1,4 @@
+using Csmr.Chaos.Loads;
 using Csmr.Chaos.Upgrades;
 using Csmr.Harness;
 using Csmr.TestKit.Released;
@@ -22,7 +23,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         var options = UpgradeRun.OptionsWith(ReleasedFiles.Of(commit), faults: [], seed: 103) with
         {
             Log = output.WriteLine,
-            Load = ChaosTests.Light,
+            Load = new LoadOptions { PauseMs = 300 },
             IsBrief = true,
         };
         var report = await UpgradeRun.RunAsync(options, TestContext.Current.CancellationToken);

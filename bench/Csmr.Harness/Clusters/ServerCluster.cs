@@ -94,7 +94,7 @@ public sealed class ServerCluster : IAsyncDisposable
     /// <summary>Waits until every gateway reaches the leaders of all groups.</summary>
     public async Task WaitReadyAsync(TimeSpan limit, CancellationToken cancellationToken = default)
     {
-        var isReady = await Wait.UntilAsync(
+        var isReady = await Wait.SparinglyAsync(
             limit,
             async () => (await Task.WhenAll(Gateways.Select(gateway => gateway.Process!.IsReadyAsync(cancellationToken)))).All(static ready => ready),
             cancellationToken);
@@ -105,7 +105,7 @@ public sealed class ServerCluster : IAsyncDisposable
     public async Task WaitWholeAsync(TimeSpan limit, CancellationToken cancellationToken = default)
     {
         var missing = "no gateway answers";
-        var isWhole = await Wait.UntilAsync(
+        var isWhole = await Wait.SparinglyAsync(
             limit,
             async () =>
             {

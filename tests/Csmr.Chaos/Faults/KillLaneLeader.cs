@@ -24,7 +24,7 @@ public sealed class KillLaneLeader : KillOne, IFault
     {
         ArgumentNullException.ThrowIfNull(context);
         IReadOnlyList<string> leaders = [];
-        var areSpread = await Wait.UntilAsync(
+        var areSpread = await Wait.SparinglyAsync(
             SpreadLimit,
             async () =>
             {

@@ -21,6 +21,7 @@ public sealed class ChaosRun
     private readonly CheckReport _checks = new();
     private readonly List<FaultRecord> _faults = [];
     private readonly CancellationToken _cancellation;
+    private volatile bool _isFaultNear;
 
     private ChaosRun(RunOptions options, CancellationToken cancellation) => (_options, _cancellation) = (options, cancellation);
 
@@ -56,7 +57,7 @@ public sealed class ChaosRun
         var loadOptions = _options.Load with
         {
             HasClosedAccount = takesBack,
-            IsThin = () => _options.IsBrief && cluster.Members.Any(static member => member.IsStarting),
+            IsThin = () => _options.IsBrief && (!_isFaultNear || cluster.Members.Any(static member => member.IsStarting)),
         };
         await using var load = await MixedLoad.StartAsync(cluster, loadOptions, _options.Seed, released?.Callers);
         try
@@ -113,6 +114,7 @@ public sealed class ChaosRun
         var watch = Stopwatch.StartNew();
         while (watch.Elapsed < _options.Duration && schedule.Next() is { } next)
         {
+            _isFaultNear = true;
             await Task.Delay(next.Quiet, _cancellation); // pause: between two faults
             await InjectAsync(cluster, load, next);
         }
@@ -137,6 +139,7 @@ public sealed class ChaosRun
         }
 
         var healedAt = history.NowUs;
+        _isFaultNear = false;
         await Probe.WaitRecoveredAsync(cluster, load, _options.RecoveryLimit, _cancellation);
         _faults.Add(new FaultRecord(fault.Name, injectedAt, healedAt, history.NowUs));
         _options.Log($"{fault.Name}: all back {(history.NowUs - healedAt) / 1e6:F1} s after the end");

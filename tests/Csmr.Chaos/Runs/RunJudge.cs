@@ -43,7 +43,7 @@ public sealed class RunJudge(ServerCluster cluster, MixedLoad load, CheckReport 
         foreach (var group in plan.Groups)
         {
             var last = "";
-            var areEqual = await Wait.UntilAsync(
+            var areEqual = await Wait.SparinglyAsync(
                 options.RecoveryLimit,
                 async () =>
                 {

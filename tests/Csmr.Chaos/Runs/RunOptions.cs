@@ -38,8 +38,8 @@ public sealed record RunOptions
     public LoadOptions Load { get; init; } = new();
 
     /// <summary>
-    /// Whether faults end after 2 s, unless their kind needs longer, and the load is thin while a process starts. That includes a failover
-    /// if its victim starts again at once.
+    /// Whether faults end after 2 s, unless their kind needs longer, and the load is whole only from the pause before a fault to its end.
+    /// It is also thin while a process starts. That includes a failover if its victim starts again at once.
     /// </summary>
     public bool IsBrief { get; init; }
 

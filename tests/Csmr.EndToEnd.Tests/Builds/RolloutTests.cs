@@ -38,7 +38,7 @@ public sealed class RolloutTests(ITestOutputHelper output)
         await using var cluster = await ServerCluster.StartAsync(options, Cancellation);
         await using var client = new CsmrRestClient(new CsmrRestClientOptions { Address = $"{cluster["gw1"].Url}" });
         using var stop = new CancellationTokenSource();
-        var load = Task.WhenAll(Enumerable.Range(0, 2).Select(_ => BookAsync(client, stop.Token)));
+        var load = Task.WhenAll(Enumerable.Range(0, 2).Select(_ => BookAsync(cluster, client, stop.Token)));
         await WaitForBookingAsync(cluster, load, amount: 1);
 
         // n1 comes back with an empty disk and the new build, so it lacks the one that the group has.
@@ -101,7 +101,7 @@ public sealed class RolloutTests(ITestOutputHelper output)
         var (status, pattern) = ("", Regex.Escape(expected).Replace(@"\?", "[0-9a-f]+"));
         async Task<bool> IsThereAsync() => Regex.IsMatch(
             status = await cluster.AdministerAsync(HttpMethod.Get, "/v1/upgrade", body: null, Cancellation), pattern);
-        Assert.True(await Wait.UntilAsync(Limit, IsThereAsync, Cancellation), $"{status}\n{cluster.Tails()}");
+        Assert.True(await Wait.SparinglyAsync(Limit, IsThereAsync, Cancellation), $"{status}\n{cluster.Tails()}");
     }
 
     private async Task WaitForBookingAsync(ServerCluster cluster, Task load, long amount)
@@ -112,10 +112,15 @@ public sealed class RolloutTests(ITestOutputHelper output)
         await (load.IsCompleted ? load : Task.CompletedTask);
     }
 
-    private async Task BookAsync(CsmrRestClient client, CancellationToken stop)
+    private async Task BookAsync(ServerCluster cluster, CsmrRestClient client, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
+            if (cluster.Members.Any(static member => member.IsStarting))
+            {
+                await Task.Delay(200, Cancellation); // pause: leaves the processors to a server that starts
+            }
+
             var options = new CallOptions { IdempotencyKey = $"{Guid.NewGuid()}", Timeout = Limit };
             _booked.Add((await client.InvokeAsync("book", new { key = "k" }, options, Cancellation)).ResultAs<long[]>()!);
         }
