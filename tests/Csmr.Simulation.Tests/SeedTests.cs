@@ -9,7 +9,7 @@ public sealed class SeedTests(ITestOutputHelper output)
     [Theory]
     [InlineData(0, 100)]
     [InlineData(100, 150, Traits = ["Long", "seeds"])]
-    public void Seeds_InManyRuns_HoldAllInvariantsAndHeal(uint skipped, long count)
+    public void Seeds_InManyRuns_HoldAllInvariantsAndHeal(uint skipped, int count)
     {
         var runs = Settings.Runs("CSMR_SIM_MEMBERSHIP", count);
         var campaign = Campaign.Run(

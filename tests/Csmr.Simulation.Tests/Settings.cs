@@ -1,4 +1,5 @@
 using System.Globalization;
+using Csmr.TestKit.Simulation;
 
 namespace Csmr.Simulation.Tests;
 
@@ -26,7 +27,7 @@ internal static class Settings
     /// <summary>How many runs a campaign has.</summary>
     /// <param name="variable">The variable that sets another number.</param>
     /// <param name="usual">The number without it.</param>
-    public static long Runs(string variable, long usual) => IsSoak ? long.MaxValue : Number(variable) ?? usual;
+    public static long Runs(string variable, int usual) => IsSoak ? long.MaxValue : Number(variable) ?? SeedFactor.Times(usual);
 
     private static long? Number(string name) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? long.Parse(text, CultureInfo.InvariantCulture) : null;

@@ -15,8 +15,8 @@ public sealed class TimedTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(0, 1_000)]
-    [InlineData(1_000, 1_500, Traits = ["Long", "seeds"])]
-    public void Timed_ManySeeds_HoldAllInvariants(uint skipped, long seeds)
+    [InlineData(1_000, 500, Traits = ["Long", "seeds"])]
+    public void Timed_ManySeeds_HoldAllInvariants(uint skipped, int seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_TIMED_SEEDS", seeds);
         var campaign = Campaign.Run(

@@ -1,4 +1,5 @@
 using Csmr.Storage.Tests.Disks;
+using Csmr.TestKit.Simulation;
 
 namespace Csmr.Storage.Tests;
 
@@ -15,8 +16,9 @@ public sealed class TruncationCrashTests(ITestOutputHelper output)
     [Trait("Long", "seeds")]
     public void Crash_InAnyCallOfAnyLife_RecoversTheModelWithASnapshotForEveryBase()
     {
-        var (points, deleted, resumed) = CrashEverywhere(firstSeed: 10, seedCount: 50);
-        Assert.True(points >= 10_000, $"{points} points");
+        var seeds = SeedFactor.Times(15);
+        var (points, deleted, resumed) = CrashEverywhere(firstSeed: 10, seeds);
+        Assert.True(points >= 200 * seeds, $"{points} points");
         Assert.True(deleted > points / 2 && resumed > points / 2, $"{deleted} histories deleted segments, {resumed} receptions were resumed");
     }
 

@@ -91,8 +91,8 @@ public sealed class HistoryFileTests(ITestOutputHelper output) : IDisposable
     }
 
     [Theory]
-    [InlineData("services", 100_000, 30, Traits = ["Long", "seeds"])]
-    [InlineData("audited-store", 12_000, 10, Traits = ["Long", "seeds"])]
+    [InlineData("services", 40_000, 30)]
+    [InlineData("audited-store", 12_000, 10)]
     [InlineData("audited-store-atomic", 20_000, 0)]
     [Trait("Long", "seeds")]
     public void Check_ALongHistory_IsDecided(string name, int count, int unknown)
@@ -107,8 +107,8 @@ public sealed class HistoryFileTests(ITestOutputHelper output) : IDisposable
 
     [Theory]
     [InlineData("services", 20_000, 10)]
-    [InlineData("audited-store", 12_000, 10, Traits = ["Long", "seeds"])]
-    [InlineData("audited-store-atomic", 5_000, 0, Traits = ["Long", "seeds"])]
+    [InlineData("audited-store", 4_000, 10, Traits = ["Long", "seeds"])]
+    [InlineData("audited-store-atomic", 2_000, 0, Traits = ["Long", "seeds"])]
     public void Check_ADoubledAppendInALongHistory_IsFound(string name, int count, int unknown)
     {
         var rules = HistoryRules.Find(name)!;

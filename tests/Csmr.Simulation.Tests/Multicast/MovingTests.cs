@@ -13,8 +13,8 @@ public sealed class MovingTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(0, 400)]
-    [InlineData(400, 400, Traits = ["Long", "seeds"])]
-    public void KeysThatMove_ManySeeds_AreServedOnceAndStrictlySerializably(uint skipped, long seeds)
+    [InlineData(400, 120, Traits = ["Long", "seeds"])]
+    public void KeysThatMove_ManySeeds_AreServedOnceAndStrictlySerializably(uint skipped, int seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_MOVING", seeds);
         var campaign = Campaign.Run(

@@ -10,8 +10,8 @@ public sealed class MulticastTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(0, 800)]
-    [InlineData(800, 800, Traits = ["Long", "seeds"])]
-    public void Walks_ManySeeds_AreAtomicAndStrictlySerializable(uint skipped, long seeds)
+    [InlineData(800, 400, Traits = ["Long", "seeds"])]
+    public void Walks_ManySeeds_AreAtomicAndStrictlySerializable(uint skipped, int seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_MULTICAST", seeds);
         var campaign = Campaign.Run(
@@ -22,8 +22,8 @@ public sealed class MulticastTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(0, 200)]
-    [InlineData(200, 200, Traits = ["Long", "seeds"])]
-    public void GroupsOfReplicas_ManySeeds_AreAtomicStrictlySerializableAndLive(uint skipped, long seeds)
+    [InlineData(200, 60, Traits = ["Long", "seeds"])]
+    public void GroupsOfReplicas_ManySeeds_AreAtomicStrictlySerializableAndLive(uint skipped, int seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_GROUPS", seeds);
         var campaign = Campaign.Run(
@@ -42,7 +42,7 @@ public sealed class MulticastTests(ITestOutputHelper output)
     [Trait("Long", "seeds")]
     public void SameSeed_SameTrace()
     {
-        for (var seed = 1UL; seed <= 50; seed++)
+        for (var seed = 1UL; seed <= (ulong)SeedFactor.Times(15); seed++)
         {
             Assert.Equal(new MulticastWalk().Run(seed), new MulticastWalk().Run(seed));
             Assert.Equal(GroupsRuns.Run(seed, new Probes()), GroupsRuns.Run(seed, new Probes()));

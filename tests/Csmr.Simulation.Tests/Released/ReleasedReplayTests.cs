@@ -77,7 +77,7 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
         }
     }
 
-    private ReleaseReplay Replay(ReleasedFiles release, long seeds)
+    private ReleaseReplay Replay(ReleasedFiles release, int seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_RELEASED", seeds);
         var replay = new ReleaseReplay(new Build(), release);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Csmr.Replication.Changes;
+using Csmr.TestKit.Simulation;
 
 namespace Csmr.Unit.Tests.Changes;
 
@@ -23,11 +24,11 @@ public sealed class MovingStoreTests
     ];
 
     [Fact]
-    public void Keys_ThatMove_AreListedOnce_AndFollowedInOrder() => WalkAll(seeds: 4);
+    public void Keys_ThatMove_AreListedOnce_AndFollowedInOrder() => WalkAll(firstSeed: 1, seeds: 4);
 
     [Fact]
     [Trait("Long", "seeds")]
-    public void Keys_ThatMove_WithFurtherSeeds_AreFollowedInOrder() => WalkAll(seeds: 25);
+    public void Keys_ThatMove_WithFurtherSeeds_AreFollowedInOrder() => WalkAll(firstSeed: 5, SeedFactor.Times(8));
 
     [Fact]
     public void NewFollower_BetweenWhoseQuestionsAKeyMoves_GetsNoChangeFromBeforeAGap()
@@ -99,9 +100,9 @@ public sealed class MovingStoreTests
     private static JsonElement[] ReadAll(MovingStore store) =>
         [.. JsonElement.Parse(store.Execute("range", new { }).Fields[0].AsJson()).EnumerateArray()];
 
-    private static void WalkAll(int seeds) => Assert.Equal(
+    private static void WalkAll(int firstSeed, int seeds) => Assert.Equal(
         ["count", "delete", "get-many", "isLast", "moved", "page", "put", "range", "reset", "synced"],
-        Enumerable.Range(1, seeds).SelectMany(Walk).Distinct().Order(StringComparer.Ordinal));
+        Enumerable.Range(firstSeed, seeds).SelectMany(Walk).Distinct().Order(StringComparer.Ordinal));
 
     private static HashSet<string> Walk(int seed)
     {

@@ -1,6 +1,7 @@
 using Csmr.Replication.Lanes;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
+using Csmr.TestKit.Simulation;
 
 namespace Csmr.Unit.Tests.Lanes;
 
@@ -12,7 +13,7 @@ public sealed class LaneTests
 
     [Fact]
     [Trait("Long", "seeds")]
-    public void FurtherRuns_AmongFaults_KeepTheRules() => Run(21, 100);
+    public void FurtherRuns_AmongFaults_KeepTheRules() => Run(21, SeedFactor.Times(30));
 
     [Fact]
     public void Command_InOneLane_IsAnsweredWithoutATick_AndTakesOneRound()

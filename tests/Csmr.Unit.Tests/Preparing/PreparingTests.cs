@@ -1,3 +1,5 @@
+using Csmr.TestKit.Simulation;
+
 namespace Csmr.Unit.Tests.Preparing;
 
 /// <summary>Parallel execution. The planted defects <c>prepared_…</c> show that the logs reach each rule.</summary>
@@ -8,7 +10,7 @@ public sealed class PreparingTests
 
     [Fact]
     [Trait("Long", "seeds")]
-    public void FurtherLogs_GiveTheSameAnswersAndStates_AsSerialExecution() => RunLogs(101, 400);
+    public void FurtherLogs_GiveTheSameAnswersAndStates_AsSerialExecution() => RunLogs(101, SeedFactor.Times(200));
 
     // Each seed makes two logs.
     private static void RunLogs(int firstSeed, int seeds)

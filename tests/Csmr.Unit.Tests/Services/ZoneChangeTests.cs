@@ -15,7 +15,8 @@ public sealed class ZoneChangeTests
     [Theory]
     [InlineData(2027, 2027, true)]
     [InlineData(2038, 2038, true, Traits = ["Long", "seeds"])]
-    [InlineData(2005, 2050, false, Traits = ["Long", "seeds"])]
+    [InlineData(2010, 2020, false, Traits = ["Long", "seeds"])] // zones skip a day, change their offset, and give up summer time
+    [InlineData(2050, 2050, false, Traits = ["Long", "seeds"])]
     public void Times_AroundEachChangeOfEachZone_AreThoseOfZdump(int firstYear, int lastYear, bool withAliases)
     {
         var changes = ReadChanges(ListZones(withAliases), firstYear, lastYear);

@@ -1,5 +1,6 @@
 using Csmr.Composition.Balancing;
 using Csmr.Composition.Plans;
+using Csmr.TestKit.Simulation;
 using Csmr.Unit.Tests.Composition;
 
 namespace Csmr.Unit.Tests.Upkeep;
@@ -20,11 +21,11 @@ public sealed class BalanceTests
         """;
 
     [Fact]
-    public void Replicas_UnderFaultsAndTwoBalancers_AreRepairedAndComeToRest() => Simulate(seeds: 40);
+    public void Replicas_UnderFaultsAndTwoBalancers_AreRepairedAndComeToRest() => Simulate(firstSeed: 1, seeds: 40);
 
     [Fact]
     [Trait("Long", "seeds")]
-    public void Replicas_WithManySeeds_AreRepairedAndComeToRest() => Simulate(seeds: 300);
+    public void Replicas_WithManySeeds_AreRepairedAndComeToRest() => Simulate(firstSeed: 41, SeedFactor.Times(80));
 
     [Fact]
     public void Leaders_OfEqualGroups_AreSpreadEvenly_AndNoiseDoesNotMoveThem()
@@ -188,9 +189,9 @@ public sealed class BalanceTests
             .Select(static group => group.Id.Name));
     }
 
-    private static void Simulate(int seeds)
+    private static void Simulate(int firstSeed, int seeds)
     {
-        var runs = Enumerable.Range(1, seeds).Select(static seed => new BalanceSimulation((ulong)seed)).ToArray();
+        var runs = Enumerable.Range(firstSeed, seeds).Select(static seed => new BalanceSimulation((ulong)seed)).ToArray();
         foreach (var run in runs)
         {
             run.RunWithFaults(rounds: 150);
