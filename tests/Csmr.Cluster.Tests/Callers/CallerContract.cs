@@ -171,9 +171,12 @@ public abstract partial class CallerContract(string own)
         Assert.Equal(("work", 1), ((await taken)!.As<string>(), (await taken)!.Attempt));
 
         var now = await Client.InvokeAsync("get", new { key }, cancellationToken: Stop);
-        var same = await Client.InvokeAsync("get", new { key }, new CallOptions { WaitWhile = now.Tag, Timeout = TimeSpan.FromSeconds(1) }, Stop);
-        Assert.Equal(now.Tag, same.Tag);
-        Assert.Null(await Jobs.TakeAsync(queue, options: Patient with { Timeout = TimeSpan.FromSeconds(1) }, cancellationToken: Stop));
+
+        // The first try of each call must end within this time, also on a busy machine.
+        var time = TimeSpan.FromSeconds(3);
+        var same = Client.InvokeAsync("get", new { key }, new CallOptions { WaitWhile = now.Tag, Timeout = time }, Stop);
+        Assert.Null(await Jobs.TakeAsync(queue, options: Patient with { Timeout = time }, cancellationToken: Stop));
+        Assert.Equal(now.Tag, (await same).Tag);
     }
 
     [Fact]
