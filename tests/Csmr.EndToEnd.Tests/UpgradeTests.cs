@@ -1,4 +1,3 @@
-using Csmr.Chaos.Loads;
 using Csmr.Chaos.Upgrades;
 using Csmr.Harness;
 using Csmr.TestKit.Released;
@@ -20,12 +19,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     public async Task ReleasedCluster_IsUpgradedUnderLoad(string commit)
     {
         Assert.SkipWhen(PostgresServer.WhyNot is not null, PostgresServer.WhyNot ?? "");
-        var options = UpgradeRun.OptionsWith(ReleasedFiles.Of(commit), faults: [], seed: 103) with
-        {
-            Log = output.WriteLine,
-            Load = new LoadOptions { PauseMs = 300 },
-            IsBrief = true,
-        };
+        var options = UpgradeRun.BriefOptionsWith(ReleasedFiles.Of(commit), seed: 103) with { Log = output.WriteLine };
         var report = await UpgradeRun.RunAsync(options, TestContext.Current.CancellationToken);
         output.WriteLine(report.ToString());
         Assert.True(report.IsGood, report.ToString());

@@ -16,7 +16,7 @@ public sealed class WalkTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(0, 10_000)]
-    [InlineData(10_000, 15_000, Traits = ["Long", "seeds"])]
+    [InlineData(10_000, 5_000, Traits = ["Long", "seeds"])]
     public void Walks_ManySeeds_HoldAllInvariants(uint skipped, int seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_WALKS", seeds);

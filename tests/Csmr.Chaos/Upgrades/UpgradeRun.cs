@@ -1,3 +1,4 @@
+using Csmr.Chaos.Loads;
 using Csmr.Chaos.Runs;
 using Csmr.TestKit.Released;
 
@@ -41,6 +42,20 @@ public static class UpgradeRun
                 .SelectMany(step => FaultsAfter.Contains(step) ? [step, .. faults] : (string[])[step]),
         ],
     };
+
+    /// <summary>
+    /// The options of a test: a light load, and no further faults. Few tries fail then, so it needs no ordinary restart as a measure.
+    /// </summary>
+    public static RunOptions BriefOptionsWith(ReleasedFiles release, int seed)
+    {
+        var options = OptionsWith(release, faults: [], seed);
+        return options with
+        {
+            Faults = [.. options.Faults.Where(static step => step != Ordinary)],
+            Load = new LoadOptions { PauseMs = 300 },
+            IsBrief = true,
+        };
+    }
 
     /// <summary>Runs. Besides what every run must keep, no call may fail that does not fail at an ordinary restart.</summary>
     /// <param name="options">The options.</param>
