@@ -25,7 +25,7 @@ internal static class ReplicaGauges
         Gauge("csmr.replica.time", "s", "The group's time as the replica computes it, in seconds since 1970-01-01 UTC; 0 if it knows none", static look => look.Status?.TimeMs / 1000 ?? 0);
         Gauge("csmr.replica.state", "By", "Size of the state at the newest snapshot or verification; 0 before the first one",
             static look => look.Status?.StateBytes ?? 0);
-        Gauge("csmr.replica.differing", "{replica}", "1 if the last verification has found a difference, else 0",
+        Gauge("csmr.replica.differing", "{replica}", "1 while a replica of the group may be wrong, else 0",
             static look => look.Differing);
         Gauge("csmr.replica.journal", "By", "Journal that the replica still needs", static look => look.Status?.JournalBytes ?? 0);
     }

@@ -38,8 +38,8 @@ public sealed record GroupView(GroupPlan Plan, string? Leader, long Configuratio
     /// <summary>Whether an operator has put the leader on its node.</summary>
     public bool IsPinned { get; init; }
 
-    /// <summary>Whether the last verification has found different states.</summary>
-    public bool Differs { get; init; }
+    /// <summary>Whether a member may have a wrong state.</summary>
+    public bool Differs => Members.Any(static member => member.IsSuspect);
 
     /// <summary>Why the group gets no step for now, for example because the last one has failed; null if it may get one.</summary>
     public string? Trouble { get; init; }
@@ -63,6 +63,9 @@ public sealed record MemberView(ReplicaId Id, string Node, bool IsWitness = fals
 
     /// <summary>Whether its server answers, but has lost its disk.</summary>
     public bool IsLost { get; init; }
+
+    /// <summary>Whether its state has differed, and no verification has found it right since.</summary>
+    public bool IsSuspect { get; init; }
 
     public bool Answers => SilentFor is null && !IsLost;
 

@@ -94,6 +94,12 @@ internal sealed class ReplicaRules
             return new RemoveStep(group, useless.Member, useless.Reason!);
         }
 
+        // K2: these leave before they are replaced. If another suspect lives, a dead one may have the only right state.
+        if (group.Members.Where(static member => member.IsSuspect).ToArray() is [var wrong, ..] suspects && suspects.All(IsDead))
+        {
+            return new RemoveStep(group, wrong, $"{FindReasonToLeave(group, wrong)}, and its state has differed");
+        }
+
         if (group.Members.Any(static member => member.IsLearner))
         {
             return null;

@@ -81,7 +81,7 @@ internal sealed class VerificationStore(TimeProvider clock)
         }
     }
 
-    public void Conclude(GroupId group, string id, VerdictKind verdict, IEnumerable<PastRepair> begun)
+    public void Conclude(GroupId group, string id, VerdictKind verdict, int[] suspects, IEnumerable<PastRepair> begun)
     {
         lock (_lock)
         {
@@ -92,7 +92,7 @@ internal sealed class VerificationStore(TimeProvider clock)
             }
 
             var digest = expected?.Result;
-            var entry = new VerificationEntry(TimeSpan.Zero, verdict.IsDifference(), digest?.Slot ?? 0, digest?.Bytes ?? 0);
+            var entry = new VerificationEntry(TimeSpan.Zero, suspects, digest?.Slot ?? 0, digest?.Bytes ?? 0);
             _last[group] = (entry, clock.GetTimestamp());
             _repairs.AddRange(begun.Select(repair => (group, repair, clock.GetTimestamp())));
         }

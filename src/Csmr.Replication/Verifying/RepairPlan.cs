@@ -29,7 +29,7 @@ public sealed record RepairPlan(IReadOnlyList<PastRepair> Begun, IReadOnlyList<R
             .. group.Members.Where(member => verdict.Wrong.Contains(member.Id))
                 .Select(member => new PastRepair(member.Node, member.Id, group.NextId, TimeSpan.Zero)),
         ];
-        if (verdict.Kind == VerdictKind.Undecided || begun.IntersectBy(ended.Select(NodeOf), NodeOf).Any())
+        if (verdict is { Wrong: [], Suspects: not [] } || begun.IntersectBy(ended.Select(NodeOf), NodeOf).Any())
         {
             return None;
         }

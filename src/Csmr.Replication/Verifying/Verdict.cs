@@ -27,28 +27,35 @@ public static class VerdictKinds
 /// <summary>The result of a comparison of the replicas of a group.</summary>
 /// <param name="Compared">The digests that count: those of the members at the slot of the verification.</param>
 /// <param name="Wrong">The replicas that are outvoted.</param>
-public sealed record Verdict(VerdictKind Kind, IReadOnlyList<ReplicaDigest> Compared, IReadOnlyList<ReplicaId> Wrong)
+/// <param name="Suspects">K5: the replicas that have differed, now or earlier, and that no verification has found right since.</param>
+public sealed record Verdict(
+    VerdictKind Kind, IReadOnlyList<ReplicaDigest> Compared, IReadOnlyList<ReplicaId> Wrong, IReadOnlyList<ReplicaId> Suspects)
 {
     /// <summary>K1: only proven replicas outvote another one. They must be at least two, and most of the proven ones.</summary>
     /// <param name="executing">The members that have a state.</param>
     /// <param name="slot">The slot of the verification.</param>
     /// <param name="answers">The digests of those that have answered.</param>
-    public static Verdict Of(IReadOnlyList<ReplicaId> executing, Slot slot, IEnumerable<ReplicaDigest> answers)
+    /// <param name="earlier">The suspects of the last verdict.</param>
+    public static Verdict Of(
+        IReadOnlyList<ReplicaId> executing, Slot slot, IEnumerable<ReplicaDigest> answers, IEnumerable<ReplicaId> earlier)
     {
         ReplicaDigest[] compared = [.. answers.Where(answer => answer.Slot == slot && executing.Contains(answer.Replica))];
+        var (answered, suspects) = (compared.Select(static digest => digest.Replica), earlier.Intersect(executing));
         if (compared.DistinctBy(static digest => digest.Hash).Count() <= 1)
         {
-            return new Verdict(compared.Length == executing.Count ? VerdictKind.Equal : VerdictKind.Incomplete, compared, []);
+            return compared.Length == executing.Count
+                ? new Verdict(VerdictKind.Equal, compared, [], [])
+                : new Verdict(VerdictKind.Incomplete, compared, [], [.. suspects]);
         }
 
         ReplicaDigest[] proven = [.. compared.Where(static digest => digest.IsProven)];
         var (right, votes) = proven.CountBy(static digest => digest.Hash).OrderByDescending(static hash => hash.Value).FirstOrDefault();
         if (votes < 2 || 2 * votes <= proven.Length)
         {
-            return new Verdict(VerdictKind.Undecided, compared, []);
+            return new Verdict(VerdictKind.Undecided, compared, [], [.. suspects.Union(answered)]);
         }
 
         var wrong = compared.Where(digest => digest.Hash != right).Select(static digest => digest.Replica);
-        return new Verdict(VerdictKind.Outvoted, compared, [.. wrong]);
+        return new Verdict(VerdictKind.Outvoted, compared, [.. wrong], [.. suspects.Except(answered), .. wrong]);
     }
 }

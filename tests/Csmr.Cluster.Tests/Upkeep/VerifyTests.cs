@@ -83,6 +83,29 @@ public sealed class VerifyTests
     }
 
     [Fact]
+    [Trait("Long", "silos")]
+    public async Task WrongReplica_WhoseServerStops_StaysASuspect_UntilAllAreEqual()
+    {
+        await using var cluster = await StartAsync(_plan);
+        await using var rest = await RestHost.OverAsync(cluster);
+        await cluster.UntilEveryReplicaFollowsAsync("events");
+        await rest.RequireAsync(ExitCode.Good, "n1", "move-leader", "events", "--node", "n1");
+        Corrupt("n3", "events", "append", Value.OfJson("0"u8.ToArray()));
+        await rest.RequireAsync(ExitCode.Bad, "r2@n3 differs", "verify", "events", "--no-repair");
+
+        await cluster.StopSiloAsync("n3");
+        await rest.RequireAsync(
+            ExitCode.Bad, "no digest from r2@n3. .* An earlier verification has found that r2@n3 may be wrong", "verify", "events");
+        Assert.Equal([2], (await cluster.View.GetGroupAsync(Events))!.Suspects);
+
+        // The wrong state was only in memory.
+        await cluster.StartSiloAsync("n3");
+        await cluster.UntilEveryReplicaFollowsAsync("events");
+        await rest.RequireAsync(ExitCode.Good, "3 replicas are equal", "verify", "events");
+        Assert.Empty((await cluster.View.GetGroupAsync(Events))!.Suspects);
+    }
+
+    [Fact]
     public async Task WrongLeader_IsReplacedWithoutACommand()
     {
         await using var cluster = await StartAsync(_plan with { Verify = new VerifySettings { Period = TimeSpan.FromSeconds(1) } });

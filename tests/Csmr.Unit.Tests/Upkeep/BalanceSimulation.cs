@@ -8,6 +8,7 @@ namespace Csmr.Unit.Tests.Upkeep;
 
 /// <summary>
 /// Two balancers look at a cluster every ten seconds, and their steps arrive late. Nodes join, restart, die, are drained and lose disks.
+/// Some die with wrong states.
 /// A leader takes a change by the rules of the core and by <see cref="ChangeGuard"/>.
 /// </summary>
 internal sealed class BalanceSimulation
@@ -69,6 +70,7 @@ internal sealed class BalanceSimulation
                     break;
                 case < 14 when MayLose(node) && MaySpare(node):
                     node.DownUntil = _random.Chance(500) ? TimeSpan.MaxValue : _now + (Settings.DeadAfter * 2);
+                    node.HasWrongStates = round % 2 == 0;
                     break;
                 case < 16 when MayLose(node):
                     Array.ForEach(_groups, group => group.Lost.UnionWith(group.On(node.Name)));
@@ -162,11 +164,14 @@ internal sealed class BalanceSimulation
     private bool Answers(Group group, ReplicaId id) =>
         group.Members.Find(id) is { } member && IsUp(member.Node) && !group.Lost.Contains(id);
 
+    private bool IsSuspect(Member member) => !member.IsWitness && Find(member.Node) is { HasWrongStates: true };
+
     private bool HasQuorum(Group group, GroupConfiguration members) => members.Voters.Count(id => Answers(group, id)) >= members.Quorum;
 
     private void Round()
     {
         _now += Period;
+        _nodes.ForEach(node => node.HasWrongStates &= !IsUp(node.Name));
         foreach (var group in _groups)
         {
             var able = group.Members.Members.Where(one => one is { IsWitness: false, IsLearner: false } && Answers(group, one.Id))
@@ -215,6 +220,7 @@ internal sealed class BalanceSimulation
             {
                 SilentFor = silence.TryGetValue(one.Id, out var time) ? time : null,
                 IsLost = IsUp(one.Node) && group.Lost.Contains(one.Id),
+                IsSuspect = IsSuspect(one),
             }),
         ])
         {
@@ -231,6 +237,7 @@ internal sealed class BalanceSimulation
         {
             Assert.True(group.Plan.AllowedNodes?.Contains(add.Node) != false
                 && !Find(add.Node).IsDrained, $"Z4: {add.Node} may have no replica");
+            Assert.False(group.Members.Any(static one => one.IsSuspect), $"K2: {step.Action} while a wrong one is a member");
         }
         else if (step is RemoveStep { Member: { Answers: true, IsLearner: false } old } removal)
         {
@@ -269,6 +276,9 @@ internal sealed class BalanceSimulation
         public TimeSpan DownUntil { get; set; }
 
         public bool IsDrained { get; set; }
+
+        /// <summary>Whether its replicas were outvoted before it went down. The verifier repairs them when it is back.</summary>
+        public bool HasWrongStates { get; set; }
     }
 
     private sealed class Group(GroupPlan plan, string? pinned)

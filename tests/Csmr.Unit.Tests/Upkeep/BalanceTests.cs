@@ -103,7 +103,7 @@ public sealed class BalanceTests
         view = view with { Nodes = [view.Nodes[0] with { IsDrained = true }, .. view.Nodes.Skip(1), new NodeView("n4", IsUp: true)] };
         var added = view with { Groups = [view.Groups[0]] };
         added = BalancePlanner.Decide(added).Step!.Apply(added);
-        foreach (var differing in new[] { view, added }.Select(static one => one with { Groups = [one.Groups[0] with { Differs = true }] }))
+        foreach (var differing in new[] { view, added }.Select(static one => one with { Groups = [WithSuspects(one.Groups[0], "n2")] }))
         {
             var (step, obstacles) = BalancePlanner.Decide(differing);
             Assert.Equal((null, "store.0: n1 is drained, but the replicas differ. See: csmr verify store.0"),
@@ -117,7 +117,23 @@ public sealed class BalanceTests
         var view = View();
         view = view with { Groups = [.. view.Groups.Select(static group => group with { Load = 100 })] };
         Assert.IsType<LeaderStep>(BalancePlanner.Decide(view).Step);
-        Assert.Null(BalancePlanner.Decide(view with { Groups = [.. view.Groups.Select(static one => one with { Differs = true })] }).Step);
+        Assert.Null(BalancePlanner.Decide(view with { Groups = [.. view.Groups.Select(static one => WithSuspects(one, "n2"))] }).Step);
+    }
+
+    [Fact]
+    public void DeadSuspect_IsRemovedBeforeItIsReplaced_UnlessAnotherSuspectLives()
+    {
+        var view = View();
+        var members = view.Groups[0].Members;
+        var group = view.Groups[0] with { Members = [.. members.Take(2), members[2] with { SilentFor = TimeSpan.FromHours(1) }] };
+        view = view with { Nodes = [.. view.Nodes, new NodeView("n4", IsUp: true)], Groups = [WithSuspects(group, "n3")] };
+        var removal = Assert.IsType<RemoveStep>(BalancePlanner.Decide(view).Step);
+        Assert.Equal("r2@n3 has been silent for 60 min, and its state has differed", removal.Reason);
+        Assert.IsType<AddStep>(BalancePlanner.Decide(removal.Apply(view)).Step);
+
+        var (step, obstacles) = BalancePlanner.Decide(view with { Groups = [WithSuspects(group, "n2", "n3")] });
+        Assert.Null(step);
+        Assert.EndsWith("but the replicas differ. See: csmr verify store.0", Assert.Single(obstacles), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -202,6 +218,9 @@ public sealed class BalanceTests
         Assert.InRange(runs.Sum(static run => run.Steps), 20 * seeds, int.MaxValue);
         Assert.InRange(runs.Sum(static run => run.Refusals), 5 * seeds, int.MaxValue);
     }
+
+    private static GroupView WithSuspects(GroupView group, params string[] nodes) =>
+        group with { Members = [.. group.Members.Select(member => member with { IsSuspect = nodes.Contains(member.Node) })] };
 
     private static BalanceView View()
     {

@@ -24,6 +24,7 @@ internal sealed class VerifySimulation
     private readonly Queue<RepairStep> _steps = [];
     private GroupConfiguration _group;
     private IReadOnlyList<ReplicaId> _outvoted = [];
+    private IReadOnlyList<ReplicaId> _suspects = [];
     private TimeSpan _now;
 
     public VerifySimulation(ulong seed)
@@ -46,6 +47,9 @@ internal sealed class VerifySimulation
     public int Alarms { get; private set; }
 
     public int Refusals { get; private set; }
+
+    /// <summary>Incomplete verifications after a difference.</summary>
+    public int SilentSuspects { get; private set; }
 
     public void Run(int steps)
     {
@@ -142,19 +146,36 @@ internal sealed class VerifySimulation
             digests.AddRange(replica.Last is { } last && (last.Slot.Number == _log.Count || _random.Chance(500)) ? [last] : []);
         }
 
-        var verdict = Verdict.Of([.. _replicas.Keys], new Slot(_log.Count), digests);
+        var verdict = Verdict.Of([.. _replicas.Keys], new Slot(_log.Count), digests, _suspects);
+        RequireSuspects(verdict);
         proofs.FindAll(_ => verdict.Kind == VerdictKind.Equal).ForEach(static proof => proof.Prove());
         Assert.All(verdict.Wrong, id => Assert.True(_replicas[id].IsWrong, $"K1: {id} is right and outvoted"));
         var plan = RepairPlan.Of(verdict, _group,
             [.. _repairs.Select(one => one.Repair with { Age = _now - one.At }).Reverse().DistinctBy(static one => one.Wrong)]);
         _repairs.AddRange(plan.Begun.Select(repair => (repair, _now)));
-        _outvoted = verdict.Wrong;
+        _outvoted = verdict.Kind == VerdictKind.Incomplete ? verdict.Suspects : verdict.Wrong;
         Alarms += verdict.Kind == VerdictKind.Undecided ? 1 : 0;
         Refusals += verdict.Kind == VerdictKind.Outvoted && plan.Begun.Count == 0 ? 1 : 0;
         foreach (var step in plan.Steps)
         {
             _steps.Enqueue(step);
         }
+    }
+
+    /// <summary>K5: a wrong replica that was once found to differ stays a suspect.</summary>
+    private void RequireSuspects(Verdict verdict)
+    {
+        foreach (var digest in verdict.Compared.Where(_ => verdict.Kind.IsDifference()))
+        {
+            _replicas[digest.Replica].HasDiffered = _replicas[digest.Replica].IsWrong;
+        }
+
+        _suspects = verdict.Suspects;
+        Assert.All(
+            _replicas.Where(static one => one.Value.HasDiffered),
+            one => Assert.True(_suspects.Contains(one.Key), $"K5: {one.Key} is wrong, has differed, and is no suspect"));
+        Assert.Subset(_replicas.Keys.ToHashSet(), _suspects.ToHashSet());
+        SilentSuspects += verdict is { Kind: VerdictKind.Incomplete, Suspects: not [] } ? 1 : 0;
     }
 
     private bool TakeStep()
@@ -193,6 +214,9 @@ internal sealed class VerifySimulation
 
         public bool IsWrong { get; set; }
 
+        /// <summary>Whether it has been wrong since a verification that compared it and found a difference.</summary>
+        public bool HasDiffered { get; set; }
+
         public ReplicaDigest? Last { get; set; }
 
         public void Apply(Entry entry) => Machine.Apply(Machine.AppliedUpTo.Next, entry, replies: null);
@@ -205,7 +229,7 @@ internal sealed class VerifySimulation
                 var snapshot = new ArrayBufferWriter<byte>();
                 source.Machine.Capture().Write(snapshot);
                 Machine.Restore(snapshot.WrittenMemory);
-                IsWrong = source.IsWrong;
+                (IsWrong, HasDiffered) = (source.IsWrong, HasDiffered && source.IsWrong);
             }
         }
     }

@@ -3,7 +3,7 @@ using Csmr.Replication.Verifying;
 
 namespace Csmr.Unit.Tests.Upkeep;
 
-/// <summary>The rules K1 to K3.</summary>
+/// <summary>The rules K1 to K3, and K5.</summary>
 public sealed class VerifyTests
 {
     [Fact]
@@ -15,6 +15,7 @@ public sealed class VerifyTests
         Assert.InRange(runs.Sum(static run => run.Removals), 100, int.MaxValue);
         Assert.InRange(runs.Sum(static run => run.Alarms), 100, int.MaxValue);
         Assert.InRange(runs.Sum(static run => run.Refusals), 10, int.MaxValue);
+        Assert.InRange(runs.Sum(static run => run.SilentSuspects), 10, int.MaxValue);
     }
 
     /// <summary>A letter is a state. A capital one is proven, and a dash is silent.</summary>
@@ -30,12 +31,24 @@ public sealed class VerifyTests
     [InlineData("ABC", VerdictKind.Undecided, "")]
     public void Verdict_OfStates_IsAsTheRulesSay(string states, VerdictKind kind, string wrong)
     {
-        var digests = states.Index().Where(static state => state.Item != '-').Select(static state =>
-            new ReplicaDigest(new ReplicaId(state.Index), new Slot(7), $"{char.ToLowerInvariant(state.Item)}", char.IsUpper(state.Item)));
-        var verdict = Verdict.Of([.. states.Select(static (_, index) => new ReplicaId(index))], new Slot(7), digests);
+        var verdict = Judge(states, []);
 
         Assert.Equal((kind, wrong), (verdict.Kind, string.Join(' ', verdict.Wrong)));
     }
+
+    /// <summary>Verifications one after the other. A shorter one comes after the removal of the last replica.</summary>
+    [Theory]
+    [InlineData("AAB AA-", "r2")]
+    [InlineData("AAB -bb", "r2")]
+    [InlineData("AAB AA- AAa", "")]
+    [InlineData("AAB A-", "")]
+    [InlineData("aaB aa-", "r0 r1 r2")]
+    [InlineData("A-b AAb", "r2")]
+    [InlineData("AAAAB AAAB-", "r4 r3")]
+    public void Suspects_AfterVerifications_AreThoseNotFoundRightAgain(string verifications, string suspects) => Assert.Equal(
+        suspects,
+        string.Join(' ', verifications.Split(' ').Aggregate<string, IReadOnlyList<ReplicaId>>(
+            [], static (earlier, states) => Judge(states, earlier).Suspects)));
 
     [Fact]
     public void Guard_CountsOnlyVotersThatAnswer_AndOnlyForTheSeenConfiguration()
@@ -53,5 +66,12 @@ public sealed class VerifyTests
 
         static string? Remove(GroupConfiguration group, int silent) =>
             new ChangeGuard(group.Number, 3).FindObstacle(group, group.Without(new ReplicaId(0)), id => id.Ordinal != silent);
+    }
+
+    private static Verdict Judge(string states, IReadOnlyList<ReplicaId> earlier)
+    {
+        var digests = states.Index().Where(static state => state.Item != '-').Select(static state =>
+            new ReplicaDigest(new ReplicaId(state.Index), new Slot(7), $"{char.ToLowerInvariant(state.Item)}", char.IsUpper(state.Item)));
+        return Verdict.Of([.. states.Select(static (_, index) => new ReplicaId(index))], new Slot(7), digests, earlier);
     }
 }

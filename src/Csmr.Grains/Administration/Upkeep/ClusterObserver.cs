@@ -150,11 +150,11 @@ internal sealed class ClusterObserver : IDisposable
         return new GroupView(group, status.Leader, leader?.Configuration ?? status.Configuration,
         [
             .. members.Select(member => Describe(
-                member, answers.GetValueOrDefault(member.Id), silence.TryGetValue(new ReplicaId(member.Id), out var time) ? time : null)),
+                member, answers.GetValueOrDefault(member.Id), silence.TryGetValue(new ReplicaId(member.Id), out var time) ? time : null)
+                with { IsSuspect = status.Suspects.Contains(member.Id) }),
         ])
         {
             IsPinned = leader?.IsPinned ?? false,
-            Differs = status.Differs,
         };
     }
 

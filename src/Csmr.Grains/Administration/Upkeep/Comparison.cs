@@ -33,7 +33,8 @@ internal sealed record Comparison(IReadOnlyList<Member> Executing, Slot Slot, Ve
                 ? "the only replica has none to be compared with."
                 : $"{answered.Length} replicas are equal.",
             VerdictKind.Incomplete =>
-                $"no digest from {Name(Executing.Select(static member => member.Id).Except(answered))}. The others do not differ.",
+                $"no digest from {Name(Executing.Select(static member => member.Id).Except(answered))}. The others do not differ."
+                + (Verdict.Suspects is [] ? "" : $" An earlier verification has found that {Name(Verdict.Suspects)} may be wrong."),
             VerdictKind.Undecided => $"the replicas differ: {string.Join(" against ", alike.Select(Name))}. "
                 + "Too few of them are proven to say which is right, so nothing is changed. See docs/operate/verify.md.",
             _ => $"{Name(Verdict.Wrong)} {(Verdict.Wrong.Count == 1 ? "differs" : "differ")} from {Name(answered.Except(Verdict.Wrong))}."

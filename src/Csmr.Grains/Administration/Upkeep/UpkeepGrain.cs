@@ -29,8 +29,9 @@ internal interface IUpkeepGrain : IGrainWithStringKey
 
     /// <summary>Tells the result of a verification, before any repair.</summary>
     /// <param name="verdict">A <see cref="VerdictKind"/>.</param>
+    /// <param name="suspects">The ids of <see cref="Verdict.Suspects"/>.</param>
     [Alias("Conclude"), ResponseTimeout("00:00:05")]
-    Task ConcludeAsync(string group, string id, int verdict, RepairNote[] begun);
+    Task ConcludeAsync(string group, string id, int verdict, RepairNote[] begun, int[] suspects);
 
     [Alias("Describe"), ResponseTimeout("00:00:03")]
     Task<SiloReport> DescribeAsync();
@@ -96,9 +97,10 @@ internal sealed class UpkeepGrain(Plan plan, IOptions<UpkeepOptions> options) : 
 
     public Task<StateDigest?> GetDigestAsync(string group, string id) => Local.Verifications.GetAsync(new GroupId(group), id);
 
-    public Task ConcludeAsync(string group, string id, int verdict, RepairNote[] begun)
+    public Task ConcludeAsync(string group, string id, int verdict, RepairNote[] begun, int[] suspects)
     {
-        Local.Verifications.Conclude(new GroupId(group), id, (VerdictKind)verdict, begun.Select(static note => note.ToRepair()));
+        Local.Verifications.Conclude(
+            new GroupId(group), id, (VerdictKind)verdict, suspects, begun.Select(static note => note.ToRepair()));
         return Task.CompletedTask;
     }
 

@@ -14,7 +14,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Csmr.Grains.Administration.Upkeep;
 
-/// <summary>Compares the states of a group's replicas at one slot, and replaces those that are outvoted (K1 to K3).</summary>
+/// <summary>Compares the states of a group's replicas at one slot, and replaces those that are outvoted (K1 to K5).</summary>
 internal sealed partial class Verifier(
     GroupClient groups, ClusterView view, IClusterAdmin admin, IGrainFactory grains, TimeProvider clock, ILogger<Verifier> logger)
 {
@@ -52,7 +52,8 @@ internal sealed partial class Verifier(
 
     private async Task<Comparison> CompareAsync(GroupPlan group, bool repairs)
     {
-        var (configuration, name, id) = (await GetMembersAsync(group), group.Id.Name, new GatewaySession().Id);
+        var status = await WaitForLeaderAsync(group);
+        var (configuration, name, id) = (GetMembers(group, status), group.Id.Name, new GatewaySession().Id);
         var nodes = configuration.Members.Select(static member => member.Node).ToArray();
         var notes = await Task.WhenAll(nodes.Select(node => grains.TryAskAsync(node, silo => silo.ExpectAsync(name, id.ToString()))));
         var slot = await EnterAsync(group.Id, id);
@@ -63,17 +64,19 @@ internal sealed partial class Verifier(
             && await grains.TryAskAsync(member.Node, silo => silo.GetDigestAsync(name, id.ToString())) is { } digest
                 ? new ReplicaDigest(member.Id, new Slot(digest.Slot), digest.Hash, digest.IsProven)
                 : null));
-        var verdict = Verdict.Of([.. executing.Select(static member => member.Id)], slot, digests.OfType<ReplicaDigest>());
+        var earlier = status.Suspects.Select(static suspect => new ReplicaId(suspect));
+        var verdict = Verdict.Of([.. executing.Select(static member => member.Id)], slot, digests.OfType<ReplicaDigest>(), earlier);
 
         PastRepair[] past =
             [.. notes.SelectMany(static known => known ?? []).DistinctBy(static note => note.Wrong).Select(static note => note.ToRepair())];
         var repair = repairs ? RepairPlan.Of(verdict, configuration, past) : RepairPlan.None;
+        int[] suspects = [.. verdict.Suspects.Select(static suspect => suspect.Ordinal)];
         await grains.TellAsync(nodes, silo =>
-            silo.ConcludeAsync(name, id.ToString(), (int)verdict.Kind, [.. repair.Begun.Select(RepairNote.Of)]));
+            silo.ConcludeAsync(name, id.ToString(), (int)verdict.Kind, [.. repair.Begun.Select(RepairNote.Of)], suspects));
         return new Comparison(executing, slot, verdict, repair);
     }
 
-    private async Task<GroupConfiguration> GetMembersAsync(GroupPlan group)
+    private async Task<GroupStatus> WaitForLeaderAsync(GroupPlan group)
     {
         // A group elects within seconds, for example after its leader was removed.
         var (status, end) = (await view.AskAsync(group), Deadline.After(ClusterAdmin.Patience, clock));
@@ -82,6 +85,11 @@ internal sealed partial class Verifier(
             await Task.Delay(Pause, clock, groups.Stopping);
         }
 
+        return status;
+    }
+
+    private static GroupConfiguration GetMembers(GroupPlan group, GroupStatus status)
+    {
         var leader = status.FindLeader()
             ?? throw new JobRefusedException(JobRefusal.Unreachable, $"group '{group.Id}' has no leader. {status.Trouble}".TrimEnd());
         return leader.Level < Levels.VerifiesReplicas

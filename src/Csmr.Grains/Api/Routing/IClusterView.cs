@@ -68,9 +68,12 @@ public sealed record GroupStatus(GroupId Id, string? Leader, IReadOnlyList<Repli
     public long TimeMs => Replicas.Select(static replica => replica.Status).OfType<ReplicaStatus>()
         .OrderByDescending(static status => status.IsServing).ThenByDescending(static status => status.TimeMs).FirstOrDefault()?.TimeMs ?? 0;
 
-    /// <summary>Whether the newest verification that a replica knows has found different states.</summary>
-    public bool Differs => Replicas.Select(static replica => replica.Status?.Verification).MinBy(static last => last?.Age)?.Differs
-        ?? false;
+    /// <summary>The replicas that may be wrong, by the newest verification that a replica knows.</summary>
+    public IReadOnlyList<int> Suspects =>
+        Replicas.Select(static replica => replica.Status?.Verification).MinBy(static last => last?.Age)?.Suspects ?? [];
+
+    /// <summary>Whether a replica may be wrong.</summary>
+    public bool Differs => Suspects.Count > 0;
 
     /// <summary>How many replicas may be down while the group serves. Only replicas that vote now count.</summary>
     public int F => (Replicas.Count(static replica => replica.Status?.Role != "learner") - 1) / 2;
@@ -231,12 +234,16 @@ public sealed record ReplicaStatus
 public sealed record LaneEntry([property: Id(0)] string? Leader, [property: Id(1)] long ChosenUpTo);
 
 /// <summary>A past verification of a group.</summary>
-/// <param name="Differs">Whether the replicas had different states.</param>
+/// <param name="Suspects">The ids of the replicas that have differed, and that no verification has found right since.</param>
 /// <param name="Slot">The slot at which this replica's state was measured; 0 if it was not.</param>
 /// <param name="Bytes">The size of that state.</param>
 [GenerateSerializer, Immutable, Alias("csmr.VerificationEntry")]
 public sealed record VerificationEntry(
-    [property: Id(0)] TimeSpan Age, [property: Id(1)] bool Differs, [property: Id(2)] long Slot, [property: Id(3)] long Bytes);
+    [property: Id(0)] TimeSpan Age, [property: Id(4)] int[] Suspects, [property: Id(2)] long Slot, [property: Id(3)] long Bytes)
+{
+    /// <summary>Whether a replica may be wrong.</summary>
+    public bool Differs => Suspects is [_, ..];
+}
 
 /// <summary>A member of a group.</summary>
 /// <param name="Id">Its id.</param>
