@@ -94,7 +94,7 @@ internal sealed class ReplicaRules
             return new RemoveStep(group, useless.Member, useless.Reason!);
         }
 
-        // K2: these leave before they are replaced. If another suspect lives, a dead one may have the only right state.
+        // K2: dead suspects leave before they are replaced. They stay if another suspect lives, because they may be the right ones.
         if (group.Members.Where(static member => member.IsSuspect).ToArray() is [var wrong, ..] suspects && suspects.All(IsDead))
         {
             return new RemoveStep(group, wrong, $"{FindReasonToLeave(group, wrong)}, and its state has differed");

@@ -29,7 +29,9 @@ public sealed record RepairPlan(IReadOnlyList<PastRepair> Begun, IReadOnlyList<R
             .. group.Members.Where(member => verdict.Wrong.Contains(member.Id))
                 .Select(member => new PastRepair(member.Node, member.Id, group.NextId, TimeSpan.Zero)),
         ];
-        if (verdict is { Wrong: [], Suspects: not [] } || begun.IntersectBy(ended.Select(NodeOf), NodeOf).Any())
+
+        // K2: a suspect that is not outvoted now would stay, and a new replica may copy it.
+        if (verdict.Suspects.Except(verdict.Wrong).Any() || begun.IntersectBy(ended.Select(NodeOf), NodeOf).Any())
         {
             return None;
         }

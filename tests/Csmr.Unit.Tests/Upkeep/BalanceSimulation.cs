@@ -8,8 +8,7 @@ namespace Csmr.Unit.Tests.Upkeep;
 
 /// <summary>
 /// Two balancers look at a cluster every ten seconds, and their steps arrive late. Nodes join, restart, die, are drained and lose disks.
-/// Some die with wrong states.
-/// A leader takes a change by the rules of the core and by <see cref="ChangeGuard"/>.
+/// Some die with wrong states. A leader takes a change by the rules of the core and by <see cref="ChangeGuard"/>.
 /// </summary>
 internal sealed class BalanceSimulation
 {

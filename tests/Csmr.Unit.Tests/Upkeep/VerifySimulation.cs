@@ -23,7 +23,6 @@ internal sealed class VerifySimulation
     private readonly Dictionary<string, TimeSpan> _removedAt = [];
     private readonly Queue<RepairStep> _steps = [];
     private GroupConfiguration _group;
-    private IReadOnlyList<ReplicaId> _outvoted = [];
     private IReadOnlyList<ReplicaId> _suspects = [];
     private TimeSpan _now;
 
@@ -153,7 +152,6 @@ internal sealed class VerifySimulation
         var plan = RepairPlan.Of(verdict, _group,
             [.. _repairs.Select(one => one.Repair with { Age = _now - one.At }).Reverse().DistinctBy(static one => one.Wrong)]);
         _repairs.AddRange(plan.Begun.Select(repair => (repair, _now)));
-        _outvoted = verdict.Kind == VerdictKind.Incomplete ? verdict.Suspects : verdict.Wrong;
         Alarms += verdict.Kind == VerdictKind.Undecided ? 1 : 0;
         Refusals += verdict.Kind == VerdictKind.Outvoted && plan.Begun.Count == 0 ? 1 : 0;
         foreach (var step in plan.Steps)
@@ -195,7 +193,7 @@ internal sealed class VerifySimulation
             return true;
         }
 
-        Assert.False(_outvoted.Any(_replicas.ContainsKey), "K2: a replica is added while a wrong one is a member");
+        Assert.False(_suspects.Any(_replicas.ContainsKey), "K2: a replica is added while a wrong one is a member");
         var (added, source) = (new Replica(), Draw());
         _replicas[new ReplicaId(_group.NextId)] = added;
         _group = _group.With(step.Node, isWitness: false);

@@ -51,6 +51,15 @@ public sealed class VerifyTests
             [], static (earlier, states) => Judge(states, earlier).Suspects)));
 
     [Fact]
+    public void Repair_WhileAnEarlierSuspectIsSilent_ChangesNothing()
+    {
+        var five = GroupConfiguration.Initial([.. Enumerable.Range(0, 5).Select(static i => new Member(new ReplicaId(i), Node: $"n{i}"))]);
+
+        Assert.Equal(2, RepairPlan.Of(Judge("AAAB-", []), five, []).Steps.Count);
+        Assert.Empty(RepairPlan.Of(Judge("AAAB-", [new ReplicaId(4)]), five, []).Steps);
+    }
+
+    [Fact]
     public void Guard_CountsOnlyVotersThatAnswer_AndOnlyForTheSeenConfiguration()
     {
         var three = GroupConfiguration.Initial([.. Enumerable.Range(0, 3).Select(static i => new Member(new ReplicaId(i), Node: $"n{i}"))]);

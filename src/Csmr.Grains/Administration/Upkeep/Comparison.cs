@@ -27,6 +27,8 @@ internal sealed record Comparison(IReadOnlyList<Member> Executing, Slot Slot, Ve
     {
         var answered = Verdict.Compared.Select(static digest => digest.Replica).ToArray();
         var alike = Verdict.Compared.GroupBy(static digest => digest.Hash, static digest => digest.Replica);
+        var others = Verdict.Suspects.Except(Verdict.Wrong).ToArray();
+        var earlier = others is [] ? "" : $" An earlier verification has found that {Name(others)} may be wrong.";
         return Verdict.Kind switch
         {
             VerdictKind.Equal => answered.Length == 1
@@ -34,12 +36,13 @@ internal sealed record Comparison(IReadOnlyList<Member> Executing, Slot Slot, Ve
                 : $"{answered.Length} replicas are equal.",
             VerdictKind.Incomplete =>
                 $"no digest from {Name(Executing.Select(static member => member.Id).Except(answered))}. The others do not differ."
-                + (Verdict.Suspects is [] ? "" : $" An earlier verification has found that {Name(Verdict.Suspects)} may be wrong."),
+                + earlier,
             VerdictKind.Undecided => $"the replicas differ: {string.Join(" against ", alike.Select(Name))}. "
                 + "Too few of them are proven to say which is right, so nothing is changed. See docs/operate/verify.md.",
             _ => $"{Name(Verdict.Wrong)} {(Verdict.Wrong.Count == 1 ? "differs" : "differ")} from {Name(answered.Except(Verdict.Wrong))}."
                 + (!repairs ? " Nothing is changed, because repair is off."
                     : Repair.Begun.Count > 0 ? ""
+                    : others is not [] ? $"{earlier} Nothing is changed without its digest."
                     : " The replica there was replaced less than 24 hours ago, so it stays. Is the state machine deterministic?"),
         };
     }
