@@ -115,6 +115,8 @@ replica:
   startupSeconds: 3600
   # -- The time in seconds for which a stopping pod goes on, at most, until its groups have a majority without it.
   drainSeconds: 60
+  # -- The time in seconds for which a new pod must be ready before an update replaces the next one.
+  minReadySeconds: 10
   # -- `required`: each replica pod needs a host of its own. `preferred`: pods share a host if there are too few. Use `required` if you have enough hosts.
   spreadOverHosts: preferred
   # -- `required`, `preferred` or `off`: replica pods are spread evenly over zones. With `upkeep.balance`, so are the replicas of each group. With `off`, the pods do not read their zones.

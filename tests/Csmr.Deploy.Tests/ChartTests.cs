@@ -141,6 +141,7 @@ public sealed class ChartTests
     [InlineData("replica.storageSize=10 GB", "storageSize")]
     [InlineData("replica.spreadOverHosts=maybe", "spreadOverHosts")]
     [InlineData("replica.drainSeconds=0", "drainSeconds")]
+    [InlineData("replica.minReadySeconds=0", "minReadySeconds")]
     [InlineData("replica.resources.limits.memory=much", "memory")]
     [InlineData("gateway.service.type=Headless", "service/type")]
     [InlineData("gateway.service.port=80000", "port")]

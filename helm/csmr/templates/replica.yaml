@@ -67,7 +67,7 @@ spec:
   updateStrategy:
     type: RollingUpdate
     rollingUpdate: {maxUnavailable: 1}
-  minReadySeconds: 10
+  minReadySeconds: {{ int64 (.Values.replica.minReadySeconds | default 10) }}
   revisionHistoryLimit: 5
   # Volumes outlive pods, scaling down and the release: a replica whose volume is gone does not vote.
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}

@@ -26,6 +26,9 @@ public sealed class ControlPlane : IAsyncDisposable
 
     internal const string StorageClass = "zonal";
 
+    /// <summary>Lets a program in Go collect its garbage at a quarter of the usual rate.</summary>
+    internal const string SeldomCollections = "GOGC=400";
+
     private const string Services = "10.96.0.0/16";
     private const string Etcd = "http://127.0.0.1:2379";
     private const string NodeName = "control-plane";
@@ -207,7 +210,7 @@ public sealed class ControlPlane : IAsyncDisposable
     }
 
     private void Start(string program, params IReadOnlyList<string> flags) => _processes[program] = OwnedProcess.Start(
-        ["env", "-i", $"PATH={Images.SystemPath}", Path.Combine(Programs, program), .. flags],
+        ["env", "-i", SeldomCollections, $"PATH={Images.SystemPath}", Path.Combine(Programs, program), .. flags],
         new Place { Wrapper = Space.Enter },
         _directory.Path,
         Path.Combine(Logs, $"{program}.log"));
