@@ -72,11 +72,12 @@ public sealed class GroupConfiguration
     /// <returns>The member; null if there is none.</returns>
     public Member? Find(ReplicaId id)
     {
-        foreach (var member in Members)
+        // Each step of a replica comes here, and an enumerator would be allocated.
+        for (var i = 0; i < Members.Count; i++)
         {
-            if (member.Id == id)
+            if (Members[i].Id == id)
             {
-                return member;
+                return Members[i];
             }
         }
 

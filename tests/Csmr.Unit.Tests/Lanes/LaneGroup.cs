@@ -126,7 +126,7 @@ internal sealed class LaneGroup
     {
         for (var ticks = 0; !condition(); ticks++)
         {
-            if (ticks == 3_000)
+            if (ticks == 1_000)
             {
                 Assert.Fail($"this did not happen: {what}\n{Describe()}");
             }
