@@ -2,10 +2,13 @@ using Csmr.Harness;
 
 namespace Csmr.Deploy.Tests.Packages;
 
-/// <summary>The packages of a copy of this working tree, in a folder. Changes that are not committed are in them.</summary>
+/// <summary>The packages of this working tree, in a folder. Changes that are not committed are in them.</summary>
 public sealed class PackageFeed : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(10);
+
+    // The folder into which scripts/test has packed them.
+    private static readonly string? Packed = Environment.GetEnvironmentVariable("TEST_PACKAGES");
 
     private readonly TemporaryDirectory _folder = new();
     private readonly Lazy<Task<string>> _version;
@@ -14,11 +17,8 @@ public sealed class PackageFeed : IDisposable
     /// <summary>Makes one. The packages are made when a test asks for them.</summary>
     public PackageFeed() => (_version, _tools) = (new Lazy<Task<string>>(PackAsync), new Lazy<Task<string>>(InstallToolsAsync));
 
-    /// <summary>The clone.</summary>
-    public string Clone => _folder.Sub("clone");
-
     /// <summary>The folder with the packages.</summary>
-    public string Folder => _folder.Sub("feed");
+    public string Folder => Packed ?? _folder.Sub("feed");
 
     /// <summary>The environment of programs that install from the folder alone. All that others have made is on this machine, because this repository uses it too.</summary>
     public Place Place => new()
@@ -34,7 +34,7 @@ public sealed class PackageFeed : IDisposable
         },
     };
 
-    /// <summary>Makes the packages at the first call.</summary>
+    /// <summary>Makes the packages at the first call, unless they are there.</summary>
     /// <returns>Their version.</returns>
     public Task<string> VersionAsync() => _version.Value;
 
@@ -61,21 +61,14 @@ public sealed class PackageFeed : IDisposable
     {
         Assert.SkipWhen(Tool.WhyNot("git") is not null, Tool.WhyNot("git") ?? "");
         await using var history = OwnedProcess.Start(["git", "rev-parse", "--verify", "HEAD"], Place, Repository.Root);
-        Assert.SkipWhen(await history.WaitForExitAsync(Limit) != 0, $"This folder cannot be cloned: {history.Output}");
-        await RunAsync(Repository.Root, "git", "clone", "--quiet", "--depth", "1", new Uri(Repository.Root).AbsoluteUri, Clone);
-        await CopyChangesAsync();
-
-        // The compiler, and what it has compiled, need not be made again.
-        var compiled = Repository.At("artifacts", "tools", "crossgen");
-        if (Directory.Exists(compiled))
+        Assert.SkipWhen(await history.WaitForExitAsync(Limit) != 0, $"A package names its commit, and this folder has none: {history.Output}");
+        if (Packed is null)
         {
-            await RunAsync(Clone, "mkdir", "-p", "artifacts/tools");
-            await RunAsync(Clone, "flock", Path.Combine(compiled, "lock"), "cp", "-a", compiled, "artifacts/tools");
+            // Analyzers check the code when the repository is built.
+            await RunAsync(Repository.Root, "env", "RunAnalyzers=false", "scripts/pack", Folder);
         }
 
-        // Analyzers check the code when the repository is built.
-        await RunAsync(Clone, "env", "RunAnalyzers=false", "scripts/pack", Folder);
-        return (await RunAsync(Clone, "scripts/version")).Trim();
+        return Path.GetFileNameWithoutExtension(Assert.Single(Directory.GetFiles(Folder, "Csmr.Server.*.nupkg")))["Csmr.Server.".Length..];
     }
 
     private async Task<string> InstallToolsAsync()
@@ -85,23 +78,5 @@ public sealed class PackageFeed : IDisposable
         await RunAsync(_folder.Path, "dotnet", "tool", "install", "csmr.server", "--prerelease", "--source", Folder, "--tool-path", tools);
         await RunAsync(_folder.Path, "dotnet", "tool", "install", "csmr", "--prerelease", "--source", Folder, "--tool-path", tools);
         return tools;
-    }
-
-    /// <summary>Gives the clone the files of the working tree, and commits them there. Files that git ignores stay out.</summary>
-    private async Task CopyChangesAsync()
-    {
-        await RunAsync(Repository.Root, "git", "--git-dir", Path.Combine(Clone, ".git"), "--work-tree", ".", "add", "--all");
-
-        // Each assembly names its commit. With the same commit, those that were compiled ahead fit again.
-        if (await RunAsync(Clone, "git", "diff", "--cached", "--name-only") is "")
-        {
-            return;
-        }
-
-        await RunAsync(
-            Clone, "git", "-c", "user.name=Test", "-c", "user.email=test@example.org",
-            "commit", "--quiet", "--no-gpg-sign", "--no-verify", "--message", "Working tree");
-        await RunAsync(Clone, "git", "reset", "--quiet", "--hard");
-        await RunAsync(Clone, "git", "clean", "--quiet", "--force", "-d");
     }
 }

@@ -71,7 +71,12 @@ public sealed partial class PackageTests(PackageFeed feed) : IClassFixture<Packa
         Assert.Equal(release, Helm.HelmTool.ChartVersion);
         using var place = new TemporaryDirectory();
         var clone = place.Sub("clone");
-        await feed.RunAsync(place.Path, "git", "clone", "--quiet", feed.Clone, clone);
+        await feed.RunAsync(place.Path, "git", "init", "--quiet", clone);
+        await feed.RunAsync(Repository.Root, "cp", "--parents", "scripts/version", "Directory.Build.props", clone);
+        await feed.RunAsync(clone, "git", "add", "--all");
+        await feed.RunAsync(
+            clone, "git", "-c", "user.name=Test", "-c", "user.email=test@example.org",
+            "commit", "--quiet", "--no-gpg-sign", "--no-verify", "--message", "Release");
         await feed.RunAsync(clone, "git", "tag", $"v{release}");
         Assert.Equal(release, (await feed.RunAsync(clone, "scripts/version")).Trim());
         await File.AppendAllTextAsync(Path.Combine(clone, "README.md"), "\n", TestContext.Current.CancellationToken);
