@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Csmr.Harness;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -223,12 +224,12 @@ public sealed class ConsoleDataTests(ConsoleServer server)
     public async Task DeadJobs_AreReadInFull_AlsoOnAPhone()
     {
         var reason = $"System.Net.Mail.SmtpException: {new string('x', 400)}\n   at Mailer.Send()";
-        await Task.WhenAll(Enumerable.Range(0, 130).Select(async _ =>
+        await Filling.RunAsync(130, async _ =>
         {
             await server.CallAsync("enqueue", new { queue = "mail", body = new { template = new string('t', 400), to = "anna@example.org" } });
             var taken = await server.CallAsync("take", new { queue = "mail", leaseSeconds = 600 });
             await server.CallAsync("abandon", new { queue = "mail", job = taken.GetProperty("result"), token = taken.GetProperty("token"), reason });
-        }));
+        });
         var page = await server.OpenAsync("#/data/parcels", width: 360);
 
         // A group below level 8 has no pages.

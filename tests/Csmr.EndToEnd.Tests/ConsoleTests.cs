@@ -240,7 +240,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
     [Fact]
     public async Task Keys_AreListedInPages_AndOneIsDeletedOnceIfItsAnswerIsLost()
     {
-        await Task.WhenAll(Enumerable.Range(100, 130).Select(number => CallAsync("put", new { key = $"page/{number}", value = number })));
+        await Filling.RunAsync(130, i => CallAsync("put", new { key = $"page/{100 + i}", value = 100 + i }));
         var page = await surroundings.OpenAsync("#/data/store", []);
         await page.FillAsync("input[type=search]", "page/");
         await Assertions.Expect(page.Locator("tbody th").Last).ToHaveTextAsync("page/199");

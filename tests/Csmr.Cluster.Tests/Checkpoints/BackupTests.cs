@@ -40,8 +40,7 @@ public sealed class BackupTests : IDisposable
 
     /// <summary>A silo leaves its work half done in both cases. After a kill, the others need some seconds to notice.</summary>
     [Theory]
-    [Trait("Long", "silos")]
-    [InlineData(false)]
+    [InlineData(false, Traits = ["Long", "silos"])]
     [InlineData(true, Traits = ["Long", "chaos"])]
     public async Task Backups_OfSilosThatEndAtWork_AreMadeOnce_AndANewClusterRestoresOneOnce(bool kills)
     {
@@ -96,7 +95,7 @@ public sealed class BackupTests : IDisposable
         await RequireWarningOfAWrongFolderAsync(cluster);
         await PutAsync(cluster, "apple", "1");
         await PutAsync(cluster, "zebra", "0");
-        await Task.WhenAll(Enumerable.Range(0, Fillers).Select(i => PutAsync(cluster, $"x{i}", $"\"{new string('x', 60_000)}\"")));
+        await Filling.RunAsync(Fillers, i => PutAsync(cluster, $"x{i}", $"\"{new string('x', 60_000)}\""));
         var move = cluster.ServicesOf("gateway").GetRequiredService<IKeyMoves>()
             .Move(new GroupId("store"), "a", "m", new GroupId("store.spare0"));
         Assert.Equal(JobState.Done, (await EndAsync(cluster, move)).State);
