@@ -61,7 +61,7 @@ public sealed class PackageFeed : IDisposable
     {
         Assert.SkipWhen(Tool.WhyNot("git") is not null, Tool.WhyNot("git") ?? "");
         await using var history = OwnedProcess.Start(["git", "rev-parse", "--verify", "HEAD"], Place, Repository.Root);
-        Assert.SkipWhen(await history.WaitForExitAsync(Limit) != 0, $"A package names its commit, and this folder has none: {history.Output}");
+        Assert.SkipWhen(await history.WaitForExitAsync(Limit) != 0, $"This folder has no commit to name: {history.Output}");
         if (Packed is null)
         {
             // Analyzers check the code when the repository is built.

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Reflection.PortableExecutable;
+using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using Csmr.Harness;
 using Csmr.TestKit.Documents;
@@ -69,6 +70,10 @@ public sealed partial class PackageTests(PackageFeed feed) : IClassFixture<Packa
         var version = await feed.VersionAsync();
         var release = version.Split('-')[0];
         Assert.Equal(release, Helm.HelmTool.ChartVersion);
+
+        // With changed files, the version has the present time.
+        static string WithoutTime(string text) => Regex.Replace(text.Trim(), @"\d{8}t\d{6}", "");
+        Assert.Equal(WithoutTime(await feed.RunAsync(Repository.Root, "scripts/version")), WithoutTime(version));
         using var place = new TemporaryDirectory();
         var clone = place.Sub("clone");
         await feed.RunAsync(place.Path, "git", "init", "--quiet", clone);
