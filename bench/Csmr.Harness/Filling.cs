@@ -3,7 +3,7 @@ namespace Csmr.Harness;
 /// <summary>Makes the calls that give a test its data.</summary>
 public static class Filling
 {
-    // From 64 open calls on, a group that answers slowly refuses further ones (docs/operate/limits.md).
+    // While a group answers slowly, a new call is refused sooner if 64 or more are open (docs/operate/limits.md).
     private const int AtOnce = 16;
 
     /// <summary>Makes a call for each number from 0 on, a few at a time.</summary>
