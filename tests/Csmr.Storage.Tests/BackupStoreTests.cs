@@ -47,7 +47,8 @@ public sealed class BackupStoreTests
         var files = new SortedDictionary<string, byte[]>(StringComparer.Ordinal);
         files["x.checkpoint"] = await File.ReadAllBytesAsync(file, Cancellation);
         var folder = new SteppedFolder(files, new Random(1)) { Waits = false };
-        Assert.Equal(CheckpointFile.Read(file).Select(static part => part.Part.ToArray()), await ReadAsync(new BackupStore(folder), "x"));
+        var written = CheckpointFile.Read(file).Select(static part => part.Part.ToArray());
+        Assert.Equal<byte[]>(written, await ReadAsync(new BackupStore(folder), "x"), static (a, b) => a.SequenceEqual(b));
         Assert.InRange(folder.LargestRead, 1, 4 << 20);
     }
 
