@@ -36,13 +36,13 @@ public sealed class DeterminismTests(ITestOutputHelper output)
     private static ulong HashOfMany()
     {
         var hash = 0UL;
-        for (var seed = 1UL; seed <= 40; seed++)
+        for (var seed = FurtherSeeds.First; seed < FurtherSeeds.First + 40; seed++)
         {
             hash = Digests.Add(hash, TimedRuns.Run(seed, new Probes()).Trace);
         }
 
         var walk = new ClocklessWalk(new Probes());
-        for (var seed = 1UL; seed <= 400; seed++)
+        for (var seed = FurtherSeeds.First; seed < FurtherSeeds.First + 400; seed++)
         {
             hash = Digests.Add(hash, walk.Run(seed).Trace);
         }

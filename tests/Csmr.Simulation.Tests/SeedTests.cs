@@ -13,7 +13,7 @@ public sealed class SeedTests(ITestOutputHelper output)
     {
         var runs = Settings.Runs("CSMR_SIM_MEMBERSHIP", count);
         var campaign = Campaign.Run(
-            SeedSimulation.Engine, Settings.FirstSeed + skipped, runs, Settings.Limit, failuresMax: 5,
+            SeedSimulation.Engine, FurtherSeeds.First + skipped, runs, Settings.Limit, failuresMax: 5,
             static _ => static seed => SeedSimulation.Run(seed));
         Closing.Check(campaign, runs, required: [], runsForProbes: 0, static failure => failure.ToString(), output);
     }

@@ -15,9 +15,6 @@ internal static class Settings
     /// <summary>How long each engine runs at most: without a soak, only an engine that hangs comes to this limit.</summary>
     public static TimeSpan Limit { get; } = TimeSpan.FromSeconds(SoakSeconds ?? 720);
 
-    /// <summary>The first seed.</summary>
-    public static ulong FirstSeed { get; } = (ulong)(Number("CSMR_SIM_FIRST_SEED") ?? 1);
-
     /// <summary>Whether the whole crash matrix runs, and its table is written.</summary>
     public static bool HasAllCrashes { get; } = Environment.GetEnvironmentVariable("CSMR_SIM_CRASHES") == "all";
 
@@ -27,7 +24,7 @@ internal static class Settings
     /// <summary>How many runs a campaign has.</summary>
     /// <param name="variable">The variable that sets another number.</param>
     /// <param name="usual">The number without it.</param>
-    public static long Runs(string variable, int usual) => IsSoak ? long.MaxValue : Number(variable) ?? SeedFactor.Times(usual);
+    public static long Runs(string variable, int usual) => IsSoak ? long.MaxValue : Number(variable) ?? FurtherSeeds.Times(usual);
 
     private static long? Number(string name) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? long.Parse(text, CultureInfo.InvariantCulture) : null;

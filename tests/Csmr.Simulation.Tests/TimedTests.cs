@@ -15,12 +15,12 @@ public sealed class TimedTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(0, 1_000)]
-    [InlineData(1_000, 500, Traits = ["Long", "seeds"])]
+    [InlineData(1_000, 20_000, Traits = ["Long", "seeds"])]
     public void Timed_ManySeeds_HoldAllInvariants(uint skipped, int seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_TIMED_SEEDS", seeds);
         var campaign = Campaign.Run(
-            "timed", Settings.FirstSeed + skipped, runs, Settings.Limit, failuresMax: 5, probes => seed => TimedRuns.Run(seed, probes));
+            "timed", FurtherSeeds.First + skipped, runs, Settings.Limit, failuresMax: 5, probes => seed => TimedRuns.Run(seed, probes));
         Closing.Check(campaign, runs, Required, runsForProbes: 1_000, failure => Shrinker.ShrinkTimed(failure), output);
     }
 }

@@ -16,12 +16,12 @@ public sealed class WalkTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(0, 10_000)]
-    [InlineData(10_000, 5_000, Traits = ["Long", "seeds"])]
+    [InlineData(10_000, 200_000, Traits = ["Long", "seeds"])]
     public void Walks_ManySeeds_HoldAllInvariants(uint skipped, int seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_WALKS", seeds);
         var campaign = Campaign.Run(
-            "walk", Settings.FirstSeed + skipped, runs, Settings.Limit, failuresMax: 5, probes => new ClocklessWalk(probes).Run);
+            "walk", FurtherSeeds.First + skipped, runs, Settings.Limit, failuresMax: 5, probes => new ClocklessWalk(probes).Run);
         Closing.Check(campaign, runs, Required, runsForProbes: 10_000, failure => Shrinker.ShrinkWalk(failure), output);
     }
 }

@@ -16,25 +16,25 @@ public sealed class TruncationCrashTests(ITestOutputHelper output)
     [Trait("Long", "seeds")]
     public void Crash_InAnyCallOfAnyLife_RecoversTheModelWithASnapshotForEveryBase()
     {
-        var seeds = SeedFactor.Times(15);
-        var (points, deleted, resumed) = CrashEverywhere(firstSeed: 10, seeds);
-        Assert.True(points >= 200 * seeds, $"{points} points");
+        var seeds = FurtherSeeds.After(9, seeds: 15);
+        var (points, deleted, resumed) = CrashEverywhere(seeds);
+        Assert.True(points >= 200 * seeds.Length, $"{points} points");
         Assert.True(deleted > points / 2 && resumed > points / 2, $"{deleted} histories deleted segments, {resumed} receptions were resumed");
     }
 
     /// <summary>Few enough to be run with every mutant.</summary>
     [Fact]
-    public void Crash_InAnyCallOfFewLives_RecoversTheModelWithASnapshotForEveryBase() => CrashEverywhere(firstSeed: 0, seedCount: 10);
+    public void Crash_InAnyCallOfFewLives_RecoversTheModelWithASnapshotForEveryBase() => CrashEverywhere(Enumerable.Range(0, 10));
 
-    private (int Points, int Deleted, int Resumed) CrashEverywhere(int firstSeed, int seedCount)
+    private (int Points, int Deleted, int Resumed) CrashEverywhere(IEnumerable<int> seeds)
     {
         var (points, deleted, resumed, received, saved, acknowledged) = (0, 0, 0, 0, 0, 0);
-        for (var seed = firstSeed; seed < firstSeed + seedCount; seed++)
+        var lives = FurtherSeeds.Run(
+            seeds, static seed => Enumerable.Range(1, CountOperations(seed)).Select(point => CrashAt(seed, point)).ToArray());
+        foreach (var life in lives)
         {
-            var operationCount = CountOperations(seed);
-            for (var point = 1; point <= operationCount; point++)
+            foreach (var counts in life)
             {
-                var counts = CrashAt(seed, point);
                 points++;
                 deleted += counts.Deleted > 0 ? 1 : 0;
                 resumed += counts.Resumed;

@@ -18,7 +18,8 @@ public sealed class HistoryCheckTests(ITestOutputHelper output)
     public void Check_ManyTinyHistories_AgreesWithEveryOrder(string name, int histories, int operationsMax)
     {
         var rules = HistoryRules.Find(name)!;
-        var random = new SimulationRandom((ulong)histories + (ulong)operationsMax);
+        var seed = FurtherSeeds.First - 1 + (ulong)histories + (ulong)operationsMax;
+        var random = new SimulationRandom(seed);
         var counts = new Dictionary<(Breakage Breakage, bool IsRight), int>();
         for (var i = 0; i < histories; i++)
         {
@@ -27,7 +28,7 @@ public sealed class HistoryCheckTests(ITestOutputHelper output)
             var found = HistoryCheck.Check(history.Operations, rules);
             Assert.True(
                 found.Found == (expected ? Linearizability.Linearizable : Linearizability.NotLinearizable),
-                $"history {i}: {found}\nevery order says {expected}:\n{history}");
+                $"seed {seed}, history {i}: {found}\nevery order says {expected}:\n{history}");
             counts[(history.Breakage, expected)] = counts.GetValueOrDefault((history.Breakage, expected)) + 1;
         }
 

@@ -15,7 +15,8 @@ public sealed class WitnessCheckTests(ITestOutputHelper output)
     [Trait("Long", "seeds")]
     public void Check_ManyTinyHistories_AgreesWithEveryOrderOfTheLog()
     {
-        var random = new SimulationRandom(11);
+        var seed = FurtherSeeds.First + 10;
+        var random = new SimulationRandom(seed);
         var counts = new Dictionary<(Breakage Breakage, bool IsRight), int>();
         for (var i = 0; i < 20_000; i++)
         {
@@ -28,10 +29,11 @@ public sealed class WitnessCheckTests(ITestOutputHelper output)
 
             var expected = IsRight(history.Operations, log);
             var found = Check(history.Operations, log);
-            Assert.True(expected == (found.Problems.Count == 0), $"history {i}: {found}\nevery order of the log says {expected}:\n{history}");
+            Assert.True(
+                expected == (found.Problems.Count == 0), $"seed {seed}, history {i}: {found}\nevery order of the log says {expected}:\n{history}");
             Assert.True(
                 !expected || HistoryCheck.Check(found.Settled, HistoryRules.Services).Found == Linearizability.Linearizable,
-                $"history {i} is right by the log and not without it:\n{history}");
+                $"seed {seed}, history {i} is right by the log and not without it:\n{history}");
             counts[(history.Breakage, expected)] = counts.GetValueOrDefault((history.Breakage, expected)) + 1;
         }
 

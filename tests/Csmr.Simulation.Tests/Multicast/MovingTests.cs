@@ -18,7 +18,7 @@ public sealed class MovingTests(ITestOutputHelper output)
     {
         var runs = Settings.Runs("CSMR_SIM_MOVING", seeds);
         var campaign = Campaign.Run(
-            "moving", Settings.FirstSeed + skipped, runs, Settings.Limit, failuresMax: 5,
+            "moving", FurtherSeeds.First + skipped, runs, Settings.Limit, failuresMax: 5,
             static probes => new MovingWalk { Probes = probes }.Run);
         Closing.Check(campaign, runs, Required, runsForProbes: 400, static failure => failure.ToString(), output);
     }

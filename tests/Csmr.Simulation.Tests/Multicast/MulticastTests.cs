@@ -15,7 +15,7 @@ public sealed class MulticastTests(ITestOutputHelper output)
     {
         var runs = Settings.Runs("CSMR_SIM_MULTICAST", seeds);
         var campaign = Campaign.Run(
-            "multicast", Settings.FirstSeed + skipped, runs, Settings.Limit, failuresMax: 5,
+            "multicast", FurtherSeeds.First + skipped, runs, Settings.Limit, failuresMax: 5,
             static probes => new MulticastWalk { Probes = probes }.Run);
         Closing.Check(campaign, runs, Required, runsForProbes: 800, static failure => failure.ToString(), output);
     }
@@ -27,7 +27,7 @@ public sealed class MulticastTests(ITestOutputHelper output)
     {
         var runs = Settings.Runs("CSMR_SIM_GROUPS", seeds);
         var campaign = Campaign.Run(
-            "groups", Settings.FirstSeed + skipped, runs, Settings.Limit, failuresMax: 5,
+            "groups", FurtherSeeds.First + skipped, runs, Settings.Limit, failuresMax: 5,
             static probes => seed => GroupsRuns.Run(seed, probes));
         Closing.Check(
             campaign,
@@ -42,7 +42,7 @@ public sealed class MulticastTests(ITestOutputHelper output)
     [Trait("Long", "seeds")]
     public void SameSeed_SameTrace()
     {
-        for (var seed = 1UL; seed <= (ulong)SeedFactor.Times(15); seed++)
+        for (var seed = FurtherSeeds.First; seed < FurtherSeeds.First + (ulong)FurtherSeeds.Times(15); seed++)
         {
             Assert.Equal(new MulticastWalk().Run(seed), new MulticastWalk().Run(seed));
             Assert.Equal(GroupsRuns.Run(seed, new Probes()), GroupsRuns.Run(seed, new Probes()));

@@ -22,7 +22,7 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
     ];
 
     private const int CallsPerOperation = 3;
-    private static readonly int Variants = SeedFactor.Times(100);
+    private static readonly int Variants = FurtherSeeds.Times(100);
 
     public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];
 
@@ -52,7 +52,7 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
         var today = new Build();
         var variants = new ManifestVariants([.. Files(release).Select(File.ReadAllText)]);
         var good = 0;
-        for (var seed = Settings.FirstSeed; seed < Settings.FirstSeed + (ulong)Variants; seed++)
+        for (var seed = FurtherSeeds.First; seed < FurtherSeeds.First + (ulong)Variants; seed++)
         {
             var text = variants.Next(new SimulationRandom(seed));
             var difference = Compare(today, released, "variant.yaml", path => path == "variant.yaml" ? text : null);

@@ -81,7 +81,7 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
     {
         var runs = Settings.Runs("CSMR_SIM_RELEASED", seeds);
         var replay = new ReleaseReplay(new Build(), release);
-        var campaign = Campaign.Run("released", Settings.FirstSeed, runs, Settings.Limit, failuresMax: 5, _ => replay.Run);
+        var campaign = Campaign.Run("released", FurtherSeeds.First, runs, Settings.Limit, failuresMax: 5, _ => replay.Run);
         output.WriteLine(string.Join('\n', replay.Reached.All));
         Closing.Check(campaign, runs, [], runsForProbes: long.MaxValue, static failure => failure.ToString(), output);
         return replay;

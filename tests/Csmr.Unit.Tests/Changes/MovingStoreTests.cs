@@ -24,11 +24,14 @@ public sealed class MovingStoreTests
     ];
 
     [Fact]
-    public void Keys_ThatMove_AreListedOnce_AndFollowedInOrder() => WalkAll(firstSeed: 1, seeds: 4);
+    public void Keys_ThatMove_AreListedOnce_AndFollowedInOrder() => Assert.Equal(
+        ["count", "delete", "get-many", "isLast", "moved", "page", "put", "range", "reset", "synced"],
+        FurtherSeeds.Run(Enumerable.Range(1, 4), Walk).SelectMany(static seen => seen).Distinct().Order(StringComparer.Ordinal));
 
     [Fact]
     [Trait("Long", "seeds")]
-    public void Keys_ThatMove_WithFurtherSeeds_AreFollowedInOrder() => WalkAll(firstSeed: 5, SeedFactor.Times(8));
+    public void Keys_ThatMove_WithFurtherSeeds_AreFollowedInOrder() =>
+        Assert.All(FurtherSeeds.Run(FurtherSeeds.After(4, seeds: 8), Walk), static seen => Assert.Contains("synced", seen));
 
     [Fact]
     public void NewFollower_BetweenWhoseQuestionsAKeyMoves_GetsNoChangeFromBeforeAGap()
@@ -99,10 +102,6 @@ public sealed class MovingStoreTests
 
     private static JsonElement[] ReadAll(MovingStore store) =>
         [.. JsonElement.Parse(store.Execute("range", new { }).Fields[0].AsJson()).EnumerateArray()];
-
-    private static void WalkAll(int firstSeed, int seeds) => Assert.Equal(
-        ["count", "delete", "get-many", "isLast", "moved", "page", "put", "range", "reset", "synced"],
-        Enumerable.Range(firstSeed, seeds).SelectMany(Walk).Distinct().Order(StringComparer.Ordinal));
 
     private static HashSet<string> Walk(int seed)
     {

@@ -9,11 +9,11 @@ namespace Csmr.Unit.Tests.Lanes;
 public sealed class LaneTests
 {
     [Fact]
-    public void Runs_AmongFaults_KeepTheRules() => Run(1, 20);
+    public void Runs_AmongFaults_KeepTheRules() => Run([.. Enumerable.Range(1, 20)]);
 
     [Fact]
     [Trait("Long", "seeds")]
-    public void FurtherRuns_AmongFaults_KeepTheRules() => Run(21, SeedFactor.Times(30));
+    public void FurtherRuns_AmongFaults_KeepTheRules() => Run(FurtherSeeds.After(20, seeds: 30));
 
     [Fact]
     public void Command_InOneLane_IsAnsweredWithoutATick_AndTakesOneRound()
@@ -145,10 +145,10 @@ public sealed class LaneTests
         group.TickUntil(() => group.Oracle.Answered.Contains(token), "the change is answered");
     }
 
-    private static void Run(int firstSeed, int seeds)
+    private static void Run(int[] seeds)
     {
         var (answers, snapshots) = (0, 0);
-        foreach (var seed in Enumerable.Range(firstSeed, seeds))
+        foreach (var seed in seeds)
         {
             var simulation = new LaneSimulation(seed);
             var failure = Record.Exception(simulation.Run);
@@ -157,6 +157,6 @@ public sealed class LaneTests
             snapshots += simulation.Group.Replicas.Sum(static replica => replica.Installed);
         }
 
-        Assert.True(answers > 50 * seeds && snapshots > seeds, $"only {answers} answers, and {snapshots} fetched snapshots");
+        Assert.True(answers > 50 * seeds.Length && snapshots > seeds.Length, $"only {answers} answers, and {snapshots} fetched snapshots");
     }
 }

@@ -6,23 +6,22 @@ namespace Csmr.Unit.Tests.Preparing;
 public sealed class PreparingTests
 {
     [Fact]
-    public void Logs_GiveTheSameAnswersAndStates_AsSerialExecution() => RunLogs(1, 100);
+    public void Logs_GiveTheSameAnswersAndStates_AsSerialExecution() => RunLogs([.. Enumerable.Range(1, 100)]);
 
     [Fact]
     [Trait("Long", "seeds")]
-    public void FurtherLogs_GiveTheSameAnswersAndStates_AsSerialExecution() => RunLogs(101, SeedFactor.Times(200));
+    public void FurtherLogs_GiveTheSameAnswersAndStates_AsSerialExecution() => RunLogs(FurtherSeeds.After(100, seeds: 200));
 
     // Each seed makes two logs.
-    private static void RunLogs(int firstSeed, int seeds)
+    private static void RunLogs(int[] seeds)
     {
-        var prepared = 0;
-        for (var seed = firstSeed; seed < firstSeed + seeds; seed++)
+        var prepared = FurtherSeeds.Run(seeds, static seed =>
         {
             var simulation = new PreparingSimulation(seed);
             simulation.Run();
-            prepared += simulation.Prepared;
-        }
+            return simulation.Prepared;
+        }).Sum();
 
-        Assert.True(prepared > 20 * seeds, $"only {prepared} calls were prepared");
+        Assert.True(prepared > 20 * seeds.Length, $"only {prepared} calls were prepared");
     }
 }

@@ -21,11 +21,11 @@ public sealed class BalanceTests
         """;
 
     [Fact]
-    public void Replicas_UnderFaultsAndTwoBalancers_AreRepairedAndComeToRest() => Simulate(firstSeed: 1, seeds: 40);
+    public void Replicas_UnderFaultsAndTwoBalancers_AreRepairedAndComeToRest() => Simulate([.. Enumerable.Range(1, 40)]);
 
     [Fact]
     [Trait("Long", "seeds")]
-    public void Replicas_WithManySeeds_AreRepairedAndComeToRest() => Simulate(firstSeed: 41, SeedFactor.Times(80));
+    public void Replicas_WithManySeeds_AreRepairedAndComeToRest() => Simulate(FurtherSeeds.After(40, seeds: 80));
 
     [Fact]
     public void Leaders_OfEqualGroups_AreSpreadEvenly_AndNoiseDoesNotMoveThem()
@@ -205,18 +205,19 @@ public sealed class BalanceTests
             .Select(static group => group.Id.Name));
     }
 
-    private static void Simulate(int firstSeed, int seeds)
+    private static void Simulate(int[] seeds)
     {
-        var runs = Enumerable.Range(firstSeed, seeds).Select(static seed => new BalanceSimulation((ulong)seed)).ToArray();
-        foreach (var run in runs)
+        var runs = FurtherSeeds.Run(seeds, static seed =>
         {
+            var run = new BalanceSimulation((ulong)seed);
             run.RunWithFaults(rounds: 150);
             run.Settle();
             run.RunWithRestarts(rounds: 40);
-        }
+            return run;
+        });
 
-        Assert.InRange(runs.Sum(static run => run.Steps), 20 * seeds, int.MaxValue);
-        Assert.InRange(runs.Sum(static run => run.Refusals), 5 * seeds, int.MaxValue);
+        Assert.InRange(runs.Sum(static run => run.Steps), 20 * seeds.Length, int.MaxValue);
+        Assert.InRange(runs.Sum(static run => run.Refusals), 5 * seeds.Length, int.MaxValue);
     }
 
     private static GroupView WithSuspects(GroupView group, params string[] nodes) =>
