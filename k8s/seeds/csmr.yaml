@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.1.0
+    helm.sh/chart: csmr-1.2.0
     app.kubernetes.io/component: replica
 spec:
   podSelector:
@@ -94,9 +94,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.1.0
+    helm.sh/chart: csmr-1.2.0
     app.kubernetes.io/component: gateway
 spec:
   podSelector:
@@ -166,9 +166,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.1.0
+    helm.sh/chart: csmr-1.2.0
     app.kubernetes.io/component: backup
 spec:
   podSelector:
@@ -234,9 +234,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.1.0
+    helm.sh/chart: csmr-1.2.0
     app.kubernetes.io/component: gateway
 spec:
   maxUnavailable: 1
@@ -256,9 +256,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.1.0
+    helm.sh/chart: csmr-1.2.0
     app.kubernetes.io/component: replica
 spec:
   # One at a time, whatever the number of pods: a group of three on five pods still has its majority.
@@ -279,9 +279,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.1.0
+    helm.sh/chart: csmr-1.2.0
 automountServiceAccountToken: false
 ---
 # Source: csmr/templates/manifest.yaml
@@ -293,9 +293,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.1.0
+    helm.sh/chart: csmr-1.2.0
   annotations:
     # Pods that still run with it find it after an upgrade.
     helm.sh/resource-policy: keep
@@ -312,9 +312,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.1.0
+    helm.sh/chart: csmr-1.2.0
     app.kubernetes.io/component: backup
   annotations:
     # The backups outlive the release. A new release of this name takes the claim over.
@@ -335,9 +335,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.1.0
+    helm.sh/chart: csmr-1.2.0
 rules:
   - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list]}
 ---
@@ -350,9 +350,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.1.0
+    helm.sh/chart: csmr-1.2.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: csmr-zone}
 subjects:
   - {kind: ServiceAccount, name: "csmr", namespace: "csmr"}
@@ -366,9 +366,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.1.0
+    helm.sh/chart: csmr-1.2.0
     app.kubernetes.io/component: backup
 spec:
   # Only for metrics.
@@ -390,9 +390,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.1.0
+    helm.sh/chart: csmr-1.2.0
     app.kubernetes.io/component: gateway
 spec:
   type: ClusterIP
@@ -412,9 +412,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.1.0
+    helm.sh/chart: csmr-1.2.0
     app.kubernetes.io/component: replica
 spec:
   # Gives the pods stable names, also before they are ready.
@@ -440,9 +440,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.1.0
+    helm.sh/chart: csmr-1.2.0
     app.kubernetes.io/component: backup
 spec:
   replicas: 1
@@ -493,7 +493,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       initContainers:
         - name: check-manifest
-          image: "csmr-orleans:1.1.0"
+          image: "csmr-orleans:1.2.0"
           imagePullPolicy: IfNotPresent
           command: [/app/csmr]
           securityContext:
@@ -509,7 +509,7 @@ spec:
             - {name: tmp, mountPath: /tmp}
       containers:
         - name: backup
-          image: "csmr-orleans:1.1.0"
+          image: "csmr-orleans:1.2.0"
           imagePullPolicy: IfNotPresent
           command: [/app/Csmr.Server]
           args:
@@ -590,9 +590,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.1.0
+    helm.sh/chart: csmr-1.2.0
     app.kubernetes.io/component: gateway
 spec:
   replicas: 2
@@ -645,7 +645,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       initContainers:
         - name: check-manifest
-          image: "csmr-orleans:1.1.0"
+          image: "csmr-orleans:1.2.0"
           imagePullPolicy: IfNotPresent
           command: [/app/csmr]
           securityContext:
@@ -661,7 +661,7 @@ spec:
             - {name: tmp, mountPath: /tmp}
       containers:
         - name: gateway
-          image: "csmr-orleans:1.1.0"
+          image: "csmr-orleans:1.2.0"
           imagePullPolicy: IfNotPresent
           command: [/app/Csmr.Server]
           args:
@@ -734,9 +734,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "1.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.1.0
+    helm.sh/chart: csmr-1.2.0
     app.kubernetes.io/component: replica
   annotations:
     # Tells the next upgrade whether it replaces the pods.
@@ -812,7 +812,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       initContainers:
         - name: check-manifest
-          image: "csmr-orleans:1.1.0"
+          image: "csmr-orleans:1.2.0"
           imagePullPolicy: IfNotPresent
           command: [/app/csmr]
           securityContext:
@@ -828,7 +828,7 @@ spec:
             - {name: tmp, mountPath: /tmp}
       containers:
         - name: replica
-          image: "csmr-orleans:1.1.0"
+          image: "csmr-orleans:1.2.0"
           imagePullPolicy: IfNotPresent
           command: [/app/Csmr.Server]
           args:

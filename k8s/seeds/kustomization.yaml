@@ -7,4 +7,4 @@ resources:
 images:
   - name: csmr-orleans
     newName: csmr-orleans
-    newTag: 1.1.0
+    newTag: 1.2.0

@@ -132,6 +132,8 @@ public sealed class GivenValueTests
     /// <summary>With <c>--reuse-values</c> an upgrade brings none of the values that are new in the chart.</summary>
     [Theory]
     [InlineData("0.1.0")]
+    [InlineData("1.0.0")]
+    [InlineData("1.1.0")]
     public async Task Values_OfAReleasedChartAlone_GiveWhatTheDefaultsGive(string released)
     {
         Assert.SkipWhen(HelmTool.WhyNot is not null, HelmTool.WhyNot ?? "");

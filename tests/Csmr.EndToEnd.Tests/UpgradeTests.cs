@@ -11,15 +11,21 @@ namespace Csmr.EndToEnd.Tests;
 [Collection(AloneCollection.Name)]
 public sealed class UpgradeTests(ITestOutputHelper output)
 {
-    public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];
+    public static TheoryData<string> OlderCommits => [.. ReleasedFiles.Commits.SkipLast(1)];
+
+    [Fact]
+    [Trait("Long", "upgrade")]
+    public Task ClusterOfTheLatestRelease_IsUpgradedUnderLoad() => UpgradeAsync(ReleasedFiles.Latest);
 
     [Theory]
-    [Trait("Long", "upgrade")]
-    [MemberData(nameof(Commits))]
-    public async Task ReleasedCluster_IsUpgradedUnderLoad(string commit)
+    [Trait("Long", "older")]
+    [MemberData(nameof(OlderCommits))]
+    public Task ClusterOfAnOlderRelease_IsUpgradedUnderLoad(string commit) => UpgradeAsync(ReleasedFiles.Of(commit));
+
+    private async Task UpgradeAsync(ReleasedFiles release)
     {
         Assert.SkipWhen(PostgresServer.WhyNot is not null, PostgresServer.WhyNot ?? "");
-        var options = UpgradeRun.BriefOptionsWith(ReleasedFiles.Of(commit), seed: 103) with { Log = output.WriteLine };
+        var options = UpgradeRun.BriefOptionsWith(release, seed: 103) with { Log = output.WriteLine };
         var report = await UpgradeRun.RunAsync(options, TestContext.Current.CancellationToken);
         output.WriteLine(report.ToString());
         Assert.True(report.IsGood, report.ToString());

@@ -3,9 +3,12 @@ using Csmr.Composition.Plans;
 
 namespace Csmr.Composition.Manifests;
 
-/// <summary>A version of the manifest's format, from its key <c>apiVersion</c>. It determines the operations of built-in machines, and never changes its meaning.</summary>
+/// <summary>
+/// A version of the manifest's format, from its key <c>apiVersion</c>. It determines the operations of built-in machines. A valid manifest
+/// never changes its meaning.
+/// </summary>
 /// <param name="Name">The text after <c>apiVersion:</c>.</param>
-/// <param name="Level">The corresponding level (<see cref="Levels"/>).</param>
+/// <param name="Level">The level that a cluster needs for it (<see cref="Levels"/>).</param>
 public sealed record ApiVersion(string Name, int Level)
 {
     /// <summary>All versions, the oldest first. Only this list maps versions to levels.</summary>
@@ -13,7 +16,7 @@ public sealed record ApiVersion(string Name, int Level)
     [
         new(ManifestKeys.ApiVersion, Levels.First),
         new("csmr/v2", Levels.SecondManifestVersion) { OnRefusal = UndoRule.Undo },
-        new("csmr/v3", Levels.ThirdManifestVersion) { OnRefusal = UndoRule.Undo, IsStrict = true },
+        new("csmr/v3", Levels.ThirdManifestVersion) { OnRefusal = UndoRule.Undo, IsStrict = true, IsOpen = true },
     ];
 
     /// <summary>The oldest version.</summary>
@@ -30,6 +33,11 @@ public sealed record ApiVersion(string Name, int Level)
     /// </summary>
     public bool IsStrict { get; init; }
 
+    /// <summary>Whether it gains the keys, types, machines and operations of later levels.</summary>
+    public bool IsOpen { get; init; }
+
+    private int LastLevel => IsOpen ? Levels.Newest : Level;
+
     /// <summary>Returns the oldest version that has a feature.</summary>
     /// <param name="feature">A constant of <see cref="Levels"/>.</param>
     /// <returns>The version.</returns>
@@ -38,7 +46,7 @@ public sealed record ApiVersion(string Name, int Level)
     /// <summary>Whether this version has a feature.</summary>
     /// <param name="feature">A constant of <see cref="Levels"/>.</param>
     /// <returns>Whether it has.</returns>
-    public bool Has(int feature) => Level >= feature;
+    public bool Has(int feature) => LastLevel >= feature;
 
     /// <summary>Finds a version by its name. Letter case and surrounding blanks are ignored.</summary>
     /// <param name="text">The name.</param>
@@ -68,5 +76,5 @@ public sealed record ApiVersion(string Name, int Level)
     /// <summary>Returns the definition of a machine in this version. For machines of users, it is always the assembly's definition.</summary>
     /// <param name="machine">The machine in this release.</param>
     /// <returns>The definition; without operations if the machine is newer than this version.</returns>
-    public MachineDefinition GetDefinition(MachineDefinition machine) => machine.AsOf(machine.VersionAt(Level, machine.Version));
+    public MachineDefinition GetDefinition(MachineDefinition machine) => machine.AsOf(machine.VersionAt(LastLevel, machine.Version));
 }

@@ -88,8 +88,8 @@ internal static class ChaosCommands
         var from = new Option<string>("--from")
         {
             Description = "The release that the cluster begins with.",
-            DefaultValueFactory = static _ => ReleasedFiles.Latest.Commit,
-        }.AcceptOnlyFromAmong([.. ReleasedFiles.Commits]);
+            DefaultValueFactory = static _ => ReleasedFiles.Latest.Version,
+        }.AcceptOnlyFromAmong([.. ReleasedFiles.All.Select(static release => release.Version), .. ReleasedFiles.Commits]);
         var command = new Command(
             "upgrade",
             "Upgrades a cluster of a release to today's build, and rolls one replica back on the way. Exit code 1 if a promise was broken.")

@@ -11,10 +11,12 @@ namespace Csmr.Deploy.Tests.Kube;
 /// <param name="Variables">Its environment, as <c>NAME=VALUE</c>.</param>
 internal sealed record Image(string App, IReadOnlyList<string> EntryPoint, IReadOnlyList<string> Variables);
 
-/// <summary>The images of the chart, made of this machine's programs: today's build, the latest release, and PostgreSQL.</summary>
+/// <summary>The images of the chart, made of this machine's programs: today's build, the releases that have a chart, and PostgreSQL.</summary>
 internal sealed class Images(string directory)
 {
     public const string SystemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+    private const string Today = "today";
 
     private const string StartPostgres = """
         set -e
@@ -34,30 +36,35 @@ internal sealed class Images(string directory)
     public static async Task<Images> BuildAsync(string directory)
     {
         Directory.CreateDirectory(directory);
-        await using var released = new ReleasedServer(ReleasedFiles.Latest);
-        foreach (var (name, server) in new[] { ("today", ServerProcess.Today), ("released", released.Folder) })
+        await AddAsync(Path.Combine(directory, Today), ServerProcess.Today);
+        foreach (var release in ReleasedFiles.All.Where(static release => File.Exists(release.Chart)))
         {
-            // A release is kept without its command line program and without the small program that starts its server. It gets today's.
-            var app = Path.Combine(directory, name);
-            await Tool.RunAsync("cp", "--recursive", "--dereference", server, app);
-            await Tool.RunAsync("cp", Path.Combine(ServerProcess.Today, "Csmr.Server"), app);
-            await Tool.RunAsync("cp", "--recursive", Repository.OutputOf("Csmr.Cli"), Path.Combine(app, "cli"));
-            File.CreateSymbolicLink(Path.Combine(app, "csmr"), "cli/csmr");
+            await using var released = new ReleasedServer(release);
+            await AddAsync(Path.Combine(directory, release.Commit), released.Folder);
         }
 
         await Tool.RunAsync("chmod", "--recursive", "a+rX", directory);
         return new Images(directory);
     }
 
-    /// <summary>Finds an image. The tag of the latest release is its commit; each other tag is today's build.</summary>
+    /// <summary>Finds an image. The tag of a release is its commit; each other tag is today's build.</summary>
     public Image Find(string name)
     {
-        var isReleased = name.EndsWith($":{ReleasedFiles.Latest.Commit}", StringComparison.Ordinal);
-        var app = Path.Combine(directory, isReleased ? "released" : "today");
+        var released = ReleasedFiles.Commits.FirstOrDefault(commit => name.EndsWith($":{commit}", StringComparison.Ordinal));
+        var app = Path.Combine(directory, released ?? Today);
         return name.Contains("/postgres:", StringComparison.Ordinal)
             ? new Image(app, ["bash", "-c", StartPostgres], [$"PATH={PostgresServer.FindBinaries()}:{SystemPath}"])
             : new Image(
                 app, ["/app/Csmr.Server"], [$"PATH={SystemPath}", $"DOTNET_ROOT={Dotnet}", ShortLife, .. OfTestRun(), .. OfDockerfile()]);
+    }
+
+    // A release is kept without its command line program and without the small program that starts its server. It gets today's.
+    private static async Task AddAsync(string app, string server)
+    {
+        await Tool.RunAsync("cp", "--recursive", "--dereference", server, app);
+        await Tool.RunAsync("cp", Path.Combine(ServerProcess.Today, "Csmr.Server"), app);
+        await Tool.RunAsync("cp", "--recursive", Repository.OutputOf("Csmr.Cli"), Path.Combine(app, "cli"));
+        File.CreateSymbolicLink(Path.Combine(app, "csmr"), "cli/csmr");
     }
 
     private static IEnumerable<string> OfDockerfile() => File.ReadAllText(Repository.At("Dockerfile"))

@@ -146,6 +146,8 @@ public sealed class Build : IBuild
     }
 }
 #else
+using System.Reflection;
+using System.Runtime.Loader;
 using System.Text;
 using Csmr.Composition.Compiling;
 using Csmr.Composition.Explaining;
@@ -164,19 +166,34 @@ namespace Csmr.Simulation.Tests.Released;
 
 /// <summary>
 /// The build that this file is compiled against: today's one in the tests, and a released one when <see cref="BuildContext"/> compiles it again.
-/// <c>RELEASED_C0F77BA</c> selects the code for that release, which never changes: names of today's API can. Release 964f2bb shares today's
-/// code. If that no longer compiles for it, copy the code behind <c>RELEASED_964F2BB</c>.
+/// <c>RELEASED_C0F77BA</c> selects the code for that release, which never changes: names of today's API can. Later releases share today's
+/// code. If that no longer compiles for one, copy the code behind its symbol, such as <c>RELEASED_964F2BB</c>.
 /// </summary>
 public sealed class Build : IBuild
 {
-    /// <inheritdoc/>
-    public IBuiltPlan Compile(string path, Func<string, string?> readText)
+    /// <summary>Compiles a manifest. It may name the entities of the assemblies beside it.</summary>
+    public static Plan CompilePlan(string path, Func<string, string?> readText)
     {
-        var result = ManifestCompiler.Compile(new ManifestSource(path, readText), ShippedMachines.Catalog);
-        return result.Plan is { } plan
-            ? new BuiltPlan(plan)
-            : throw new InvalidOperationException(string.Join('\n', result.Findings.Where(static finding => finding.Severity == Severity.Error)));
+        var source = new ManifestSource(path, readText)
+        {
+#if !RELEASED_964F2BB
+            AddAssembly = static (catalog, file) =>
+                catalog.With(UserCode.MachineAssemblies.ListEntities(Load(file)).Select(UserCode.MachineAssemblies.GetEntity)),
+            FindMachine = name =>
+                UserCode.MachineAssemblies.Find(Directory.EnumerateFiles(Path.GetDirectoryName(path)!, "*.dll").Select(Load), name),
+#endif
+        };
+        var result = ManifestCompiler.Compile(source, ShippedMachines.Catalog);
+        return result.Plan
+            ?? throw new InvalidOperationException(string.Join('\n', result.Findings.Where(static one => one.Severity == Severity.Error)));
     }
+
+    /// <inheritdoc/>
+    public IBuiltPlan Compile(string path, Func<string, string?> readText) => new BuiltPlan(CompilePlan(path, readText));
+
+    // Each build runs the user's assembly with its own Csmr.Entities.
+    private static Assembly Load(string file) =>
+        AssemblyLoadContext.GetLoadContext(typeof(Build).Assembly)!.LoadFromAssemblyPath(Path.GetFullPath(file));
 
     private sealed class BuiltPlan(Plan plan) : IBuiltPlan
     {
@@ -206,7 +223,11 @@ public sealed class Build : IBuild
 
         public IReadOnlyList<SentCall> Send(string operation, byte[] arguments)
         {
+#if RELEASED_964F2BB
             var called = plan.Operations.First(known => known.Name == operation);
+#else
+            var called = plan.Operations.First(known => known.UniqueName == operation);
+#endif
             if (!ArgumentBinder.TryBind(called.Parameters, arguments, out var values, out var problem))
             {
                 throw new ArgumentException(problem.Message, nameof(arguments));

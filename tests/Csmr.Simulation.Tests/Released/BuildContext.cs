@@ -17,7 +17,10 @@ internal sealed class BuildContext : AssemblyLoadContext
 
     private static readonly string Folder = Repository.At("tests", "Csmr.Simulation.Tests", "Released");
     private static readonly string[] Rooms =
-        ["Csmr.Abstractions", "Csmr.Calls", "Csmr.Composition", "Csmr.Grains", "Csmr.Replication", "Csmr.Services"];
+    [
+        "Csmr.Abstractions", "Csmr.Calls", "Csmr.Composition", "Csmr.Entities", "Csmr.Grains", "Csmr.Replication", "Csmr.Services",
+        "Csmr.UserCode",
+    ];
 
     private static readonly Dictionary<ReleasedFiles, Lazy<BuildContext>> Releases = ReleasedFiles.All.ToDictionary(
         static files => files,

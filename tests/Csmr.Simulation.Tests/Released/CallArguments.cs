@@ -1,3 +1,4 @@
+using System.Text;
 using Csmr.Composition.Plans;
 using Csmr.TestKit.Machines;
 
@@ -51,11 +52,12 @@ internal sealed class CallArguments(InvocationGenerator generator)
         }
     }
 
-    // Random texts are no cron expressions, time zones or rules for missed runs.
+    // Random texts are no cron expressions, time zones, prices or rules for missed runs.
     private Value Draw(ParameterDefinition parameter) => parameter.Name switch
     {
         "cron" when parameter.CheckText is not null => Pick("* * * * * *", "*/2 * * * * *", "30 2 * * *"),
         "timeZone" when parameter.CheckText is not null => Pick("UTC"),
+        "price" when parameter.Type == ValueType.Json => Value.OfJson(Encoding.UTF8.GetBytes(Pick("3", "1.50", "0.1").AsString())),
         "missed" when parameter.Type == ValueType.String => Pick("skip", "once", "all", "some"),
         _ => DrawAny(parameter),
     };

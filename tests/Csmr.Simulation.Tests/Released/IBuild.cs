@@ -6,7 +6,7 @@ namespace Csmr.Simulation.Tests.Released;
 /// </summary>
 public interface IBuild
 {
-    /// <summary>Compiles a manifest with the shipped machines.</summary>
+    /// <summary>Compiles a manifest with the shipped machines, and with the entities of its assemblies.</summary>
     /// <param name="path">The path of the file.</param>
     /// <param name="readText">Reads a file; null where there is none.</param>
     /// <returns>The composition.</returns>

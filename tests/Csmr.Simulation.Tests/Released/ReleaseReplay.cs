@@ -1,9 +1,6 @@
-using Csmr.Composition.Compiling;
-using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 using Csmr.Harness;
 using Csmr.Mutation;
-using Csmr.Services;
 using Csmr.TestKit.Released;
 using Csmr.TestKit.Simulation;
 
@@ -23,7 +20,7 @@ internal sealed class ReleaseReplay
         var path = ManifestOf(release);
         _builds = [today.Compile(path, File.ReadAllText), BuildContext.OfRelease(release).Compile(path, File.ReadAllText)];
         _level = release.Level;
-        Plan = ManifestCompiler.Compile(new ManifestSource(path, File.ReadAllText), ShippedMachines.Catalog).Plan!;
+        Plan = Build.CompilePlan(path, File.ReadAllText);
     }
 
     /// <summary>The composition.</summary>
@@ -36,7 +33,12 @@ internal sealed class ReleaseReplay
     /// <param name="release">The release.</param>
     /// <returns>Its path.</returns>
     public static string ManifestOf(ReleasedFiles release) => Repository.At(
-        "tests", "Csmr.Simulation.Tests", "Released", release.Level < Levels.SecondManifestVersion ? "replay.yaml" : "replay-v2.yaml");
+        "tests", "Csmr.Simulation.Tests", "Released", release.Level switch
+        {
+            < Levels.SecondManifestVersion => "replay.yaml",
+            < Levels.ThirdManifestVersion => "replay-v2.yaml",
+            _ => "replay-v3.yaml",
+        });
 
     /// <summary>Runs a seed.</summary>
     /// <param name="seed">The seed.</param>

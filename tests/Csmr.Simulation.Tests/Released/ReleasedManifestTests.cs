@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Csmr.Composition.Compiling;
-using Csmr.Composition.Manifests;
+using Csmr.Composition.Plans;
+using Csmr.Mutation;
 using Csmr.Services;
 using Csmr.TestKit.Machines;
 using Csmr.TestKit.Released;
@@ -10,7 +10,10 @@ using Csmr.TestKit.Simulation;
 
 namespace Csmr.Simulation.Tests.Released;
 
-/// <summary>A manifest that was good for a release is good today, and means the same: explanation, offered operations, and what gateways make of calls.</summary>
+/// <summary>
+/// A manifest that was good for a release is good today, and means the same: explanation, offered operations, and what gateways make of
+/// calls. With <c>csmr/v3</c> it may offer more operations.
+/// </summary>
 public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
 {
     /// <summary>What explanations say in other words today.</summary>
@@ -22,23 +25,38 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
     ];
 
     private const int CallsPerOperation = 3;
-    private static readonly int Variants = FurtherSeeds.Times(100);
+    private static readonly int Variants = FurtherSeeds.Times(200);
 
     public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];
 
     [Theory]
     [MemberData(nameof(Commits))]
-    public void GoodManifests_OfTheRelease_MeanTheSame(string commit)
+    public void GoodManifests_OfTheRelease_MeanTheSame(string commit) =>
+        Assert.All(CompareAll(new Build(), ReleasedFiles.Of(commit)), Assert.Fail);
+
+    /// <summary>The test of the test: <c>kv</c> gains an operation at the next level.</summary>
+    [Theory]
+    [Trait("Long", "defects")]
+    [InlineData("", null)]
+    [InlineData("Replaces = \"expiry\",", "expiry")]
+    public void NewOperation_IsOfferedInTheLastVersion_ButMustNotChangeAReleasedOne(string member, string? difference)
     {
-        var release = ReleasedFiles.Of(commit);
-        var released = BuildContext.OfRelease(release);
-        var today = new Build();
-        var differences = Files(release).Append(ReleaseReplay.ManifestOf(release))
-            .Select(file => (file, difference: Compare(today, released, file, File.ReadAllText)))
-            .Where(static compared => compared.difference is not "")
-            .Select(static compared => $"{compared.file}: {compared.difference ?? "the release refuses it"}");
+        const string Listed = "OnExpiries => [Touch, ";
+        var added = $$"""new(Expiry.Definition with { Name = "age", {{member}} Since = Levels.Newest }) { Apply = ShowExpiry }, """;
+        var mutant = new Mutant("gain", "", [], [], [new MutantEdit("src/Csmr.Services/KeyValue/KvOperations.Expiry.cs", Listed, Listed + added)]);
+        var changed = BuildContext.OfToday("Csmr.Services", new MutantCompiler(typeof(ShippedMachines).Assembly).Compile(mutant));
+        var differences = CompareAll(changed, ReleasedFiles.Latest);
+        if (difference is not null)
+        {
+            Assert.Contains(differences, found => found.Contains(difference, StringComparison.Ordinal));
+            return;
+        }
 
         Assert.Empty(differences);
+        Assert.Contains("\nage(", Explain("services.yaml"), StringComparison.Ordinal);
+        Assert.DoesNotContain("\nage(", Explain("minimal.yaml"), StringComparison.Ordinal);
+
+        string Explain(string file) => changed.Compile(Path.Combine(ReleasedFiles.Latest.Manifests, file), File.ReadAllText).Explanation;
     }
 
     /// <summary>Good manifests are changed in small ways, and compared where the release takes them.</summary>
@@ -51,11 +69,12 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
         var released = BuildContext.OfRelease(release);
         var today = new Build();
         var variants = new ManifestVariants([.. Files(release).Select(File.ReadAllText)]);
+        var file = Path.Combine(release.Manifests, "variant.yaml");
         var good = 0;
         for (var seed = FurtherSeeds.First; seed < FurtherSeeds.First + (ulong)Variants; seed++)
         {
             var text = variants.Next(new SimulationRandom(seed));
-            var difference = Compare(today, released, "variant.yaml", path => path == "variant.yaml" ? text : null);
+            var difference = Compare(today, released, file, path => path == file ? text : null);
             good += difference is null ? 0 : 1;
             Assert.True(difference is null or "", $"seed {seed}: {difference}\n{text}");
         }
@@ -63,6 +82,14 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
         output.WriteLine($"{good} of {Variants} variants are good");
         Assert.InRange(good, Variants / 4, Variants);
     }
+
+    private static string[] CompareAll(IBuild today, ReleasedFiles release) =>
+    [
+        .. Files(release).Append(ReleaseReplay.ManifestOf(release))
+            .Select(file => (file, difference: Compare(today, BuildContext.OfRelease(release), file, File.ReadAllText)))
+            .Where(static compared => compared.difference is not "")
+            .Select(static compared => $"{compared.file}: {compared.difference ?? "the release refuses it"}"),
+    ];
 
     private static IEnumerable<string> Files(ReleasedFiles release) =>
         Directory.EnumerateFiles(release.Manifests, "*.yaml", SearchOption.AllDirectories).Order(StringComparer.Ordinal);
@@ -81,6 +108,12 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
             return $"was good, and is refused: {refusal}";
         }
 
+        var plan = Build.CompilePlan(path, readText);
+        if (plan.ApiVersion.IsOpen)
+        {
+            now = new ReleasedPart(now, then);
+        }
+
         var (before, after) = (Meaning(then), Meaning(now));
         if (before != after)
         {
@@ -90,7 +123,7 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
 
         using var operationsThen = JsonDocument.Parse(then.Operations);
         using var operationsNow = JsonDocument.Parse(now.Operations);
-        return ToldThen.FindMissing(operationsThen.RootElement, operationsNow.RootElement, description: "summary") ?? CompareCalls(now, then, path, readText);
+        return ToldThen.FindMissing(operationsThen.RootElement, operationsNow.RootElement, description: "summary") ?? CompareCalls(now, then, plan);
     }
 
     /// <summary>An explanation without the descriptions of the operations, which may be said in other words.</summary>
@@ -110,17 +143,17 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
     [GeneratedRegex(@"\\[nrt]|\\u[0-9a-f]{4}|[\s\p{C}]")]
     private static partial Regex Hidden();
 
-    private static string CompareCalls(IBuiltPlan now, IBuiltPlan then, string path, Func<string, string?> readText)
+    private static string CompareCalls(IBuiltPlan now, IBuiltPlan then, Plan plan)
     {
-        var plan = ManifestCompiler.Compile(new ManifestSource(path, readText), ShippedMachines.Catalog).Plan!;
+        var released = ReleasedPart.ListNames(then);
         var arguments = new CallArguments(new InvocationGenerator(plan.Groups[0].Machine.Definition, 1));
         var gateways = (Now: now.OpenGateway(), Then: then.OpenGateway());
-        foreach (var operation in plan.Operations.Where(static operation => operation.RemovedReason is null))
+        foreach (var operation in plan.Operations.Where(operation => operation.RemovedReason is null && released.Contains(operation.UniqueName)))
         {
             for (var i = 0; i < CallsPerOperation; i++)
             {
                 var call = arguments.Next(operation);
-                var (sentNow, sentThen) = (Send(gateways.Now, operation.Name, call), Send(gateways.Then, operation.Name, call));
+                var (sentNow, sentThen) = (Send(gateways.Now, operation.UniqueName, call), Send(gateways.Then, operation.UniqueName, call));
                 if (sentNow != sentThen)
                 {
                     return $"{operation.Name} {Encoding.UTF8.GetString(call)} was sent as {sentThen}, and is sent as {sentNow}";

@@ -14,8 +14,9 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
 {
     private static readonly string Mutants = Repository.At("tests", "Csmr.Simulation.Tests", "Released", "Mutants");
 
-    // These refusals need 1,000 claims, or 1 MiB of values.
-    private static readonly string[] TooLargeToReach = ["lock.too-many-claims", "kv.answer-too-large"];
+    // These refusals need 1,000 claims or keys, or 1 MiB of values.
+    private static readonly string[] TooLargeToReach =
+        ["lock.too-many-claims", "kv.too-many-keys", "kv.answer-too-large", "entity.too-large"];
 
     private static readonly string[] OfLevel7 =
     [
@@ -24,21 +25,31 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
         "effect of take-run", "effect of complete-run", "effect of complete", "effect of abandon",
     ];
 
+    private static readonly string[] OfLevel8 =
+        ["effect of add-line", "effect of reserve", "effect of due at stock", "Fault machine-failed"];
+
     public static TheoryData<string> Names => [.. Directory.EnumerateFiles(Mutants, "*.txt").Select(static path => Path.GetFileNameWithoutExtension(path)!).Order(StringComparer.Ordinal)];
 
     public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];
 
     [Theory]
     [MemberData(nameof(Commits))]
-    public void FewSimulatedRuns_ReplayedByTheRelease_AreTheSame(string commit) => Replay(ReleasedFiles.Of(commit), seeds: 5);
+    public void FewSimulatedRuns_ReplayedByTheRelease_AreTheSame(string commit) => Replay(ReleasedFiles.Of(commit), firstSeed: 1, seeds: 5);
 
     [Theory]
     [Trait("Long", "seeds")]
     [MemberData(nameof(Commits))]
-    public void SimulatedRuns_ReplayedByTheRelease_AreTheSame(string commit)
+    public void FurtherSimulatedRuns_ReplayedByTheRelease_AreTheSame(string commit) =>
+        Replay(ReleasedFiles.Of(commit), FurtherSeeds.First + 300, seeds: 100);
+
+    /// <summary>Other seeds may miss a rare refusal by chance, so these always stay the same.</summary>
+    [Theory]
+    [Trait("Long", "seeds")]
+    [MemberData(nameof(Commits))]
+    public void SimulatedRuns_ReplayedByTheRelease_AreTheSame_AndReachAll(string commit)
     {
         var release = ReleasedFiles.Of(commit);
-        var replay = Replay(release, seeds: 100);
+        var replay = Replay(release, firstSeed: 1, seeds: release.Level < Levels.ThirdManifestVersion ? 100 : 300);
 
         // All that the released machines can do and refuse, and all that groups do with each other. (SendAgain takes 2 MiB of answers.)
         Assert.Empty(replay.Reached.Missing(
@@ -52,6 +63,7 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
                 .Select(static kind => $"reply {kind}"),
             "cut", "restored", "moved", "members changed", "damaged", "Refused keys-moved", "Refused restore.not-staged", "Refused restore.bad-state", "Refused step.overflow", "Fault bad-invocation",
             .. release.Level > Levels.First ? OfLevel7 : [],
+            .. release.Level >= Levels.NamesBuilds ? OfLevel8 : [],
         ]));
     }
 
@@ -77,11 +89,11 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
         }
     }
 
-    private ReleaseReplay Replay(ReleasedFiles release, int seeds)
+    private ReleaseReplay Replay(ReleasedFiles release, ulong firstSeed, int seeds)
     {
         var runs = Settings.Runs("CSMR_SIM_RELEASED", seeds);
         var replay = new ReleaseReplay(new Build(), release);
-        var campaign = Campaign.Run("released", FurtherSeeds.First, runs, Settings.Limit, failuresMax: 5, _ => replay.Run);
+        var campaign = Campaign.Run("released", firstSeed, runs, Settings.Limit, failuresMax: 5, _ => replay.Run);
         output.WriteLine(string.Join('\n', replay.Reached.All));
         Closing.Check(campaign, runs, [], runsForProbes: long.MaxValue, static failure => failure.ToString(), output);
         return replay;

@@ -19,7 +19,7 @@ internal sealed partial class ReplayWalk
         var operation = _operations[_random.Below(_operations.Length)];
         var arguments = FollowLastAnswer(operation, new CallArguments(_arguments).Next(operation));
         var gateways = _gateways[_random.Below(GatewayCount)];
-        var sent = Array.ConvertAll(gateways, gateway => gateway.Send(operation.Name, arguments));
+        var sent = Array.ConvertAll(gateways, gateway => gateway.Send(operation.UniqueName, arguments));
         var (today, there) = (string.Join(", ", sent[0]), string.Join(", ", sent[1]));
         if (today != there)
         {

@@ -5,12 +5,14 @@ using Csmr.Harness;
 namespace Csmr.TestKit.Released;
 
 /// <summary>What is kept of a released commit, in <c>tests/Released</c>.</summary>
+/// <param name="version">Its version in the changelog.</param>
 /// <param name="commit">The commit.</param>
 /// <param name="level">The newest level that it knows.</param>
-public sealed class ReleasedFiles(string commit, int level)
+public sealed class ReleasedFiles(string version, string commit, int level)
 {
     /// <summary>All releases, the oldest first.</summary>
-    public static IReadOnlyList<ReleasedFiles> All { get; } = [new("c0f77ba", 6), new("964f2bb", 7)];
+    public static IReadOnlyList<ReleasedFiles> All { get; } =
+        [new("0.1.0", "c0f77ba", 6), new("1.0.0", "964f2bb", 7), new("1.1.0", "fd464e0", 8)];
 
     /// <summary>The release that today's build follows.</summary>
     public static ReleasedFiles Latest => All[^1];
@@ -21,6 +23,9 @@ public sealed class ReleasedFiles(string commit, int level)
     /// <summary>The newest level that the release knows. Its stored data have this level.</summary>
     public int Level { get; } = level;
 
+    /// <summary>Its version in the changelog.</summary>
+    public string Version { get; } = version;
+
     /// <summary>The commit.</summary>
     public string Commit { get; } = commit;
 
@@ -30,15 +35,15 @@ public sealed class ReleasedFiles(string commit, int level)
     /// <summary>The folder of the release's schemas of manifests.</summary>
     public string Schemas => Path.Combine(Folder, "schemas");
 
-    /// <summary>The release's Helm chart, as an archive. Only the latest release needs one.</summary>
+    /// <summary>The release's Helm chart, as an archive. The first release has none.</summary>
     public string Chart => Path.Combine(Folder, "chart.tar.gz");
 
     private string Folder { get; } = Repository.At("tests", "Released", commit);
 
     /// <summary>Finds a release.</summary>
-    /// <param name="commit">One of <see cref="Commits"/>.</param>
+    /// <param name="name">Its version or its commit.</param>
     /// <returns>The release.</returns>
-    public static ReleasedFiles Of(string commit) => All.Single(release => release.Commit == commit);
+    public static ReleasedFiles Of(string name) => All.Single(release => release.Version == name || release.Commit == name);
 
     /// <summary>Reads the assemblies of the product.</summary>
     /// <returns>Their bytes, by name.</returns>

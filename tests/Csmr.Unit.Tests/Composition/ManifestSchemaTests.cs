@@ -4,6 +4,7 @@ using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Yaml;
 using Csmr.Harness;
+using Csmr.TestKit.Released;
 using NJsonSchema;
 
 namespace Csmr.Unit.Tests.Composition;
@@ -71,6 +72,16 @@ public sealed class ManifestSchemaTests
         }
 
         Assert.NotEmpty((await Schemas["csmr/v2"].Value).Validate(Json(Path.Combine(ShippedCompiler.Samples, sample), "csmr/v1")));
+    }
+
+    [Fact]
+    public async Task Validate_ReleasedManifests_AreGoodInTheLastVersion()
+    {
+        var schema = await Schemas[ApiVersion.Newest.Name].Value;
+        var files = Directory.GetFiles(ReleasedFiles.Latest.Manifests, "*.yaml", SearchOption.AllDirectories);
+
+        Assert.NotEmpty(files);
+        Assert.Empty(files.SelectMany(file => schema.Validate(Json(file, ApiVersion.Newest.Name)).Select(error => $"{file}: {error}")));
     }
 
     [Theory]

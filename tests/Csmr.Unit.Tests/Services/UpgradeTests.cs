@@ -73,3 +73,32 @@ public sealed class RecordLogLevel7UpgradeTests() : Level7UpgradeTests("log");
 public sealed class RegistryLevel7UpgradeTests() : Level7UpgradeTests("registry");
 
 public sealed class ScheduleLevel7UpgradeTests() : Level7UpgradeTests("schedule");
+
+/// <summary>The shipped machines at level 8, beside those of the release that brought this level.</summary>
+public abstract class Level8UpgradeTests(string name) : ShippedUpgradeTests(name, "fd464e0");
+
+public sealed class CounterLevel8UpgradeTests() : Level8UpgradeTests("counter");
+
+public sealed class KvLevel8UpgradeTests() : Level8UpgradeTests("kv");
+
+public sealed class LockLevel8UpgradeTests() : Level8UpgradeTests("lock");
+
+public sealed class LockWithDefaultLeaseLevel8UpgradeTests() : Level8UpgradeTests("lock")
+{
+    protected override (string Name, Value Value)[] Settings => [("leaseSecondsDefault", Value.Of(1))];
+}
+
+public sealed class PrngLevel8UpgradeTests() : Level8UpgradeTests("prng");
+
+public sealed class QueueLevel8UpgradeTests() : Level8UpgradeTests("queue");
+
+public sealed class QueueOfShortLivesLevel8UpgradeTests() : Level8UpgradeTests("queue")
+{
+    protected override (string Name, Value Value)[] Settings => ShortLives;
+}
+
+public sealed class RecordLogLevel8UpgradeTests() : Level8UpgradeTests("log");
+
+public sealed class RegistryLevel8UpgradeTests() : Level8UpgradeTests("registry");
+
+public sealed class ScheduleLevel8UpgradeTests() : Level8UpgradeTests("schedule");
