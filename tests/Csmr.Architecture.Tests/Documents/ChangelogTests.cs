@@ -1,0 +1,26 @@
+using Csmr.Harness;
+using Csmr.TestKit.Checking;
+using Csmr.TestKit.Documents;
+using Csmr.TestKit.Released;
+
+namespace Csmr.Architecture.Tests.Documents;
+
+/// <summary>The changelog has each release, and only it names their commits.</summary>
+public sealed class ChangelogTests
+{
+    private const string Changelog = "CHANGELOG.md";
+
+    [Fact]
+    public void Releases_HaveTheirVersionCommitAndLevel() => Assert.All(ReleasedFiles.All, static release => Assert.Matches(
+        $@"\n## {release.Version}\n\nCommit `{release.Commit}`, [\d-]+\. Level {release.Level}\.\n", Read(Changelog)));
+
+    [Fact]
+    public void OtherPages_NameReleasesByTheirVersions() => Offenders.None(
+        from page in DocumentPage.All
+        where page.Name != Changelog && !page.Name.StartsWith("bench/", StringComparison.Ordinal)
+        from release in ReleasedFiles.All
+        where Read(page.Name).Contains(release.Commit, StringComparison.Ordinal)
+        select $"{page.Name}: write {release.Version} for {release.Commit}");
+
+    private static string Read(string page) => File.ReadAllText(Repository.At(page));
+}
