@@ -22,6 +22,9 @@ public sealed class ReleasedClientTests
         complete: True
         """;
 
+    private static readonly string AnswersThatNameTheStep =
+        Answers.Replace("The sum", "Step 'taken' was refused (kv.out-of-bounds): The sum", StringComparison.Ordinal);
+
     public static MatrixTheoryData<string, bool> Programs => new(ReleasedFiles.Commits, [true, false]);
 
     [Theory]
@@ -51,6 +54,6 @@ public sealed class ReleasedClientTests
         await using var caller = OwnedProcess.Start(["dotnet", folder.Sub("Caller.dll"), $"127.0.0.1:{port}"], null, folder.Path, null);
 
         Assert.True(await caller.WaitForExitAsync(TimeSpan.FromMinutes(2)) == 0, caller.Output);
-        Assert.Equal(Answers, caller.Output);
+        Assert.Equal(release.Level < Levels.StepsNameRefusals ? Answers : AnswersThatNameTheStep, caller.Output);
     }
 }
