@@ -31,7 +31,8 @@ public sealed class CiRunTests
     public async Task Run_ChoosesJobsAndSeedsByTheCommit(string day, string trailer, string flag, string jobs)
     {
         using var folder = new TemporaryDirectory();
-        var lines = (await Tool.RunAsync("bash", "-c", Script, "bash", folder.Path, Repository.Root, day, trailer, flag)).Trim().Split('\n');
+        var lines = (await Tool.RunAsync("bash", "-c", Script, "bash", folder.Path, Repository.Root, day, trailer, flag)).Trim()
+            .Split('\n');
 
         Assert.Equal([$"test --long {jobs} ({Convert.ToInt64(lines[0][..12], 16)})", "test  ()"], lines[^2..]);
     }

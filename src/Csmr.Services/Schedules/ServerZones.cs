@@ -24,7 +24,10 @@ internal static class ServerZones
             : FindExactly(name) ?? TimeZoneInfo.GetSystemTimeZones(skipSorting: true).FirstOrDefault(known => known.Id.Equals(name, StringComparison.OrdinalIgnoreCase));
     }
 
-    /// <summary>Finds the zone of a stored schedule. Gateways of release 1.0.0 accept the name of any file of the time zone data, and those schedules go on.</summary>
+    /// <summary>
+    /// Finds the zone of a stored schedule. Gateways of release 1.0.0 accept the name of any file of the time zone data, and those
+    /// schedules go on.
+    /// </summary>
     public static TimeZoneInfo? FindStored(string name) =>
         Find(WindowsZones.ToIana(name))
             ?? (name.Trim().Split('/', 2) is ["right" or "posix", var copied] ? Find(copied) : null)

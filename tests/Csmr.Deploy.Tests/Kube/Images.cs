@@ -11,7 +11,9 @@ namespace Csmr.Deploy.Tests.Kube;
 /// <param name="Variables">Its environment, as <c>NAME=VALUE</c>.</param>
 internal sealed record Image(string App, IReadOnlyList<string> EntryPoint, IReadOnlyList<string> Variables);
 
-/// <summary>The images of the chart, made of this machine's programs: today's build, the releases that have a chart, and PostgreSQL.</summary>
+/// <summary>
+/// The images of the chart, made of this machine's programs: today's build, the releases that have a chart, and PostgreSQL.
+/// </summary>
 internal sealed class Images(string directory)
 {
     public const string SystemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";

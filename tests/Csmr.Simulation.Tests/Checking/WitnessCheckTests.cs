@@ -30,7 +30,8 @@ public sealed class WitnessCheckTests(ITestOutputHelper output)
             var expected = IsRight(history.Operations, log);
             var found = Check(history.Operations, log);
             Assert.True(
-                expected == (found.Problems.Count == 0), $"seed {seed}, history {i}: {found}\nevery order of the log says {expected}:\n{history}");
+                expected == (found.Problems.Count == 0),
+                $"seed {seed}, history {i}: {found}\nevery order of the log says {expected}:\n{history}");
             Assert.True(
                 !expected || HistoryCheck.Check(found.Settled, HistoryRules.Services).Found == Linearizability.Linearizable,
                 $"seed {seed}, history {i} is right by the log and not without it:\n{history}");

@@ -43,7 +43,8 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
     {
         const string Listed = "OnExpiries => [Touch, ";
         var added = $$"""new(Expiry.Definition with { Name = "age", {{member}} Since = Levels.Newest }) { Apply = ShowExpiry }, """;
-        var mutant = new Mutant("gain", "", [], [], [new MutantEdit("src/Csmr.Services/KeyValue/KvOperations.Expiry.cs", Listed, Listed + added)]);
+        var mutant =
+            new Mutant("gain", "", [], [], [new MutantEdit("src/Csmr.Services/KeyValue/KvOperations.Expiry.cs", Listed, Listed + added)]);
         var changed = BuildContext.OfToday("Csmr.Services", new MutantCompiler(typeof(ShippedMachines).Assembly).Compile(mutant));
         var differences = CompareAll(changed, ReleasedFiles.Latest);
         if (difference is not null)
@@ -123,7 +124,8 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
 
         using var operationsThen = JsonDocument.Parse(then.Operations);
         using var operationsNow = JsonDocument.Parse(now.Operations);
-        return ToldThen.FindMissing(operationsThen.RootElement, operationsNow.RootElement, description: "summary") ?? CompareCalls(now, then, plan);
+        return ToldThen.FindMissing(operationsThen.RootElement, operationsNow.RootElement, description: "summary")
+            ?? CompareCalls(now, then, plan);
     }
 
     /// <summary>An explanation without the descriptions of the operations, which may be said in other words.</summary>
@@ -148,7 +150,8 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
         var released = ReleasedPart.ListNames(then);
         var arguments = new CallArguments(new InvocationGenerator(plan.Groups[0].Machine.Definition, 1));
         var gateways = (Now: now.OpenGateway(), Then: then.OpenGateway());
-        foreach (var operation in plan.Operations.Where(operation => operation.RemovedReason is null && released.Contains(operation.UniqueName)))
+        foreach (var operation in plan.Operations.Where(operation =>
+            operation.RemovedReason is null && released.Contains(operation.UniqueName)))
         {
             for (var i = 0; i < CallsPerOperation; i++)
             {

@@ -14,7 +14,8 @@ internal sealed class ReleasedPart(IBuiltPlan now, IBuiltPlan then) : IBuiltPlan
         {
             var count = ListNames(now).Count;
             var paragraphs = now.Explanation.Split("\n\n").Where(paragraph => !_gained.Contains(paragraph.Split('(')[0])).ToArray();
-            paragraphs[0] = paragraphs[0].Replace($": {count} operations", $": {count - _gained.Count} operations", StringComparison.Ordinal);
+            paragraphs[0] =
+                paragraphs[0].Replace($": {count} operations", $": {count - _gained.Count} operations", StringComparison.Ordinal);
             return string.Join("\n\n", paragraphs);
         }
     }

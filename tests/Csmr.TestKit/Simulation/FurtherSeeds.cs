@@ -11,7 +11,9 @@ public static class FurtherSeeds
     /// <summary>Multiplies a number of seeds by <c>CSMR_SIM_FACTOR</c>.</summary>
     public static int Times(int seeds) => checked((int)Read("CSMR_SIM_FACTOR") * seeds);
 
-    /// <summary>Lists seeds for a simulation that takes an <see cref="int"/>: they begin at the last nine digits of the first one.</summary>
+    /// <summary>
+    /// Lists seeds for a simulation that takes an <see cref="int"/>: they begin at the last nine digits of the first one.
+    /// </summary>
     /// <param name="skipped">The seeds that the short tests have.</param>
     /// <param name="seeds">Their number, without the factor.</param>
     public static int[] After(int skipped, int seeds) => [.. Enumerable.Range((int)(First % 1_000_000_000) + skipped, Times(seeds))];
