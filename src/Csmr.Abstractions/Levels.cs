@@ -162,4 +162,9 @@ public static class Levels
 
     /// <summary>If a step of a transaction does not meet its condition, the refusal has the answers that it has looked at.</summary>
     public const int RefusalsTellAnswers = 8;
+
+    /// <summary>
+    /// The states, arguments and results of entities come back as they were, or the call fails. All rules of arguments count.
+    /// </summary>
+    public const int ExactValues = 9;
 }

@@ -128,7 +128,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         var followed = Followed.Begin(machine);
         try
         {
-            var entry = factory.Definition.IsEntity ? context with { Group = self } : context;
+            var entry = factory.Definition.IsEntity ? context with { Group = self, Level = factory.Level } : context;
             return Prepared is null ? machine.Apply(call, entry) : Prepared.Apply(packed, machine, call, entry);
         }
         finally

@@ -56,7 +56,7 @@ internal sealed class PreparedCalls(IPreparingThreads threads, Func<ReadOnlyMemo
     }
 
     private static (ReadOnlyMemory<byte>, ApplyContext) MakeKey(ReadOnlyMemory<byte> packed, in ApplyContext context) =>
-        (packed, context with { Group = default });
+        (packed, context with { Group = default, Level = 0 });
 
     private static Footprint FindFootprint(IStateMachine machine, Invocation invocation)
     {
@@ -86,7 +86,7 @@ internal sealed class PreparedCalls(IPreparingThreads threads, Func<ReadOnlyMemo
         var call = _calls[position];
         if (!call.IsTried)
         {
-            PrepareAhead(context.Group);
+            PrepareAhead(context);
         }
 
         (var prepared, call.Prepared) = (call.Prepared, null);
@@ -106,7 +106,7 @@ internal sealed class PreparedCalls(IPreparingThreads threads, Func<ReadOnlyMemo
     }
 
     /// <summary>Prepares the calls that conflict with no earlier one, if there are several.</summary>
-    private void PrepareAhead(GroupId group)
+    private void PrepareAhead(ApplyContext current)
     {
         var (chosen, end) = (new List<ExpectedCall>(), Math.Min(_calls.Count, _next + AheadMax));
         _end = Math.Max(_end, end);
@@ -127,7 +127,7 @@ internal sealed class PreparedCalls(IPreparingThreads threads, Func<ReadOnlyMemo
 
         if (chosen.Count > 1)
         {
-            threads.Run(chosen.Count, index => chosen[index].Prepare(group));
+            threads.Run(chosen.Count, index => chosen[index].Prepare(current));
         }
     }
 
@@ -159,12 +159,13 @@ internal sealed class PreparedCalls(IPreparingThreads threads, Func<ReadOnlyMemo
 
         public IPreparedCall? Prepared { get; set; }
 
-        public void Prepare(GroupId group)
+        public void Prepare(in ApplyContext current)
         {
             IsTried = true;
             try
             {
-                Prepared = ((IParallelStateMachine)Found!.Value.Machine).Prepare(Found.Value.Invocation, context with { Group = group });
+                var entry = context with { Group = current.Group, Level = current.Level };
+                Prepared = ((IParallelStateMachine)Found!.Value.Machine).Prepare(Found.Value.Invocation, entry);
             }
             catch (Exception)
             {

@@ -20,6 +20,9 @@ internal sealed class MethodFacts
     /// <summary>The names that it gives to <see cref="EntityContext.CallLater"/>.</summary>
     public List<string> LaterCalls { get; } = [];
 
+    /// <summary>The static fields of the user's code that it reads.</summary>
+    public List<FieldInfo> Statics { get; } = [];
+
     /// <summary>Whether its result depends on the log entry: it uses the time or random numbers.</summary>
     public bool NeedsEntry { get; set; }
 }
@@ -138,6 +141,7 @@ internal sealed class ReachableCode(IReadOnlyCollection<string> trusted)
         if (owner.TypeInitializer is { } initializer && owner.Name[0] != '<')
         {
             facts.Calls.Add(initializer);
+            facts.Statics.AddRange(IsOfDotNet(owner.Assembly) ? [] : [field]);
         }
 
         // The compiler keeps delegates and constant arrays in such fields.

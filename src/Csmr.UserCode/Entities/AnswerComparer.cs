@@ -13,10 +13,11 @@ public sealed class AnswerComparer(Action<string> report)
     private readonly Dictionary<(GroupId Group, Slot Slot, long Revision, string Key, EntityMethod Method, int Arguments), int> _seen = [];
     private readonly HashSet<EntityMethod> _reported = [];
 
-    internal void Note(EntityMethod method, Invocation call, in ApplyContext context, long revision, Value result, byte[] state)
+    internal void Note(
+        EntityMethod method, Invocation call, in ApplyContext context, long revision, Value result, ReadOnlyMemory<byte> state)
     {
         var input = (context.Group, context.Slot, revision, call[0].AsString(), method, Hash(call.Arguments));
-        var output = Hash([result, Value.OfJson(state)]);
+        var output = Hash([result, Value.OfJson(state.ToArray())]);
         lock (_lock)
         {
             if (_seen.Count == CallsMax)

@@ -1,4 +1,5 @@
 using Csmr.Changes;
+using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
 
@@ -9,7 +10,7 @@ namespace Csmr.UserCode.Entities;
 /// <param name="invocation">The caller's call; null for a later call.</param>
 /// <param name="call">What the method has asked for.</param>
 /// <param name="result">Its result.</param>
-/// <param name="state">The entity's JSON after it.</param>
+/// <param name="state">The entity after it.</param>
 /// <param name="isOtherState">Whether the method has changed the entity.</param>
 internal sealed class ComputedCall(
     EntityType type,
@@ -18,7 +19,7 @@ internal sealed class ComputedCall(
     Invocation? invocation,
     EntityCall call,
     Value result,
-    byte[] state,
+    EntityBytes state,
     bool isOtherState) : IPreparedCall
 {
     public EntityCall Call => call;
@@ -27,8 +28,10 @@ internal sealed class ComputedCall(
     {
         if (invocation is { Operation.Access: OperationAccess.Update })
         {
-            type.Comparer?.Note(method, invocation, call.Entry, store.States.Revision, result, state);
+            type.Comparer?.Note(method, invocation, call.Entry, store.States.Revision, result, state.Json);
         }
+
+        store.IsStrict |= call.IsStrict && method.Definition is not { Access: OperationAccess.Read };
 
         // Calls of other keys may have taken numbers since this one was computed.
         var taken = store.States.Revision - call.FirstRevision;
@@ -48,7 +51,8 @@ internal sealed class ComputedCall(
 
     private Outcome Store(long taken)
     {
-        if (state.Length + call.LaterCalls.Sum(static later => later.Bytes) is > EntityOutcomes.BytesMax and var bytes)
+        var bytes = state.Json.Length + state.Notes.Length + call.LaterCalls.Sum(static later => later.Bytes);
+        if (bytes > EntityOutcomes.BytesMax)
         {
             return EntityOutcomes.RefuseSize(bytes);
         }
@@ -60,10 +64,12 @@ internal sealed class ComputedCall(
         if (call.IsDeleted)
         {
             store.States.Remove(call.Key, ChangeKind.Delete, out _);
+            store.SetNotes(call.Key, default);
         }
         else if (isOtherState)
         {
-            store.States.Write(call.Key, state, expiry: null, nowMs: 0);
+            store.States.Write(call.Key, state.Json.ToArray(), expiry: null, nowMs: 0);
+            store.SetNotes(call.Key, state.Notes);
         }
 
         if (areOtherCalls)

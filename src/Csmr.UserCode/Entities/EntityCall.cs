@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using Csmr.Comparing;
 using Csmr.Entities;
+using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
 
@@ -16,11 +18,18 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
 
     private SeededRandom? _random;
 
-    public required bool IsStored { get; init; }
+    /// <summary>The entity before the call; null if it is new.</summary>
+    public required EntityBytes? Stored { get; init; }
 
     public required bool IsRead { get; init; }
 
     public required LaterCall[] LaterCalls { get; set; }
+
+    /// <summary>Whether a value that does not come back fails the call. Otherwise the server warns of it.</summary>
+    public required bool IsStrict { get; init; }
+
+    /// <summary>The first such value that fails the call. The method cannot catch this.</summary>
+    public ValueLoss? Loss { get; private set; }
 
     public ApplyContext Entry => entry;
 
@@ -37,7 +46,7 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
 
     public override DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(TimeMs);
 
-    public override bool IsNew => !IsStored;
+    public override bool IsNew => Stored is null;
 
     public override Random Random => _random ??= new SeededRandom(DrawSeed());
 
@@ -63,11 +72,21 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
     public override void CallLater(string method, TimeSpan delay, params object?[] arguments)
     {
         RequireUpdate();
+        if (delay == Timeout.InfiniteTimeSpan && entry.Level >= Levels.ExactValues)
+        {
+            throw new ArgumentException($"{method} cannot be called after an infinite delay. Leave the call out.", nameof(delay));
+        }
+
         var (called, given) = WriteArguments(method, arguments);
         var later = new LaterCall(++Revision, TimeMs + Math.Max(1, (long)Math.Ceiling(delay.TotalMilliseconds)), method, given);
-        if (called.TryBind(parameter => later.Find(parameter.Name), out _) is { } flaw)
+        if (called.TryBind(parameter => later.Find(parameter.Name), out var arriving) is { } flaw)
         {
             throw new ArgumentException($"{method} cannot be called later. {flaw}", nameof(arguments));
+        }
+
+        foreach (var (parameter, argument) in called.Parameters.Zip(arguments ?? []))
+        {
+            NoteLoss(parameter.FindLoss(argument, arriving[parameter.Position]));
         }
 
         LaterCalls = IsDeleted ? throw new InvalidOperationException("A deleted entity has no later calls.")
@@ -84,10 +103,23 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
         return before - LaterCalls.Length;
     }
 
+    public void NoteLoss(ValueLoss? loss)
+    {
+        if (IsStrict)
+        {
+            Loss ??= loss;
+        }
+        else if (loss is not null)
+        {
+            type.WarnOnce(loss);
+        }
+    }
+
     // C# passes a single null as the array.
     private (EntityMethod Method, (string Name, Value Value)[] Given) WriteArguments(string name, object?[]? arguments)
     {
-        var method = type.FindMethod(name) ?? throw new ArgumentException($"{type.Class.Name} has no method '{name}'.", nameof(name));
+        var method = type.FindMethod(name, entry.Level)
+            ?? throw new ArgumentException($"{type.Class.Name} has no method '{name}'.", nameof(name));
         arguments ??= [null];
         return arguments.Length <= method.Parameters.Length
             ? (method, [.. method.Parameters.Zip(arguments, static (parameter, argument) => (parameter.Name, parameter.Write(argument)))])

@@ -1,8 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
-using System.Globalization;
 using Csmr.Changes;
-using Csmr.Entities;
 using Csmr.Services;
 
 namespace Csmr.UserCode.Entities;
@@ -34,7 +32,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public Outcome Apply(Invocation invocation, in ApplyContext context)
     {
-        if (type.FindOperation(invocation.Operation.Name) is not { } method)
+        if (type.FindOperation(invocation.Operation.Name, context.Level) is not { } method)
         {
             return invocation.Operation.IsInternal
                 ? RunLaterCall(invocation[0].AsString(), invocation[1].AsLong(), context)
@@ -46,7 +44,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public IPreparedCall? Prepare(Invocation invocation, in ApplyContext context)
     {
-        if (type.FindOperation(invocation.Operation.Name) is not { } method || _withRandom.Contains(method))
+        if (type.FindOperation(invocation.Operation.Name, context.Level) is not { } method || _withRandom.Contains(method))
         {
             return null;
         }
@@ -84,7 +82,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public void Forget(string key) => _store.Forget(key);
 
-    public void Succeed(IStateMachine former) => _store.States.Succeed(((EntityMachine)former)._store.States);
+    public void Succeed(IStateMachine former) => _store.Succeed(((EntityMachine)former)._store);
 
     public ReadOnlyMemory<byte> Save(Invocation invocation, in ApplyContext context)
     {
@@ -126,9 +124,10 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
         var pauseMs = 1000L << Math.Min(due.Failures, RetryDoublingsMax);
         _store.LaterCalls.Set(key, [due with { AtMs = context.TimeMs + pauseMs, Failures = due.Failures + 1 }, .. others]);
-        var method = type.FindMethod(due.Method) ?? throw Defect("this build has no such method");
+        var method = type.FindMethod(due.Method, context.Level) ?? throw Defect("this build has no such method");
         var flaw = method.TryBind(parameter => due.Find(parameter.Name), out var arguments);
-        var outcome = flaw is null ? Compute(method, key, arguments, others, context, invocation: null).Commit() : throw Defect(flaw);
+        var call = flaw is null ? Begin(method, key, others, context) : throw Defect(flaw);
+        var outcome = new MethodRun(type, _store, method, call, invocation: null).Run(arguments).Commit();
         if (outcome.Kind == OutcomeKind.Fault)
         {
             throw Defect(outcome.Message);
@@ -146,76 +145,23 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     private IPreparedCall Compute(EntityMethod method, Invocation invocation, in ApplyContext context)
     {
+        if (method.TryBind(parameter => invocation[parameter.Name], out var arguments, out var loss) is { } flaw)
+        {
+            return new FailedCall(EntityOutcomes.RefuseArgument(flaw));
+        }
+
         var key = invocation[0].AsString();
-        return method.TryBind(parameter => invocation[parameter.Name], out var arguments) is { } flaw
-            ? new FailedCall(EntityOutcomes.RefuseArgument(flaw))
-            : Compute(method, key, arguments, _store.LaterCalls.Find(key), context, invocation);
+        var call = Begin(method, key, _store.LaterCalls.Find(key), context);
+        call.NoteLoss(loss);
+        return new MethodRun(type, _store, method, call, invocation).Run(arguments);
     }
 
-    /// <summary>Runs a method on a new object, and changes nothing.</summary>
-    private IPreparedCall Compute(
-        EntityMethod method, string key, object?[] arguments, LaterCall[] laterCalls, in ApplyContext context, Invocation? invocation)
-    {
-        var isStored = _store.States.TryGet(key, nowMs: 0, out var stored);
-        var call = new EntityCall(type, settings, key, context, _store.States.Revision)
+    private EntityCall Begin(EntityMethod method, string key, LaterCall[] laterCalls, in ApplyContext context) =>
+        new(type, settings, key, context, _store.States.Revision)
         {
-            IsStored = isStored,
+            Stored = _store.Find(key),
             IsRead = method.IsRead,
             LaterCalls = laterCalls,
+            IsStrict = context.Level >= Levels.ExactValues && (_store.IsStrict || _store.States.Revision == 0),
         };
-        using var culture = new InvariantCulture();
-        object entity;
-        if (!isStored)
-        {
-            entity = type.State.Create();
-        }
-        else if (type.TryRead(stored.Value.Span, out entity) is { } flaw)
-        {
-            return new FailedCall(EntityOutcomes.Unreadable(flaw));
-        }
-
-        Value result;
-        try
-        {
-            result = method.Invoke(entity, arguments, call, isAnswered: invocation is not null);
-        }
-        catch (RefusedException refusal)
-        {
-            return new FailedCall(Outcome.Refused(refusal.Code, refusal.Message), call.HasRandom);
-        }
-
-        var state = call.IsDeleted ? [] : type.State.Write(entity);
-        var isOtherState = !stored.Value.Span.SequenceEqual(state);
-
-        // The JSON of another build may differ without a change.
-        if (method.IsRead && isOtherState)
-        {
-            isOtherState = !type.State.Write(isStored ? type.State.Read(stored.Value.Span) : type.State.Create()).SequenceEqual(state);
-        }
-
-        return new ComputedCall(type, _store, method, invocation, call, result, state, isOtherState);
-    }
-
-    private sealed record FailedCall(Outcome Outcome, bool HasRandom = false) : IPreparedCall
-    {
-        public Outcome Commit() => Outcome;
-    }
-
-    /// <summary>Servers may have different cultures.</summary>
-    private readonly struct InvariantCulture : IDisposable
-    {
-        private readonly CultureInfo _own = CultureInfo.CurrentCulture;
-
-        public InvariantCulture() => Set(CultureInfo.InvariantCulture);
-
-        public void Dispose() => Set(_own);
-
-        private static void Set(CultureInfo culture)
-        {
-            if (!ReferenceEquals(CultureInfo.CurrentCulture, culture))
-            {
-                CultureInfo.CurrentCulture = culture;
-            }
-        }
-    }
 }

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Reflection;
 using System.Text.Json;
+using Csmr.Comparing;
 using Csmr.Entities;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Json;
@@ -15,6 +16,8 @@ internal sealed class EntityMethod
     private readonly MethodInvoker _invoker;
     private readonly CallJson _json;
     private readonly int _count;
+    private readonly string _resultPlace;
+    private EntityMethod? _earlier;
 
     /// <summary>Makes a method that only <see cref="EntityContext.CallLater"/> can call.</summary>
     public EntityMethod(MethodInfo method, CallJson json)
@@ -22,6 +25,7 @@ internal sealed class EntityMethod
         (Method, _invoker, _json, _count) = (method, MethodInvoker.Create(method), json, method.GetParameters().Length);
         Parameters = [.. ListParameters(method).Select(parameter => new EntityParameter(parameter, json))];
         IsRead = method.IsDefined(typeof(ReadAttribute));
+        _resultPlace = $"The result of {method.ReflectedType!.Name}.{method.Name}";
     }
 
     /// <summary>Makes an operation. <paramref name="reached"/> is the code that it can run.</summary>
@@ -49,7 +53,7 @@ internal sealed class EntityMethod
 
     public MethodInfo Method { get; }
 
-    public OperationDefinition Definition { get; } = null!;
+    public OperationDefinition Definition { get; private init; } = null!;
 
     /// <summary>The parameters in the order of the method, without the context.</summary>
     public EntityParameter[] Parameters { get; }
@@ -70,22 +74,33 @@ internal sealed class EntityMethod
     public static IEnumerable<Type> ListTypes(MethodInfo method) =>
         ListParameters(method).Select(static parameter => parameter.ParameterType).Append(method.ReturnType);
 
+    /// <summary>Returns the same method with the format of calls below <see cref="Levels.ExactValues"/>.</summary>
+    public EntityMethod ForEarlierLevels(CallJson json) =>
+        _earlier ?? LazyInitializer.EnsureInitialized(ref _earlier, () => new EntityMethod(Method, json) { Definition = Definition });
+
     /// <summary>Converts the arguments, and leaves the places of the context empty. Returns null, or the flaw of an argument.</summary>
-    public string? TryBind(Func<EntityParameter, Value> find, out object?[] arguments)
+    public string? TryBind(Func<EntityParameter, Value> find, out object?[] arguments) => TryBind(find, out arguments, out _);
+
+    /// <summary>Also tells if an argument has lost data on its way.</summary>
+    public string? TryBind(Func<EntityParameter, Value> find, out object?[] arguments, out ValueLoss? loss)
     {
         arguments = new object?[_count];
+        loss = null;
         foreach (var parameter in Parameters)
         {
+            CallLosses.Reset();
             if (parameter.TryRead(find(parameter), out arguments[parameter.Position]) is { } flaw)
             {
                 return $"Argument '{parameter.Name}' {flaw}";
             }
+
+            loss ??= CallLosses.Take(parameter.Place);
         }
 
         return null;
     }
 
-    public Value Invoke(object entity, object?[] arguments, EntityContext context, bool isAnswered)
+    public Value Invoke(object entity, object?[] arguments, EntityCall context, bool isAnswered)
     {
         for (int position = 0, next = 0; position < arguments.Length; position++)
         {
@@ -94,7 +109,10 @@ internal sealed class EntityMethod
         }
 
         var result = _invoker.Invoke(entity, arguments.AsSpan());
-        return isAnswered ? _json.Write(result, Method.ReturnType, Definition.Fields[0].Type) : Value.Null;
+        CallLosses.Reset();
+        var answer = isAnswered ? _json.Write(result, Method.ReturnType, Definition.Fields[0].Type) : Value.Null;
+        context.NoteLoss(CallLosses.Take(_resultPlace));
+        return answer;
     }
 
     private static IEnumerable<ParameterInfo> ListParameters(MethodInfo method) =>

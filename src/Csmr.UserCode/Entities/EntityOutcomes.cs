@@ -1,3 +1,5 @@
+using Csmr.Comparing;
+
 namespace Csmr.UserCode.Entities;
 
 /// <summary>The answers, refusals and faults that the platform gives for an entity.</summary>
@@ -29,6 +31,8 @@ internal static class EntityOutcomes
     public static Outcome Unreadable(string flaw) => Outcome.Fault(
         "entity.unreadable",
         $"Nothing was changed, because {flaw}. Go back to the earlier build, or give the member its earlier type or another name.");
+
+    public static Outcome LosesValue(ValueLoss loss) => Outcome.Fault("entity.loses-value", $"{loss} Nothing was changed.");
 
     public static Outcome ReadHasChanged(string method) => Outcome.Fault(
         "entity.read-changes", $"{method} has [Read], but changes the state. Nothing was stored. Remove [Read], or the change.");

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Reflection;
 using System.Text.Json;
+using Csmr.Comparing;
 using Csmr.Composition.Json;
 using Csmr.UserCode.Json;
 
@@ -10,11 +11,24 @@ namespace Csmr.UserCode.Entities;
 /// <summary>A parameter of an entity's method. Gateways check clients' values with it, and replicas check all.</summary>
 internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
 {
+    private static readonly Dictionary<Type, string> Forms = new()
+    {
+        [typeof(DateTimeOffset)] = "\"2030-01-31T12:00:00Z\", or with an offset such as +01:00",
+        [typeof(DateTime)] = "\"2030-01-31T12:00:00Z\"",
+        [typeof(DateOnly)] = "\"2030-01-31\"",
+        [typeof(TimeOnly)] = "\"12:00:00\"",
+        [typeof(Guid)] = "\"0f8fad5b-d9cb-469f-a165-70867728950e\"",
+        [typeof(byte[])] = "a text in base64",
+    };
+
     private readonly ValidationAttribute[] _rules = [.. parameter.GetCustomAttributes<ValidationAttribute>()];
     private readonly NullabilityInfo _nullability = new NullabilityInfoContext().Create(parameter);
     private readonly object? _default = DeclaredTypes.GetDefault(parameter);
 
     public string Name { get; } = GetName(parameter);
+
+    /// <summary>Its name for people.</summary>
+    public string Place { get; } = $"Argument '{GetName(parameter)}' of {parameter.Member.ReflectedType!.Name}.{parameter.Member.Name}";
 
     public int Position => parameter.Position;
 
@@ -49,12 +63,43 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
     /// <summary>Returns null, or the flaw as the end of a sentence. The text is the same in each version of .NET.</summary>
     public string? TryRead(Value value, out object? argument)
     {
+        if (json.Exact is null)
+        {
+            return TryConvert(value, out argument);
+        }
+
+        using var culture = new InvariantCulture();
+        return TryConvert(value, out argument);
+    }
+
+    /// <summary>Tells how an argument of a later call would differ from the one that the method has given; null if it does not.</summary>
+    public ValueLoss? FindLoss(object? given, object? arriving) =>
+        given is null ? null : json.Exact?.FindLoss(Fit(given), arriving, parameter.ParameterType, Place);
+
+    public Value Write(object? argument)
+    {
+        var type = DeclaredTypes.Plain(parameter.ParameterType);
+        var fitted = Fit(argument);
+        var isRounded = argument is double or float or decimal && fitted is not (double or float or decimal)
+            && !argument.Equals(Convert.ChangeType(fitted, argument.GetType()));
+        return fitted is null || (type.IsInstanceOfType(fitted) && !isRounded)
+            ? json.Write(fitted, parameter.ParameterType, ValueType.Json)
+            : throw new ArgumentException(
+                $"Parameter '{parameter.Name}' is a {type.Name}, not a {argument!.GetType().Name}.", nameof(argument));
+    }
+
+    /// <summary>Compares two values as C# does: 1.50 is 1.5, and a time is the same at each offset.</summary>
+    public bool AreEqual(Value one, Value other) =>
+        one == other || (TryRead(one, out var first) is null && TryRead(other, out var second) is null && Equals(first, second));
+
+    private string? TryConvert(Value value, out object? argument)
+    {
         argument = _default;
         try
         {
             var isMissing = value.IsNull || (value.Kind == ValueKind.Json && value.AsJson().AsSpan().SequenceEqual("null"u8));
             argument = isMissing ? _default : json.Read(value, parameter.ParameterType);
-            CallJson.Check(argument, Name, _rules);
+            json.Rules.Check(owner: null, argument, Name, _rules, parameter.Name);
             return isMissing && !IsOptional ? "is missing." : null;
         }
         catch (ValidationException broken)
@@ -67,6 +112,7 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
             return flaw.Path is { Length: > 1 } path ? $"has a wrong or missing value at '{path[1..].TrimStart('.')}'."
                 : type.IsEnum ? $"must be one of {string.Join(", ", Enum.GetNames(type).Select(JsonNamingPolicy.CamelCase.ConvertName))}."
                 : type == typeof(TimeSpan) ? "is no TimeSpan. Write 90 seconds as \"00:01:30\", and two days as \"2.00:00:00\"."
+                : json.Exact is not null && Forms.TryGetValue(type, out var form) ? $"is no {type.Name}. Write it as {form}."
                 : $"is no {type.Name.Split('`')[0]}.";
         }
         catch (Exception cause) when (cause is ArgumentException or FormatException or NotSupportedException or InvalidOperationException)
@@ -76,22 +122,12 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
         }
     }
 
-    public Value Write(object? argument)
-    {
-        var type = DeclaredTypes.Plain(parameter.ParameterType);
-        var fitted =
-            argument is IConvertible && (type.IsPrimitive || type == typeof(decimal)) ? Convert.ChangeType(argument, type) : argument;
-        var isRounded = argument is double or float or decimal && fitted is not (double or float or decimal)
-            && !argument.Equals(Convert.ChangeType(fitted, argument.GetType()));
-        return fitted is null || (type.IsInstanceOfType(fitted) && !isRounded)
-            ? json.Write(fitted, parameter.ParameterType, ValueType.Json)
-            : throw new ArgumentException(
-                $"Parameter '{parameter.Name}' is a {type.Name}, not a {argument!.GetType().Name}.", nameof(argument));
-    }
-
-    /// <summary>Compares two values as C# does: 1.50 is 1.5, and a time is the same at each offset.</summary>
-    public bool AreEqual(Value one, Value other) =>
-        one == other || (TryRead(one, out var first) is null && TryRead(other, out var second) is null && Equals(first, second));
+    // C# would convert 5 to a long, but a later call gets its arguments as objects.
+    private object? Fit(object? argument) =>
+        DeclaredTypes.Plain(parameter.ParameterType) is var type && argument is IConvertible
+            && (type.IsPrimitive || type == typeof(decimal))
+            ? Convert.ChangeType(argument, type)
+            : argument;
 
     private static long? ToBound(object bound, int step) =>
         decimal.TryParse($"{bound}", out var number) && decimal.IsInteger(number) && Math.Abs(number) < long.MaxValue

@@ -1,16 +1,27 @@
 using System.Buffers;
 using Csmr.Services;
 using Csmr.Services.KeyValue;
+using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
 
 /// <summary>
-/// The stored entities of a machine: their JSON in a <c>kv</c>, and their later calls. Nothing here depends on a build. A snapshot is the
-/// format, the later calls, and the snapshot of the <c>kv</c>. An item is the later calls of a key and its item of the <c>kv</c>.
+/// The stored entities of a machine: their JSON in a <c>kv</c>, their notes, and their later calls. Nothing here depends on a build.
 /// </summary>
+/// <remarks>
+/// A snapshot is the format, the later calls, and the snapshot of the <c>kv</c>. Format 2 has <see cref="IsStrict"/> and the notes behind
+/// its number. An item is the later calls of a key and its item of the <c>kv</c>. In front of them may stand a mark and the key's notes.
+/// The item without a key has that mark if the store is strict. A store is written in the oldest form that can say it.
+/// </remarks>
 internal sealed class EntityStore
 {
     private const byte Format = 1;
+    private const byte FormatWithNotes = 2;
+
+    // No entity has so many later calls.
+    private const ulong NotesMark = 10_000;
+
+    private OrderedMap<OrdinalKey, byte[]> _notes = new();
 
     public EntityStore()
         : this(new KvMachine(EntityOutcomes.BytesMax), new LaterCalls()) => States.Raise(Levels.NamesBuilds);
@@ -21,21 +32,63 @@ internal sealed class EntityStore
 
     public LaterCalls LaterCalls { get; }
 
+    /// <summary>Whether its first call came at <see cref="Levels.ExactValues"/> or later. Then no call may lose a value.</summary>
+    public bool IsStrict { get; set; }
+
     public static EntityStore Read(ReadOnlyMemory<byte> snapshot)
     {
         var reader = new WireReader(snapshot);
-        SnapshotFormat.Require(ref reader, Format);
-        var store = new EntityStore(new EntityStore().States, LaterCalls.ReadAll(ref reader));
+        var hasNotes = snapshot.Span is [FormatWithNotes, ..];
+        SnapshotFormat.Require(ref reader, hasNotes ? FormatWithNotes : Format);
+        var isStrict = hasNotes && reader.Bool();
+        var notes = new OrderedMap<OrdinalKey, byte[]>();
+        for (var left = hasNotes ? reader.Count(2) : 0; left > 0; left--)
+        {
+            notes.Set(reader.String(), reader.Bytes().ToArray());
+        }
+
+        var store = new EntityStore(new EntityStore().States, LaterCalls.ReadAll(ref reader)) { IsStrict = isStrict, _notes = notes };
         store.States.Restore(snapshot[reader.Position..]);
         return store;
     }
 
     /// <summary>Copies the store in constant time.</summary>
-    public EntityStore Copy() => new((KvMachine)States.Copy(), LaterCalls.Copy());
+    public EntityStore Copy() => new((KvMachine)States.Copy(), LaterCalls.Copy()) { IsStrict = IsStrict, _notes = _notes.Copy() };
+
+    /// <summary>Returns a stored entity; null if there is none.</summary>
+    public EntityBytes? Find(string key) =>
+        States.TryGet(key, nowMs: 0, out var stored) ? new EntityBytes(stored.Value, FindNotes(key)) : null;
+
+    public void SetNotes(string key, ReadOnlyMemory<byte> notes)
+    {
+        if (!notes.IsEmpty)
+        {
+            _notes.Set(key, notes.ToArray());
+        }
+        else if (_notes.Count > 0)
+        {
+            _notes.Remove(key, out _);
+        }
+    }
+
+    /// <summary>Goes on behind the store that a restore has replaced.</summary>
+    public void Succeed(EntityStore former)
+    {
+        IsStrict |= former.IsStrict && States.Revision == 0;
+        States.Succeed(former.States);
+    }
 
     public void Write(IBufferWriter<byte> output)
     {
-        output.Write([Format]);
+        if (IsStrict || _notes.Count > 0)
+        {
+            WriteNotes(output);
+        }
+        else
+        {
+            output.Write([Format]);
+        }
+
         LaterCalls.WriteAll(output);
         States.Snapshot(output);
     }
@@ -46,6 +99,13 @@ internal sealed class EntityStore
         foreach (var item in States.ItemsIn(from, to))
         {
             writer.Clear();
+            var notes = item.Key is null ? null : FindNotes(item.Key);
+            if (item.Key is null ? IsStrict : notes is not null)
+            {
+                writer.VarUInt(NotesMark);
+                writer.Bytes(notes);
+            }
+
             LaterCalls.Write(item.Key is null ? [] : LaterCalls.Find(item.Key), writer);
             writer.Raw(item.Body.Span);
             yield return item with { Body = writer.ToArray() };
@@ -55,17 +115,48 @@ internal sealed class EntityStore
     public void Take(StateItem item)
     {
         var reader = new WireReader(item.Body);
+        var ahead = reader;
+        var isMarked = ahead.VarUInt() == NotesMark;
+        var notes = isMarked ? ahead.Bytes().ToArray() : [];
+        if (isMarked)
+        {
+            reader = ahead;
+        }
+
         var calls = LaterCalls.Read(ref reader);
         States.Take(item with { Body = item.Body[reader.Position..] });
-        if (item.Key is not null)
+        if (item.Key is null)
         {
-            LaterCalls.Set(item.Key, calls);
+            IsStrict |= isMarked;
+            return;
         }
+
+        LaterCalls.Set(item.Key, calls);
+        SetNotes(item.Key, notes);
     }
 
     public void Forget(string key)
     {
         States.Forget(key);
         LaterCalls.Set(key, []);
+        SetNotes(key, default);
+    }
+
+    private byte[]? FindNotes(string key) => _notes.Count > 0 && _notes.TryGet(key, out var notes) ? notes : null;
+
+    private void WriteNotes(IBufferWriter<byte> output)
+    {
+        var writer = new WireWriter();
+        writer.Byte(FormatWithNotes);
+        writer.Bool(IsStrict);
+        writer.VarUInt((uint)_notes.Count);
+        foreach (var (key, notes) in _notes.All())
+        {
+            writer.String(key.Text);
+            writer.Bytes(notes);
+            SnapshotFormat.FlushPiece(writer, output);
+        }
+
+        writer.MoveTo(output);
     }
 }

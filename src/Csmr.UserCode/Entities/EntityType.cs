@@ -1,9 +1,12 @@
+using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Reflection;
 using System.Text.Json;
+using Csmr.Comparing;
 using Csmr.Entities;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Json;
+using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
 
@@ -14,12 +17,15 @@ public sealed class EntityType : IStateMachineType
 
     private readonly Dictionary<string, EntityMethod> _byOperation = [];
     private readonly Dictionary<string, EntityMethod> _byName = [];
+    private readonly ConcurrentDictionary<ValueLoss, bool> _warned = new();
 
     /// <summary>Reads and checks the class.</summary>
     /// <exception cref="MachineCatalogException">It cannot be an entity. The message has each reason with its cure.</exception>
     public EntityType(Type entity)
     {
         (Class, State) = (entity, new StateJson(entity));
+        Exact = new ExactState(entity, entity.GetCustomAttribute<EntityAttribute>()!.TrustedAssemblies);
+        Calls = new CallJson(Exact);
         var (name, comments, flaws) = (GetName(entity), new XmlComments(), new List<string>());
         var operations = new List<OperationDefinition>();
         try
@@ -57,9 +63,18 @@ public sealed class EntityType : IStateMachineType
     /// <summary>Compares the calls of the replicas of this process; null for no comparison.</summary>
     public AnswerComparer? Comparer { get; set; }
 
+    /// <summary>Takes a sentence, once, for each value that a group from below level 9 stores although it does not come back.</summary>
+    public Action<string>? Warn { get; set; }
+
+    /// <summary>The format of states below <see cref="Levels.ExactValues"/>.</summary>
     internal StateJson State { get; }
 
-    internal CallJson Calls { get; } = new();
+    internal ExactState Exact { get; }
+
+    internal CallJson Calls { get; }
+
+    /// <summary>The format of calls below <see cref="Levels.ExactValues"/>.</summary>
+    internal CallJson EarlierCalls => field ??= new CallJson(exact: null);
 
     internal EntitySettings Settings { get; }
 
@@ -77,34 +92,46 @@ public sealed class EntityType : IStateMachineType
         foreach (var item in items.Where(static item => item.Key is not null))
         {
             store.Take(item);
-            store.States.TryGet(item.Key!, nowMs: 0, out var stored);
             var lost = Array.Find(store.LaterCalls.Find(item.Key!), call =>
-                FindMethod(call.Method) is not { } method || method.TryBind(parameter => call.Find(parameter.Name), out _) is not null);
-            var flaw = TryRead(stored.Value.Span, out _) ?? (lost is null ? null : $"its later call of {lost.Method} fits no method");
+                FindMethod(call.Method, Levels.ExactValues) is not { } method
+                || method.TryBind(parameter => call.Find(parameter.Name), out _) is not null);
+            var flaw = FindFlaw(store.Find(item.Key!)!.Value) ?? (lost is null ? null : $"its later call of {lost.Method} fits no method");
             store.Forget(item.Key!);
             yield return (item.Key!, flaw);
         }
     }
 
-    /// <summary>Returns null, or why the state cannot be read. The text is the same in each version of .NET.</summary>
-    internal string? TryRead(ReadOnlySpan<byte> state, out object entity)
+    /// <summary>Says why a state cannot be read. The text is the same in each version of .NET.</summary>
+    internal string Explain(JsonException flaw) => $"class {Class.Name} cannot read the stored member '{flaw.Path?.TrimStart('$', '.')}'";
+
+    internal void WarnOnce(ValueLoss loss)
+    {
+        if (_warned.TryAdd(loss, true))
+        {
+            Warn?.Invoke($"{loss} The call was executed, because its group has entities from before level {Levels.ExactValues}.");
+        }
+    }
+
+    internal EntityMethod? FindOperation(string operation, int level) => At(level, _byOperation.GetValueOrDefault(operation));
+
+    /// <summary>Finds a public or private method by its name in C#.</summary>
+    internal EntityMethod? FindMethod(string name, int level) => At(level, _byName.GetValueOrDefault(name));
+
+    private EntityMethod? At(int level, EntityMethod? method) =>
+        level >= Levels.ExactValues ? method : method?.ForEarlierLevels(EarlierCalls);
+
+    private string? FindFlaw(EntityBytes stored)
     {
         try
         {
-            entity = State.Read(state);
+            Exact.Read(stored, out _);
             return null;
         }
         catch (JsonException flaw)
         {
-            entity = null!;
-            return $"class {Class.Name} cannot read the stored member '{flaw.Path?.TrimStart('$', '.')}'";
+            return Explain(flaw);
         }
     }
-
-    internal EntityMethod? FindOperation(string operation) => _byOperation.GetValueOrDefault(operation);
-
-    /// <summary>Finds a public or private method by its name in C#.</summary>
-    internal EntityMethod? FindMethod(string name) => _byName.GetValueOrDefault(name);
 
     private List<OperationDefinition> ReadClass(XmlComments comments, List<string> flaws)
     {
@@ -151,6 +178,12 @@ public sealed class EntityType : IStateMachineType
         if (operations.Count == 0 && flaws.Count == 0)
         {
             flaws.Add("It has no public instance method. Add one for each operation.");
+        }
+
+        if (flaws.Count == 0)
+        {
+            using var culture = new InvariantCulture();
+            Exact.Statics = new StaticObjects(reached.SelectMany(static facts => facts.Statics).Distinct());
         }
 
         return operations;

@@ -1,5 +1,6 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Composition.Json;
 
@@ -8,14 +9,26 @@ namespace Csmr.UserCode.Json;
 /// <summary>What the JSON of states and of calls has in common.</summary>
 internal static class CanonicalJson
 {
-    public static JsonSerializerOptions CreateOptions(Action<JsonTypeInfo> modifier) => new()
+    /// <summary>A value stands inside an answer, or inside the items of a list.</summary>
+    public const int DepthMax = JsonCanonicaliser.DepthMax - 2;
+
+    /// <summary>Makes options. Of two converters for a type, the first one counts.</summary>
+    public static JsonSerializerOptions CreateOptions(Action<JsonTypeInfo> modifier, params IEnumerable<JsonConverter> converters)
     {
-        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        MaxDepth = JsonCanonicaliser.DepthMax - 2,
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { modifier } },
-        Converters = { new UtcDateTimeConverter(), new DateTimeOffsetConverter() },
-    };
+        var options = new JsonSerializerOptions
+        {
+            PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
+            Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+            MaxDepth = DepthMax,
+            TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { modifier } },
+        };
+        foreach (var converter in converters.Append(new UtcDateTimeConverter()).Append(new DateTimeOffsetConverter()))
+        {
+            options.Converters.Add(converter);
+        }
+
+        return options;
+    }
 
     /// <summary>The serializer escapes what its version of Unicode does not know. All replicas must write the same bytes.</summary>
     public static byte[] Write(object? value, JsonTypeInfo type)

@@ -1,15 +1,16 @@
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Csmr.Comparing;
 
 namespace Csmr.UserCode.Json;
 
-/// <summary>JSON has no comparers. A collection gets its comparer back from its owner's constructor, or it cannot be stored.</summary>
+/// <summary>
+/// JSON has no comparers. Below <see cref="Levels.ExactValues"/>, a collection gets its comparer back from its owner's constructor, or it
+/// cannot be stored.
+/// </summary>
 internal static class Comparers
 {
-    private static readonly ConditionalWeakTable<Type, Func<object, object?>> Finders = [];
-
     // The collection that is written next, if its field restores its comparer.
     [ThreadStatic]
     private static object? _restored;
@@ -29,8 +30,17 @@ internal static class Comparers
         if (isReading)
         {
             property.ObjectCreationHandling = JsonObjectCreationHandling.Populate;
+
+            // A read must not fill a static collection, which all keys share.
+            var isStatic = new Lazy<bool>(
+                () => field.GetValue(create()) is { } made && made == field.GetValue(create()), LazyThreadSafetyMode.PublicationOnly);
             property.Get = owner =>
             {
+                if (isStatic.Value)
+                {
+                    field.SetValue(owner, CreateLike(field.GetValue(owner)!));
+                }
+
                 var collection = field.GetValue(owner);
                 _ = collection is null ? null : clear.Invoke(collection, null);
                 return collection;
@@ -38,11 +48,11 @@ internal static class Comparers
             return;
         }
 
-        var first = new Lazy<object?>(() => FindOwn(field.GetValue(create())), LazyThreadSafetyMode.PublicationOnly);
+        var first = new Lazy<object?>(() => CollectionClass.FindComparer(field.GetValue(create())), LazyThreadSafetyMode.PublicationOnly);
         property.Get = owner =>
         {
             var collection = field.GetValue(owner);
-            _restored = AreSame(FindOwn(collection), first.Value) ? collection
+            _restored = AreSame(CollectionClass.FindComparer(collection), first.Value) ? collection
                 : collection is null ? null
                 : throw Lost(collection);
             return collection;
@@ -51,29 +61,16 @@ internal static class Comparers
 
     /// <summary>Refuses to write a collection whose comparer no field restores.</summary>
     public static void Guard(JsonTypeInfo collection) => collection.OnSerializing += static value =>
-        _restored = ReferenceEquals(value, _restored) || FindOwn(value) is null ? null : throw Lost(value);
+        _restored = ReferenceEquals(value, _restored) || CollectionClass.FindComparer(value) is null ? null : throw Lost(value);
 
     // A class of the user seldom has an Equals.
     private static bool AreSame(object? one, object? other) =>
         Equals(one, other) || (one is not (null or StringComparer) && one.GetType() == other?.GetType());
 
-    /// <summary>Returns the comparer; null for the default one.</summary>
-    private static object? FindOwn(object? collection) =>
-        collection is null ? null : Finders.GetValue(collection.GetType(), MakeFinder)(collection);
-
-    private static Func<object, object?> MakeFinder(Type type)
-    {
-        if ((type.GetProperty("Comparer") ?? type.GetProperty("KeyComparer")) is not { PropertyType.IsGenericType: true } property)
-        {
-            return static _ => null;
-        }
-
-        var isOrder = property.PropertyType.GetGenericTypeDefinition() == typeof(IComparer<>);
-        var usual = (isOrder ? typeof(Comparer<>) : typeof(EqualityComparer<>))
-            .MakeGenericType(property.PropertyType.GenericTypeArguments).GetProperty("Default")!.GetValue(null);
-        return collection => property.GetValue(collection) is var comparer
-            && (comparer == usual || (!isOrder && ReferenceEquals(comparer, StringComparer.Ordinal))) ? null : comparer;
-    }
+    private static object CreateLike(object collection) => CollectionClass.FindComparer(collection) is { } comparer
+        ? collection.GetType().GetConstructors()
+            .Single(static one => one.GetParameters() is [{ Name: nameof(comparer) }]).Invoke([comparer])
+        : Activator.CreateInstance(collection.GetType(), nonPublic: true)!;
 
     private static InvalidOperationException Lost(object collection) => new(
         $"A {collection.GetType().Name.Split('`')[0]} would come back with another comparer. Keep it in a field of its own type, "

@@ -18,7 +18,19 @@ internal static class NewFields
     public static void Reset() => _read?.Clear();
 
     /// <summary>Changes a contract whose first properties are these fields.</summary>
-    public static void Fill(JsonTypeInfo info, StoredField[] fields)
+    public static void Fill(JsonTypeInfo info, StoredField[] fields) => Fill(info, fields, ignored: []);
+
+    /// <summary>
+    /// Also gives numbers and texts with <c>[JsonIgnore]</c> their first values. Other such fields stay null, because they could refer to
+    /// the second object.
+    /// </summary>
+    public static void FillWithIgnored(JsonTypeInfo info, StoredField[] fields) => Fill(info, fields,
+    [
+        .. StateJson.ListAllFields(info.Type)
+            .Where(static one => !one.IsStored && (one.Field.FieldType.IsValueType || one.Field.FieldType == typeof(string))),
+    ]);
+
+    private static void Fill(JsonTypeInfo info, StoredField[] fields, StoredField[] ignored)
     {
         var constructor = info.Type.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .Where(one => one.GetParameters() is not [var only] || only.ParameterType != info.Type)
@@ -28,11 +40,12 @@ internal static class NewFields
             return;
         }
 
-        foreach (var (index, stored) in fields.Index())
+        foreach (var (index, property) in info.Properties.Index())
         {
-            info.Properties[index].Set = (owner, value) =>
+            var set = property.Set!;
+            property.Set = (owner, value) =>
             {
-                stored.Field.SetValue(owner, value);
+                set(owner, value);
                 _read!.Peek()[index] = true;
             };
         }
@@ -40,10 +53,16 @@ internal static class NewFields
         info.OnDeserializing += _ => (_read ??= []).Push(new bool[fields.Length]);
         info.OnDeserialized += owner =>
         {
-            if (_read!.Pop() is var isRead && isRead.Contains(false))
+            var isRead = _read!.Pop();
+            var isWhole = !isRead.Contains(false);
+            if (isWhole && ignored.Length == 0)
             {
-                var made = Construct(constructor, owner, [.. fields.Where((_, index) => isRead[index])]);
-                foreach (var missing in fields.Where((_, index) => !isRead[index]))
+                return;
+            }
+
+            if (Construct(constructor, owner, [.. fields.Where((_, index) => isRead[index])], isWhole) is { } made)
+            {
+                foreach (var missing in fields.Where((_, index) => !isRead[index]).Concat(ignored))
                 {
                     missing.Field.SetValue(owner, missing.Field.GetValue(made));
                 }
@@ -51,7 +70,7 @@ internal static class NewFields
         };
     }
 
-    private static object Construct(ConstructorInfo constructor, object owner, StoredField[] read)
+    private static object? Construct(ConstructorInfo constructor, object owner, StoredField[] read, bool mayFail)
     {
         try
         {
@@ -59,7 +78,7 @@ internal static class NewFields
         }
         catch (TargetInvocationException cause)
         {
-            throw new JsonException("The constructor refuses the stored values.", cause);
+            return mayFail ? null : throw new JsonException("The constructor refuses the stored values.", cause);
         }
 
         object? FindArgument(ParameterInfo parameter) => read

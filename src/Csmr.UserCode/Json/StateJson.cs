@@ -3,13 +3,14 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Csmr.Comparing;
 using Members = System.Collections.Generic.Dictionary<string, System.Text.Json.JsonElement>;
 
 namespace Csmr.UserCode.Json;
 
 /// <summary>
 /// Stores an entity as JSON: all its instance fields, and those of the objects in them. Members that a class does not have stay in the
-/// JSON, so that an earlier build finds them again.
+/// JSON, so that an earlier build finds them again. From <see cref="Levels.ExactValues"/> on, <see cref="States.ExactState"/> builds on it.
 /// </summary>
 internal sealed class StateJson
 {
@@ -18,8 +19,10 @@ internal sealed class StateJson
     private static readonly ConditionalWeakTable<object, Members> UnknownMembers = [];
 
     // Reading empties a collection with a comparer before it fills it. Writing must not, so each has its own contract.
-    private readonly JsonSerializerOptions _reading = CreateOptions(isReading: true);
-    private readonly JsonSerializerOptions _writing = CreateOptions(isReading: false);
+    private readonly JsonSerializerOptions _reading = CreateOptions(static info =>
+        UseFields(info, static (owner, stored) => CreateProperty(owner, stored, isReading: true), NewFields.Fill));
+
+    private readonly JsonSerializerOptions _writing = CreateOptions(UseFieldsToWrite);
     private readonly Type _entity;
 
     public StateJson(Type entity) => _entity = entity;
@@ -29,11 +32,12 @@ internal sealed class StateJson
     private JsonTypeInfo Writing => field ??= _writing.GetTypeInfo(_entity);
 
     /// <summary>Lists the stored fields of a class, those of its base classes first.</summary>
-    public static IEnumerable<StoredField> ListFields(Type? type) => type is null ? [] :
+    public static IEnumerable<StoredField> ListFields(Type type) => ListAllFields(type).Where(static field => field.IsStored);
+
+    public static IEnumerable<StoredField> ListAllFields(Type? type) => type is null ? [] :
     [
-        .. ListFields(type.BaseType),
-        .. type.GetFields(Own).OrderBy(static field => field.MetadataToken).Select(static field => new StoredField(field))
-            .Where(static field => field.Find<JsonIgnoreAttribute>() is not { Condition: JsonIgnoreCondition.Always }),
+        .. ListAllFields(type.BaseType),
+        .. type.GetFields(Own).OrderBy(static field => field.MetadataToken).Select(static field => new StoredField(field)),
     ];
 
     public static ConstructorInfo? FindConstructor(Type type) => type.GetConstructor(Own, Type.EmptyTypes);
@@ -52,23 +56,24 @@ internal sealed class StateJson
 
     public byte[] Write(object entity) => CanonicalJson.Write(entity, Writing);
 
-    private static JsonSerializerOptions CreateOptions(bool isReading)
+    public static JsonSerializerOptions CreateOptions(Action<JsonTypeInfo> useFields, params IEnumerable<JsonConverter> converters)
     {
-        var options = CanonicalJson.CreateOptions(type => UseFields(type, isReading));
-        options.Converters.Add(new JsonStringEnumConverter(JsonNamingPolicy.CamelCase));
+        var options = CanonicalJson.CreateOptions(useFields, converters.Append(new JsonStringEnumConverter(JsonNamingPolicy.CamelCase)));
         options.NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals;
         options.MakeReadOnly();
         return options;
     }
 
-    private static void UseFields(JsonTypeInfo info, bool isReading)
+    /// <summary>Gives the contract of a class its fields in the place of its properties.</summary>
+    /// <param name="info">The contract.</param>
+    /// <param name="createProperty">Makes the contract of a field.</param>
+    /// <param name="fillNew">For reading: completes an object that no constructor has made.</param>
+    public static void UseFields(
+        JsonTypeInfo info,
+        Func<JsonTypeInfo, StoredField, JsonPropertyInfo> createProperty,
+        Action<JsonTypeInfo, StoredField[]>? fillNew = null)
     {
         var type = info.Type;
-        if (!isReading && info.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary && !type.IsValueType)
-        {
-            Comparers.Guard(info);
-        }
-
         if (info.Kind != JsonTypeInfoKind.Object || type.IsAbstract || Nullable.GetUnderlyingType(type) is not null)
         {
             return;
@@ -80,12 +85,12 @@ internal sealed class StateJson
         var fields = ListFields(type).ToArray();
         foreach (var stored in fields)
         {
-            info.Properties.Add(CreateProperty(info, stored, isReading));
+            info.Properties.Add(createProperty(info, stored));
         }
 
-        if (isReading && constructor is null)
+        if (constructor is null)
         {
-            NewFields.Fill(info, fields);
+            fillNew?.Invoke(info, fields);
         }
 
         if (type.IsValueType)
@@ -105,7 +110,7 @@ internal sealed class StateJson
         }
     }
 
-    private static JsonPropertyInfo CreateProperty(JsonTypeInfo owner, StoredField stored, bool isReading)
+    public static JsonPropertyInfo CreateProperty(JsonTypeInfo owner, StoredField stored)
     {
         var field = stored.Field;
         var property = owner.CreateJsonPropertyInfo(field.FieldType, stored.Name);
@@ -116,9 +121,26 @@ internal sealed class StateJson
                 ? (JsonConverter)Activator.CreateInstance(converter)!
                 : attribute.CreateConverter(field.FieldType);
         }
-        else
+
+        return property;
+    }
+
+    private static void UseFieldsToWrite(JsonTypeInfo info)
+    {
+        if (info.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary && !info.Type.IsValueType)
         {
-            Comparers.Restore(property, field, owner.CreateObject!, isReading);
+            Comparers.Guard(info);
+        }
+
+        UseFields(info, static (owner, stored) => CreateProperty(owner, stored, isReading: false));
+    }
+
+    private static JsonPropertyInfo CreateProperty(JsonTypeInfo owner, StoredField stored, bool isReading)
+    {
+        var property = CreateProperty(owner, stored);
+        if (stored.Find<JsonConverterAttribute>() is null)
+        {
+            Comparers.Restore(property, stored.Field, owner.CreateObject!, isReading);
         }
 
         return property;
@@ -128,8 +150,9 @@ internal sealed class StateJson
 /// <summary>A field of a state, under the name that its author wrote.</summary>
 internal sealed record StoredField(FieldInfo Field)
 {
-    /// <summary>The compiler names the field of a property, or of a constructor's parameter, in angle brackets.</summary>
-    public string WrittenName => Field.Name is ['<', ..] generated ? generated[1..generated.IndexOf('>')] : Field.Name;
+    public string WrittenName => ValueLoss.GetWrittenName(Field);
+
+    public bool IsStored => Find<JsonIgnoreAttribute>() is not { Condition: JsonIgnoreCondition.Always };
 
     public string Name => Find<JsonPropertyNameAttribute>()?.Name ?? JsonNamingPolicy.CamelCase.ConvertName(WrittenName.TrimStart('_'));
 

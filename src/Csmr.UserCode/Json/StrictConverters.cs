@@ -1,5 +1,7 @@
+using System.Numerics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Json;
 
@@ -37,4 +39,46 @@ internal sealed class FullTimeSpanConverter : JsonConverter<TimeSpan>
 
     public override void Write(Utf8JsonWriter writer, TimeSpan value, JsonSerializerOptions options) =>
         writer.WriteStringValue(value.ToString("c", null));
+}
+
+/// <summary>The serializer would read a number that is too large as infinity.</summary>
+internal sealed class FiniteConverter<T> : JsonConverter<T>
+    where T : IFloatingPointIeee754<T>
+{
+    private static readonly JsonConverter<T> Usual = (JsonConverter<T>)JsonSerializerOptions.Default.GetConverter(typeof(T));
+
+    public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+        Usual.Read(ref reader, typeToConvert, options) is { } number && T.IsFinite(number) ? number : throw new JsonException();
+
+    public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => Usual.Write(writer, value, options);
+}
+
+/// <summary>An argument that equals a static object, such as <c>Stage.Paid</c>, arrives as that object.</summary>
+internal sealed class StaticInstanceConverter(ExactState state) : JsonConverterFactory
+{
+    public override bool CanConvert(Type typeToConvert) => typeToConvert is { IsClass: true, IsAbstract: false }
+        && !typeToConvert.IsDefined(typeof(JsonConverterAttribute), inherit: false)
+        && state.Statics.All.Any(one => one.Value.GetType() == typeToConvert && one.Value is not System.Collections.IEnumerable)
+        && state.Types.Of(typeToConvert) is { IsImmutable: true, HasIdentity: true };
+
+    public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options)
+    {
+        // Without this factory, so that the converter does not call itself.
+        var inner = new JsonSerializerOptions(options);
+        inner.Converters.Remove(this);
+        return (JsonConverter)Activator.CreateInstance(typeof(Of<>).MakeGenericType(typeToConvert), state, inner)!;
+    }
+
+    [System.Diagnostics.CodeAnalysis.SuppressMessage("Performance", "CA1812", Justification = "Made by reflection.")]
+    private sealed class Of<T>(ExactState state, JsonSerializerOptions inner) : JsonConverter<T>
+        where T : class
+    {
+        public override T? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            JsonSerializer.Deserialize<T>(ref reader, inner) is { } value
+                ? (T?)state.FindInstances(typeToConvert).FindEqual(value)?.Value ?? value
+                : null;
+
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, value, inner);
+    }
 }

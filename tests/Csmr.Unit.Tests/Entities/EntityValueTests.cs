@@ -37,12 +37,24 @@ public sealed class EntityValueTests
     [InlineData("cancel", """ "price":1.51 """, "cancelled 0")]
     [InlineData("round", """ "number":2.0 """, "null")]
     [InlineData("round", """ "number":2.7 """, "ArgumentException")]
-    [InlineData("keep", """ "how":"usual" """, "null")]
-    [InlineData("keep", """ "how":"nested" """, "InvalidOperationException")]
-    [InlineData("keep", """ "how":"late" """, "InvalidOperationException")]
-    [InlineData("keep", """ "how":"replaced" """, "InvalidOperationException")]
     public async Task Value_ArrivesAsItIs_OrIsRefused(string operation, string arguments, string expected) =>
         Assert.Contains(expected, await CallAsync(InMemoryCluster.FromEntities([typeof(Party)], _time), operation, arguments));
+
+    [Theory]
+    [InlineData("usual", "False False True")]
+    [InlineData("nested", "True False True")]
+    [InlineData("late", "False True True")]
+    [InlineData("replaced", "False False False")]
+    public void Comparer_ThatNoInitializerGives_ComesBack_AndFailsTheCallBelowLevel9(string how, string expected)
+    {
+        var (party, earlier) = (new MachineUnderTest(new EntityType(typeof(Party))), new ApplyContext { Level = Levels.NamesBuilds });
+        var keep = party.Invocation("keep", ("key", "k"), ("how", how));
+        var failure = Record.Exception(() => party.Fresh().Apply(keep, earlier));
+        Assert.Equal(how == "usual" ? null : typeof(InvalidOperationException), failure?.GetType());
+
+        party.Apply(keep);
+        Assert.Equal(Value.Of(expected), party.Call("show-comparers", ("key", "k"))["result"]);
+    }
 
     [Fact]
     public async Task LaterCall_WithPrivateSetters_GetsAllMembers()
@@ -158,6 +170,9 @@ public sealed class EntityValueTests
         public void Round(EntityContext context, double number) => context.CallLater(nameof(Count), TimeSpan.FromDays(1), number);
 
         public void Count(int guests) => _last = $"{guests}";
+
+        public string ShowComparers() => $"{_tables[0].Comparer == StringComparer.OrdinalIgnoreCase} "
+            + $"{_sorted!.Comparer == StringComparer.Ordinal} {_names.Comparer == StringComparer.OrdinalIgnoreCase}";
 
         public void Keep(string how)
         {

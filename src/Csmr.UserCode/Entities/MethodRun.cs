@@ -1,0 +1,146 @@
+using System.Text.Json;
+using Csmr.Comparing;
+using Csmr.Entities;
+using Csmr.UserCode.States;
+
+namespace Csmr.UserCode.Entities;
+
+/// <summary>Runs a method on a new object, and changes nothing.</summary>
+/// <param name="type">The entity's type.</param>
+/// <param name="store">The stored entities.</param>
+/// <param name="method">The method.</param>
+/// <param name="call">The call's context.</param>
+/// <param name="invocation">The caller's call; null for a later call.</param>
+internal readonly struct MethodRun(EntityType type, EntityStore store, EntityMethod method, EntityCall call, Invocation? invocation)
+{
+    // The replicas of one process, and the threads of one replica, share the static objects.
+    private static readonly Lock Lending = new();
+
+    private bool IsExact => call.Entry.Level >= Levels.ExactValues;
+
+    public IPreparedCall Run(object?[] arguments)
+    {
+        using var culture = new InvariantCulture();
+        object entity;
+        List<StaticInstance>? lent;
+        try
+        {
+            entity = Load(out lent);
+        }
+        catch (JsonException flaw) when (call.Stored is not null)
+        {
+            return new FailedCall(EntityOutcomes.Unreadable(type.Explain(flaw)));
+        }
+
+        return lent is null ? Invoke(entity, arguments) : InvokeWithStatics(entity, arguments, lent);
+    }
+
+    private object Load(out List<StaticInstance>? lent)
+    {
+        lent = null;
+        return (IsExact, call.Stored) switch
+        {
+            (true, { } stored) => type.Exact.Read(stored, out lent),
+            (true, null) => type.Exact.Create(out lent),
+            (false, { } stored) => type.State.Read(stored.Json.Span),
+            (false, null) => type.State.Create(),
+        };
+    }
+
+    private IPreparedCall InvokeWithStatics(object entity, object?[] arguments, List<StaticInstance> lent)
+    {
+        lock (Lending)
+        {
+            IPreparedCall computed;
+            ValueLoss? changed;
+            try
+            {
+                computed = Invoke(entity, arguments);
+            }
+            finally
+            {
+                changed = type.Exact.Repair(lent);
+            }
+
+            return changed is null ? computed : Fail(changed);
+        }
+    }
+
+    private IPreparedCall Invoke(object entity, object?[] arguments)
+    {
+        Value result;
+        try
+        {
+            result = call.Loss is null ? method.Invoke(entity, arguments, call, isAnswered: invocation is not null) : Value.Null;
+        }
+        catch (RefusedException refusal)
+        {
+            return new FailedCall(Outcome.Refused(refusal.Code, refusal.Message), call.HasRandom);
+        }
+
+        if (call.Loss is not null)
+        {
+            return Fail(call.Loss);
+        }
+
+        ValueLoss? loss = null;
+        var written = call.IsDeleted ? default(EntityBytes)
+            : method.IsRead || !IsExact ? new EntityBytes(WriteJson(entity), call.Stored?.Notes ?? default)
+            : WriteExactly(entity, out loss);
+        return written is { } state ? new ComputedCall(type, store, method, invocation, call, result, state, IsOther(state)) : Fail(loss!);
+    }
+
+    /// <summary>Returns null if the call must fail.</summary>
+    private EntityBytes? WriteExactly(object entity, out ValueLoss? loss)
+    {
+        var state = type.Exact.Write(entity, mayLend: call.IsStrict, out loss);
+        if (state is null || loss is null)
+        {
+            return state;
+        }
+
+        if (call.IsStrict || (loss.Kind == LossKind.Comparer && !CouldBeWrittenEarlier(entity)))
+        {
+            return null;
+        }
+
+        type.WarnOnce(loss);
+        return state;
+    }
+
+    // A group from below level 9 goes on with what it could store there, and with nothing more.
+    private bool CouldBeWrittenEarlier(object entity)
+    {
+        try
+        {
+            type.State.Write(entity);
+            return true;
+        }
+        catch (InvalidOperationException)
+        {
+            return false;
+        }
+    }
+
+    private bool IsOther(EntityBytes state)
+    {
+        var stored = call.Stored.GetValueOrDefault();
+        if (stored.Json.Span.SequenceEqual(state.Json.Span) && stored.Notes.Span.SequenceEqual(state.Notes.Span))
+        {
+            return false;
+        }
+
+        // The JSON of another build may differ without a change.
+        return !method.IsRead || !WriteJson(Load(out _)).SequenceEqual(state.Json.Span);
+    }
+
+    private byte[] WriteJson(object entity) => IsExact ? type.Exact.WriteJson(entity) : type.State.Write(entity);
+
+    private FailedCall Fail(ValueLoss loss) => new(EntityOutcomes.LosesValue(loss), call.HasRandom);
+}
+
+/// <summary>A call that was refused, or has met a fault.</summary>
+internal sealed record FailedCall(Outcome Outcome, bool HasRandom = false) : IPreparedCall
+{
+    public Outcome Commit() => Outcome;
+}

@@ -1,0 +1,37 @@
+using System.Globalization;
+using Csmr.Comparing;
+
+namespace Csmr.UserCode.States;
+
+/// <summary>Where a value stands in a state.</summary>
+internal sealed class Place
+{
+    private readonly Place? _owner;
+    private readonly StoredMember? _member;
+    private readonly int _position;
+
+    private Place(Place? owner, StoredMember? member, int position)
+    {
+        _owner = owner;
+        _member = member;
+        _position = position;
+        Depth = owner is null ? 0 : owner.Depth + 1;
+    }
+
+    public static Place Root { get; } = new(null, null, 0);
+
+    public int Depth { get; }
+
+    /// <summary>The stored names and the positions of items, such as <c>.lines[3].tags</c>. Other builds find the place by it.</summary>
+    public string Path => field ??= _owner is null ? ""
+        : _member is null ? string.Create(CultureInfo.InvariantCulture, $"{_owner.Path}[{_position}]")
+        : $"{_owner.Path}.{_member.Name}";
+
+    /// <summary>The nearest member of the user's classes, as its author wrote it; null for the entity itself.</summary>
+    public string? Name =>
+        _member is { Field: var own } && !ValueComparison.IsOfDotNet(own.DeclaringType!) ? ValueLoss.Name(own) : _owner?.Name;
+
+    public Place Member(StoredMember member) => new(this, member, 0);
+
+    public Place Item(int position) => new(this, null, position);
+}

@@ -1,0 +1,178 @@
+using System.Collections;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Csmr.Comparing;
+using Csmr.UserCode.Json;
+
+namespace Csmr.UserCode.States;
+
+/// <summary>
+/// Reads one state with its notes. The serializer makes the objects and reads their plain fields. It hands all other fields to this class.
+/// </summary>
+internal sealed class StateReader(ExactState state, Dictionary<string, Note>? notes)
+{
+    [ThreadStatic]
+    private static StateReader? _current;
+
+    // The object that the serializer is reading.
+    private Place _place = Place.Root;
+    private Dictionary<int, object>? _shared;
+    private List<Filling>? _late;
+
+    /// <summary>The static objects in the state that a method could change; null for none.</summary>
+    public List<StaticInstance>? Lent { get; private set; }
+
+    /// <summary>Makes the contract of a field that is not plain.</summary>
+    public static JsonPropertyInfo CreateProperty(JsonTypeInfo owner, StoredMember member, StoredTypes types)
+    {
+        var type = types.Of(member.Field.FieldType);
+        var property = owner.CreateJsonPropertyInfo(type.Items is { } items ? GetCarrier(items, types) : typeof(JsonElement), member.Name);
+        property.Set = (target, json) => member.Field.SetValue(target, _current!.ReadField(target, member, json));
+        return property;
+    }
+
+    /// <summary>Makes a new object.</summary>
+    /// <exception cref="JsonException">The class cannot take a member.</exception>
+    public object Read(ReadOnlySpan<byte> json, Type type)
+    {
+        NewFields.Reset();
+        _current = this;
+        try
+        {
+            var value = JsonSerializer.Deserialize(json, state.Reading.GetTypeInfo(type)) ?? throw new JsonException("It is null.");
+
+            // The comparer of a set may look into a dictionary.
+            foreach (var filling in _late?.OrderBy(static one => one.Items.KeyType is null) ?? Enumerable.Empty<Filling>())
+            {
+                Require(filling.Items.Fill(filling.Collection, filling.Values), filling.Place);
+            }
+
+            return value;
+        }
+        finally
+        {
+            _current = null;
+        }
+    }
+
+    private static Type GetCarrier(CollectionItems items, StoredTypes types) => items.GetCarrier(types.Of(items.ItemType).IsPlain);
+
+    private static void Require(bool hasAllItems, Place place)
+    {
+        if (!hasAllItems)
+        {
+            throw new UnreadableException(place, "", LossKind.Items);
+        }
+    }
+
+    private object? ReadField(object owner, StoredMember member, object? json)
+    {
+        var first = member.FirstValue is null ? null : member.Field.GetValue(owner);
+        return ReadValue(member.Field.FieldType, json, _place.Member(member), first, member.IsOwn);
+    }
+
+    /// <summary>
+    /// Reads a <see cref="JsonElement"/>, or the carrier of a collection. The constructor has made <paramref name="first"/>.
+    /// </summary>
+    private object? ReadValue(Type declared, object? json, Place place, object? first, bool isOwn)
+    {
+        if (json is null or JsonElement { ValueKind: JsonValueKind.Null } && state.Types.Of(declared).Json.Kind != JsonTypeInfoKind.None)
+        {
+            return declared.IsValueType && Nullable.GetUnderlyingType(declared) is null ? throw new UnreadableException(place, "") : null;
+        }
+
+        var (type, note) = (state.Types.Of(declared), notes?.GetValueOrDefault(place.Path));
+        var value = note?.Id is { } known && _shared?.GetValueOrDefault(known) is { } shared && declared.IsInstanceOfType(shared) ? shared
+            : type.Items is { } items ? ReadCollection(type, items, json!, place, note, first, isOwn)
+            : ReadObject(declared, (JsonElement)json!, place, note);
+        if (note?.Id is { } id && value is not null)
+        {
+            (_shared ??= []).TryAdd(id, value);
+        }
+
+        return note?.IsWrapped == true && type.Items is not null ? type.Items.Wrap(value!) : value;
+    }
+
+    private object? ReadObject(Type declared, JsonElement json, Place place, Note? note)
+    {
+        var value = Deserialize(json, declared, place);
+        if (value is null || note?.Static == Note.None || state.FindInstances(value.GetType()) is not { IsEmpty: false } instances)
+        {
+            return value;
+        }
+
+        var found = (note?.Static is { } name ? instances.FindNamed(name, value) : null) ?? instances.FindEqual(value);
+        if (found is { CanChange: true })
+        {
+            (Lent ??= []).Add(found);
+        }
+
+        return found?.Value ?? value;
+    }
+
+    private object ReadCollection(StoredType type, CollectionItems items, object json, Place place, Note? note, object? first, bool isOwn)
+    {
+        var carrier = json is JsonElement element ? Deserialize(element, GetCarrier(items, state.Types), place)! : json;
+        var values = items.ReadItems(carrier, (item, at) => ReadValue(items.ItemType, item, place.Item(at), first: null, isOwn: false));
+        var (model, isExact) = (first is null ? null : CollectionClass.Unwrap(first), false);
+        var firstKind = model is null ? items.UsualKind : items.FindKind(model, out isExact);
+        var kind = note?.Kind is { } noted && items.Has(noted) ? noted : firstKind;
+        var comparer = note?.Comparer is not { } name ? CollectionClass.FindComparer(model)
+            : name == Note.None ? null
+            : state.Statics.FindNamed(name)?.Value ?? CollectionClass.FindComparer(model);
+        if (!items.IsFillable(kind))
+        {
+            var full = items.CreateFull(kind, comparer, values);
+            Require(((ICollection)full).Count == values.Count, place);
+            return full;
+        }
+
+        // Fields with [JsonIgnore], and comparers, may refer to the collection that the constructor has made.
+        var isKept = isOwn && isExact && model == first && kind == firstKind && note?.Comparer is null;
+        var collection = isKept ? first! : items.CreateEmpty(kind, comparer);
+        if (comparer is not (null or StringComparer) || _late is not null)
+        {
+            // The user's comparer may need members that are not read yet.
+            (_late ??= []).Add(new Filling(items, collection, values, place));
+        }
+        else if (!items.Fill(collection, values))
+        {
+            // Below level 9, an interface came back as its usual class, and may have got such items there.
+            collection = items.CreateEmpty(items.UsualKind, comparer: null);
+            Require(type.Type.IsInterface && items.Fill(collection, values), place);
+        }
+
+        return collection;
+    }
+
+    private object? Deserialize(JsonElement json, Type type, Place place)
+    {
+        var outer = _place;
+        _place = place;
+        try
+        {
+            return json.Deserialize(state.Reading.GetTypeInfo(type));
+        }
+        catch (JsonException flaw) when (flaw is not UnreadableException)
+        {
+            throw new UnreadableException(place, flaw.Path?.TrimStart('$') ?? "");
+        }
+        finally
+        {
+            _place = outer;
+        }
+    }
+
+    private sealed record Filling(CollectionItems Items, object Collection, ICollection Values, Place Place);
+}
+
+/// <summary>A class cannot take a stored value. The path begins at the entity.</summary>
+#pragma warning disable CA1032, RCS1194 // It has no use without a place.
+internal sealed class UnreadableException(Place place, string rest, LossKind kind = LossKind.Value)
+    : JsonException("The value cannot be read.", $"${place.Path}{rest}", lineNumber: null, bytePositionInLine: null)
+#pragma warning restore CA1032, RCS1194
+{
+    public Place Place => place;
+
+    public LossKind Kind => kind;
+}

@@ -1,0 +1,81 @@
+using System.Text.Json;
+using Csmr.UserCode.Json;
+
+namespace Csmr.UserCode.States;
+
+/// <summary>A static object that a state can hold.</summary>
+/// <param name="Name">Its name in notes.</param>
+/// <param name="Value">The object.</param>
+/// <param name="Json">Its JSON before any method had it.</param>
+/// <param name="CanChange">Whether a method could change it.</param>
+internal sealed record StaticInstance(string Name, object Value, byte[] Json, bool CanChange);
+
+/// <summary>The static objects of one class.</summary>
+internal sealed class StaticInstances
+{
+    private readonly Dictionary<object, StaticInstance> _byValue = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<string, StaticInstance> _byJson = [];
+    private readonly ExactState _state;
+    private readonly bool _comparesByValue;
+
+    public StaticInstances(ExactState state, Type type)
+    {
+        _state = state;
+        _comparesByValue = StoredTypes.ComparesByValue(type);
+        foreach (var (name, value) in state.Statics.All.Where(one => one.Value.GetType() == type && one.Value is not Array))
+        {
+            if (state.Types.Of(type) is { HasIdentity: true } stored && TryWrite(value) is { } json)
+            {
+                _byValue.Add(value, new StaticInstance(name, value, json, CanChange: !stored.IsImmutable));
+                if (stored.IsImmutable)
+                {
+                    _byJson.TryAdd(Convert.ToBase64String(json), _byValue[value]);
+                }
+            }
+        }
+    }
+
+    public bool IsEmpty => _byValue.Count == 0;
+
+    public StaticInstance? Find(object value) => _byValue.GetValueOrDefault(value);
+
+    /// <summary>Finds the object of a note. If a new build has given a static record other values, a stored one keeps its own.</summary>
+    public StaticInstance? FindNamed(string name, object stored) =>
+        _state.Statics.FindNamed(name) is { } named && Find(named.Value) is { } found
+        && (!_comparesByValue || found.Json.SequenceEqual(TryWrite(stored))) ? found : null;
+
+    /// <summary>Finds an unchanging object with the same JSON. Arguments, and states from below level 9, have no notes.</summary>
+    public StaticInstance? FindEqual(object value) =>
+        _byJson.Count > 0 && TryWrite(value) is { } json ? _byJson.GetValueOrDefault(Convert.ToBase64String(json)) : null;
+
+    /// <summary>Gives an object its first values again if a method has changed it, because it is in no snapshot.</summary>
+    /// <returns>Whether it was changed.</returns>
+    public bool Repair(StaticInstance lent)
+    {
+        if (lent.Json.SequenceEqual(TryWrite(lent.Value)))
+        {
+            return false;
+        }
+
+        var first = new StateReader(_state, notes: null).Read(lent.Json, lent.Value.GetType());
+        foreach (var field in StateJson.ListFields(lent.Value.GetType()).Select(static stored => stored.Field))
+        {
+            field.SetValue(lent.Value, field.GetValue(first));
+        }
+
+        return true;
+    }
+
+    private byte[]? TryWrite(object value)
+    {
+        try
+        {
+            return _state.WriteJson(value);
+        }
+        catch (Exception cause) when (cause is JsonException or InvalidOperationException or NotSupportedException)
+        {
+            // A state that holds it has no JSON either.
+            return null;
+        }
+    }
+}
