@@ -1,14 +1,16 @@
-using System.Diagnostics.CodeAnalysis;
 using Csmr.Providers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Messaging;
 using Orleans.Providers;
 using Orleans.Runtime.Hosting;
+using Orleans.Serialization;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
+using System.Diagnostics.CodeAnalysis;
 
 // The namespace of all such extensions: Orleans applications import it already.
 namespace Orleans.Hosting;
@@ -67,6 +69,7 @@ public static class CsmrProviderExtensions
             return new CsmrGrainStorage(
                 provider.Open(options, $"The grain storage '{name}'"),
                 options,
+                CreateSerializer(provider, options.GrainStorageSerializer),
                 provider.GetRequiredService<IActivatorProvider>(),
                 provider.GetRequiredService<IGrainContextAccessor>());
         });
@@ -102,4 +105,16 @@ public static class CsmrProviderExtensions
 
     private static T GetOptions<T>(this IServiceProvider provider)
         where T : class => provider.GetRequiredService<IOptions<T>>().Value;
+
+    private static StateSerializer CreateSerializer(IServiceProvider services, IGrainStorageSerializer given)
+    {
+        var settings = services.GetRequiredService<IOptions<OrleansJsonSerializerOptions>>().Value.JsonSerializerSettings;
+        var isDefault = given.GetType() == typeof(JsonGrainStorageSerializer)
+            && given == services.GetService<IGrainStorageSerializer>()
+            && settings.ContractResolver is null;
+        return new StateSerializer(
+            isDefault ? WholeStateJson.CreateSerializer(settings) : given,
+            isOwn: isDefault,
+            services.GetRequiredService<ILogger<StateSerializer>>());
+    }
 }

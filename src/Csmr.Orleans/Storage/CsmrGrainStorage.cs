@@ -9,11 +9,10 @@ namespace Csmr.Providers;
 /// Its methods stay on the grain's scheduler, because they change the grain's state.
 /// </summary>
 internal sealed class CsmrGrainStorage(
-    Backend backend, CsmrGrainStorageOptions options, IActivatorProvider activators, IGrainContextAccessor contexts)
+    Backend backend, CsmrGrainStorageOptions options, StateSerializer serializer, IActivatorProvider activators,
+    IGrainContextAccessor contexts)
     : IGrainStorage, ILifecycleParticipant<ISiloLifecycle>
 {
-    private readonly StateSerializer _serializer = new(options.GrainStorageSerializer);
-
     public void Participate(ISiloLifecycle observer) =>
         observer.Subscribe<CsmrGrainStorage>(ServiceLifecycleStage.ApplicationServices, backend.StartAsync);
 
@@ -83,14 +82,14 @@ internal sealed class CsmrGrainStorage(
     private async Task ReadAsync<T>(StateKey key, IGrainState<T> state)
     {
         var (stored, version) = await key.SettleAsync(StateTag.Read(state.ETag));
-        state.State = _serializer.Read<T>(stored, key.Text) ?? Create<T>();
+        state.State = serializer.Read<T>(stored, key.Text) ?? Create<T>();
         (state.ETag, state.RecordExists) = (new StateTag(version).Text, stored.HasState);
     }
 
     private async Task SaveAsync<T>(StateKey key, IGrainState<T> state)
     {
         await SettleAsync(key, state);
-        await WriteAsync(key, state, () => _serializer.Write(state.State, key.Text));
+        await WriteAsync(key, state, () => serializer.Write(state.State, key.Text));
     }
 
     private async Task ClearAsync<T>(StateKey key, IGrainState<T> state)

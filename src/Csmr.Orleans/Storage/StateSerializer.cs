@@ -1,42 +1,37 @@
 using System.Collections.Concurrent;
+using Csmr.Comparing;
+using Microsoft.Extensions.Logging;
 using Orleans.Storage;
 
 namespace Csmr.Providers;
 
-/// <summary>Converts states with the application's serializer. Its failures become exceptions that Orleans can send to callers.</summary>
+/// <summary>Converts states. Failures of the serializer become exceptions that Orleans can send to callers.</summary>
+/// <param name="serializer">The serializer.</param>
+/// <param name="isOwn">Whether the provider has made it. An application's serializer may change values on purpose.</param>
+/// <param name="log">Takes warnings.</param>
 #pragma warning disable MA0054 // Orleans cannot send the serializer's own exception.
-internal sealed class StateSerializer(IGrainStorageSerializer serializer)
+internal sealed partial class StateSerializer(IGrainStorageSerializer serializer, bool isOwn, ILogger<StateSerializer> log)
 {
-    private readonly ConcurrentDictionary<Type, bool> _readable = new();
+    private readonly StateComparison _rules = new();
+    private readonly ConcurrentDictionary<ValueLoss, bool> _reported = new();
 
-    /// <summary>
-    /// Converts a state without its waiting entries and jobs. The first state of a type is read back, because Orleans' serializer writes
-    /// types that it refuses to read.
-    /// </summary>
+    /// <summary>Converts a state without its waiting entries and jobs. It is read back, and compared with that copy.</summary>
     public StoredState Write<T>(T state, string key)
     {
-        var outbox = state as StateWithOutbox;
-        var waiting = outbox?.Waiting;
-        outbox?.Waiting = null;
-        try
-        {
-            var bytes = serializer.Serialize(state);
-            if (!_readable.ContainsKey(typeof(T)))
-            {
-                serializer.Deserialize<T>(bytes);
-                _readable[typeof(T)] = true;
-            }
+        var (stored, loss) = Convert(state, key);
 
-            return StoredState.Of(bytes);
-        }
-        catch (Exception cause)
+        // Many applications do not depend on a comparer, on an order, or on whether an object is an int or a long.
+        if (isOwn && loss?.Kind is LossKind.Value or LossKind.Text or LossKind.Items)
         {
-            throw new OrleansException($"The state '{key}' is not written, because it cannot be converted and read back. {Explain(cause)}");
+            throw new OrleansException($"The state '{key}' is not written. {loss}");
         }
-        finally
+
+        if (loss is not null && _reported.TryAdd(loss, true))
         {
-            outbox?.Waiting = waiting;
+            LogLoss(key, loss);
         }
+
+        return stored;
     }
 
     public T? Read<T>(StoredState stored, string key)
@@ -53,4 +48,28 @@ internal sealed class StateSerializer(IGrainStorageSerializer serializer)
 
     private static string Explain(Exception cause) =>
         $"{cause.GetType().Name}: {cause.Message} {(cause.InnerException is { } inner ? Explain(inner) : "")}".TrimEnd();
+
+    private (StoredState Stored, ValueLoss? Loss) Convert<T>(T state, string key)
+    {
+        var outbox = state as StateWithOutbox;
+        var waiting = outbox?.Waiting;
+        outbox?.Waiting = null;
+        try
+        {
+            var bytes = serializer.Serialize(state);
+            var loss = ValueComparison.FindLoss(_rules, state, serializer.Deserialize<T>(bytes), typeof(T), ValueLoss.Name(typeof(T)));
+            return (StoredState.Of(bytes), loss);
+        }
+        catch (Exception cause)
+        {
+            throw new OrleansException($"The state '{key}' is not written, because it cannot be converted and read back. {Explain(cause)}");
+        }
+        finally
+        {
+            outbox?.Waiting = waiting;
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The state '{Key}' is written, but: {Loss}")]
+    private partial void LogLoss(string key, ValueLoss loss);
 }
