@@ -167,4 +167,7 @@ public static class Levels
     /// The states, arguments and results of entities come back as they were, or the call fails. All rules of arguments count.
     /// </summary>
     public const int ExactValues = 9;
+
+    /// <summary>Steps compare numbers by their values, and compute exactly with fractions. Manifests have the type <c>decimal</c>.</summary>
+    public const int ExactNumbers = 9;
 }

@@ -11,6 +11,10 @@ public sealed class CompositeLanguage : ICompositeLanguage
     /// <inheritdoc/>
     public ICompositeRun Start(ReadOnlyMemory<byte> program) => new Run(new ProgramRun(CompositeProgram.Read(program)));
 
+    /// <inheritdoc/>
+    public ICompositeRun Start(ReadOnlyMemory<byte> program, Func<int> getLevel) =>
+        new Run(new ProgramRun(CompositeProgram.Read(program)) { GetLevel = getLevel });
+
     /// <summary>The end of a step, for the gateway's run.</summary>
     /// <param name="result">The result that a group sent.</param>
     /// <returns>The same, as the composition model has it.</returns>

@@ -55,7 +55,8 @@ internal static class CheckCommand
 
     private static int Run(Screen screen, string path, CompilationResult result, string format)
     {
-        var exitCode = GetExitCode(result, path);
+        var isNeverRight = result.Findings.Any(static finding => finding.Code == FindingCodes.NeverRight);
+        var exitCode = isNeverRight ? ExitCode.Bad : GetExitCode(result, path);
         if (exitCode == ExitCode.Usage)
         {
             screen.Refuse(ManifestFiles.Unreadable(path));

@@ -32,6 +32,14 @@ internal static class ArgumentChecks
             .Select(text => check(text.AsString()) is { } flaw ? $"argument '{parameter.Name}' is '{Suggestion.Shown(text.AsString())}', which {flaw}" : null)
             .FirstOrDefault(static flaw => flaw is not null);
 
+    /// <summary>Tells why each call would refuse a constant for an enum or a decimal; null if none does.</summary>
+    public static string? FindNeverRight(ParameterDefinition parameter, Expression expression) =>
+        parameter.CheckValue is { } check
+        && (DecimalArgument.IsDeclared(parameter) || parameter.Schema?.Contains("\"enum\":", StringComparison.Ordinal) == true)
+        && ListKnown(expression).Where(static value => !value.IsNull).Select(check).FirstOrDefault(static one => one is not null) is { } flaw
+            ? $"argument '{parameter.Name}' {flaw.TrimEnd('.')}"
+            : null;
+
     private static IEnumerable<Value> ListKnown(Expression expression) =>
         !expression.All().Any(static part => part is ArgumentExpression or FieldExpression or RefusalExpression)
             ? new PartialEvaluation([], []).Reduce(expression) is ConstantExpression known ? [known.Constant] : []

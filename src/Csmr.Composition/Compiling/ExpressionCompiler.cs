@@ -96,7 +96,9 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
         {
             "equals" => Equality(list),
             "all" or "any" => Combination(key, list),
-            _ => Integers(list) is [var left, var right] ? new ComparisonExpression(Comparisons[key], left, right) : null,
+            _ => Numbers(list) is [var left, var right]
+                ? new ComparisonExpression(Comparisons[key], left, right) { NamesFraction = NamesFraction(left, right) }
+                : null,
         };
     }
 
@@ -117,7 +119,7 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
 
         if (name == "negative")
         {
-            return Value(operand) is { } value && Integer(value, operand.Position) ? Computed(Arithmetic.Minus, Zero, value, operand.Position) : null;
+            return Value(operand) is { } value && IsOperand(value, operand.Position) ? Computed(Arithmetic.Minus, Zero, value, operand.Position) : null;
         }
 
         var operators = ManifestKeys.GetValueOperators(scope.Version);
@@ -144,7 +146,7 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
 
     private Expression? Calculate(Arithmetic arithmetic, YamlList list)
     {
-        var operands = Integers(list);
+        var operands = Numbers(list);
         var result = operands?[0];
         for (var i = 1; i < operands?.Length && result is not null; i++)
         {
@@ -156,10 +158,16 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
 
     private Expression? Computed(Arithmetic arithmetic, Expression left, Expression right, Position position)
     {
-        var computed = new ArithmeticExpression(arithmetic, left, right);
+        var computed = new ArithmeticExpression(arithmetic, left, right) { NamesFraction = NamesFraction(left, right) };
         try
         {
-            return Folded(computed, [left, right]);
+            var folded = Folded(computed, [left, right]);
+            return folded is ConstantExpression { Constant.Kind: ValueKind.Json } whole ? new ConstantExpression(whole.Constant, ValueType.Json) : folded;
+        }
+        catch (MismatchException inexact)
+        {
+            findings.Add(FindingCodes.ConstantOutOfBounds, position, inexact.Message);
+            return null;
         }
         catch (OverflowException)
         {
@@ -181,20 +189,23 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
     }
 
     /// <summary>Compiles operands that are integers, or JSON that may be one; null if there is an error, which is reported.</summary>
-    private Expression[]? Integers(YamlList list)
+    private Expression[]? Numbers(YamlList list)
     {
-        var operands = list.Items.Select(item => Value(item) is { } operand && Integer(operand, item.Position) ? operand : null).ToArray();
+        var operands = list.Items.Select(item => Value(item) is { } operand && IsOperand(operand, item.Position) ? operand : null).ToArray();
         return operands.Contains(null) ? null : [.. operands.OfType<Expression>()];
     }
 
-    private bool Integer(Expression operand, Position position)
+    private bool IsOperand(Expression operand, Position position)
     {
-        var isOne = ReferenceEquals(operand.Type, ValueType.Long) || (ReferenceEquals(operand.Type, ValueType.Json) && operand is not ConstantExpression);
+        var hasFractions = scope.Version.Has(Levels.ExactNumbers);
+        var isOne = ReferenceEquals(operand.Type, ValueType.Long) || (ReferenceEquals(operand.Type, ValueType.Json) && operand is not ConstantExpression)
+            || (hasFractions && operand is ConstantExpression known && ExactNumber.Of(known.Constant) is not null);
         if (!isOne)
         {
             var isNumber = operand is ConstantExpression { Constant: { Kind: ValueKind.Json } constant } && JsonShape.IsNumber(constant.AsJson());
             var found = IsNull(operand) ? "null" : isNumber ? "a number with a fraction, an exponent or more than 64 bits" : $"a {operand.Type}";
-            findings.Add(FindingCodes.WrongType, position, $"an operator on integers takes a long, but this is {found}");
+            var wanted = hasFractions ? "numbers takes a long or a decimal" : "integers takes a long";
+            findings.Add(FindingCodes.WrongType, position, $"an operator on {wanted}, but this is {found}");
         }
 
         return isOne;
@@ -230,8 +241,15 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
             findings.Add(FindingCodes.WrongType, list.Position, $"a {left.Type} and a {right.Type} are never equal");
         }
 
+        if ((scope.Schemas.FindNoMember(left, right) ?? scope.Schemas.FindNoMember(right, left)) is var (flaw, remedy))
+        {
+            findings.Add(FindingCodes.NeverRight, list.Position, flaw, remedy);
+        }
+
         return areComparable ? new EqualsExpression(left, right) : null;
     }
+
+    private static bool NamesFraction(Expression left, Expression right) => DeclaredSchemas.IsFraction(left) || DeclaredSchemas.IsFraction(right);
 
     private static bool IsNull(Expression expression) => expression is ConstantExpression { Constant.IsNull: true };
 

@@ -12,7 +12,7 @@ internal sealed class NullFacts
     private readonly IReadOnlyList<StepPlan> _steps;
     private readonly HashSet<Expression> _true = [];
     private readonly HashSet<Expression> _given = [];
-    private readonly HashSet<Expression> _integers = [];
+    private readonly HashSet<Expression> _numbers = [];
     private readonly HashSet<int> _executed = [];
     private readonly HashSet<int> _notRefused = [];
 
@@ -42,7 +42,7 @@ internal sealed class NullFacts
             first.Choices.OfType<WhenExpression>().Any(choice => And(choice.Condition).MayBeNull(choice.Then)),
         FirstExpression first => first.Choices.All(MayBeNull),
         TemplateExpression template => template.Pieces.Any(MayBeNull),
-        ArithmeticExpression arithmetic => IsNoInteger(arithmetic.Left) || IsNoInteger(arithmetic.Right),
+        ArithmeticExpression arithmetic => IsNoNumber(arithmetic.Left) || IsNoNumber(arithmetic.Right),
         GatherExpression gather => gather.IsNullable,
         RefusalExpression => true,
         _ => false,
@@ -62,8 +62,8 @@ internal sealed class NullFacts
     private static bool IsPartition(Expression choice) => choice is WhenExpression { Condition: PartitionExpression };
 
     /// <summary>Whether a value may be null, or JSON other than an integer.</summary>
-    private bool IsNoInteger(Expression expression) =>
-        !_integers.Contains(expression) && (!ReferenceEquals(expression.Type, ValueType.Long) || MayBeNull(expression));
+    private bool IsNoNumber(Expression expression) =>
+        !_numbers.Contains(expression) && (!new DeclaredSchemas(_parameters, _steps).IsNumber(expression) || MayBeNull(expression));
 
     private NullFacts And(Expression condition)
     {
@@ -118,8 +118,8 @@ internal sealed class NullFacts
                 Holds(twice.Operand);
                 break;
             case ComparisonExpression comparison:
-                _integers.Add(comparison.Left);
-                _integers.Add(comparison.Right);
+                _numbers.Add(comparison.Left);
+                _numbers.Add(comparison.Right);
                 Given(comparison.Left);
                 Given(comparison.Right);
                 break;

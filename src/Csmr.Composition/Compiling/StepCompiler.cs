@@ -308,6 +308,11 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
             return false;
         }
 
+        if (ArgumentChecks.FindNeverRight(parameter, expression) is { } wrong)
+        {
+            _findings.Add(FindingCodes.NeverRight, position, wrong);
+        }
+
         if (ArgumentChecks.FindBadText(parameter, expression) is not { } flaw)
         {
             return true;

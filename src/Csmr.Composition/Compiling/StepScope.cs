@@ -24,6 +24,8 @@ internal sealed class StepScope(IReadOnlyList<ParameterDefinition> parameters, I
     /// <summary>The steps so far. A nested operation is replaced by its steps.</summary>
     public IReadOnlyList<StepPlan> Steps => _steps;
 
+    public DeclaredSchemas Schemas => field ??= new DeclaredSchemas(parameters, _steps);
+
     /// <summary>The values that the steps so far pass to their operations.</summary>
     public IReadOnlyList<PassedValue> Passed => _passed;
 
@@ -93,6 +95,8 @@ internal sealed class StepScope(IReadOnlyList<ParameterDefinition> parameters, I
             FieldExpression field when _steps[field.Step].Operation.Fields[field.Field] is var original =>
                 original with { Name = name, IsNullable = isNullable },
             ArgumentExpression argument => new FieldDefinition(name, expression.Type, parameters[argument.Index].Summary, isNullable),
+            ArithmeticExpression when Schemas.MayHaveFraction(source) =>
+                new FieldDefinition(name, ValueType.Json, "", isNullable) { Schema = ExactNumber.Schema },
             _ => new FieldDefinition(name, expression.Type, "", isNullable),
         };
     }

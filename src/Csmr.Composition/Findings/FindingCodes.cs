@@ -108,6 +108,9 @@ public static class FindingCodes
     public static readonly FindingCode NameTaken = Warning("CSMR2016", "A newer operation is not offered, because an older one has its name");
     public static readonly FindingCode IdleThreads = Warning("CSMR2017", "A machine cannot use several threads");
 
+    /// <summary>Servers only warn, because released manifests stay valid. <c>csmr check</c> fails.</summary>
+    public static readonly FindingCode NeverRight = Warning("CSMR2018", "A constant is no member of its enum, or no fitting decimal");
+
     /// <summary>All types, in order.</summary>
     public static IReadOnlyList<FindingCode> All => Codes;
 

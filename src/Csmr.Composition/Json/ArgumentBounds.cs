@@ -31,6 +31,8 @@ public static class ArgumentBounds
         ValueKind.Long => FindLong(parameter, value.AsLong()),
         ValueKind.String when parameter.BytesMin is not null || parameter.BytesMax is not null =>
             FindLength(parameter, Encoding.UTF8.GetByteCount(value.AsString())),
+        ValueKind.Json when parameter.Type.Carrier == ValueKind.Long => new ArgumentProblem(
+            ArgumentCodes.WrongType, parameter.Name, $"argument '{parameter.Name}' must be a long, but is the decimal {value}"),
         ValueKind.Json => FindLength(parameter, value.AsJson().Length) ?? FindInItems(parameter, value),
         _ => null,
     };

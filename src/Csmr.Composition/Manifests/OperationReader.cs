@@ -156,11 +156,11 @@ internal sealed class OperationReader(FindingList findings)
 
         if (entry.Value is YamlMap map)
         {
-            return Full(operation, entry, new MapReader(map, ManifestKeys.Argument, findings));
+            return Full(operation, entry, new MapReader(map, ManifestKeys.Argument, findings, operation.Version));
         }
 
-        var type = operation.ReadText(entry.Value) is { } text ? ReadType(operation, text) : null;
-        return type is null ? null : new ArgumentNode(entry.KeyPosition, new ParameterDefinition(entry.Key, type, ""));
+        var parameter = operation.ReadText(entry.Value) is { } text ? ReadParameter(operation, entry.Key, text) : null;
+        return parameter is null ? null : new ArgumentNode(entry.KeyPosition, parameter);
     }
 
     private ArgumentNode? Full(MapReader operation, YamlEntry entry, MapReader argument)
@@ -178,18 +178,20 @@ internal sealed class OperationReader(FindingList findings)
             argument.Wrong(FindingCodes.WrongType, argument.Position, $"argument '{entry.Key}' is a {type}, which has no items", "only lists have items");
         }
 
+        var isDecimal = DecimalArgument.IsNamed(argument, text!.Value);
         var parameter = new ParameterDefinition(entry.Key, type, argument.Text("summary")?.Value ?? "")
         {
             IsOptional = argument.Bool("optional") ?? false,
-            Minimum = argument.Long("minimum", long.MinValue, long.MaxValue)?.Value,
-            Maximum = argument.Long("maximum", long.MinValue, long.MaxValue)?.Value,
+            Minimum = isDecimal ? null : argument.Long("minimum", long.MinValue, long.MaxValue)?.Value,
+            Maximum = isDecimal ? null : argument.Long("maximum", long.MinValue, long.MaxValue)?.Value,
             BytesMin = argument.Integer("bytesMin", 0, YamlText.BytesMax)?.Value,
             BytesMax = argument.Integer("bytesMax", 0, YamlText.BytesMax)?.Value,
             ItemsMax = argument.Integer("itemsMax", 1, ItemsMax)?.Value,
             Items = items,
             Example = Example(argument),
         };
-        CheckBounds(argument, parameter);
+        parameter = isDecimal ? DecimalArgument.Declare(parameter, argument) : DecimalArgument.CheckItems(parameter);
+        CheckBounds(argument, parameter, isDecimal);
         return new ArgumentNode(entry.KeyPosition, parameter);
     }
 
@@ -204,9 +206,9 @@ internal sealed class OperationReader(FindingList findings)
 
         if (list.Node("of") is not YamlMap map)
         {
-            var type = list.Text("of", isRequired: true) is { } text ? ReadType(list, text) : null;
-            items = type is null ? [] : [new ParameterDefinition("item", type, "")];
-            return type is null ? null : ValueType.ListOf(type);
+            var item = list.Text("of", isRequired: true) is { } text ? ReadParameter(list, "item", text) : null;
+            items = item is null ? [] : [item];
+            return item is null ? null : ValueType.ListOf(item.Type);
         }
 
         var members = map.Entries.Select(entry => Argument(list, entry)?.Parameter).ToArray();
@@ -217,12 +219,13 @@ internal sealed class OperationReader(FindingList findings)
         }
 
         items = members!;
-        return ValueType.ListOf(ValueType.Record([.. items.Select(static member => new FieldDefinition(member.Name, member.Type, member.Summary, member.IsOptional))]));
+        var fields = items.Select(static one => new FieldDefinition(one.Name, one.Type, one.Summary, one.IsOptional) { Schema = one.Schema });
+        return ValueType.ListOf(ValueType.Record([.. fields]));
     }
 
-    private static void CheckBounds(MapReader argument, ParameterDefinition parameter)
+    private static void CheckBounds(MapReader argument, ParameterDefinition parameter, bool isDecimal)
     {
-        if ((argument.Has("minimum") || argument.Has("maximum")) && !ReferenceEquals(parameter.Type, ValueType.Long))
+        if ((argument.Has("minimum") || argument.Has("maximum")) && !ReferenceEquals(parameter.Type, ValueType.Long) && !isDecimal)
         {
             argument.Wrong(FindingCodes.WrongType, argument.Position, $"argument '{parameter.Name}' is a {parameter.Type}, which has no minimum or maximum", "only the type long has them");
         }
@@ -256,18 +259,29 @@ internal sealed class OperationReader(FindingList findings)
         }
     }
 
+    private static ParameterDefinition? ReadParameter(MapReader reader, string name, Located<string> text)
+    {
+        var parameter = ReadType(reader, text) is { } type ? new ParameterDefinition(name, type, "") : null;
+        return parameter is not null && DecimalArgument.IsNamed(reader, text.Value) ? DecimalArgument.Declare(parameter, bounds: null) : parameter;
+    }
+
     private static ValueType? ReadType(MapReader reader, Located<string> text, params string[] further)
     {
-        if (Types.TryGetValue(text.Value, out var type))
+        if (Types.TryGetValue(text.Value, out var type) || DecimalArgument.IsNamed(reader, text.Value))
         {
-            return type;
+            return type ?? ValueType.Json;
         }
+
+        var later = ApiVersion.FirstWith(Levels.ExactNumbers);
+        string[] newer = reader.Version == later ? [DecimalArgument.TypeName] : [];
 
         reader.Wrong(
             FindingCodes.WrongChoice,
             text.Position,
             $"there is no type '{Suggestion.Shown(text.Value)}'",
-            Suggestion.Among(text.Value, "the types are", Types.Keys.Concat(further)));
+            text.Value == DecimalArgument.TypeName
+                ? later.RemedyForOlder
+                : Suggestion.Among(text.Value, "the types are", [.. Types.Keys, .. newer, .. further]));
         return null;
     }
 }

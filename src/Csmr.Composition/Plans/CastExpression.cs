@@ -14,9 +14,14 @@ public sealed record CastExpression(Expression Source, ValueType Target, bool Is
     public override ValueType Type => Target;
 
     /// <inheritdoc/>
-    public override Value Evaluate(IEvaluationScope scope)
+    public override Value Evaluate(IEvaluationScope scope) => Check(JsonExpression.Of(Source.Evaluate(scope)), scope);
+
+    /// <summary>Evaluates an operand of arithmetic: any number passes.</summary>
+    internal Value EvaluateAsNumber(IEvaluationScope scope) =>
+        JsonExpression.Of(Source.Evaluate(scope)) is var value && ExactNumber.Of(value) is not null ? value : Check(value, scope);
+
+    private Value Check(Value value, IEvaluationScope scope)
     {
-        var value = JsonExpression.Of(Source.Evaluate(scope));
         if (value.IsNull || value.AsJson().AsSpan().SequenceEqual("null"u8))
         {
             return IsRequired ? scope.Mismatch($"{Subject} is missing: a {Target} is required") : Value.Null;

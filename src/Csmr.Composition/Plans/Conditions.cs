@@ -23,8 +23,13 @@ public sealed record EqualsExpression(Expression Left, Expression Right) : Expre
     public override Value Evaluate(IEvaluationScope scope)
     {
         var (left, right) = (Left.Evaluate(scope), Right.Evaluate(scope));
-        return Value.Of(left.Kind == right.Kind ? left == right : JsonExpression.Of(left) == JsonExpression.Of(right));
+        var isSameText = left.Kind == right.Kind ? left == right : JsonExpression.Of(left) == JsonExpression.Of(right);
+        return Value.Of(isSameText || (scope.Level >= Levels.ExactNumbers && HaveEqualNumbers(left, right)));
     }
+
+    private static bool HaveEqualNumbers(Value left, Value right) =>
+        (left.Kind, right.Kind) is (ValueKind.Json, ValueKind.Json or ValueKind.Long) or (ValueKind.Long, ValueKind.Json)
+        && ExactNumber.AreEqual(JsonExpression.Of(left).AsJson(), JsonExpression.Of(right).AsJson());
 }
 
 /// <summary>True if all conditions are true: <c>{all: […]}</c>.</summary>

@@ -17,6 +17,9 @@ public abstract record Expression
 /// <summary>The arguments and outcomes that an expression can refer to.</summary>
 public interface IEvaluationScope
 {
+    /// <summary>The level of the group that evaluates. A gateway has no log to repeat, so it always gives the newest results.</summary>
+    int Level => Levels.Newest;
+
     /// <summary>Returns a client's argument.</summary>
     /// <param name="index">Its position in <see cref="OperationPlan.Parameters"/>.</param>
     /// <returns>Its value.</returns>
@@ -37,6 +40,10 @@ public interface IEvaluationScope
     /// <returns>The replacement.</returns>
     /// <exception cref="OverflowException">The scope has no replacement.</exception>
     Value Overflow() => throw new OverflowException();
+
+    /// <summary>Called if a result would have to be rounded to be a decimal.</summary>
+    /// <returns>The value to use instead.</returns>
+    Value Inexact() => Mismatch("a result has more than the 28 digits of a decimal");
 
     /// <summary>Returns the replacement for a value that does not have the type of its argument.</summary>
     /// <param name="message">What is wrong.</param>

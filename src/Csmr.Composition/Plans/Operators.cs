@@ -43,24 +43,27 @@ public enum Arithmetic : byte
 }
 
 /// <summary>
-/// The sum, difference or product of two integers: <c>{$plus: [$in.amount, $in.fee]}</c>. Null if an operand is not an integer. The result
-/// never wraps around.
+/// The sum, difference or product of two numbers: <c>{$plus: [$in.amount, $in.fee]}</c>. Null if an operand is no number; below
+/// <see cref="Levels.ExactNumbers"/>, if it is no integer. The result never wraps around, and is never rounded.
 /// </summary>
 /// <param name="Operator">The operator.</param>
 /// <param name="Left">The left operand.</param>
 /// <param name="Right">The right operand.</param>
 public sealed record ArithmeticExpression(Arithmetic Operator, Expression Left, Expression Right) : Expression
 {
-    /// <inheritdoc/>
+    /// <summary>The type of two integers' result. Any other result is JSON, which a step that needs a long refuses.</summary>
     public override ValueType Type => ValueType.Long;
+
+    /// <summary>Whether the manifest gives an operand with a fraction. Only plans know this.</summary>
+    internal bool NamesFraction { get; init; }
 
     /// <inheritdoc/>
     public override Value Evaluate(IEvaluationScope scope)
     {
-        var (left, right) = (Integer.Of(Left.Evaluate(scope)), Integer.Of(Right.Evaluate(scope)));
-        if (left is not { } one || right is not { } other)
+        var (left, right) = (EvaluateOperand(Left, scope), EvaluateOperand(Right, scope));
+        if (Integer.Of(left) is not { } one || Integer.Of(right) is not { } other)
         {
-            return Value.Null;
+            return scope.Level >= Levels.ExactNumbers ? ComputeExactly(left, right, scope) : Value.Null;
         }
 
         // 128 bits are enough for the sum, difference and product of any two 64-bit integers.
@@ -71,6 +74,28 @@ public sealed record ArithmeticExpression(Arithmetic Operator, Expression Left, 
             _ => (Int128)one * other,
         };
         return result >= long.MinValue && result <= long.MaxValue ? Value.Of((long)result) : scope.Overflow();
+    }
+
+    // The cast of an operand refuses what is no number. Its bytes say 'long' at each level, so that a retry stays the same request.
+    private static Value EvaluateOperand(Expression operand, IEvaluationScope scope) =>
+        operand is CastExpression { Target.Carrier: ValueKind.Long } cast && scope.Level >= Levels.ExactNumbers
+            ? cast.EvaluateAsNumber(scope)
+            : operand.Evaluate(scope);
+
+    private Value ComputeExactly(Value left, Value right, IEvaluationScope scope)
+    {
+        if (ExactNumber.Of(left) is not { } one || ExactNumber.Of(right) is not { } other)
+        {
+            return Value.Null;
+        }
+
+        var result = Operator switch
+        {
+            Arithmetic.Plus => one.Add(other),
+            Arithmetic.Minus => one.Subtract(other),
+            _ => one.Multiply(other),
+        };
+        return result.ToDecimal()?.ToValue() ?? scope.Inexact();
     }
 }
 
@@ -90,7 +115,10 @@ public enum Comparison : byte
     AtLeast = 3,
 }
 
-/// <summary>A comparison of two integers: <c>{atLeast: [$got.balance, $in.amount]}</c>. False if one of them is not an integer.</summary>
+/// <summary>
+/// A comparison of two numbers: <c>{atLeast: [$got.balance, $in.amount]}</c>. False if one of them is no number; below
+/// <see cref="Levels.ExactNumbers"/>, if it is no integer.
+/// </summary>
 /// <param name="Operator">The operator.</param>
 /// <param name="Left">The left operand.</param>
 /// <param name="Right">The right operand.</param>
@@ -99,11 +127,20 @@ public sealed record ComparisonExpression(Comparison Operator, Expression Left, 
     /// <inheritdoc/>
     public override ValueType Type => ValueType.Bool;
 
+    /// <inheritdoc cref="ArithmeticExpression.NamesFraction"/>
+    internal bool NamesFraction { get; init; }
+
     /// <inheritdoc/>
     public override Value Evaluate(IEvaluationScope scope)
     {
-        var (left, right) = (Integer.Of(Left.Evaluate(scope)), Integer.Of(Right.Evaluate(scope)));
-        return Value.Of(left is { } one && right is { } other && Holds(one.CompareTo(other)));
+        var (left, right) = (Left.Evaluate(scope), Right.Evaluate(scope));
+        if (Integer.Of(left) is { } one && Integer.Of(right) is { } other)
+        {
+            return Value.Of(Holds(one.CompareTo(other)));
+        }
+
+        return Value.Of(scope.Level >= Levels.ExactNumbers
+            && ExactNumber.Of(left) is { } number && ExactNumber.Of(right) is { } another && Holds(number.CompareTo(another)));
     }
 
     private bool Holds(int order) => Operator switch

@@ -261,7 +261,7 @@ public sealed record OperationPlan
     internal OperationPlan ExposeIn(ApiVersion version) => this with
     {
         ApiVersion = version,
-        Level = ProgramLevels.Of(Steps),
+        Level = Math.Max(ProgramLevels.Of(Steps), Parameters.Any(DecimalArgument.IsDeclared) ? Levels.ExactNumbers : Levels.First),
         VersionMax = GroupVersion.FindHighest(this),
         Versions = GroupVersion.ForAllCalls(this),
     };

@@ -34,7 +34,7 @@ public sealed class CompositeCall
         var planSteps = new List<int>(positions.Length);
         for (var i = 0; i < positions.Length; i++)
         {
-            var when = plan.Steps[i].When is { } condition ? evaluation.Reduce(condition) : null;
+            var when = plan.Steps[i].When is { } condition ? evaluation.ReduceWhen(condition, plan) : null;
             if (when is ConstantExpression known && known.Constant != Value.Of(true))
             {
                 positions[i] = -1;

@@ -12,6 +12,7 @@ internal sealed class PartialEvaluation(Value[] arguments, int[] places) : IEval
     private static readonly ConstantExpression False = new(Value.Of(false), ValueType.Bool);
 
     private readonly Dictionary<(int Argument, ValueKind Carrier), Value[]> _lists = [];
+    private bool _asksEarlierLevel;
 
     /// <summary>Whether null means an unknown argument. Such arguments stay in the result.</summary>
     public bool KeepsMissing { get; init; }
@@ -37,6 +38,18 @@ internal sealed class PartialEvaluation(Value[] arguments, int[] places) : IEval
     };
 
     /// <inheritdoc/>
+    /// <summary>
+    /// Reduces the <c>when</c> of a step. If levels disagree on a comparison in it, the step's group decides. A gateway of level 8 may have
+    /// sent an earlier try to other groups, and the retry must reach one of those.
+    /// </summary>
+    public Expression ReduceWhen(Expression condition, OperationPlan plan)
+    {
+        _asksEarlierLevel = plan.Level < Levels.ExactNumbers;
+        var reduced = Reduce(condition);
+        _asksEarlierLevel = false;
+        return reduced;
+    }
+
     Value IEvaluationScope.Argument(int index) => Value.Null;
 
     /// <inheritdoc/>
@@ -125,11 +138,25 @@ internal sealed class PartialEvaluation(Value[] arguments, int[] places) : IEval
 
         try
         {
-            return new ConstantExpression(expression.Evaluate(this), expression.Type);
+            var value = expression.Evaluate(this);
+            return _asksEarlierLevel && value != expression.Evaluate(EarlierLevel.Scope) ? expression : new ConstantExpression(value, expression.Type);
         }
         catch (Exception cause) when (cause is OverflowException or MismatchException)
         {
             return expression; // Refused when it is executed, in the same way as an overflow in a step's result.
         }
+    }
+
+    private sealed class EarlierLevel : IEvaluationScope
+    {
+        public static EarlierLevel Scope { get; } = new();
+
+        public int Level => Levels.ExactNumbers - 1;
+
+        public Value Argument(int index) => Value.Null;
+
+        public Value Field(int step, int field) => Value.Null;
+
+        public Value Refusal(int step) => Value.Null;
     }
 }

@@ -38,6 +38,11 @@ public sealed class ProgramRun(CompositeProgram program) : IEvaluationScope
     /// <summary>The program.</summary>
     public CompositeProgram Program { get; } = program;
 
+    /// <summary>At a replica: returns the group's level, which may rise between two steps. Null at a gateway.</summary>
+    public Func<int>? GetLevel { get; init; }
+
+    int IEvaluationScope.Level => GetLevel?.Invoke() ?? Levels.Newest;
+
     /// <summary>Whether every step has ended.</summary>
     public bool IsOver => Array.TrueForAll(_ends, static end => end is not null);
 

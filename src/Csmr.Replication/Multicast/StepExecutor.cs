@@ -9,6 +9,8 @@ internal sealed class StepExecutor(
 {
     private static readonly Outcome MoveOutsideOperation = Outcome.Fault("bad-invocation", "Keys are moved by a whole operation alone.");
 
+    private readonly Func<int> _getLevel = () => sessions.Level;
+
     /// <summary>Reads a composite operation; null if this group cannot execute it.</summary>
     public (MulticastCall Call, ICompositeRun Run)? Read(in Command command)
     {
@@ -21,7 +23,7 @@ internal sealed class StepExecutor(
             }
 
             // If a step's group is not a destination, no group would execute the step, and all others would wait for it.
-            var run = language.Start(call.Program);
+            var run = language.Start(call.Program, _getLevel);
             return Enumerable.Range(0, run.StepCount).All(step => run.GetGroup(step) < call.Destinations.Count)
                 && sessions.Level >= run.Level
                 && (!run.IsUndoable || sessions.Level >= Levels.TakesStepsBack) ? (call, run) : null;
@@ -35,7 +37,7 @@ internal sealed class StepExecutor(
     /// <summary>Gives an operation a new run that knows just the results that the operation has.</summary>
     public void Restart(Composite composite)
     {
-        (composite.Run, composite.StepsAtMs) = (language!.Start(composite.Call.Program), 0);
+        (composite.Run, composite.StepsAtMs) = (language!.Start(composite.Call.Program, _getLevel), 0);
         foreach (var (step, result, _) in composite.Results.Values)
         {
             composite.Run.Settle(step, result);

@@ -11,6 +11,13 @@ public interface ICompositeLanguage
     /// <returns>The run, at its beginning.</returns>
     /// <exception cref="WireFormatException">The bytes are no program.</exception>
     ICompositeRun Start(ReadOnlyMemory<byte> program);
+
+    /// <summary>Starts a program in a group. Only a step's own group evaluates it, so groups at two levels never disagree (V1).</summary>
+    /// <param name="program">Its bytes.</param>
+    /// <param name="getLevel">Returns the group's level at the entry that is executed.</param>
+    /// <returns>The run, at its beginning.</returns>
+    /// <exception cref="WireFormatException">The bytes are no program.</exception>
+    ICompositeRun Start(ReadOnlyMemory<byte> program, Func<int> getLevel) => Start(program);
 }
 
 /// <summary>
