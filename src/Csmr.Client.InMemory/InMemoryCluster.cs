@@ -121,8 +121,10 @@ public sealed class InMemoryCluster : ICsmrCaller, IClusterCaller, IHealthCaller
         string operation, object? arguments, CallOptions options, Session? session, CancellationToken cancellationToken)
     {
         ArgumentException.ThrowIfNullOrEmpty(operation);
-        var (timeout, json) = (CallOptions.GetTimeout(options, TimeoutDefault), JsonArguments.Write(arguments, SerializerOptions));
+        var timeout = CallOptions.GetTimeout(options, TimeoutDefault);
         options.Validate();
+        var json = await EnumArguments.WriteAsync(operation, arguments, SerializerOptions, options, _operations, cancellationToken)
+            .ConfigureAwait(false);
         var request = new CallRequest(operation, json)
         {
             Service = options.Service,

@@ -17,6 +17,7 @@ public sealed class CsmrTransaction
     private readonly ICsmrCaller _caller;
     private readonly List<Dictionary<string, object>> _steps = [];
     private readonly Dictionary<string, object?> _values = new(StringComparer.Ordinal);
+    private readonly List<(string Id, EnumArguments Arguments)> _enums = [];
     private object? _result;
 
     internal CsmrTransaction(ICsmrCaller caller) => _caller = caller;
@@ -37,10 +38,11 @@ public sealed class CsmrTransaction
         ArgumentException.ThrowIfNullOrEmpty(id);
         ArgumentException.ThrowIfNullOrEmpty(operation);
         var with = new Dictionary<string, object?>(StringComparer.Ordinal);
-        foreach (var argument in JsonElement.Parse(JsonArguments.Write(arguments, Format)).EnumerateObject())
+        var json = EnumArguments.Write(operation, arguments, Format, out var enums);
+        _enums.AddRange(enums is null ? [] : [(id, enums)]);
+        foreach (var argument in JsonElement.Parse(json).EnumerateObject())
         {
-            // Names of arguments have no hyphens, so these names are unique.
-            var name = $"{id}-{argument.Name}";
+            var name = NameValue(id, argument.Name);
             _values[name] = argument.Value;
             with[argument.Name] = $"$in.{name}";
         }
@@ -128,8 +130,12 @@ public sealed class CsmrTransaction
             body["return"] = _result;
         }
 
-        return _caller.InvokeAsync(Operation, JsonArguments.Seal(body, Format), options, cancellationToken);
+        var arguments = _enums.Count > 0 ? new TransactionWithEnums(body, [.. _enums]) : JsonArguments.Seal(body, Format);
+        return _caller.InvokeAsync(Operation, arguments, options, cancellationToken);
     }
+
+    // Names of arguments have no hyphens, so these names are unique.
+    internal static string NameValue(string step, string argument) => $"{step}-{argument}";
 
     /// <summary>Names the service in the first step. Only manifests from <c>csmr/v3</c> on allow that.</summary>
     internal void NameFirstService(string service) => _steps[0]["call"] = $"{service}.{_steps[0]["call"]}";

@@ -32,6 +32,11 @@ internal static class JsonArguments
         };
         configure(format);
         format.Converters.Add(new FieldTypes.LargeIntegers());
+        if (JsonSerializer.IsReflectionEnabledByDefault)
+        {
+            format.Converters.Add(new EnumNumbers());
+        }
+
         format.MakeReadOnly(populateMissingResolver: true);
         return format;
     }

@@ -76,4 +76,4 @@ internal sealed record DescribedOperation(
 
 /// <summary>An argument, a field, or the elements of a list. Elements have no name.</summary>
 internal sealed record DescribedValue(
-    string Name, string Type, DescribedValue? Element, DescribedValue[]? Fields, bool Optional, bool Nullable);
+    string Name, string Type, DescribedValue? Element, DescribedValue[]? Fields, bool Optional, bool Nullable, string? Schema = null);

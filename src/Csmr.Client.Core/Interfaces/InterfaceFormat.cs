@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Csmr.Client;
@@ -20,7 +19,7 @@ internal static class InterfaceFormat
         JsonArguments.FormatOf(caller),
         static own => JsonArguments.CreateFormat(format =>
         {
-            foreach (var converter in own.Converters.Append(new EnumTexts()))
+            foreach (var converter in EnumTexts.Of(own).Converters)
             {
                 format.Converters.Add(converter);
             }
@@ -38,16 +37,4 @@ internal static class InterfaceFormat
         && (!isResultObject || (fields > 1 && type.Properties.Any(static member => member.HasName(ResultField))));
 
     public static bool HasName(this JsonPropertyInfo member, string name) => member.Name.Equals(name, StringComparison.OrdinalIgnoreCase);
-
-    // A converter of the options would come before the enum's own one.
-    private sealed class EnumTexts : JsonConverterFactory
-    {
-        private readonly JsonStringEnumConverter _texts = new(JsonNamingPolicy.CamelCase);
-
-        public override bool CanConvert(Type typeToConvert) =>
-            typeToConvert.IsEnum && !typeToConvert.IsDefined(typeof(JsonConverterAttribute), inherit: false);
-
-        public override JsonConverter? CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
-            _texts.CreateConverter(typeToConvert, options);
-    }
 }

@@ -93,9 +93,16 @@ internal sealed class RetryingCaller
             var timeout = CallOptions.GetTimeout(options, _timeout);
             options ??= CallOptions.None;
             options.Validate();
-            var json = JsonArguments.Write(arguments, Format);
-            var call = new ClientCall(operation, json, options) { Key = options.IdempotencyKey, Session = session };
-            return new RetryingCall(this, session?.Retries ?? _retries, call, timeout).RunAsync(cancellationToken);
+            var writing = EnumArguments.WriteAsync(operation, arguments, Format, options, Operations, cancellationToken);
+            return writing.IsCompletedSuccessfully ? RunAsync(writing.Result) : WaitAndRunAsync(writing);
+
+            async Task<CallResult> WaitAndRunAsync(ValueTask<byte[]> json) => await RunAsync(await json.ConfigureAwait(false)).ConfigureAwait(false);
+
+            Task<CallResult> RunAsync(byte[] json)
+            {
+                var call = new ClientCall(operation, json, options) { Key = options.IdempotencyKey, Session = session };
+                return new RetryingCall(this, session?.Retries ?? _retries, call, timeout).RunAsync(cancellationToken);
+            }
         }
         catch (Exception problem)
         {
