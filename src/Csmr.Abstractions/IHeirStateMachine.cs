@@ -5,4 +5,7 @@ internal interface IHeirStateMachine : IStateMachine
 {
     /// <summary>Takes a copy of the state; false if the other machine is of another kind.</summary>
     bool TryInherit(IStateMachine former);
+
+    /// <summary>Tells why this state would not reach the members of another build; null if it would.</summary>
+    string? FindRename(IStateMachineType next);
 }

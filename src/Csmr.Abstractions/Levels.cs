@@ -168,6 +168,11 @@ public static class Levels
     /// </summary>
     public const int ExactValues = 9;
 
-    /// <summary>Steps compare numbers by their values, and compute exactly with fractions. Manifests have the type <c>decimal</c>.</summary>
+    /// <summary>
+    /// Steps compare numbers by their values, and compute exactly with fractions. Manifests have the type <c>decimal</c>.
+    /// </summary>
     public const int ExactNumbers = 9;
+
+    /// <summary>A group with entities refuses a build in which a stored member looks renamed.</summary>
+    public const int RefusesRenames = 9;
 }

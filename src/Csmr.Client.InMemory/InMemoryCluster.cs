@@ -123,8 +123,12 @@ public sealed class InMemoryCluster : ICsmrCaller, IClusterCaller, IHealthCaller
         ArgumentException.ThrowIfNullOrEmpty(operation);
         var timeout = CallOptions.GetTimeout(options, TimeoutDefault);
         options.Validate();
-        var json = await EnumArguments.WriteAsync(operation, arguments, SerializerOptions, options, _operations, cancellationToken)
-            .ConfigureAwait(false);
+        var json = EnumArguments.Write(operation, arguments, SerializerOptions, options, out var enums);
+        if (enums is not null)
+        {
+            json = await enums.WriteAsync(options, _operations, cancellationToken).ConfigureAwait(false);
+        }
+
         var request = new CallRequest(operation, json)
         {
             Service = options.Service,

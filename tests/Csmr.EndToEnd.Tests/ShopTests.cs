@@ -4,6 +4,7 @@ using Csmr.Client;
 using Csmr.Client.Rest;
 using Csmr.Harness;
 using Csmr.Harness.Clusters;
+using Csmr.TestKit.Released;
 
 namespace Csmr.EndToEnd.Tests;
 
@@ -70,7 +71,10 @@ public sealed class ShopTests(ITestOutputHelper output)
         await CsmrAsync("checkpoint", "create", "one", "--url", url.OriginalString);
         await CsmrAsync("checkpoint", "download", "one", saved, "--url", url.OriginalString);
         File.SetAttributes(saved, FileAttributes.ReadOnly);
-        Assert.Contains("can read 3 of 3 entities", await CsmrAsync("check", Manifest, "--assembly", assembly, "--against", saved));
+        var released = Path.Combine(ReleasedFiles.Latest.Manifests, "shop", "Shop.dll");
+        var checks = await CsmrAsync("check", Manifest, "--assembly", assembly, "--against", saved, "--earlier", released);
+        Assert.Contains("can read 3 of 3 entities", checks);
+        Assert.Contains("keeps the stored names of 2 of 2 entities", checks);
         var without = place.Sub("without.yaml");
         File.WriteAllText(without, "{apiVersion: csmr/v3, kind: Composition, metadata: {name: shop}, services: {jobs: {machine: queue}}, "
             + "expose: [jobs]}");

@@ -4,6 +4,13 @@ using System.Text.Json.Serialization;
 
 namespace Csmr.Client;
 
+/// <summary>Arguments whose form depends on what their operation declares.</summary>
+internal interface IEnumArguments
+{
+    /// <summary>Writes them. It asks the cluster once for its operations.</summary>
+    Task<byte[]> WriteAsync(CallOptions options, ClusterOperations cluster, CancellationToken stop);
+}
+
 /// <summary>
 /// Arguments with enums, in both forms. An enum is sent as its name where the operation declares a text or an enum. Everywhere else it
 /// stays a number, for example in the value of a <c>kv</c>.
@@ -11,7 +18,7 @@ namespace Csmr.Client;
 /// <param name="Operation">The operation, or <c>service.operation</c>.</param>
 /// <param name="Numbers">The arguments with numbers.</param>
 /// <param name="Names">The arguments with names.</param>
-internal sealed record EnumArguments(string Operation, JsonElement Numbers, JsonElement Names)
+internal sealed record EnumArguments(string Operation, JsonElement Numbers, JsonElement Names) : IEnumArguments
 {
     /// <summary>Writes arguments, with numbers for enums.</summary>
     /// <param name="operation">The operation, or <c>service.operation</c>.</param>
@@ -28,23 +35,23 @@ internal sealed record EnumArguments(string Operation, JsonElement Numbers, Json
         return json;
     }
 
-    /// <summary>Writes the arguments of a call. If they have enums, it asks the cluster once for its operations.</summary>
-    public static ValueTask<byte[]> WriteAsync(
-        string operation, object? arguments, JsonSerializerOptions format, CallOptions options, ClusterOperations cluster, CancellationToken stop)
+    /// <summary>
+    /// Writes the arguments of a call, which may be a transaction. If they have enums, <paramref name="enums"/> must write them again.
+    /// </summary>
+    public static byte[] Write(
+        string operation, object? arguments, JsonSerializerOptions format, CallOptions options, out IEnumArguments? enums)
     {
-        if (arguments is TransactionWithEnums transaction)
-        {
-            return transaction.WriteAsync(options, cluster, stop);
-        }
+        var json = Write(options.Service is { } service ? $"{service}.{operation}" : operation, arguments, format, out var found);
+        enums = arguments as IEnumArguments ?? found;
+        return json;
+    }
 
-        var json = Write(options.Service is { } service ? $"{service}.{operation}" : operation, arguments, format, out var enums);
-        return enums is null ? new(json) : ChooseBytesAsync();
-
-        async ValueTask<byte[]> ChooseBytesAsync() =>
-            await enums.ChooseAsync(options, cluster, stop).ConfigureAwait(false) is { Count: > 0 } chosen
-                ? JsonArguments.Write(enums.Numbers.EnumerateObject().ToDictionary(
-                    static argument => argument.Name, argument => chosen.GetValueOrDefault(argument.Name, argument.Value)))
-                : json;
+    public async Task<byte[]> WriteAsync(CallOptions options, ClusterOperations cluster, CancellationToken stop)
+    {
+        var chosen = await ChooseAsync(options, cluster, stop).ConfigureAwait(false);
+        return JsonArguments.Write(chosen.Count == 0
+            ? Numbers
+            : Numbers.EnumerateObject().ToDictionary(static one => one.Name, one => chosen.GetValueOrDefault(one.Name, one.Value)));
     }
 
     /// <summary>Returns the arguments that need names.</summary>
@@ -78,7 +85,8 @@ internal sealed record EnumArguments(string Operation, JsonElement Numbers, Json
             return JsonSerializer.SerializeToNode(declared is not null && TakesNames(declared) ? names : numbers);
         }
 
-        var parts = ListParts(numbers, names, declared).Select(static part => (part.Name, Node: Choose(part.Numbers, part.Names, part.Declared)));
+        var parts = ListParts(numbers, names, declared).Select(static part =>
+            (part.Name, Node: Choose(part.Numbers, part.Names, part.Declared)));
         return numbers.ValueKind == JsonValueKind.Array
             ? new JsonArray([.. parts.Select(static part => part.Node)])
             : new JsonObject(parts.Select(static part => KeyValuePair.Create(part.Name, part.Node)));
@@ -107,10 +115,11 @@ internal sealed record EnumArguments(string Operation, JsonElement Numbers, Json
 /// <param name="steps">The arguments with enums, by the ids of their steps.</param>
 [JsonConverter(typeof(Writer))]
 internal sealed class TransactionWithEnums(Dictionary<string, object?> body, IReadOnlyList<(string Id, EnumArguments Arguments)> steps)
+    : IEnumArguments
 {
     private Dictionary<string, object?> Body => body;
 
-    public async ValueTask<byte[]> WriteAsync(CallOptions options, ClusterOperations cluster, CancellationToken stop)
+    public async Task<byte[]> WriteAsync(CallOptions options, ClusterOperations cluster, CancellationToken stop)
     {
         var values = new Dictionary<string, object?>((Dictionary<string, object?>)body["in"]!, StringComparer.Ordinal);
         foreach (var (id, arguments) in steps)

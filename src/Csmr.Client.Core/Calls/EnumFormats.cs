@@ -28,7 +28,9 @@ internal sealed class EnumTexts : JsonConverterFactory
         Texts.CreateConverter(typeToConvert, options);
 }
 
-/// <summary>Writes the members of enums as numbers, which is how values are stored. It reads names too, because entities answer with them.</summary>
+/// <summary>
+/// Writes the members of enums as numbers, which is how values are stored. It reads names too, because entities answer with them.
+/// </summary>
 internal sealed class EnumNumbers : JsonConverterFactory
 {
     [ThreadStatic]
@@ -39,8 +41,9 @@ internal sealed class EnumNumbers : JsonConverterFactory
 
     public override bool CanConvert(Type typeToConvert) => EnumTexts.HasNoConverter(typeToConvert);
 
-    public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) => (JsonConverter)Activator.CreateInstance(
-        typeof(Of<>).MakeGenericType(typeToConvert), new EnumTexts().CreateConverter(typeToConvert, options))!;
+    public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
+        (JsonConverter)Activator.CreateInstance(
+            typeof(Of<>).MakeGenericType(typeToConvert), new EnumTexts().CreateConverter(typeToConvert, options))!;
 
     private static void Count() => _written++;
 

@@ -93,20 +93,24 @@ internal sealed class RetryingCaller
             var timeout = CallOptions.GetTimeout(options, _timeout);
             options ??= CallOptions.None;
             options.Validate();
-            var writing = EnumArguments.WriteAsync(operation, arguments, Format, options, Operations, cancellationToken);
-            return writing.IsCompletedSuccessfully ? RunAsync(writing.Result) : WaitAndRunAsync(writing);
-
-            async Task<CallResult> WaitAndRunAsync(ValueTask<byte[]> json) => await RunAsync(await json.ConfigureAwait(false)).ConfigureAwait(false);
-
-            Task<CallResult> RunAsync(byte[] json)
-            {
-                var call = new ClientCall(operation, json, options) { Key = options.IdempotencyKey, Session = session };
-                return new RetryingCall(this, session?.Retries ?? _retries, call, timeout).RunAsync(cancellationToken);
-            }
+            var json = EnumArguments.Write(operation, arguments, Format, options, out var enums);
+            var call = new ClientCall(operation, json, options) { Key = options.IdempotencyKey, Session = session };
+            return enums is null
+                ? RunAsync(call, timeout, cancellationToken)
+                : NameEnumsAndRunAsync(call, enums, timeout, cancellationToken);
         }
         catch (Exception problem)
         {
             return Task.FromException<CallResult>(problem);
         }
     }
+
+    private async Task<CallResult> NameEnumsAndRunAsync(ClientCall call, IEnumArguments enums, TimeSpan timeout, CancellationToken stop)
+    {
+        var json = await enums.WriteAsync(call.Options, Operations, stop).ConfigureAwait(false);
+        return await RunAsync(call with { Arguments = json }, timeout, stop).ConfigureAwait(false);
+    }
+
+    private Task<CallResult> RunAsync(ClientCall call, TimeSpan timeout, CancellationToken stop) =>
+        new RetryingCall(this, call.Session?.Retries ?? _retries, call, timeout).RunAsync(stop);
 }

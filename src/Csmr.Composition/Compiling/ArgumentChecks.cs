@@ -36,7 +36,7 @@ internal static class ArgumentChecks
     public static string? FindNeverRight(ParameterDefinition parameter, Expression expression) =>
         parameter.CheckValue is { } check
         && (DecimalArgument.IsDeclared(parameter) || parameter.Schema?.Contains("\"enum\":", StringComparison.Ordinal) == true)
-        && ListKnown(expression).Where(static value => !value.IsNull).Select(check).FirstOrDefault(static one => one is not null) is { } flaw
+        && ListKnown(expression).Where(static value => !value.IsNull).Select(check).OfType<string>().FirstOrDefault() is { } flaw
             ? $"argument '{parameter.Name}' {flaw.TrimEnd('.')}"
             : null;
 

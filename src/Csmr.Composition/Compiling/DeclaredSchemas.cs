@@ -31,7 +31,8 @@ internal sealed class DeclaredSchemas(IReadOnlyList<ParameterDefinition> paramet
     public (string Flaw, string Remedy)? FindNoMember(Expression value, Expression other)
     {
         if (other is not ConstantExpression { Constant.Kind: ValueKind.String } constant || Find(value) is not { } schema
-            || JsonElement.Parse(schema) is not { ValueKind: JsonValueKind.Object } parsed || !parsed.TryGetProperty("enum", out var listed))
+            || JsonElement.Parse(schema) is not { ValueKind: JsonValueKind.Object } parsed
+            || !parsed.TryGetProperty("enum", out var listed))
         {
             return null;
         }
@@ -42,7 +43,8 @@ internal sealed class DeclaredSchemas(IReadOnlyList<ParameterDefinition> paramet
             : ($"'{Suggestion.Shown(text)}' is no member of the enum, so these are never equal", Suggestion.Among(text, "it has", members));
     }
 
-    private bool IsDeclaredNumber(Expression expression) => Find(expression)?.StartsWith("""{"type":"number",""", StringComparison.Ordinal) == true;
+    private bool IsDeclaredNumber(Expression expression) =>
+        Find(expression)?.StartsWith("""{"type":"number",""", StringComparison.Ordinal) == true;
 
     private string? Find(Expression expression) => expression switch
     {

@@ -119,7 +119,9 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
 
         if (name == "negative")
         {
-            return Value(operand) is { } value && IsOperand(value, operand.Position) ? Computed(Arithmetic.Minus, Zero, value, operand.Position) : null;
+            return Value(operand) is { } value && IsOperand(value, operand.Position)
+                ? Computed(Arithmetic.Minus, Zero, value, operand.Position)
+                : null;
         }
 
         var operators = ManifestKeys.GetValueOperators(scope.Version);
@@ -162,7 +164,9 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
         try
         {
             var folded = Folded(computed, [left, right]);
-            return folded is ConstantExpression { Constant.Kind: ValueKind.Json } whole ? new ConstantExpression(whole.Constant, ValueType.Json) : folded;
+            return folded is ConstantExpression { Constant.Kind: ValueKind.Json } whole
+                ? new ConstantExpression(whole.Constant, ValueType.Json)
+                : folded;
         }
         catch (MismatchException inexact)
         {
@@ -191,14 +195,16 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
     /// <summary>Compiles operands that are integers, or JSON that may be one; null if there is an error, which is reported.</summary>
     private Expression[]? Numbers(YamlList list)
     {
-        var operands = list.Items.Select(item => Value(item) is { } operand && IsOperand(operand, item.Position) ? operand : null).ToArray();
+        var operands = list.Items.Select(item =>
+            Value(item) is { } operand && IsOperand(operand, item.Position) ? operand : null).ToArray();
         return operands.Contains(null) ? null : [.. operands.OfType<Expression>()];
     }
 
     private bool IsOperand(Expression operand, Position position)
     {
         var hasFractions = scope.Version.Has(Levels.ExactNumbers);
-        var isOne = ReferenceEquals(operand.Type, ValueType.Long) || (ReferenceEquals(operand.Type, ValueType.Json) && operand is not ConstantExpression)
+        var isOne = ReferenceEquals(operand.Type, ValueType.Long)
+            || (ReferenceEquals(operand.Type, ValueType.Json) && operand is not ConstantExpression)
             || (hasFractions && operand is ConstantExpression known && ExactNumber.Of(known.Constant) is not null);
         if (!isOne)
         {
@@ -249,7 +255,8 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
         return areComparable ? new EqualsExpression(left, right) : null;
     }
 
-    private static bool NamesFraction(Expression left, Expression right) => DeclaredSchemas.IsFraction(left) || DeclaredSchemas.IsFraction(right);
+    private static bool NamesFraction(Expression left, Expression right) =>
+        DeclaredSchemas.IsFraction(left) || DeclaredSchemas.IsFraction(right);
 
     private static bool IsNull(Expression expression) => expression is ConstantExpression { Constant.IsNull: true };
 

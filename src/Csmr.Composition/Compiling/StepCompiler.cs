@@ -308,6 +308,11 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
             return false;
         }
 
+        return CheckKnownValue(parameter, expression, position);
+    }
+
+    private bool CheckKnownValue(ParameterDefinition parameter, Expression expression, Position position)
+    {
         if (ArgumentChecks.FindNeverRight(parameter, expression) is { } wrong)
         {
             _findings.Add(FindingCodes.NeverRight, position, wrong);

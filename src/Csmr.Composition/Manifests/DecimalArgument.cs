@@ -36,7 +36,8 @@ internal sealed class DecimalArgument
         var declared = new DecimalArgument(ReadBound(bounds, "minimum"), ReadBound(bounds, "maximum"), list: null);
         if (Compare(declared._least, declared._most) > 0)
         {
-            bounds!.Wrong(FindingCodes.WrongType, bounds.Position, $"argument '{parameter.Name}' has a minimum above its maximum", "exchange them");
+            bounds!.Wrong(
+                FindingCodes.WrongType, bounds.Position, $"argument '{parameter.Name}' has a minimum above its maximum", "exchange them");
         }
 
         var schema = $"{ExactNumber.Schema[..^1]}{WriteBound("minimum", declared._least)}{WriteBound("maximum", declared._most)}}}";

@@ -219,7 +219,8 @@ internal sealed class OperationReader(FindingList findings)
         }
 
         items = members!;
-        var fields = items.Select(static one => new FieldDefinition(one.Name, one.Type, one.Summary, one.IsOptional) { Schema = one.Schema });
+        var fields = items.Select(static one =>
+            new FieldDefinition(one.Name, one.Type, one.Summary, one.IsOptional) { Schema = one.Schema });
         return ValueType.ListOf(ValueType.Record([.. fields]));
     }
 
@@ -262,7 +263,9 @@ internal sealed class OperationReader(FindingList findings)
     private static ParameterDefinition? ReadParameter(MapReader reader, string name, Located<string> text)
     {
         var parameter = ReadType(reader, text) is { } type ? new ParameterDefinition(name, type, "") : null;
-        return parameter is not null && DecimalArgument.IsNamed(reader, text.Value) ? DecimalArgument.Declare(parameter, bounds: null) : parameter;
+        return parameter is not null && DecimalArgument.IsNamed(reader, text.Value)
+            ? DecimalArgument.Declare(parameter, bounds: null)
+            : parameter;
     }
 
     private static ValueType? ReadType(MapReader reader, Located<string> text, params string[] further)

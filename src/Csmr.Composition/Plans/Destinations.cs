@@ -41,7 +41,8 @@ public static class Destinations
         for (var i = 0; i < places.Length; i++)
         {
             var step = plan.Steps[i];
-            var isRuledOut = step.When is { } when && evaluation.ReduceWhen(when, plan) is ConstantExpression known && known.Constant != Value.Of(true);
+            var isRuledOut = step.When is { } when && evaluation.ReduceWhen(when, plan) is ConstantExpression known
+                && known.Constant != Value.Of(true);
             (places[i], groups[i]) = isRuledOut ? (-1, []) : (i, Possible(step, evaluation));
         }
 

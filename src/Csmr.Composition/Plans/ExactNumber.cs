@@ -5,7 +5,9 @@ using System.Text.Json;
 
 namespace Csmr.Composition.Plans;
 
-/// <summary>A JSON number, without rounding: its digits, times 10 to the power of minus its scale. <c>1.50</c> is 150 with the scale 2.</summary>
+/// <summary>
+/// A JSON number, without rounding: its digits, times 10 to the power of minus its scale. <c>1.50</c> is 150 with the scale 2.
+/// </summary>
 internal readonly record struct ExactNumber(BigInteger Digits, int Scale)
 {
     /// <summary>The JSON Schema of <c>decimal</c>, in manifests and in entities.</summary>
@@ -98,7 +100,8 @@ internal readonly record struct ExactNumber(BigInteger Digits, int Scale)
         var parts = Encoding.ASCII.GetString(json).Split('e', 'E');
         var sides = parts[0].Split('.');
         var exponent = 0;
-        var isNumber = BigInteger.TryParse(string.Concat(sides), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var digits)
+        var isNumber =
+            BigInteger.TryParse(string.Concat(sides), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var digits)
             && (parts.Length == 1 || int.TryParse(parts[1], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out exponent));
         return isNumber && exponent is >= -ExponentMax and <= ExponentMax
             ? new ExactNumber(digits, (sides.Length > 1 ? sides[1].Length : 0) - exponent)

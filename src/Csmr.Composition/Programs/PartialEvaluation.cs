@@ -37,7 +37,6 @@ internal sealed class PartialEvaluation(Value[] arguments, int[] places) : IEval
         _ => Folded(expression.Rebuild(Reduce)),
     };
 
-    /// <inheritdoc/>
     /// <summary>
     /// Reduces the <c>when</c> of a step. If levels disagree on a comparison in it, the step's group decides. A gateway of level 8 may have
     /// sent an earlier try to other groups, and the retry must reach one of those.
@@ -50,6 +49,7 @@ internal sealed class PartialEvaluation(Value[] arguments, int[] places) : IEval
         return reduced;
     }
 
+    /// <inheritdoc/>
     Value IEvaluationScope.Argument(int index) => Value.Null;
 
     /// <inheritdoc/>
@@ -139,7 +139,8 @@ internal sealed class PartialEvaluation(Value[] arguments, int[] places) : IEval
         try
         {
             var value = expression.Evaluate(this);
-            return _asksEarlierLevel && value != expression.Evaluate(EarlierLevel.Scope) ? expression : new ConstantExpression(value, expression.Type);
+            var dependsOnLevel = _asksEarlierLevel && value != expression.Evaluate(EarlierLevel.Scope);
+            return dependsOnLevel ? expression : new ConstantExpression(value, expression.Type);
         }
         catch (Exception cause) when (cause is OverflowException or MismatchException)
         {

@@ -41,6 +41,13 @@ public static class BuildSwitch
             return Outcome.Refused("build.older", $"It lacks version {factory.Version} of the machine, which the group has reached.");
         }
 
+        var renames = locations.ReceivedMachines.Append(machine).OfType<IHeirStateMachine>().Select(former => former.FindRename(next.Type));
+        if (factory.Level >= Levels.RefusesRenames && factory.Build is not null
+            && renames.FirstOrDefault(static one => one is not null) is { } rename)
+        {
+            return Outcome.Refused("build.renames", rename);
+        }
+
         if (factory.Build is null && from == to)
         {
             factory.Use(to);

@@ -65,6 +65,16 @@ public sealed class Build
         ? new KeptContext(Path.GetDirectoryName(root)!, otherwise).LoadFile(root)
         : throw new IOException("A file of it is missing or damaged.");
 
+    /// <summary>Loads another build from its folder, to compare it with the running one.</summary>
+    /// <param name="root">Its file with the machines.</param>
+    /// <exception cref="IOException">The file cannot be read.</exception>
+    /// <exception cref="BadImageFormatException">It is no assembly.</exception>
+    public static Assembly LoadToCompare(string root)
+    {
+        var folder = Path.GetDirectoryName(Path.GetFullPath(root))!;
+        return new KeptContext(folder, otherwise: folder).LoadFile(root);
+    }
+
     internal static bool IsOfPlatform(string assembly) => ReachableCode.IsOfDotNet(assembly)
         || Array.Exists(Platform, name => assembly == name || assembly.StartsWith($"{name}.", StringComparison.Ordinal));
 
@@ -90,7 +100,9 @@ public sealed class Build
             return LoadFromStream(file);
         }
 
-        protected override Assembly? Load(AssemblyName assemblyName) => TryLoad(_folder, assemblyName);
+        // The folder of a program has its own copies of the platform's assemblies.
+        protected override Assembly? Load(AssemblyName assemblyName) =>
+            IsOfPlatform(assemblyName.Name!) ? null : TryLoad(_folder, assemblyName);
 
         private Assembly? TryLoad(string folder, AssemblyName name) =>
             Path.Combine(folder, $"{name.Name}.dll") is var path && File.Exists(path) ? LoadFile(path) : null;

@@ -113,6 +113,8 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         return former is EntityMachine;
     }
 
+    public string? FindRename(IStateMachineType next) => ReadFrom("").Any() ? (next as EntityType)?.FindRename(type) : null;
+
     // A refusal ends a later call. After a defect it stays, because nobody else would repeat it.
     private Outcome RunLaterCall(string key, long id, in ApplyContext context)
     {

@@ -4,6 +4,7 @@ using System.Reflection;
 using System.Text.Json;
 using Csmr.Comparing;
 using Csmr.Entities;
+using Csmr.UserCode.Builds;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Json;
 using Csmr.UserCode.States;
@@ -17,6 +18,7 @@ public sealed class EntityType : IStateMachineType
 
     private readonly Dictionary<string, EntityMethod> _byOperation = [];
     private readonly Dictionary<string, EntityMethod> _byName = [];
+    private readonly List<EntityMethod> _calledLater = [];
     private readonly ConcurrentDictionary<ValueLoss, bool> _warned = new();
 
     /// <summary>Reads and checks the class.</summary>
@@ -85,6 +87,11 @@ public sealed class EntityType : IStateMachineType
 
     public IStateMachine Create(MachineSettings settings) => new EntityMachine(this, settings);
 
+    /// <summary>Tells why the data of an earlier build would not reach the members of this one; null if they would.</summary>
+    public string? FindRename(EntityType earlier) =>
+        Renames.Find(StoredNames.OfState(earlier.Class, earlier.Exact.Types), StoredNames.OfState(Class, Exact.Types))
+        ?? Renames.Find(StoredNames.OfLaterCalls(earlier.Class, earlier._calledLater), StoredNames.OfLaterCalls(Class, _calledLater));
+
     /// <summary>Tells for each stored entity why this build cannot read it or run its later calls; null if it can.</summary>
     public IEnumerable<(string Key, string? Flaw)> CheckItems(IEnumerable<StateItem> items)
     {
@@ -125,7 +132,7 @@ public sealed class EntityType : IStateMachineType
         try
         {
             Exact.Read(stored, out _);
-            return null;
+            return Renames.Find(JsonElement.Parse(stored.Json.Span), Class, Exact.Types);
         }
         catch (JsonException flaw)
         {
@@ -182,6 +189,7 @@ public sealed class EntityType : IStateMachineType
 
         if (flaws.Count == 0)
         {
+            _calledLater.AddRange(reached.SelectMany(static facts => facts.LaterCalls).Distinct().Select(name => _byName[name]));
             using var culture = new InvariantCulture();
             Exact.Statics = new StaticObjects(reached.SelectMany(static facts => facts.Statics).Distinct());
         }

@@ -32,7 +32,8 @@ public sealed class EnumTests
 
         Assert.All([await GetAsync("one"), await GetAsync("many")], static stored =>
             Assert.Equal("""{"speed":1,"byKey":{"NextDay":1}}""", stored.Result.GetRawText()));
-        Assert.Equal(("\"nextDay\"", Delivery.NextDay), ((await GetAsync("copy")).Result.GetRawText(), (await GetAsync("copy")).ResultAs<Delivery>()));
+        Assert.Equal(("\"nextDay\"", Delivery.NextDay),
+            ((await GetAsync("copy")).Result.GetRawText(), (await GetAsync("copy")).ResultAs<Delivery>()));
     }
 
     [Fact]

@@ -59,7 +59,8 @@ public sealed class NumberTests
                   - {id: p, call: orders.place, with: {key: a, price: $in.price}}
                   - id: put
                     call: small.put
-                    with: {key: a, value: [{$more: [$p.price, 1000]}, {$atMost: [$p.price, 1000]}, {$equals: [$p.price, 1500]}, {$times: [$p.price, 2]}]}
+                    with: {key: a, value: [{$more: [$p.price, 1000]}, {$atMost: [$p.price, 1000]}, {$equals: [$p.price, 1500]},
+                        {$times: [$p.price, 2]}]}
                   - {id: got, call: small.get, with: {key: a}}
                 return: $got.value
               total:
@@ -107,7 +108,8 @@ public sealed class NumberTests
         var failure = await Record.ExceptionAsync(async () =>
             Assert.Equal(expected, (await Start().InvokeAsync(operation, JsonElement.Parse(arguments))).Result.GetRawText()));
 
-        Assert.True(failure is null || (failure is CsmrException && failure.Message.Contains(expected, StringComparison.Ordinal)), $"{failure}");
+        Assert.True(failure is null
+            || (failure is CsmrException && failure.Message.Contains(expected, StringComparison.Ordinal)), $"{failure}");
     }
 
     [Fact]
@@ -127,7 +129,8 @@ public sealed class NumberTests
         }
 
         decimal Next() => new(random.Next(1_000_000), 0, 0, random.Next(2) == 0, (byte)random.Next(8));
-        static decimal Parse(Expression expression) => decimal.Parse($"{expression.Evaluate(new Scope(Levels.Newest))}", CultureInfo.InvariantCulture);
+        static decimal Parse(Expression expression) =>
+            decimal.Parse($"{expression.Evaluate(new Scope(Levels.Newest))}", CultureInfo.InvariantCulture);
     }
 
     [Theory]
@@ -143,7 +146,9 @@ public sealed class NumberTests
         Assert.Equal((false, isEqual), (equality.Holds(new Scope(Levels.NamesBuilds)), equality.Holds(new Scope(Levels.ExactNumbers))));
     }
 
-    /// <summary>A gateway of level 8 sends this call to <c>small</c> alone. A retry that went to <c>large</c> alone would write twice.</summary>
+    /// <summary>
+    /// A gateway of level 8 sends this call to <c>small</c> alone. A retry that went to <c>large</c> alone would write twice.
+    /// </summary>
     [Fact]
     public void Call_WhoseWayTheLevelDecides_GoesToTheGroupsOfBothWays_AndEachOneDecidesByItsLevel()
     {
@@ -170,7 +175,8 @@ public sealed class NumberTests
     }
 
     [Theory]
-    [InlineData("price: $in.price}}\n", "price: $in.price, speed: bogus}}\n", "CSMR2018: argument 'speed' must be one of standard, nextDay")]
+    [InlineData(
+        "price: $in.price}}\n", "price: $in.price, speed: bogus}}\n", "CSMR2018: argument 'speed' must be one of standard, nextDay")]
     [InlineData("{more: [$placed.price, 1000]}", "{equals: [$placed.speed, NextDay]}", "CSMR2018: 'NextDay' is no member of the enum")]
     [InlineData("{more: [$placed.price, 1000]}", "{equals: [$placed.speed, nextDay]}", null)]
     [InlineData("{more: [$placed.price, 1000]}", "{more: [$placed.price, abc]}", "takes a long or a decimal, but this is a string")]
@@ -179,9 +185,11 @@ public sealed class NumberTests
     [InlineData("csmr/v3", "csmr/v2", "there is no type 'decimal'; it exists since csmr/v3")]
     public void Manifest_WithAWrongConstant_HasAFinding(string text, string replacement, string? expected)
     {
-        var findings = Compile(Manifest.Replace(text, replacement, StringComparison.Ordinal)).Findings.Select(static one => $"{one}").ToArray();
+        var findings = Compile(Manifest.Replace(text, replacement, StringComparison.Ordinal)).Findings.Select(static one =>
+            $"{one}").ToArray();
 
-        Assert.True(expected is null ? findings.Length == 0 : Array.Exists(findings, one => one.Contains(expected, StringComparison.Ordinal)),
+        Assert.True(expected is null ? findings.Length == 0 : Array.Exists(findings, one =>
+            one.Contains(expected, StringComparison.Ordinal)),
             string.Join('\n', findings));
     }
 
