@@ -596,7 +596,7 @@ metadata:
     app.kubernetes.io/component: replica
   annotations:
     # Tells the next upgrade whether it replaces the pods.
-    checksum/pod: "b27bf55f4d7ded37222ac0d02d00e613b1a21d1a4d8f754440d60e969c198664"
+    checksum/pod: "8efcf534b244e17baeeedd373770c477e59ddc3983040910c893f85a70f370f3"
 spec:
   serviceName: csmr-replica
   replicas: 3

@@ -740,7 +740,7 @@ metadata:
     app.kubernetes.io/component: replica
   annotations:
     # Tells the next upgrade whether it replaces the pods.
-    checksum/pod: "95d0fba57309a7af6e1a5f60cb34124882e604788654f26258a7b65fdfb2eab6"
+    checksum/pod: "a4278f499b9c1a3223e088b7a20c3fbefdbcd2438a7b7897701a93a0e5448c21"
 spec:
   serviceName: csmr-replica
   replicas: 3
