@@ -20,6 +20,8 @@ internal sealed class CollectionClass
         IsSet = interfaces.Any(static one => one == typeof(ISet<>) || one == typeof(IReadOnlySet<>));
         IsDictionary = interfaces.Any(static one => one == typeof(IDictionary<,>) || one == typeof(IReadOnlyDictionary<,>));
         _wrapped = FindWrapped(type);
+        IsReadOnly = _wrapped is not null || type.Namespace is "System.Collections.Immutable" or "System.Collections.Frozen"
+            || type.Name.StartsWith("<>z__ReadOnly", StringComparison.Ordinal);
         if ((type.GetProperty("Comparer") ?? type.GetProperty("KeyComparer")) is { PropertyType.IsGenericType: true } comparer)
         {
             IsSorted = comparer.PropertyType.GetGenericTypeDefinition() == typeof(IComparer<>);
@@ -34,6 +36,9 @@ internal sealed class CollectionClass
     public bool IsDictionary { get; }
 
     public bool IsSorted { get; }
+
+    /// <summary>Whether code that holds it cannot change it.</summary>
+    public bool IsReadOnly { get; }
 
     public static CollectionClass Of(Type type) => Known.GetValue(type, static type => new CollectionClass(type));
 

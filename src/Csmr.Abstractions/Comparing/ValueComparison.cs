@@ -90,6 +90,8 @@ internal sealed class ValueComparison
             collection.GetMembers(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly),
             static member => member is FieldInfo or MethodInfo { IsVirtual: true }));
 
+    private static bool IgnoresCase(JsonNode node) => node is JsonObject && node.Options?.PropertyNameCaseInsensitive == true;
+
     private static bool HasNoOrder(Type collection) =>
         collection == typeof(Hashtable) || collection.Namespace == "System.Collections.Concurrent";
 
@@ -133,7 +135,8 @@ internal sealed class ValueComparison
         return (value, copy) switch
         {
             (byte[] bytes, byte[] others) => Unless(bytes.AsSpan().SequenceEqual(others)),
-            (JsonNode node, JsonNode other) => Unless(JsonNode.DeepEquals(node, other)),
+            (JsonNode { Parent: not null } node, _) when _rules.HasIdentity(node.Root) => LossKind.Shared,
+            (JsonNode node, JsonNode other) => Unless(JsonNode.DeepEquals(node, other) && IgnoresCase(node) == IgnoresCase(other)),
             (IEnumerable items, IEnumerable others) => CompareCollections(pair, items, others),
             _ when value.GetType() != copy.GetType() => LossKind.Type,
             (Delegate code, Delegate other) => CompareDelegates(pair, code, other),

@@ -40,7 +40,9 @@ internal static class EarlierBuild
         var renames = pairs.Select(static pair => (pair.Next.Definition.Name, Flaw: pair.Next.FindRename(pair.Earlier)))
             .Where(static found => found.Flaw is not null).ToList();
         renames.ForEach(found => screen.Tell($"{found.Name}: {found.Flaw}"));
-        screen.Tell($"{file}: this build keeps the stored names of {pairs.Length - renames.Count} of {pairs.Length} entities");
+        screen.Tell(renames.Count == 0
+            ? $"{file}: this build keeps the stored names of its entities"
+            : $"{file}: the check has failed. The groups of {renames.Count} of {pairs.Length} entities would refuse this build");
         return renames.Count == 0 ? ExitCode.Good : ExitCode.Bad;
     }
 }

@@ -35,10 +35,15 @@ internal static class ArgumentChecks
     /// <summary>Tells why each call would refuse a constant for an enum or a decimal; null if none does.</summary>
     public static string? FindNeverRight(ParameterDefinition parameter, Expression expression) =>
         parameter.CheckValue is { } check
-        && (DecimalArgument.IsDeclared(parameter) || parameter.Schema?.Contains("\"enum\":", StringComparison.Ordinal) == true)
+        && HasEnumOrDecimal(parameter.Schema, parameter.Type)
         && ListKnown(expression).Where(static value => !value.IsNull).Select(check).OfType<string>().FirstOrDefault() is { } flaw
             ? $"argument '{parameter.Name}' {flaw.TrimEnd('.')}"
             : null;
+
+    private static bool HasEnumOrDecimal(string? schema, ValueType type) =>
+        schema?.Contains("\"enum\":", StringComparison.Ordinal) == true
+        || schema?.Contains(ExactNumber.Schema[..^1], StringComparison.Ordinal) == true
+        || (type.Element ?? type).Fields.Any(static field => HasEnumOrDecimal(field.Schema, field.Type));
 
     private static IEnumerable<Value> ListKnown(Expression expression) =>
         !expression.All().Any(static part => part is ArgumentExpression or FieldExpression or RefusalExpression)

@@ -266,7 +266,7 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
         ConstantChecks.CheckReferences(scalar, scope, findings);
         if (scalar.Text.Contains("{$", StringComparison.Ordinal))
         {
-            return Template(scalar);
+            return TemplateCompiler.Compile(scalar, _references, findings);
         }
 
         if (scalar.Text.StartsWith("$$", StringComparison.Ordinal))
@@ -297,49 +297,7 @@ internal sealed partial class ExpressionCompiler(StepScope scope, FindingList fi
         return scalar.IsNumber ? Number(scalar) : Text(scalar.Text);
     }
 
-    /// <summary>Compiles a text with references in braces. <c>{$$</c> produces the text <c>{$</c>.</summary>
-    private Expression? Template(YamlScalar scalar)
-    {
-        var pieces = new List<Expression>();
-        var text = new StringBuilder();
-        var from = 0;
-        for (var at = scalar.Text.IndexOf("{$", StringComparison.Ordinal); at >= 0; at = scalar.Text.IndexOf("{$", from, StringComparison.Ordinal))
-        {
-            text.Append(scalar.Text, from, at - from);
-            if (scalar.Text.AsSpan(at).StartsWith("{$$", StringComparison.Ordinal))
-            {
-                text.Append("{$");
-                from = at + 3;
-                continue;
-            }
-
-            var end = scalar.Text.IndexOf('}', at);
-            if (end < 0)
-            {
-                findings.Add(FindingCodes.BadExpression, scalar.Position, "a '{$' has no '}'", "write '{$in.argument}' or '{$step.field}'; for the text '{$', write '{$$'");
-                return null;
-            }
-
-            if (_references.Compile(scalar.Text[(at + 1)..end], scalar.Position) is not { } value)
-            {
-                return null;
-            }
-
-            pieces.Add(Text(text.ToString()));
-            pieces.Add(value is MemberExpression { IsUndeclared: true } member ? WithoutQuotes(member) : value);
-            text.Clear();
-            from = end + 1;
-        }
-
-        pieces.Add(Text(text.Append(scalar.Text, from, scalar.Text.Length - from).ToString()));
-        pieces.RemoveAll(static piece => piece is ConstantExpression { Constant: var constant } && constant == Csmr.Value.Of(""));
-        return pieces is [ConstantExpression whole] ? whole : new TemplateExpression(pieces);
-    }
-
-    // If the member is a text, "account/{$order.value.customer}" must not get its quotes.
-    private static FirstExpression WithoutQuotes(MemberExpression member) => new([member with { MemberType = ValueType.String }, member]);
-
-    private static ConstantExpression Text(string text) => new(Csmr.Value.Of(text), ValueType.String);
+    public static ConstantExpression Text(string text) => new(Csmr.Value.Of(text), ValueType.String);
 
     private ConstantExpression? Number(YamlScalar scalar)
     {

@@ -16,13 +16,13 @@ internal static class Renames
     {
         var changes = new List<Change>();
         Compare(earlier, next, changes, new(ReferenceEqualityComparer.Instance));
-        return (
+        return changes.Select(static change => change.MovedItem).OfType<string>().FirstOrDefault() ?? (
             from losing in changes
             from lost in losing.Lost
             from gaining in changes
             from gained in gaining.Gained
             where ReferenceEquals(losing, gaining) || gained == lost
-            select Describe(losing.Owner, lost, gaining.Owner, gained)).FirstOrDefault();
+            select Describe(losing.Names.Owner, lost, gaining.Names.Owner, gained, losing.Names.Keep)).FirstOrDefault();
     }
 
     /// <summary>Compares a build with a state that another one has written; null if nothing looks renamed.</summary>
@@ -55,7 +55,7 @@ internal static class Renames
         var lost = stored.EnumerateObject().Select(static member => member.Name).Except(known).FirstOrDefault();
         if (lost is not null && Array.Find(type.Members, member => !stored.TryGetProperty(member.Name, out _)) is { } gained)
         {
-            return Describe(ValueLoss.Name(type.Type), lost, ValueLoss.Name(type.Type), gained.Name);
+            return Describe(ValueLoss.Name(type.Type), lost, ValueLoss.Name(type.Type), gained.Name, StoredNames.KeepField);
         }
 
         return type.Members
@@ -64,10 +64,19 @@ internal static class Renames
             .FirstOrDefault(static found => found is not null);
     }
 
-    private static string Describe(string losing, string lost, string gaining, string gained) =>
+    private static string Describe(string losing, string lost, string gaining, string gained, string keep) =>
         $"'{lost}' is gone from {losing}, and '{gained}' is new{(gaining == losing ? "" : $" in {gaining}")}, "
-        + $"so stored data would not reach it. For a rename, keep the stored name, as with [JsonPropertyName(\"{lost}\")]. "
-        + $"Otherwise confirm the removal with [RemovedMembers(\"{lost}\")] at the class.";
+        + $"so stored data would not reach it. For a rename, {keep.Replace("{0}", lost, StringComparison.Ordinal)}. "
+        + "To move the data, keep both, and let a method copy them. "
+        + $"If they are no longer needed, put [RemovedMembers(\"{lost}\")] at the type.";
+
+    private static string? FindMovedItem(StoredNames earlier, StoredNames next) => (
+        from field in earlier.Tuples
+        let now = next.Tuples.GetValueOrDefault(field.Key) ?? []
+        from item in field.Value.Index()
+        where item.Item is not null && now.Contains(item.Item) && now.ElementAtOrDefault(item.Index) != item.Item
+        select $"'{item.Item}' has another position in the tuple '{field.Key}' of {next.Owner}, so it would get the value of another item. "
+            + "Keep the order of a stored tuple, and add items at its end.").FirstOrDefault();
 
     private static void Compare(StoredNames? earlier, StoredNames? next, List<Change> changes, Dictionary<object, HashSet<object>> seen)
     {
@@ -79,7 +88,7 @@ internal static class Renames
         // A rollback gains the names whose removal the later build has confirmed.
         string[] lost = [.. earlier.Members.Keys.Except(next.Members.Keys).Except(next.Removed)];
         string[] gained = [.. next.Members.Keys.Except(earlier.Members.Keys).Except(earlier.Removed)];
-        changes.Add(new Change(next.Owner, lost, gained));
+        changes.Add(new Change(next, lost, gained, FindMovedItem(earlier, next)));
         foreach (var (name, inner) in earlier.Members)
         {
             Compare(inner, next.Members.GetValueOrDefault(name), changes, seen);
@@ -94,5 +103,5 @@ internal static class Renames
         return seen[earlier].Add(next);
     }
 
-    private sealed record Change(string Owner, string[] Lost, string[] Gained);
+    private sealed record Change(StoredNames Names, string[] Lost, string[] Gained, string? MovedItem);
 }

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
@@ -15,8 +16,14 @@ namespace Csmr.UserCode.Builds;
 /// </summary>
 /// <param name="Owner">The class or method, for people.</param>
 /// <param name="Removed">The names of its <see cref="RemovedMembersAttribute"/>.</param>
-internal sealed record StoredNames(string Owner, IReadOnlyList<string> Removed)
+/// <param name="Keep">How a renamed member keeps its stored name, which stands for <c>{0}</c>.</param>
+internal sealed record StoredNames(string Owner, IReadOnlyList<string> Removed, string Keep)
 {
+    public const string KeepField = "give the new field the stored name: [JsonPropertyName(\"{0}\")]";
+
+    /// <summary>The names of the items of the tuples in a field, by its stored name. Only their positions are stored.</summary>
+    public Dictionary<string, IList<string?>> Tuples { get; } = [];
+
     /// <summary>The names, each with the names inside its value. Items of collections count as the value.</summary>
     public OrderedDictionary<string, StoredNames?> Members { get; } = [];
 
@@ -27,10 +34,10 @@ internal sealed record StoredNames(string Owner, IReadOnlyList<string> Removed)
 
     public static StoredNames OfLaterCalls(Type entity, IEnumerable<EntityMethod> methods)
     {
-        var calls = new StoredNames($"the later calls of {entity.Name}", FindRemoved(entity));
+        var calls = new StoredNames($"the later calls of {entity.Name}", FindRemoved(entity), "keep the method {0}");
         foreach (var method in methods)
         {
-            var parameters = new StoredNames($"{entity.Name}.{method.Method.Name}", calls.Removed);
+            var parameters = new StoredNames($"{entity.Name}.{method.Method.Name}", calls.Removed, "keep the parameter {0}");
             Array.ForEach(method.Parameters, parameter => parameters.Members[parameter.Name] = null);
             calls.Members[method.Method.Name] = parameters;
         }
@@ -54,7 +61,8 @@ internal sealed record StoredNames(string Owner, IReadOnlyList<string> Removed)
             return names;
         }
 
-        names = known[type.Type] = new StoredNames(ValueLoss.Name(type.Type), FindRemoved(type.Type));
+        var keep = type.Type.IsEnum ? "give the new member the stored name: [JsonStringEnumMemberName(\"{0}\")]" : KeepField;
+        names = known[type.Type] = new StoredNames(ValueLoss.Name(type.Type), FindRemoved(type.Type), keep);
         foreach (var member in type.Type.IsEnum ? Enum.GetValues(type.Type) : Array.Empty<object>())
         {
             names.Members[JsonSerializer.SerializeToElement(member, type.Json).ToString()] = null;
@@ -63,11 +71,13 @@ internal sealed record StoredNames(string Owner, IReadOnlyList<string> Removed)
         foreach (var member in type.Members)
         {
             names.Members[member.Name] = member.HasConverter ? null : Describe(member.Field.FieldType, types, known);
+            names.Tuples[member.Name] = member.Field.GetCustomAttribute<TupleElementNamesAttribute>()?.TransformNames ?? [];
         }
 
         foreach (var derived in type.Json.PolymorphismOptions?.DerivedTypes ?? [])
         {
-            names.Derived ??= new StoredNames($"the derived classes of {names.Owner}", names.Removed);
+            names.Derived ??= new StoredNames(
+                $"the derived classes of {names.Owner}", names.Removed, "keep the name \"{0}\" in [JsonDerivedType]");
             names.Derived.Members[$"{derived.TypeDiscriminator}"] = Describe(derived.DerivedType, types, known);
         }
 

@@ -18,6 +18,7 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
         [typeof(DateOnly)] = "\"2030-01-31\"",
         [typeof(TimeOnly)] = "\"12:00:00\"",
         [typeof(Guid)] = "\"0f8fad5b-d9cb-469f-a165-70867728950e\"",
+        [typeof(decimal)] = "a JSON number with at most 28 digits, such as 9.99",
         [typeof(byte[])] = "a text in base64",
     };
 

@@ -31,10 +31,11 @@ internal sealed class CallJson
         }
 
         JsonConverter[] times = [new UtcDateTimeKeyConverter(), new DateTimeOffsetKeyConverter()];
+        JsonConverter[] numbers = [new FiniteConverter<float>(), new FiniteConverter<double>(), new ExactDecimalConverter()];
         _writing = CreateOptions(CallLosses.WatchWriting, [.. times, new WholeTextConverter(), new WholeCharConverter(), Enums]);
         _reading = CreateOptions(
             reading + CallLosses.WatchReading,
-            [.. times, .. strict, new FiniteConverter<float>(), new FiniteConverter<double>(), new StaticInstanceConverter(exact)],
+            [.. times, .. strict, .. numbers, new StaticInstanceConverter(exact)],
             allowsTypeLast: true);
     }
 

@@ -1,6 +1,7 @@
 using System.Numerics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Csmr.Composition.Plans;
 using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Json;
@@ -51,6 +52,23 @@ internal sealed class FiniteConverter<T> : JsonConverter<T>
         Usual.Read(ref reader, typeToConvert, options) is { } number && T.IsFinite(number) ? number : throw new JsonException();
 
     public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => Usual.Write(writer, value, options);
+}
+
+/// <summary>The serializer would round a number that has more digits than a decimal.</summary>
+internal sealed class ExactDecimalConverter : JsonConverter<decimal>
+{
+    // A shorter text without an exponent always fits.
+    private const int DigitsMax = 28;
+
+    public override decimal Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+    {
+        var number = reader.GetDecimal();
+        var isShort = reader.ValueSpan.Length <= DigitsMax && reader.ValueSpan.IndexOfAny("eE"u8) < 0;
+        var isExact = isShort || ExactNumber.Of(Value.OfJson(reader.ValueSpan.ToArray()))?.ToDecimal() is not null;
+        return isExact ? number : throw new JsonException();
+    }
+
+    public override void Write(Utf8JsonWriter writer, decimal value, JsonSerializerOptions options) => writer.WriteNumberValue(value);
 }
 
 /// <summary>An argument that equals a static object, such as <c>Stage.Paid</c>, arrives as that object.</summary>

@@ -81,7 +81,8 @@ internal sealed class ExactState
             ? new ValueLoss(_entity.Name, $"has changed the static object {changed.Name}, which all keys share", "Store a copy of it.")
             : null;
 
-    public byte[] WriteJson(object value) => CanonicalJson.Write(value, _writing.GetTypeInfo(value.GetType()));
+    public byte[] WriteJson(object value, Type? declared = null) =>
+        CanonicalJson.Write(value, _writing.GetTypeInfo(declared ?? value.GetType()));
 
     /// <summary>Writes a state, and finds what would not come back.</summary>
     /// <param name="entity">The entity.</param>

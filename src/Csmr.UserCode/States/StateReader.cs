@@ -90,8 +90,14 @@ internal sealed class StateReader(ExactState state, Dictionary<string, Note>? no
             (_shared ??= []).TryAdd(id, value);
         }
 
-        return note?.IsWrapped == true && type.Items is not null ? type.Items.Wrap(value!) : value;
+        return type.Items is null || note is null ? value
+            : FindStatic(note, declared, value!) ?? (note.IsWrapped == true ? type.Items.Wrap(value!) : value);
     }
+
+    // If a new build has given a static collection other items, a stored one keeps its own.
+    private object? FindStatic(Note note, Type declared, object stored) =>
+        note.Static is { } name && state.Statics.FindNamed(name)?.Value is { } found && declared.IsInstanceOfType(found)
+        && state.WriteJson(found, declared).SequenceEqual(state.WriteJson(stored, declared)) ? found : null;
 
     private object? ReadObject(Type declared, JsonElement json, Place place, Note? note)
     {

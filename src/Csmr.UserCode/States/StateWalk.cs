@@ -152,7 +152,13 @@ internal sealed class StateWalk(ExactState state, bool mayLend)
             Add(place, Find(place) with { IsWrapped = true });
         }
 
-        // Each entity gets a copy of a static collection, so that it cannot change it for the others.
+        if (state.Statics.Find(value) is { } named && IsUnchanging(items, value))
+        {
+            Add(place, Find(place) with { Static = named.Name });
+            return;
+        }
+
+        // Each entity gets a copy of any other static collection, so that it cannot change it for the others.
         var isStatic = state.Statics.Find(collection) is not null;
         HoldsStatics |= isStatic && !IsEmptyForGood(collection);
         if (!isStatic && !collection.GetType().IsValueType && !IsEmptyForGood(collection) && !Enter(collection, place))
@@ -174,6 +180,9 @@ internal sealed class StateWalk(ExactState state, bool mayLend)
 
         _open.Remove(collection);
     }
+
+    private bool IsUnchanging(CollectionItems items, object collection) =>
+        CollectionClass.Of(collection.GetType()).IsReadOnly && !IsEmptyForGood(collection) && state.Types.Of(items.ItemType).IsPlain;
 
     /// <summary>Without a note, the reader takes the class and the comparer of the collection that the constructor makes.</summary>
     private void NoteClass(CollectionItems items, object collection, Place place, object? first)

@@ -14,7 +14,7 @@ internal sealed record StaticInstance(string Name, object Value, byte[] Json, bo
 internal sealed class StaticInstances
 {
     private readonly Dictionary<object, StaticInstance> _byValue = new(ReferenceEqualityComparer.Instance);
-    private readonly Dictionary<string, StaticInstance> _byJson = [];
+    private readonly Dictionary<string, StaticInstance?> _byJson = [];
     private readonly ExactState _state;
     private readonly bool _comparesByValue;
 
@@ -27,9 +27,9 @@ internal sealed class StaticInstances
             if (state.Types.Of(type) is { HasIdentity: true } stored && TryWrite(value) is { } json)
             {
                 _byValue.Add(value, new StaticInstance(name, value, json, CanChange: !stored.IsImmutable));
-                if (stored.IsImmutable)
+                if (stored.IsImmutable && Convert.ToBase64String(json) is var text && !_byJson.TryAdd(text, _byValue[value]))
                 {
-                    _byJson.TryAdd(Convert.ToBase64String(json), _byValue[value]);
+                    _byJson[text] = null;
                 }
             }
         }
@@ -44,7 +44,7 @@ internal sealed class StaticInstances
         _state.Statics.FindNamed(name) is { } named && Find(named.Value) is { } found
         && (!_comparesByValue || found.Json.SequenceEqual(TryWrite(stored))) ? found : null;
 
-    /// <summary>Finds an unchanging object with the same JSON. Arguments, and states from below level 9, have no notes.</summary>
+    /// <summary>Finds the only unchanging object with this JSON. Arguments, and states from below level 9, have no notes.</summary>
     public StaticInstance? FindEqual(object value) =>
         _byJson.Count > 0 && TryWrite(value) is { } json ? _byJson.GetValueOrDefault(Convert.ToBase64String(json)) : null;
 

@@ -180,6 +180,9 @@ public sealed class NumberTests
     [InlineData("{more: [$placed.price, 1000]}", "{equals: [$placed.speed, NextDay]}", "CSMR2018: 'NextDay' is no member of the enum")]
     [InlineData("{more: [$placed.price, 1000]}", "{equals: [$placed.speed, nextDay]}", null)]
     [InlineData("{more: [$placed.price, 1000]}", "{more: [$placed.price, abc]}", "takes a long or a decimal, but this is a string")]
+    [InlineData(
+        "small.put, with: {key: a, value: 1}", "orders.plan, with: {key: a, placed: {price: 1, speed: fast}, byDay: {}}", "CSMR2018")]
+    [InlineData("{key: a, price: $in.price}}", "{key: a, price: free}}", "CSMR2018: argument 'price' is no Decimal")]
     [InlineData("minimum: 0.01", "minimum: 501", "has a minimum above its maximum")]
     [InlineData("minimum: 0.01", "minimum: low", "'minimum' must be a number")]
     [InlineData("csmr/v3", "csmr/v2", "there is no type 'decimal'; it exists since csmr/v3")]

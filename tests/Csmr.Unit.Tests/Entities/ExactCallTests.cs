@@ -54,6 +54,7 @@ public sealed class ExactCallTests
     [InlineData("weigh", """, "grams":1e39""", "is no Single")]
     [InlineData("sign-up", """, "form":{"password":"a","again":"b"}""", "'again' and 'Password' do not match")]
     [InlineData("rate", """, "rate":10""", "The field rate must be between")]
+    [InlineData("rate", """, "rate":0.12345678901234567890123456789012""", "Write it as a JSON number with at most 28 digits")]
     [InlineData("meet", """, "at":"noon" """, "is no DateTimeOffset. Write it as \"2030-01-31T12:00:00Z\"")]
     [InlineData("find", """, "id":"7" """, "is no Guid. Write it as \"0f8fad5b-")]
     public async Task Argument_ThatBreaksARule_IsRefusedAtTheGateway(string operation, string arguments, string expected) =>

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Csmr.Entities;
 using Csmr.TestKit.Machines;
@@ -21,6 +22,8 @@ public sealed class ExactStateTests
     [InlineData(typeof(Prices), "Tea TEA x", "none found none")]
     [InlineData(typeof(Sorted), "b B a", "b B,b B,a,b")]
     [InlineData(typeof(Cursor), "a b c", "1 2 3")]
+    [InlineData(typeof(Rights), "a a all a", "all custom custom all")]
+    [InlineData(typeof(Phases), "b a", "A B")]
     [InlineData(typeof(Limited), "a a a", "5 5 5")]
     [InlineData(typeof(Frozen), "Tea TEA x", "none found none")]
     public void State_AfterEachCall_IsThatOfAPlainObject(Type entity, string arguments, string expected) =>
@@ -36,6 +39,8 @@ public sealed class ExactStateTests
     [InlineData("deep", "Node.Next is nested more than 30 deep. Keep the objects in a list")]
     [InlineData("view", "Odd._names shares an object with another member, and would come back with a copy. Store a copy")]
     [InlineData("buffer", "Odd._buffer is a buffer, and would come back with its first item alone. Use an array.")]
+    [InlineData("json-child", "Odd._child shares an object with another member")]
+    [InlineData("json-case", "Odd._document would come back with another value.")]
     [InlineData("own-list", "Odd._names would come back as another type.")]
     [InlineData("changed-item", "Odd._ranks would come back in another order.")]
     public void State_ThatCannotComeBack_FailsTheCall_WithClassMemberAndCure(string how, string expected)
@@ -72,6 +77,7 @@ public sealed class ExactStateTests
 
     [Theory]
     [InlineData(typeof(Bill), "a a", "10 20", "20 20")]
+    [InlineData(typeof(Phases), "b", "A", "neither")]
     [InlineData(typeof(Post), "ann bo", "1 2", "2 2")]
     [InlineData(typeof(Post), "ann ann", "1 2", "3 4")]
     public void State_FromLevel8_KeepsItsData_AndGoesOnRightlyIfItCan(Type entity, string arguments, string then, string now)
@@ -263,6 +269,39 @@ public sealed class ExactStateTests
         public int Run(string text) => _words[text] = 1;
     }
 
+    [Entity]
+    private sealed class Rights
+    {
+        private static readonly IReadOnlyList<string> All = ["*"];
+        private IReadOnlyList<string> _rights = All;
+
+        public string Run(string text)
+        {
+            var before = _rights == All ? "all" : "custom";
+            _rights = text == "all" ? All : ["*"];
+            return before;
+        }
+    }
+
+    private sealed class Phase
+    {
+        public static readonly Phase A = new();
+        public static readonly Phase B = new();
+    }
+
+    [Entity]
+    private sealed class Phases
+    {
+        private Phase _phase = Phase.A;
+
+        public string Run(string text)
+        {
+            var before = _phase == Phase.A ? "A" : _phase == Phase.B ? "B" : "neither";
+            _phase = text == "b" ? Phase.B : Phase.A;
+            return before;
+        }
+    }
+
     private sealed class Player
     {
         public int Rank { get; set; }
@@ -369,6 +408,8 @@ public sealed class ExactStateTests
         private DateTime _time;
         private Node? _node;
         private Four? _buffer;
+        private JsonObject _document = [];
+        private JsonArray? _child;
 
         [JsonConverter(typeof(WholeNumber))]
         private decimal _rounded;
@@ -387,9 +428,11 @@ public sealed class ExactStateTests
                 "deep" => _node = Enumerable.Range(0, 40).Aggregate(new Node(), static (next, _) => new Node { Next = next }),
                 "view" => _names = _uses.Keys,
                 "buffer" => _buffer = default(Four),
+                "json-child" => _document["items"] = _child = [],
+                "json-case" => _document = new(new JsonNodeOptions { PropertyNameCaseInsensitive = true }),
                 "own-list" => _names = new Capitals(),
                 "changed-item" => _ranks.Min!.Rank = 2,
-                _ => (object)(_numbers, _late, _names, _buffer),
+                _ => (object)(_numbers, _late, _names, _buffer, _child),
             };
             return "done";
         }

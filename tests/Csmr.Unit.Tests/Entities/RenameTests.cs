@@ -24,6 +24,7 @@ public sealed class RenameTests
         {
             private decimal _total;
             private Stage _stage;
+            private (int Row, int Seat) _place;
             private Payment _payment = new Card();
             private Dictionary<string, List<Line>> _lines = new() { ["a"] = [new()] };
             public decimal Add(decimal price) => _total += price;
@@ -38,9 +39,13 @@ public sealed class RenameTests
     [InlineData("_total", "_sum", "'total' is gone from Basket, and 'sum' is new, so stored data would not reach it. For a rename", true)]
     [InlineData("Count", "Pieces", "'count' is gone from Line, and 'pieces' is new", true)]
     [InlineData("Number", "Digits", "'number' is gone from Card, and 'digits' is new", true)]
-    [InlineData("Paid", "Settled", "'paid' is gone from Stage, and 'settled' is new", false)]
+    [InlineData("Paid", "Settled", "'paid' is gone from Stage, and 'settled' is new, so stored data would not reach it. For a rename, "
+        + "give the new member the stored name: [JsonStringEnumMemberName(\"paid\")].", false)]
     [InlineData("Expire", "End", "'Expire' is gone from the later calls of Basket, and 'End' is new", false)]
     [InlineData("days", "hours", "'days' is gone from Basket.Expire, and 'hours' is new", false)]
+    [InlineData("int Row, int Seat", "int Seat, int Row", "'Row' has another position in the tuple 'place' of Basket", false)]
+    [InlineData("int Seat", "int Chair", null, false)]
+    [InlineData("Paid", "[JsonStringEnumMemberName(\"paid\")] Settled", null, false)]
     [InlineData("Line", "Position", null, false)]
     [InlineData("private Stage _stage;", "private Stage _stage; private int _visits;", null, false)]
     [InlineData("public int Count;", "", null, false)]
