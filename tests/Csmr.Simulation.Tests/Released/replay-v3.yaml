@@ -139,8 +139,8 @@ compose:
       - {from: audit}
       - {from: hits, rename: {add: hit, get: hits}}
       - {from: dice, rename: {next: roll}}
-      - {from: jobs, rename: {dead: dead-jobs}}
-      - {from: chores, only: [enqueue, take, abandon], rename: {enqueue: add-chore, take: take-chore, abandon: abandon-chore}}
+      - {from: jobs, rename: {dead: dead-jobs, complete: complete-job, abandon: abandon-job}}
+      - {from: chores, only: [enqueue, take, complete, abandon], rename: {enqueue: add-chore, take: take-chore}}
       - {from: times}
       - {from: timers, only: [schedule, take-run], rename: {schedule: set-timer, take-run: take-timer}}
       - {from: who}

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.ExceptionServices;
 using Csmr.Replication.Ports;
+using Csmr.TestKit.Simulation;
 using Xunit.Sdk;
 
 namespace Csmr.Storage.Tests.Mutants;
@@ -37,7 +38,7 @@ public static class StorageHunt
         }
         catch (TargetInvocationException exception)
         {
-            var cause = exception.InnerException!;
+            var cause = exception.InnerException is SeedException seeded ? seeded.InnerException! : exception.InnerException!;
             if (cause is XunitException or JournalCorruptException or DataDirectoryException or InvariantBrokenException or SnapshotException or CheckpointException)
             {
                 return $"{cause.GetType().Name}: {cause.Message}";

@@ -27,7 +27,7 @@ public static class FurtherSeeds
         }
         catch (Exception failure)
         {
-            throw new InvalidOperationException($"seed {seed}: {failure.Message}", failure);
+            throw new SeedException(seed, failure);
         }
     })];
 
@@ -38,3 +38,6 @@ public static class FurtherSeeds
         var text => throw new FormatException($"{variable} is '{text}'. Give a whole number from 1 on."),
     };
 }
+
+/// <summary>The run of a seed has failed.</summary>
+public sealed class SeedException(int seed, Exception cause) : Exception($"seed {seed}: {cause.Message}", cause);

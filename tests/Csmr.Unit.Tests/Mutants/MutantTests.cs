@@ -7,6 +7,7 @@ using Csmr.Mutation;
 using Csmr.Replication.Machine;
 using Csmr.Services;
 using Csmr.TestKit.Machines;
+using Csmr.TestKit.Simulation;
 using Csmr.UserCode.Entities;
 using Xunit.Sdk;
 
@@ -98,9 +99,9 @@ public static class MutantHunt
             type.GetMethod(test[(dot + 1)..])!.Invoke(Activator.CreateInstance(type), []);
             return null;
         }
-        catch (TargetInvocationException exception) when (exception.InnerException is XunitException or InvalidOperationException)
+        catch (TargetInvocationException exception) when (IsFinding(exception.InnerException!))
         {
-            return exception.InnerException.Message;
+            return exception.InnerException!.Message;
         }
         catch (TargetInvocationException exception)
         {
@@ -108,4 +109,7 @@ public static class MutantHunt
             throw;
         }
     }
+
+    private static bool IsFinding(Exception failure) =>
+        failure is SeedException ? IsFinding(failure.InnerException!) : failure is XunitException or InvalidOperationException;
 }
