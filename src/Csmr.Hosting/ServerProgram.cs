@@ -119,7 +119,6 @@ internal static class ServerProgram
         foreach (var entity in machines.Select(static group => group.Machine).OfType<EntityType>())
         {
             entity.Comparer = comparer;
-            entity.Warn = log.Warnings.WriteLine;
         }
     }
 

@@ -7,6 +7,7 @@ using Csmr.Replication.Ports;
 using Csmr.Storage.Files;
 using Csmr.UserCode;
 using Csmr.UserCode.Builds;
+using Csmr.UserCode.Entities;
 
 namespace Csmr.Hosting.Silos;
 
@@ -42,6 +43,7 @@ internal sealed class BuildStore
         {
             var build = Build.Find(group.Machine)!;
             Copy(build);
+            (group.Machine as EntityType)?.Warn = warn;
             var before = _groups.GetValueOrDefault(group.Id.Name) ?? new GroupRecord(KeptBuilds.None, []);
             var settings = group.Definition.Settings.ToDictionary(static one => one.Name, one => group.Settings[one.Name].ToString());
             var kept = (executes(group) ? before.Kept : before.Kept.Release()).Start(build.Id, level);
@@ -120,6 +122,7 @@ internal sealed class BuildStore
             var assembly = _loaded[id] = _loaded.GetValueOrDefault(id) ?? Build.Load(root, id, Build.Find(group.Machine)!.Folder);
             var type =
                 MachineAssemblies.Find([assembly], group.Definition.Name) ?? throw new MachineCatalogException("It lacks the machine.");
+            (type as EntityType)?.Warn = _warn;
             var given = type.Definition.Settings.ToDictionary(static one => one.Name, one => Parse(one.Type, code.Settings[one.Name]));
             return new MachineBuild(id, type, new MachineSettings(type.Definition, given));
         }

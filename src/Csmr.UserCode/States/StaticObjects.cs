@@ -42,7 +42,7 @@ internal sealed class StaticObjects
             _byName.TryAdd(found.Name, found);
             if (found.Value is not string && (found.Value.GetType().IsValueType || _byValue.TryAdd(found.Value, found)) && depth < DepthMax)
             {
-                ListParts(found).ToList().ForEach(part => open.Enqueue((part, depth + 1)));
+                TryRead(() => ListParts(found).ToList())?.ForEach(part => open.Enqueue((part, depth + 1)));
             }
         }
     }
@@ -63,15 +63,16 @@ internal sealed class StaticObjects
             ? [new($"{field.DeclaringType}.{ValueLoss.GetWrittenName(field)}", value)]
             : [];
 
-    private static object? TryRead(Func<object?> read)
+    private static T? TryRead<T>(Func<T?> read)
+        where T : class
     {
         try
         {
             return read();
         }
-        catch (Exception cause) when (cause is TypeInitializationException or TargetInvocationException)
+        catch (Exception cause) when (cause is TypeInitializationException or TargetInvocationException or InvalidOperationException)
         {
-            // Each method that reads the field throws too, so no state holds its object.
+            // Each method that reads it throws too, so no state holds what is in it.
             return null;
         }
     }

@@ -273,11 +273,12 @@ public sealed class ExactStateTests
     private sealed class Rights
     {
         private static readonly IReadOnlyList<string> All = ["*"];
+        private static readonly (string Name, ImmutableArray<int> Unset) Spare = ("all", default);
         private IReadOnlyList<string> _rights = All;
 
         public string Run(string text)
         {
-            var before = _rights == All ? "all" : "custom";
+            var before = _rights == All ? Spare.Name : "custom";
             _rights = text == "all" ? All : ["*"];
             return before;
         }
