@@ -91,6 +91,21 @@ public sealed class HistoryFileTests(ITestOutputHelper output) : IDisposable
     }
 
     [Theory]
+    [InlineData(3, Linearizability.Linearizable)]
+    [InlineData(5, Linearizability.NotLinearizable)]
+    public void File_PutWithoutAnswer_GaveTheVersionOfItsAuditEntry(int deletedVersion, Linearizability expected)
+    {
+        File.WriteAllText(_file, $$$"""
+            {"history":1,"rules":"audited-store-atomic"}
+            {"client":"c","op":"put","args":{"key":"a","value":0},"call_ns":1,"status":"unknown"}
+            {"client":"d","op":"retrieve","args":{"first":1,"last":3},"result":{"result":[{"put":"a","version":3}],"next":null,"start":1,"end":1},"call_ns":2,"return_ns":3,"status":"ok"}
+            {"client":"d","op":"delete","args":{"key":"a"},"result":{"result":true,"version":{{{deletedVersion}}}},"call_ns":4,"return_ns":5,"status":"ok"}
+
+            """);
+        Assert.Equal(expected, HistoryCheck.File(_file).Found);
+    }
+
+    [Theory]
     [InlineData("services", 40_000, 30)]
     [InlineData("audited-store", 12_000, 10)]
     [InlineData("audited-store-atomic", 20_000, 0)]

@@ -68,17 +68,19 @@ public sealed class HistoryRules
         var key = operation.Args.GetProperty("key").GetString()!;
         var append = put.IsAnswered
             ? new LogCall(LogCallKind.Append) { IsAnswered = true, Entry = $$"""{"put":{{CanonicalJson.Of(operation.Args.GetProperty("key"))}},"version":{{put.Version}}}""" }
-            : new LogCall(LogCallKind.Append) { IsAnswered = false, EntryMatches = entry => IsEntryOf(entry, key) };
+            : new LogCall(LogCallKind.Append) { IsAnswered = false, VersionIn = entry => ReadVersion(entry, key) };
         return [call, new NamedCall("log", append)];
     }
 
     // The version that a put of unknown outcome gave is unknown too; no other put of the key gave it.
-    private static bool IsEntryOf(string entry, string key)
+    private static long? ReadVersion(string entry, string key)
     {
         using var parsed = JsonDocument.Parse(entry);
         var root = parsed.RootElement;
         return root.ValueKind == JsonValueKind.Object
             && root.TryGetProperty("put", out var name) && name.ValueKind == JsonValueKind.String && name.GetString() == key
-            && root.TryGetProperty("version", out var version) && version.TryGetInt64(out _);
+            && root.TryGetProperty("version", out var version) && version.TryGetInt64(out var number)
+            ? number
+            : null;
     }
 }

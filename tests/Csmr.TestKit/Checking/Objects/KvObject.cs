@@ -26,6 +26,9 @@ internal sealed record KvCall(KvCallKind Kind) : ObjectCall
     /// <summary>The version answered; 0 where the key does not exist.</summary>
     public long Version { get; init; }
 
+    /// <summary>The version that a put gave which was not answered, if its entry in a log shows it.</summary>
+    public long? AuditedVersion { get; init; }
+
     /// <summary>The value that get answered.</summary>
     public string? Seen { get; init; }
 
@@ -104,9 +107,13 @@ internal sealed class KvObject : ObjectModel
                 : null;
         }
 
-        return call.IsOptional && !MayBeSeen(state, call.Value!)
-            ? null
-            : new KvState(call.Value, IsResolved: false, state.Floor + 1, state.Rank, call.IsOptional);
+        if (call.IsOptional && !MayBeSeen(state, call.Value!))
+        {
+            return null;
+        }
+
+        var written = new KvState(call.Value, IsResolved: false, state.Floor + 1, state.Rank, call.IsOptional);
+        return call.AuditedVersion is { } version ? PresentPerhaps(written, version) : written;
     }
 
     // A value whose version nobody was told is seen by a call that tells of a version without a known write, the next in order.
@@ -181,7 +188,7 @@ internal sealed class KvObject : ObjectModel
             : Present(state, call.Version, null);
     }
 
-    // The version that an unanswered cas expects may be one that nobody saw.
+    // The version that an unanswered call expects or gave may be one that no call of the key answered.
     private KvState? PresentPerhaps(KvState state, long version)
     {
         if (state.Value is null || state.IsResolved || _versions.RankOf(version) > 0)

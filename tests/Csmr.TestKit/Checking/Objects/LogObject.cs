@@ -14,8 +14,11 @@ internal sealed record LogCall(LogCallKind Kind) : ObjectCall
     /// <summary>The entry appended, as canonical text; null where the caller does not know all of it.</summary>
     public string? Entry { get; init; }
 
-    /// <summary>How an entry looks of which the caller does not know all; it is like no other append's.</summary>
-    public Func<string, bool>? EntryMatches { get; init; }
+    /// <summary>
+    /// Stands for an entry with a version that the caller does not know; it is like no other append's.
+    /// Reads the version from such an entry, and null from any other.
+    /// </summary>
+    public Func<string, long?>? VersionIn { get; init; }
 
     /// <summary>The index that append answered, that truncate was given, the first one that retrieve wants.</summary>
     public long? Index { get; init; }
@@ -44,7 +47,7 @@ internal sealed record LogCall(LogCallKind Kind) : ObjectCall
     public override bool IsRead => Kind is LogCallKind.Retrieve or LogCallKind.Bounds || (Kind == LogCallKind.Truncate && IsAnswered && !Ok);
 
     /// <summary>Whether this append could be the one that left an entry.</summary>
-    public bool CanBe(string entry) => Entry is not null ? Entry == entry : EntryMatches!(entry);
+    public bool CanBe(string entry) => Entry is not null ? Entry == entry : VersionIn!(entry) is not null;
 }
 
 /// <summary>A log: which indexes there are. What stands at an index is the same for ever, and known to the model.</summary>
@@ -83,7 +86,7 @@ internal sealed class LogObject : ObjectModel
         var appends = calls.Where(call => call is { Kind: LogCallKind.Append, Entry: not null }).ToLookup(call => call.Entry!, StringComparer.Ordinal);
         _toldEntries.UnionWith(appends.Select(calls => calls.Key));
         _seenEntries.UnionWith(_entries.Values.CountBy(entry => entry, StringComparer.Ordinal)
-            .Where(seen => seen.Value >= appends[seen.Key].Count() && !calls.Any(call => call.EntryMatches?.Invoke(seen.Key) == true))
+            .Where(seen => seen.Value >= appends[seen.Key].Count() && !calls.Any(call => call.VersionIn?.Invoke(seen.Key) is not null))
             .Select(seen => seen.Key));
         _lastKnown = calls.Select(LastTold).DefaultIfEmpty().Max();
     }
@@ -91,6 +94,9 @@ internal sealed class LogObject : ObjectModel
     public override LogState Initial { get; } = new(1, 0);
 
     public override ObjectState? Apply(ObjectState state, ObjectCall call) => Apply((LogState)state, (LogCall)call);
+
+    /// <summary>Finds the entry that the next append must leave; null if nobody saw it.</summary>
+    public string? FindNextEntry(LogState state) => _entries.GetValueOrDefault(state.End + 1);
 
     private LogState? Apply(LogState state, LogCall call) => call.Kind switch
     {

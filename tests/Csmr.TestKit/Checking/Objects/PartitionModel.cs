@@ -46,7 +46,7 @@ internal sealed class PartitionModel : ISequentialModel<PartitionState, Partitio
         foreach (var (index, part) in call.Parts)
         {
             var before = after.Objects[index];
-            if (_objects[index].Apply(before, part) is not { } next)
+            if (_objects[index].Apply(before, WithAuditedVersion(state, call, part)) is not { } next)
             {
                 answer = false;
                 return state;
@@ -70,4 +70,16 @@ internal sealed class PartitionModel : ISequentialModel<PartitionState, Partitio
     }
 
     public ulong Hash(PartitionState state) => state.Hash;
+
+    // A put that was not answered gave the version that its entry in the log shows, if somebody has read that entry.
+    private ObjectCall WithAuditedVersion(PartitionState state, PartitionCall call, ObjectCall part)
+    {
+        if (part is not KvCall { IsAnswered: false } put || call.Parts is not [_, (var log, LogCall { VersionIn: { } versionIn })])
+        {
+            return part;
+        }
+
+        var entry = ((LogObject)_objects[log]).FindNextEntry((LogState)state.Objects[log]);
+        return entry is null ? part : put with { AuditedVersion = versionIn(entry) };
+    }
 }
