@@ -35,7 +35,7 @@ internal sealed partial class ManifestVariants(IReadOnlyList<string> manifests)
         }
 
         var value = members[random.Below(members.Count)].Groups["value"];
-        var seen = _values[members[random.Below(members.Count)].Groups["key"].Value].ToArray();
+        var seen = ValuesOf(members[random.Below(members.Count)]);
         var lines = text.Split('\n');
         var line = random.Below(lines.Length);
         return random.Below(12) switch
@@ -58,13 +58,15 @@ internal sealed partial class ManifestVariants(IReadOnlyList<string> manifests)
         // What stands under the same key somewhere is most likely to fit.
         string SameKey()
         {
-            var key = members.First(member => member.Groups["value"].Index == value.Index).Groups["key"].Value;
-            var others = _values[key].ToArray();
+            var others = ValuesOf(members.First(member => member.Groups["value"].Index == value.Index));
             return others[random.Below(others.Length)];
         }
 
         static string Lines(string[] lines) => string.Join('\n', lines);
     }
+
+    // An earlier edit may have made a key that no manifest has.
+    private string[] ValuesOf(Match member) => [.. _values[member.Groups["key"].Value].DefaultIfEmpty(member.Groups["value"].Value)];
 
     [GeneratedRegex(@"(?<key>[A-Za-z-]+): (?<value>[^\s,{}\[\]#][^,{}\[\]#\n]*)", RegexOptions.ExplicitCapture)]
     private static partial Regex Member();

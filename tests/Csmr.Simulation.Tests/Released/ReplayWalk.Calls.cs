@@ -143,6 +143,7 @@ internal sealed partial class ReplayWalk
         byte[] bytes = [.. flight.Proposal];
         bytes[_random.Below(bytes.Length)] = (byte)_random.Below(256);
         reached.Add("damaged");
+        _hasDamagedMove |= CommandBatch.Read(flight.Proposal).Any(command => _jobs.GetValueOrDefault(command.Id) == "moved");
         return new Flight(flight.Group, _random.Chance(300) ? bytes[..^1] : bytes, 0);
     }
 }

@@ -28,6 +28,7 @@ internal sealed partial class ReplayWalk(Plan plan, IBuiltPlan[] builds, int lev
     private InvocationGenerator _arguments = null!;
     private OperationPlan[] _operations = [];
     private bool _isDamaged;
+    private bool _hasDamagedMove;
     private long _step;
     private long _entries;
     private long _answers;
@@ -50,6 +51,11 @@ internal sealed partial class ReplayWalk(Plan plan, IBuiltPlan[] builds, int lev
             }
 
             End();
+        }
+        catch (InvariantBrokenException) when (_hasDamagedMove && _groups.Values.Any(static group => group.BothStoppedAt == "P1"))
+        {
+            // A damaged move may drop other keys than it has packed. A replica must stop before that, and both have.
+            reached.Add("stopped by a damaged move");
         }
         catch (Exception exception)
         {

@@ -37,13 +37,16 @@ internal sealed class TwinGroup
 
     public long TimeMs { get; set; }
 
+    /// <summary>The invariant at which both replicas have stopped; null while they run, or if only one has stopped.</summary>
+    public string? BothStoppedAt { get; private set; }
+
     /// <summary>Executes the next entry.</summary>
     /// <param name="entry">The packed entry.</param>
     /// <returns>What came of it.</returns>
     public ExecutedEntry Execute(byte[] entry)
     {
         _slot++;
-        var done = Array.ConvertAll(_replicas, replica => replica.Execute(_slot, entry));
+        ExecutedEntry[] done = [ExecuteToday(entry), _replicas[1].Execute(_slot, entry)];
         for (var i = 0; i < done[0].Replies.Length; i++)
         {
             Require("B2", "a reply", done[0].Replies[i], done[1].Replies[i]);
@@ -105,6 +108,22 @@ internal sealed class TwinGroup
         Require("B1", "a snapshot", snapshots[0], snapshots[1]);
         _replicas = [_builds[0].Start(Name, _isSmall, snapshots[1]), _builds[1].Start(Name, _isSmall, snapshots[0])];
         Require("B1", "a snapshot after a restart", _replicas[0].Snapshot(), _replicas[1].Snapshot());
+    }
+
+    private ExecutedEntry ExecuteToday(byte[] entry)
+    {
+        try
+        {
+            return _replicas[0].Execute(_slot, entry);
+        }
+        catch (InvariantBrokenException today)
+        {
+            // The other build has an exception type of its own.
+            var other = Record.Exception(() => _replicas[1].Execute(_slot, entry));
+            var isSame = other?.Message.StartsWith($"invariant {today.Id} is broken", StringComparison.Ordinal) == true;
+            BothStoppedAt = isSame ? today.Id : null;
+            throw;
+        }
     }
 
     private void Require(string rule, string what, byte[] today, byte[] other)
