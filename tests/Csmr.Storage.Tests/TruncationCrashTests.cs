@@ -16,11 +16,16 @@ public sealed class TruncationCrashTests(ITestOutputHelper output)
     [Trait("Long", "seeds")]
     public void Crash_InAnyCallOfAnyLife_RecoversTheModelWithASnapshotForEveryBase()
     {
-        var seeds = FurtherSeeds.After(9, seeds: 15);
-        var (points, deleted, resumed) = CrashEverywhere(seeds);
-        Assert.True(points >= 200 * seeds.Length, $"{points} points");
+        // Other seeds may resume few receptions by chance, so these always stay the same.
+        var (points, deleted, resumed) = CrashEverywhere(Enumerable.Range(10, 15));
+        Assert.True(points >= 3_000, $"{points} points");
         Assert.True(deleted > points / 2 && resumed > points / 2, $"{deleted} histories deleted segments, {resumed} receptions were resumed");
     }
+
+    [Fact]
+    [Trait("Long", "seeds")]
+    public void Crash_InAnyCallOfFurtherLives_RecoversTheModelWithASnapshotForEveryBase() =>
+        CrashEverywhere(FurtherSeeds.After(24, seeds: 15));
 
     /// <summary>Few enough to be run with every mutant.</summary>
     [Fact]
