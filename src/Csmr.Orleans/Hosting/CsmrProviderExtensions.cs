@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Csmr.Providers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -10,7 +11,6 @@ using Orleans.Runtime.Hosting;
 using Orleans.Serialization;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
-using System.Diagnostics.CodeAnalysis;
 
 // The namespace of all such extensions: Orleans applications import it already.
 namespace Orleans.Hosting;
