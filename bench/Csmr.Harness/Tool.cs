@@ -7,6 +7,7 @@ namespace Csmr.Harness;
 public static class Tool
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(10);
 
     /// <summary>Runs one and requires that it succeeds.</summary>
     /// <returns>What it said on its standard output.</returns>
@@ -14,15 +15,13 @@ public static class Tool
 
     /// <summary>Runs one that reads its standard input, and requires that it succeeds.</summary>
     /// <returns>What it said on its standard output.</returns>
-    public static async Task<string> RunWithInputAsync(string input, params IReadOnlyList<string> command)
-    {
-        var (code, output, errors) = await TryAsync(input, command);
-        HarnessException.Require(code == 0, () => $"{string.Join(' ', command)} ended with code {code}: {errors}{output}");
-        return output;
-    }
+    public static Task<string> RunWithInputAsync(string input, params IReadOnlyList<string> command) => RequireAsync(input, command, Limit);
+
+    /// <summary>Runs a step of a build and requires that it succeeds. On busy processors it may take minutes.</summary>
+    public static Task BuildAsync(params IReadOnlyList<string> command) => RequireAsync("", command, BuildLimit);
 
     /// <summary>Runs one whose failure does not matter: clearing up.</summary>
-    public static Task TryAsync(params IReadOnlyList<string> command) => TryAsync("", command);
+    public static Task TryAsync(params IReadOnlyList<string> command) => TryAsync("", command, Limit);
 
     /// <summary>Makes a library, to be preloaded into other programs, of a source of the harness.</summary>
     /// <returns>The library.</returns>
@@ -40,7 +39,14 @@ public static class Tool
         return missing.Length == 0 ? null : $"not installed: {string.Join(", ", missing)} (scripts/test installs what it can)";
     }
 
-    private static async Task<(int Code, string Output, string Errors)> TryAsync(string input, IReadOnlyList<string> command)
+    private static async Task<string> RequireAsync(string input, IReadOnlyList<string> command, TimeSpan time)
+    {
+        var (code, output, errors) = await TryAsync(input, command, time);
+        HarnessException.Require(code == 0, () => $"{string.Join(' ', command)} ended with code {code}: {errors}{output}");
+        return output;
+    }
+
+    private static async Task<(int Code, string Output, string Errors)> TryAsync(string input, IReadOnlyList<string> command, TimeSpan time)
     {
         ArgumentNullException.ThrowIfNull(command);
         var start = new ProcessStartInfo(command[0], command.Skip(1))
@@ -50,7 +56,7 @@ public static class Tool
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        using var limit = new CancellationTokenSource(Limit);
+        using var limit = new CancellationTokenSource(time);
         try
         {
             using var process = Process.Start(start)!;

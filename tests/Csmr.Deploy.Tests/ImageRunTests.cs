@@ -17,8 +17,10 @@ public sealed class ImageRunTests
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "a network namespace needs root");
         using var folder = new TemporaryDirectory();
         var (app, data) = (folder.Sub("app"), folder.Sub("data"));
-        await Tool.RunAsync("dotnet", "publish", Repository.At("src", "Csmr.Server"), "--no-build", "-c", Repository.Configuration, "-o", app, "-v", "quiet", "--nologo");
-        await Tool.RunAsync(Repository.At("scripts", "compile-ahead"), app);
+        await Tool.BuildAsync(
+            "dotnet", "publish", Repository.At("src", "Csmr.Server"), "--no-build", "-c", Repository.Configuration,
+            "-o", app, "-v", "quiet", "--nologo");
+        await Tool.BuildAsync(Repository.At("scripts", "compile-ahead"), app);
         var user = Value("USER ").Split(':')[0];
         await Tool.RunAsync("chmod", "755", folder.Path);
         await Tool.RunAsync("install", "--directory", $"--owner={user}", data);
