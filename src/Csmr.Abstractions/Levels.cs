@@ -175,4 +175,10 @@ public static class Levels
 
     /// <summary>A group with entities refuses a build in which a stored member looks renamed.</summary>
     public const int RefusesRenames = 9;
+
+    /// <summary>A call of an entity fails at a limit of steps, depth or size. No time-out or time zone counts in it.</summary>
+    public const int CountsSteps = 9;
+
+    /// <summary>A build runs with its own libraries. Its id covers all of them, and the order of texts if it compares any.</summary>
+    public const int OwnLibraries = 9;
 }

@@ -16,6 +16,18 @@ public sealed class EntityAttribute(string? name = null) : Attribute
 
     /// <summary>The names of libraries whose code is not checked for determinism. You promise that the calls into them are.</summary>
     public string[] TrustedAssemblies { get; set; } = [];
+
+    /// <summary>
+    /// Members or types that the check names in a message, such as <c>RSA.VerifyData</c> or <c>RSA</c>. You promise that this entity's use
+    /// of them gives each replica the same result.
+    /// </summary>
+    public string[] TrustedMembers { get; set; } = [];
+
+    /// <summary>The most steps of one call. A round of a loop is one step. The default is 2,000,000,000, which takes seconds.</summary>
+    public long StepsMax { get; set; } = 2_000_000_000;
+
+    /// <summary>The size of the largest array, text or collection that a call may make. The default is 256 MiB.</summary>
+    public long BytesMax { get; set; } = 256 << 20;
 }
 
 /// <summary>Marks a method of an entity that changes nothing. It needs no log entry, unless it uses the time or random numbers.</summary>

@@ -30,7 +30,7 @@ public static class CsmrSiloExtensions
         try
         {
             var warnings = new StringWriter();
-            var plan = PlanReader.Read(manifest, warnings, UserProgram.Running);
+            var plan = PlanReader.Read(manifest, warnings, UserProgram.Running, node is null ? null : data);
             if (node is null)
             {
                 silo.AddCsmrGateway(plan);

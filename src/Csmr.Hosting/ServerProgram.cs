@@ -6,6 +6,7 @@ using Csmr.Hosting.Options;
 using Csmr.Hosting.Plans;
 using Csmr.Hosting.Seeds;
 using Csmr.Hosting.Silos;
+using Csmr.UserCode.Builds;
 using Csmr.UserCode.Entities;
 
 namespace Csmr.Hosting;
@@ -69,7 +70,8 @@ internal static class ServerProgram
 
     private static async Task RunAsync(ServerOptions options, UserProgram? program, ServerLog log, CancellationToken stop)
     {
-        var plan = PlanReader.Read(options.Manifest, log.Warnings, program);
+        var data = options.Role == ServerRole.Gateway ? null : options.DataDirectory;
+        var plan = PlanReader.Read(options.Manifest, log.Warnings, program, data);
         await WriteBuildsAsync(options, plan, log);
         var planned = await SiloPlanner.MakeAsync(options, plan, log.Warnings, stop);
         planned = [.. planned.Select(silo => ProgramServices.AddTo(silo, program, options.LogLevel is null))];
@@ -109,9 +111,11 @@ internal static class ServerProgram
     private static async Task WriteBuildsAsync(ServerOptions options, Plan plan, ServerLog log)
     {
         var machines = plan.Groups.Where(static group => group.Build is not null).DistinctBy(static group => group.Machine).ToArray();
-        foreach (var build in machines.GroupBy(static group => group.Build, static group => group.Definition.Name))
+        foreach (var build in machines.GroupBy(static group => group.Build, static group => group.Machine))
         {
-            await log.Information.WriteLineAsync($"Build {build.Key} has {string.Join(", ", build)}.");
+            var names = string.Join(", ", build.Select(static machine => machine.Definition.Name));
+            var texts = Build.Find(build.First())!.TextOrder is { } order ? $" It compares texts in the order '{order}'." : "";
+            await log.Information.WriteLineAsync($"Build {build.Key} has {names}.{texts}");
         }
 
         // Only there do the replicas share a process.

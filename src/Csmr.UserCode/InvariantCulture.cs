@@ -6,16 +6,29 @@ namespace Csmr.UserCode;
 internal readonly struct InvariantCulture : IDisposable
 {
     private readonly CultureInfo _own = CultureInfo.CurrentCulture;
+    private readonly CultureInfo _ofMessages = CultureInfo.CurrentUICulture;
 
-    public InvariantCulture() => Set(CultureInfo.InvariantCulture);
+    public InvariantCulture()
+        : this(withMessages: true)
+    {
+    }
 
-    public void Dispose() => Set(_own);
+    /// <summary>Below <see cref="Levels.ExactValues"/>, messages and resources have the server's language.</summary>
+    public InvariantCulture(bool withMessages) =>
+        Set(CultureInfo.InvariantCulture, withMessages ? CultureInfo.InvariantCulture : _ofMessages);
 
-    private static void Set(CultureInfo culture)
+    public void Dispose() => Set(_own, _ofMessages);
+
+    private static void Set(CultureInfo culture, CultureInfo ofMessages)
     {
         if (!ReferenceEquals(CultureInfo.CurrentCulture, culture))
         {
             CultureInfo.CurrentCulture = culture;
+        }
+
+        if (!ReferenceEquals(CultureInfo.CurrentUICulture, ofMessages))
+        {
+            CultureInfo.CurrentUICulture = ofMessages;
         }
     }
 }

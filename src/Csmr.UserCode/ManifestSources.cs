@@ -12,10 +12,12 @@ public static class ManifestSources
     /// <summary>Reads from the disk.</summary>
     /// <param name="path">The root file.</param>
     /// <param name="program">Lists the assemblies whose machines the manifest may name without <c>assemblies</c>.</param>
-    public static ManifestSource FromFile(string path, Func<IEnumerable<Assembly>> program) => Create(path, ReadText, program);
+    /// <param name="excuses">Null if the check's errors always count.</param>
+    public static ManifestSource FromFile(string path, Func<IEnumerable<Assembly>> program, Excuse? excuses = null) =>
+        Create(path, ReadText, program, excuses);
 
-    public static ManifestSource FromText(string name, string yaml, Func<IEnumerable<Assembly>> program) =>
-        Create(name, path => path == name ? yaml : null, program);
+    public static ManifestSource FromText(string name, string yaml, Func<IEnumerable<Assembly>> program, Excuse? excuses = null) =>
+        Create(name, path => path == name ? yaml : null, program, excuses);
 
     /// <summary>Writes the manifest of entities that have none: each is one exposed service that clients can follow.</summary>
     public static string WriteDefault(string program, IEnumerable<Type> entities)
@@ -33,12 +35,14 @@ public static class ManifestSources
             """;
     }
 
-    private static ManifestSource Create(string path, Func<string, string?> read, Func<IEnumerable<Assembly>> program) => new(path, read)
-    {
-        AddAssembly = MachineAssemblies.Add,
-        FindMissing = static assembly => AssemblyFiles.FindMissing(assembly, Open),
-        FindMachine = name => MachineAssemblies.Find(program(), name),
-    };
+    private static ManifestSource Create(string path, Func<string, string?> read, Func<IEnumerable<Assembly>> program, Excuse? excuses) =>
+        new(path, read)
+        {
+            AddAssembly = (catalog, assembly) => MachineAssemblies.Add(catalog, assembly, excuses),
+            FindMissing = static assembly => AssemblyFiles.FindMissing(assembly, Open),
+            FindMachine = name => MachineAssemblies.Find(program(), name, excuses),
+            FindDoubts = static machine => (machine as EntityType)?.Code.DescribeFindings() ?? [],
+        };
 
     private static string? ReadText(string path)
     {

@@ -8,8 +8,8 @@ public static class ProgramAssemblies
 {
     private static readonly Lazy<Assembly[]> Found = new(static () =>
     [
-        .. (AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES") as string ?? "").Split(Path.PathSeparator)
-            .Where(static path => !Build.IsOfPlatform(Path.GetFileNameWithoutExtension(path)) && File.Exists(path))
+        .. Libraries.OfServer.Values
+            .Where(static path => !Libraries.HasSharedName(Path.GetFileNameWithoutExtension(path)) && File.Exists(path))
             .Where(static path => Build.ReadReferences(path).Any(static name => name is "Csmr.Entities" or "Csmr.Abstractions"))
             .Select(static path => Assembly.Load(AssemblyName.GetAssemblyName(path)))
             .Union(Assembly.GetEntryAssembly() is { } entry ? [entry] : []),

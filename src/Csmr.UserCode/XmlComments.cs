@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Xml;
 using System.Xml.Linq;
+using Csmr.UserCode.Builds;
 
 namespace Csmr.UserCode;
 
@@ -22,7 +23,7 @@ internal sealed class XmlComments
         var type = member as Type ?? member.DeclaringType!;
         if (!_members.TryGetValue(type.Assembly, out var members))
         {
-            _members[type.Assembly] = members = Read(type.Assembly.Location)
+            _members[type.Assembly] = members = Read(BuildLoader.FindFile(type.Assembly))
                 .ToLookup(static element => ((string?)element.Attribute("name") ?? "").Split(':')[^1].Split('(')[0]);
         }
 

@@ -7,18 +7,19 @@ namespace Csmr.Mutation;
 public static class SourceAssembly
 {
     /// <summary>Replaces the file at once, so that a running server keeps the one that it has loaded.</summary>
-    public static void Write(string path, string source)
+    public static void Write(string path, string source, bool isOptimized = false, params string[] libraries)
     {
-        File.WriteAllBytes($"{path}.new", Compile(Path.GetFileNameWithoutExtension(path), source));
+        File.WriteAllBytes($"{path}.new", Compile(Path.GetFileNameWithoutExtension(path), source, isOptimized, libraries));
         File.Move($"{path}.new", path, overwrite: true);
     }
 
-    public static byte[] Compile(string name, string source)
+    public static byte[] Compile(string name, string source, bool isOptimized = false, params string[] libraries)
     {
-        var references = LoadableAssemblies.Where(static name => name is "Csmr.Abstractions" or "Csmr.Entities"
-            or "System.Private.CoreLib" or "System.Runtime" or "System.Memory" or "System.Collections" or "System.Collections.Immutable"
-            or "System.Linq" or "System.Text.Json");
-        var options = new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, deterministic: true);
+        var references = LoadableAssemblies
+            .Where(static name => name is "Csmr.Abstractions" or "Csmr.Entities" || name.StartsWith("System.", StringComparison.Ordinal))
+            .Concat(libraries.Select(static library => MetadataReference.CreateFromFile(library)));
+        var options = new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, deterministic: true, allowUnsafe: true)
+            .WithOptimizationLevel(isOptimized ? OptimizationLevel.Release : OptimizationLevel.Debug);
         var compilation = CSharpCompilation.Create(name, [CSharpSyntaxTree.ParseText(source)], references, options);
         using var assembly = new MemoryStream();
         var result = compilation.Emit(assembly);

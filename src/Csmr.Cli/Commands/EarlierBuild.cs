@@ -20,7 +20,7 @@ internal static class EarlierBuild
         EntityType[] earlier;
         try
         {
-            earlier = [.. MachineAssemblies.ListEntities(Build.LoadToCompare(file)).Select(MachineAssemblies.GetEntity)];
+            earlier = [.. MachineAssemblies.ListEntities(Build.LoadToCompare(file)).Select(MachineAssemblies.ReadEntity)];
         }
         catch (Exception cause) when (cause is IOException or BadImageFormatException or UnauthorizedAccessException or ArgumentException
             or MachineCatalogException)

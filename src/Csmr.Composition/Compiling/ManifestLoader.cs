@@ -32,17 +32,31 @@ internal sealed class ManifestLoader(ManifestSource source, MachineCatalog catal
     {
         Load(source.Path, null, []);
         var named = _files.SelectMany(static file => file.Services).Select(static service => service.Machine).OfType<Located<string>>();
-        foreach (var machine in named.DistinctBy(static machine => machine.Value).Where(machine => Catalog.Find(machine.Value) is null))
+        foreach (var machine in named.DistinctBy(static machine => machine.Value))
         {
             try
             {
-                Catalog = source.FindMachine?.Invoke(machine.Value) is { } found ? Catalog.With(found) : Catalog;
+                AddMachine(machine);
             }
             catch (MachineCatalogException error)
             {
                 LacksAssembly = true;
                 findings.Add(FindingCodes.BadAssembly, machine.Position, error.Message.ReplaceLineEndings(" ").Trim());
             }
+        }
+    }
+
+    private void AddMachine(Located<string> name)
+    {
+        if (Catalog.Find(name.Value) is null && source.FindMachine?.Invoke(name.Value) is { } found)
+        {
+            Catalog = Catalog.With(found);
+        }
+
+        var doubts = Catalog.Find(name.Value) is { } machine ? source.FindDoubts?.Invoke(machine) : null;
+        foreach (var doubt in doubts ?? [])
+        {
+            findings.Add(FindingCodes.MayDiffer, name.Position, doubt);
         }
     }
 

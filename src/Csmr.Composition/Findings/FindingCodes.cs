@@ -111,6 +111,8 @@ public static class FindingCodes
     /// <summary>Servers only warn, because released manifests stay valid. <c>csmr check</c> fails.</summary>
     public static readonly FindingCode NeverRight = Warning("CSMR2018", "A constant is no member of its enum, or no fitting decimal");
 
+    public static readonly FindingCode MayDiffer = Warning("CSMR2019", "The code of an entity may give replicas different results");
+
     /// <summary>All types, in order.</summary>
     public static IReadOnlyList<FindingCode> All => Codes;
 

@@ -26,6 +26,9 @@ public sealed class ManifestSource(string path, Func<string, string?> readText)
     /// </summary>
     public Func<string, IStateMachineType?>? FindMachine { get; init; }
 
+    /// <summary>Returns a sentence for each place in a machine's code at which replicas could differ.</summary>
+    public Func<IStateMachineType, IEnumerable<string>>? FindDoubts { get; init; }
+
     /// <summary>Creates the source of a manifest with a single file.</summary>
     /// <param name="path">The name for findings.</param>
     /// <param name="text">The text.</param>

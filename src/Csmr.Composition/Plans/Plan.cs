@@ -126,6 +126,15 @@ public sealed record GroupPlan
     /// <summary>The id of the build of a user's machine in this process; null if the host keeps no builds of it.</summary>
     public string? Build { get; init; }
 
+    /// <summary>The id of that build below <see cref="Levels.OwnLibraries"/>, which servers of earlier releases can load too.</summary>
+    public string? EarlierBuild
+    {
+        get => field ?? Build;
+        init;
+    }
+
+    public string? BuildAt(int level) => level < Levels.OwnLibraries ? EarlierBuild : Build;
+
     /// <summary>The machine's settings.</summary>
     public required MachineSettings Settings { get; init; }
 

@@ -51,7 +51,8 @@ internal sealed class BuildCheck(GroupClient groups, TimeProvider clock)
         return null;
     }
 
-    private static bool HasOwnBuild(GroupConnection group) => group.Leaders.Code?.Status.Named == group.Group.Build;
+    private static bool HasOwnBuild(GroupConnection group) =>
+        group.Leaders.Code?.Status.Named is { } named && (named == group.Group.Build || named == group.Group.EarlierBuild);
 
     private async ValueTask<CallReply?> RefuseAsync(Call call, GroupConnection group, Func<BuildStatus, bool> fits)
     {

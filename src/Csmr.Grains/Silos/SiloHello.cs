@@ -93,7 +93,7 @@ internal sealed record SiloHello(
         Versions = ComputeFingerprints(plan, version.Current),
         IsNew = level.IsNew,
         Builds = plan.Groups.Where(static group => group.Build is not null)
-            .ToDictionary(static group => group.Id.Name, static group => group.Build!),
+            .ToDictionary(static group => group.Id.Name, group => group.BuildAt(level.Current.Level)!),
         Settings = plan.Groups.Where(static group => group.Definition.IsEntity)
             .SelectMany(static group => group.Definition.Settings.Select(one => ($"{group.Id}.{one.Name}", $"{group.Settings[one.Name]}")))
             .ToDictionary(),

@@ -3,9 +3,11 @@ using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 using Csmr.Hosting.Options;
+using Csmr.Hosting.Silos;
 using Csmr.Services;
 using Csmr.UserCode;
 using Csmr.UserCode.Builds;
+using Csmr.UserCode.Entities;
 
 namespace Csmr.Hosting.Plans;
 
@@ -19,11 +21,15 @@ internal static class PlanReader
     /// <param name="path">The manifest's file; null for the entities of the program, or else for the sample in the repository.</param>
     /// <param name="warnings">Receives the warnings.</param>
     /// <param name="program">The user's program; null for the server that ships with CSMR.</param>
+    /// <param name="data">The value of <c>--data</c>; null for a server without replicas.</param>
     /// <exception cref="StartException">There is no manifest, or it has errors. The message contains one error in each line.</exception>
-    public static Plan Read(string? path, TextWriter warnings, UserProgram? program = null)
+    public static Plan Read(string? path, TextWriter warnings, UserProgram? program, string? data)
     {
+        // The check may have become stricter since a build has first run. Its group must go on, and a gateway cannot know of that.
+        bool Excuses(EntityType entity) => data is null || BuildStore.HasRun(data, entity);
+
         path ??= program is null ? null : UserProgram.Manifest;
-        var (source, what) = path is null && program is not null ? Describe(program) : Open(FindFile(path), program);
+        var (source, what) = path is null && program is not null ? Describe(program, Excuses) : Open(FindFile(path), program, Excuses);
         var result = ManifestCompiler.Compile(source, ShippedMachines.Catalog);
         if (result.Plan is not { } plan)
         {
@@ -36,7 +42,7 @@ internal static class PlanReader
             warnings.WriteLine(finding);
         }
 
-        return plan with { Groups = [.. plan.Groups.Select(static group => group with { Build = FindBuild(group.Machine) })] };
+        return plan with { Groups = [.. plan.Groups.Select(AddBuild)] };
     }
 
     /// <summary>The installed server has the samples beside its program.</summary>
@@ -46,11 +52,11 @@ internal static class PlanReader
             && Path.Combine(AppContext.BaseDirectory, path) is var shipped && File.Exists(shipped) ? shipped
         : path;
 
-    private static (ManifestSource Source, string What) Open(string file, UserProgram? program) => File.Exists(file)
-        ? (ManifestSources.FromFile(file, () => program?.Assemblies ?? []), $"the manifest '{file}'")
+    private static (ManifestSource Source, string What) Open(string file, UserProgram? program, Excuse excuses) => File.Exists(file)
+        ? (ManifestSources.FromFile(file, () => program?.Assemblies ?? [], excuses), $"the manifest '{file}'")
         : throw new StartException(StartException.Usage, $"there is no manifest '{file}'. Set another one with --manifest");
 
-    private static (ManifestSource Source, string What) Describe(UserProgram program)
+    private static (ManifestSource Source, string What) Describe(UserProgram program, Excuse excuses)
     {
         var entities = program.Assemblies.SelectMany(MachineAssemblies.ListEntities).ToArray();
         if (entities.Length == 0)
@@ -61,7 +67,7 @@ internal static class PlanReader
         try
         {
             // The author has no manifest whose lines a finding could name.
-            _ = ShippedMachines.Catalog.With(entities.Select(MachineAssemblies.GetEntity));
+            _ = ShippedMachines.Catalog.With(entities.Select(entity => MachineAssemblies.GetEntity(entity, excuses)));
         }
         catch (MachineCatalogException flaw)
         {
@@ -69,10 +75,13 @@ internal static class PlanReader
         }
 
         var text = ManifestSources.WriteDefault(program.Name, entities);
-        return (ManifestSources.FromText(program.Name, text, () => program.Assemblies), $"the entities of {program.Name}");
+        return (ManifestSources.FromText(program.Name, text, () => program.Assemblies, excuses), $"the entities of {program.Name}");
     }
 
-    private static string? FindBuild(IStateMachineType machine) => machine.Definition.IsPartOfPlatform ? null : Build.Find(machine)?.Id
+    private static GroupPlan AddBuild(GroupPlan group) =>
+        FindBuild(group.Machine) is { } build ? group with { Build = build.Id, EarlierBuild = build.EarlierId } : group;
+
+    private static Build? FindBuild(IStateMachineType machine) => machine.Definition.IsPartOfPlatform ? null : Build.Find(machine)
         ?? throw new StartException(
             StartException.Usage,
             $"machine '{machine.Definition.Name}' has no file that the server could keep. Publish the program without PublishSingleFile");

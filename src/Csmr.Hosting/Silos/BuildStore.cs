@@ -17,6 +17,8 @@ namespace Csmr.Hosting.Silos;
 /// </summary>
 internal sealed class BuildStore
 {
+    private const string Index = "groups.json";
+
     private static readonly JsonSerializerOptions Readable = new() { WriteIndented = true };
 
     private readonly Lock _lock = new();
@@ -38,16 +40,10 @@ internal sealed class BuildStore
         string directory, Plan plan, int level, IReadOnlyCollection<string> replaced, Func<GroupPlan, bool> executes, Action<string> warn)
     {
         (_folder, _replaced, _warn) = (Path.Combine(directory, "builds"), replaced, warn);
-        _groups = ReadIndex();
+        _groups = ReadIndex(IndexPath);
         foreach (var group in plan.Groups.Where(static group => group.Build is not null))
         {
-            var build = Build.Find(group.Machine)!;
-            Copy(build);
-            (group.Machine as EntityType)?.Warn = warn;
-            var before = _groups.GetValueOrDefault(group.Id.Name) ?? new GroupRecord(KeptBuilds.None, []);
-            var settings = group.Definition.Settings.ToDictionary(static one => one.Name, one => group.Settings[one.Name].ToString());
-            var kept = (executes(group) ? before.Kept : before.Kept.Release()).Start(build.Id, level);
-            Set(group.Id, kept, new(before.Code) { [build.Id] = new CodeRecord(build.Root, settings) });
+            Start(group, level, executes(group));
             _running[group.Id] = new GroupBuilds(this, group);
         }
 
@@ -57,28 +53,66 @@ internal sealed class BuildStore
         }
     }
 
-    private string IndexPath => Path.Combine(_folder, "groups.json");
+    private string IndexPath => Path.Combine(_folder, Index);
+
+    /// <summary>Whether a server with this <c>--data</c> has started with the build of an entity before.</summary>
+    public static bool HasRun(string data, EntityType entity) => Build.Find(entity) is { } build && Directory.Exists(data)
+        && Directory.EnumerateDirectories(data).Select(static node => Path.Combine(node, "builds"))
+            .Any(builds => Directory.Exists(Path.Combine(builds, build.Id)) || IsOfEarlierRelease(builds, build.EarlierId));
 
     public IBuilds? Find(GroupPlan group) => _running.GetValueOrDefault(group.Id);
 
-    private Dictionary<string, GroupRecord> ReadIndex()
+    // The earlier id does not cover each library. If this release has stored it, the other id tells whether the files are the same.
+    private static bool IsOfEarlierRelease(string builds, string id) => Directory.Exists(Path.Combine(builds, id))
+        && ReadIndex(Path.Combine(builds, Index)).Values.Any(group => group.Code.GetValueOrDefault(id) is { PrintedId: null });
+
+    private static Dictionary<string, GroupRecord> ReadIndex(string path)
     {
         try
         {
-            return File.Exists(IndexPath) ? JsonSerializer.Deserialize<Dictionary<string, GroupRecord>>(File.ReadAllBytes(IndexPath))! : [];
+            return File.Exists(path) ? JsonSerializer.Deserialize<Dictionary<string, GroupRecord>>(File.ReadAllBytes(path))! : [];
         }
         catch (JsonException cause)
         {
             throw new StartException(
-                StartException.Trouble, $"{IndexPath} is damaged: {cause.Message} Copy the folder 'builds' from another server", cause);
+                StartException.Trouble, $"{path} is damaged: {cause.Message} Copy the folder 'builds' from another server", cause);
         }
     }
 
-    private void Copy(Build build)
+    private void Start(GroupPlan group, int level, bool executes)
     {
-        foreach (var (name, hash) in build.Files)
+        var build = Build.Find(group.Machine)!;
+        (group.Machine as EntityType)?.Warn = _warn;
+        var before = _groups.GetValueOrDefault(group.Id.Name) ?? new GroupRecord(KeptBuilds.None, []);
+        if (executes && before.Kept.Ids is [.., var last] && !IsReplaced(before, last) && before.Code[last].FindOtherOrder() is { } order)
         {
-            var target = Path.Combine(_folder, build.Id, name);
+            throw new StartException(
+                StartException.Usage,
+                $"group {group.Id} has compared texts in the order '{order}', but this server has '{TextOrders.OfServer}'. "
+                + $"Its log would give other answers. {TextOrders.Advise(order)}. "
+                + $"To change the order of build {last}, see docs/operate/builds.md");
+        }
+
+        var settings = group.Definition.Settings.ToDictionary(static one => one.Name, one => group.Settings[one.Name].ToString());
+        var code = new CodeRecord(build.Root, settings, build.TextOrder, build.Id);
+        var kept = (executes ? before.Kept : before.Kept.Release()).Start(build.Id, build.EarlierId, level);
+        Copy(build, build.Id, build.Files);
+        if (build.EarlierId != build.Id && kept.Ids.Contains(build.EarlierId))
+        {
+            Copy(build, build.EarlierId, build.EarlierFiles);
+        }
+
+        Set(group.Id, kept, new(before.Code) { [build.Id] = code, [build.EarlierId] = code });
+    }
+
+    private bool IsReplaced(GroupRecord group, string id) =>
+        _replaced.Contains(id) || _replaced.Contains(group.Code.GetValueOrDefault(id)?.PrintedId);
+
+    private void Copy(Build build, string id, IReadOnlyDictionary<string, byte[]> files)
+    {
+        foreach (var (name, hash) in files)
+        {
+            var target = Path.Combine(_folder, id, name);
             if (File.Exists(target) && SHA256.HashData(File.ReadAllBytes(target)).SequenceEqual(hash))
             {
                 continue;
@@ -111,17 +145,29 @@ internal sealed class BuildStore
 
     private MachineBuild? Load(GroupPlan group, string id)
     {
+        var running = Build.Find(group.Machine)!;
+        if (id == running.Id || IsReplaced(_groups[group.Id.Name], id) || (id == running.EarlierId && !running.HasLibraryOfServer))
+        {
+            return new MachineBuild(id, group.Machine, group.Settings);
+        }
+
         if (!_groups[group.Id.Name].Code.TryGetValue(id, out var code))
         {
+            return null;
+        }
+
+        if (code.FindOtherOrder() is { } order)
+        {
+            _warn($"Build {id} of group {group.Id} compares texts in the order '{order}'. {TextOrders.Advise(order)}");
             return null;
         }
 
         var root = Path.Combine(_folder, id, code.Root);
         try
         {
-            var assembly = _loaded[id] = _loaded.GetValueOrDefault(id) ?? Build.Load(root, id, Build.Find(group.Machine)!.Folder);
-            var type =
-                MachineAssemblies.Find([assembly], group.Definition.Name) ?? throw new MachineCatalogException("It lacks the machine.");
+            var assembly = _loaded[id] = _loaded.GetValueOrDefault(id) ?? running.LoadKept(root, id);
+            var type = MachineAssemblies.Find([assembly], group.Definition.Name, excuses: static _ => true)
+                ?? throw new MachineCatalogException("It lacks the machine.");
             (type as EntityType)?.Warn = _warn;
             var given = type.Definition.Settings.ToDictionary(static one => one.Name, one => Parse(one.Type, code.Settings[one.Name]));
             return new MachineBuild(id, type, new MachineSettings(type.Definition, given));
@@ -144,7 +190,12 @@ internal sealed class BuildStore
     /// <summary>How a group loads a build.</summary>
     /// <param name="Root">The file with the machine.</param>
     /// <param name="Settings">The settings that the build ran with. A later manifest may lack some.</param>
-    private sealed record CodeRecord(string Root, Dictionary<string, string> Settings);
+    /// <param name="TextOrder">The order of texts that it ran with; null if it compares none, or if that is unknown.</param>
+    /// <param name="PrintedId">The id that the server has printed for it. Its earlier id may be another one.</param>
+    private sealed record CodeRecord(string Root, Dictionary<string, string> Settings, string? TextOrder, string? PrintedId)
+    {
+        public string? FindOtherOrder() => TextOrder == TextOrders.OfServer ? null : TextOrder;
+    }
 
     private sealed record GroupRecord(KeptBuilds Kept, Dictionary<string, CodeRecord> Code);
 
@@ -154,8 +205,9 @@ internal sealed class BuildStore
         private volatile KeptBuilds _kept = store._groups[group.Id.Name].Kept;
         private volatile bool _isReplacing = store._replaced.Count > 0;
 
-        // Without that build, the replica finds out at the first switch that its state does not count.
-        public string First => _kept.First is { } first && Find(first) is not null ? first : group.Build!;
+        // Without that build, the replica finds out at the first switch that its state does not count. An entity has none by then.
+        public string First =>
+            !group.Definition.IsEntity && _kept.First is { } first && Find(first) is not null ? first : group.Build!;
 
         public bool HasEarlier => _isReplacing || _kept is { Ids.Length: > 1, IsReleased: false };
 
@@ -165,10 +217,7 @@ internal sealed class BuildStore
         {
             lock (store._lock)
             {
-                return _found.TryGetValue(build, out var found) ? found : _found[build] =
-                    build == group.Build || store._replaced.Contains(build)
-                        ? new MachineBuild(build, group.Machine, group.Settings)
-                        : store.Load(group, build);
+                return _found.TryGetValue(build, out var found) ? found : _found[build] = store.Load(group, build);
             }
         }
 

@@ -20,6 +20,12 @@ public sealed record KeptBuilds(string[] Ids, string? First, bool IsReleased)
         : Ids[^1] == running ? this
         : new([.. Ids.Except([running]), running], First, IsReleased: false);
 
+    /// <summary>The server starts with a build that has another id below <see cref="Levels.OwnLibraries"/>. The log may get both.</summary>
+    public KeptBuilds Start(string running, string earlier, int level) =>
+        level >= Levels.OwnLibraries && !Ids.Contains(earlier) ? Start(running, level)
+        : level >= Levels.NamesBuilds && Ids.TakeLast(2).SequenceEqual([earlier, running]) ? this
+        : Start(earlier, level).Start(running, Levels.NamesBuilds);
+
     /// <summary>The build before the last one stays: a leader that has heard this server run it may still propose it.</summary>
     public KeptBuilds Release() => new([.. Ids.TakeLast(2)], null, IsReleased: true);
 }

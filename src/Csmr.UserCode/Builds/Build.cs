@@ -1,46 +1,35 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using System.Runtime.Loader;
 using System.Security.Cryptography;
 using System.Text;
-using Csmr.UserCode.Checks;
+using Csmr.UserCode.Entities;
 
 namespace Csmr.UserCode.Builds;
 
-/// <summary>An assembly with machines, and the assemblies beside it that it needs. Its id is a hash of their contents.</summary>
-public sealed class Build
+/// <summary>
+/// An assembly with machines, and the assemblies beside it that it needs. Its id is a hash of all that decides its answers: their contents,
+/// and the order of texts if it depends on that.
+/// </summary>
+public sealed record Build
 {
     public const int IdLength = 16;
 
     private static readonly ConditionalWeakTable<Assembly, Build> Known = [];
 
-    // The server gives these to each build, so that they share its types.
-    private static readonly string[] Platform =
-    [
-        "Csmr.Abstractions", "Csmr.Calls", "Csmr.Client", "Csmr.Composition", "Csmr.Entities", "Csmr.Gateway", "Csmr.Grains",
-        "Csmr.Hosting", "Csmr.Replication", "Csmr.Services", "Csmr.Storage", "Csmr.UserCode", "Orleans",
-    ];
-
     private Build(string root)
     {
-        var (files, open) = (new SortedDictionary<string, byte[]>(StringComparer.Ordinal), new Queue<string>([root]));
         Folder = Path.GetDirectoryName(root)!;
-        while (open.TryDequeue(out var path))
-        {
-            if (!files.ContainsKey(Path.GetFileName(path)) && File.Exists(path))
-            {
-                files[Path.GetFileName(path)] = SHA256.HashData(File.ReadAllBytes(path));
-                ReadReferences(path).Where(static name => !IsOfPlatform(name)).ToList()
-                    .ForEach(name => open.Enqueue(Path.Combine(Folder, $"{name}.dll")));
-            }
-        }
-
-        (Root, Files) = (Path.GetFileName(root), files);
-        byte[] listed = [.. files.SelectMany(static file => Encoding.UTF8.GetBytes($"{file.Key}\0").Concat(file.Value))];
-        Id = Convert.ToHexStringLower(SHA256.HashData(listed))[..IdLength];
+        Root = Path.GetFileName(root);
+        var hashes = new Dictionary<string, byte[]>();
+        Files = ListFiles(hashes, Libraries.IsShared);
+        EarlierFiles = ListFiles(hashes, static path => Libraries.HasSharedName(Path.GetFileNameWithoutExtension(path)));
     }
 
-    public string Id { get; }
+    /// <summary>One file that compares no texts runs alike at each level, so it has one id.</summary>
+    public string Id => Files.Count == 1 && TextOrder is null ? EarlierId : Hash($"own libraries\0{TextOrder}\0", Files);
+
+    /// <summary>Its id below <see cref="Levels.OwnLibraries"/>. With that id, it runs with the server's libraries.</summary>
+    public string EarlierId => Hash("", EarlierFiles);
 
     public string Folder { get; }
 
@@ -50,20 +39,29 @@ public sealed class Build
     /// <summary>The SHA-256 of each file, by its name.</summary>
     public IReadOnlyDictionary<string, byte[]> Files { get; }
 
-    /// <summary>Reads the build of a machine, once in a process. Null if its assembly has no file.</summary>
-    public static Build? Find(IStateMachineType machine) =>
-        MachineAssemblies.GetClass(machine).Assembly is { Location.Length: > 0 } assembly
-            ? Known.GetValue(assembly, static assembly => new Build(assembly.Location))
-            : null;
+    /// <summary>The files that count for <see cref="EarlierId"/>.</summary>
+    public IReadOnlyDictionary<string, byte[]> EarlierFiles { get; }
 
-    /// <summary>Loads a copy of a build beside the running one.</summary>
-    /// <param name="root">The copy's file with the machines.</param>
-    /// <param name="id">The id that the copy must have.</param>
-    /// <param name="otherwise">The folder of the running build. It has the files that are no part of a build, such as native ones.</param>
-    /// <exception cref="IOException">The copy is damaged.</exception>
-    public static Assembly Load(string root, string id, string otherwise) => new Build(root).Id == id
-        ? new KeptContext(Path.GetDirectoryName(root)!, otherwise).LoadFile(root)
-        : throw new IOException("A file of it is missing or damaged.");
+    /// <summary>The server's <see cref="TextOrders">order of texts</see>; null if no answer depends on it.</summary>
+    public string? TextOrder { get; private init; }
+
+    /// <summary>Whether the server has a library of this build too. Then it may answer differently with its earlier id.</summary>
+    public bool HasLibraryOfServer =>
+        !IsProgram && Files.Keys.Any(file => file != Root && Libraries.OfServer.ContainsKey(Path.GetFileNameWithoutExtension(file)));
+
+    private bool IsProgram => Libraries.IsOfProgram(Path.Combine(Folder, Root));
+
+    /// <summary>Reads the build of a machine, once in a process. Null if its assembly has no file.</summary>
+    public static Build? Find(IStateMachineType machine)
+    {
+        if (MachineAssemblies.GetClass(machine).Assembly is not { Location.Length: > 0 } assembly)
+        {
+            return null;
+        }
+
+        var build = Known.GetValue(assembly, static assembly => new Build(assembly.Location));
+        return machine is EntityType { Code.Check.ComparesTexts: true } ? build with { TextOrder = TextOrders.OfServer } : build;
+    }
 
     /// <summary>Loads another build from its folder, to compare it with the running one.</summary>
     /// <param name="root">Its file with the machines.</param>
@@ -71,40 +69,51 @@ public sealed class Build
     /// <exception cref="BadImageFormatException">It is no assembly.</exception>
     public static Assembly LoadToCompare(string root)
     {
-        var folder = Path.GetDirectoryName(Path.GetFullPath(root))!;
-        return new KeptContext(folder, otherwise: folder).LoadFile(root);
+        var path = Path.GetFullPath(root);
+        var folder = Path.GetDirectoryName(path)!;
+        return new BuildLoader(new BuildSource(folder, folder) { IsKept = true }).LoadFile(path);
     }
 
-    internal static bool IsOfPlatform(string assembly) => ReachableCode.IsOfDotNet(assembly)
-        || Array.Exists(Platform, name => assembly == name || assembly.StartsWith($"{name}.", StringComparison.Ordinal));
+    /// <summary>Loads the copy of a build beside this one, which is the running one.</summary>
+    /// <param name="root">The copy's file with the machines.</param>
+    /// <param name="id">The id that the copy must have at this server.</param>
+    /// <exception cref="IOException">The copy is damaged.</exception>
+    public Assembly LoadKept(string root, string id)
+    {
+        var kept = new Build(root);
+        var hasOwnLibraries = id == kept.Id || id == (kept with { TextOrder = TextOrders.OfServer }).Id;
+        if (!hasOwnLibraries && id != kept.EarlierId)
+        {
+            throw new IOException("A file of it is missing or damaged.");
+        }
+
+        // The libraries of a user's program were the server's, and the running program may have newer ones.
+        var source = new BuildSource(kept.Folder, Folder) { IsKept = true, PrefersServer = !hasOwnLibraries && !IsProgram };
+        return new BuildLoader(source).LoadFile(root);
+    }
 
     internal static string[] ReadReferences(string path) => AssemblyFiles.ReadReferences(File.OpenRead(path))!;
 
-    private sealed class KeptContext : AssemblyLoadContext
+    private static string Hash(string head, IReadOnlyDictionary<string, byte[]> files)
     {
-        private readonly string _folder;
+        var listed = files.SelectMany(static file => Encoding.UTF8.GetBytes($"{file.Key}\0").Concat(file.Value));
+        return Convert.ToHexStringLower(SHA256.HashData([.. Encoding.UTF8.GetBytes(head), .. listed]))[..IdLength];
+    }
 
-        public KeptContext(string folder, string otherwise)
-            : base($"build {Path.GetFileName(folder)}")
+    private SortedDictionary<string, byte[]> ListFiles(Dictionary<string, byte[]> hashes, Func<string, bool> isShared)
+    {
+        var files = new SortedDictionary<string, byte[]>(StringComparer.Ordinal);
+        var open = new Queue<string>([Root]);
+        while (open.TryDequeue(out var name))
         {
-            _folder = folder;
-            Resolving += (_, name) => TryLoad(otherwise, name);
-            ResolvingUnmanagedDll += (_, name) => new[] { name, $"{name}.so", $"lib{name}.so" }
-                .Select(file => Path.Combine(otherwise, file)).Where(File.Exists).Select(LoadUnmanagedDllFromPath).FirstOrDefault();
+            var path = Path.Combine(Folder, name);
+            if (!files.ContainsKey(name) && File.Exists(path) && (name == Root || !isShared(path)))
+            {
+                files[name] = hashes[name] = hashes.GetValueOrDefault(name) ?? SHA256.HashData(File.ReadAllBytes(path));
+                Array.ForEach(ReadReferences(path), reference => open.Enqueue($"{reference}.dll"));
+            }
         }
 
-        // From memory, so that the file can be deleted on each system.
-        public Assembly LoadFile(string path)
-        {
-            using var file = File.OpenRead(path);
-            return LoadFromStream(file);
-        }
-
-        // The folder of a program has its own copies of the platform's assemblies.
-        protected override Assembly? Load(AssemblyName assemblyName) =>
-            IsOfPlatform(assemblyName.Name!) ? null : TryLoad(_folder, assemblyName);
-
-        private Assembly? TryLoad(string folder, AssemblyName name) =>
-            Path.Combine(folder, $"{name.Name}.dll") is var path && File.Exists(path) ? LoadFile(path) : null;
+        return files;
     }
 }

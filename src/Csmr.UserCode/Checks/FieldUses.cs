@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Reflection.Emit;
+using Csmr.UserCode.Builds;
 
 namespace Csmr.UserCode.Checks;
 
@@ -33,7 +34,7 @@ internal static class FieldUses
     /// </summary>
     public static bool IsSetOnce(FieldInfo field)
     {
-        if (field.IsInitOnly || !field.IsPrivate || ReachableCode.IsOfDotNet(field.Module.Assembly))
+        if (field.IsInitOnly || !field.IsPrivate || Libraries.IsOfDotNet(field.Module.Assembly))
         {
             return field.IsInitOnly;
         }

@@ -8,7 +8,28 @@ namespace Csmr.UserCode.Checks;
 /// <param name="Offset">Its place in the method.</param>
 /// <param name="Code">What it does.</param>
 /// <param name="Operand">The method, field, type or text that it names; else null.</param>
-internal readonly record struct Instruction(int Offset, OpCode Code, object? Operand);
+internal readonly record struct Instruction(int Offset, OpCode Code, object? Operand)
+{
+    /// <summary>Its constant, or the number of its variable.</summary>
+    public int Number { get; init; }
+
+    /// <summary>The offsets to which it may jump.</summary>
+    public int[] Targets { get; init; } = [];
+
+    /// <summary>Whether its name begins with one of these. So <c>ldloc</c> also finds <c>ldloc.0</c> and <c>ldloca</c>.</summary>
+    public bool Is(params ReadOnlySpan<string> names)
+    {
+        foreach (var name in names)
+        {
+            if (Code.Name?.StartsWith(name, StringComparison.Ordinal) == true)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+}
 
 /// <summary>Reads the intermediate language of a method.</summary>
 internal static class Instructions
@@ -27,13 +48,13 @@ internal static class Instructions
                 Codes[bytes[offset] == OpCodes.Prefix1.Value ? BinaryPrimitives.ReadInt16BigEndian(bytes.AsSpan(offset)) : bytes[offset]];
             var rest = bytes.AsSpan(offset + code.Size);
             var token = rest.Length >= 4 ? BinaryPrimitives.ReadInt32LittleEndian(rest) : 0;
-            read.Add(new Instruction(offset, code, code.OperandType switch
+            var instruction = new Instruction(offset, code, code.OperandType switch
             {
-                OperandType.InlineMethod or OperandType.InlineField or OperandType.InlineType =>
+                OperandType.InlineMethod or OperandType.InlineField or OperandType.InlineType or OperandType.InlineTok =>
                     method.Module.ResolveMember(token, ofType, ofMethod),
                 OperandType.InlineString => method.Module.ResolveString(token),
                 _ => null,
-            }));
+            });
             offset += code.Size + code.OperandType switch
             {
                 OperandType.InlineNone => 0,
@@ -43,6 +64,7 @@ internal static class Instructions
                 OperandType.InlineSwitch => 4 + (4 * token),
                 _ => 4,
             };
+            read.Add(instruction with { Number = ReadNumber(code, rest, token), Targets = ReadTargets(code, rest, token, next: offset) });
         }
 
         return read;
@@ -73,7 +95,7 @@ internal static class Instructions
         return null;
     }
 
-    private static (int Taken, int Given) CountStack(Instruction instruction)
+    public static (int Taken, int Given) CountStack(Instruction instruction)
     {
         var code = instruction.Code;
         if (instruction.Operand is not MethodBase called || code.StackBehaviourPop != StackBehaviour.Varpop)
@@ -89,4 +111,22 @@ internal static class Instructions
         static int Count(StackBehaviour values) =>
             values is StackBehaviour.Pop0 or StackBehaviour.Push0 ? 0 : values.ToString().Split('_').Length;
     }
+
+    private static int ReadNumber(OpCode code, ReadOnlySpan<byte> operand, int whole) => code.OperandType switch
+    {
+        OperandType.ShortInlineVar => operand[0],
+        OperandType.ShortInlineI => (sbyte)operand[0],
+        OperandType.InlineVar => BinaryPrimitives.ReadUInt16LittleEndian(operand),
+        OperandType.InlineNone => code.Name is [.., '.', >= '0' and <= '9' and var digit] ? digit - '0' : -1,
+        _ => whole,
+    };
+
+    private static int[] ReadTargets(OpCode code, ReadOnlySpan<byte> operand, int whole, int next) => code.OperandType switch
+    {
+        OperandType.ShortInlineBrTarget => [next + (sbyte)operand[0]],
+        OperandType.InlineBrTarget => [next + whole],
+        OperandType.InlineSwitch =>
+            [.. operand.Slice(4, 4 * whole).ToArray().Chunk(4).Select(step => next + BinaryPrimitives.ReadInt32LittleEndian(step))],
+        _ => [],
+    };
 }

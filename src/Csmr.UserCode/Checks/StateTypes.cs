@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Csmr.UserCode.Builds;
 using Csmr.UserCode.Json;
 
 namespace Csmr.UserCode.Checks;
@@ -20,16 +21,15 @@ internal sealed class StateTypes(StateJson json)
         typeof(IReadOnlyDictionary<,>), typeof(ISet<>),
     ];
 
+    private readonly HashSet<Type> _seen = [];
+
     /// <summary>One sentence for each such field, with the cure.</summary>
     public List<string> Flaws { get; } = [];
-
-    /// <summary>The types that the state is made of.</summary>
-    public HashSet<Type> Seen { get; } = [];
 
     public void Check(Type type, string place)
     {
         type = DeclaredTypes.Plain(type);
-        if (Seen.Add(type) && FindCure(type, place) is { } cure)
+        if (_seen.Add(type) && FindCure(type, place) is { } cure)
         {
             Flaws.Add($"{place} is a {type.Name.Split('`')[0]}, which would not come back as it was stored. {cure}");
         }
@@ -65,7 +65,7 @@ internal sealed class StateTypes(StateJson json)
         }
 
         var isPair = type.IsGenericType && type.GetGenericTypeDefinition() == typeof(KeyValuePair<,>);
-        if (ReachableCode.IsOfDotNet(type.Assembly) && !isPair && !type.IsAssignableTo(typeof(ITuple)))
+        if (Libraries.IsOfDotNet(type.Assembly) && !isPair && !type.IsAssignableTo(typeof(ITuple)))
         {
             return "Store its data in a class of your own.";
         }

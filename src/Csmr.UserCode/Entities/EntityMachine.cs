@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Immutable;
 using Csmr.Changes;
 using Csmr.Services;
+using Csmr.UserCode.Counting;
 
 namespace Csmr.UserCode.Entities;
 
@@ -127,9 +128,13 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         var pauseMs = 1000L << Math.Min(due.Failures, RetryDoublingsMax);
         _store.LaterCalls.Set(key, [due with { AtMs = context.TimeMs + pauseMs, Failures = due.Failures + 1 }, .. others]);
         var method = type.FindMethod(due.Method, context.Level) ?? throw Defect("this build has no such method");
-        var flaw = method.TryBind(parameter => due.Find(parameter.Name), out var arguments);
-        var call = flaw is null ? Begin(method, key, others, context) : throw Defect(flaw);
-        var outcome = new MethodRun(type, _store, method, call, invocation: null).Run(arguments).Commit();
+        var entry = context;
+        var outcome = RunWithinLimits(method, entry, () =>
+        {
+            var flaw = method.TryBind(parameter => due.Find(parameter.Name), out var arguments);
+            var call = flaw is null ? Begin(method, key, others, entry) : throw Defect(flaw);
+            return new MethodRun(type, _store, method, call, invocation: null).Run(arguments);
+        }).Commit();
         if (outcome.Kind == OutcomeKind.Fault)
         {
             throw Defect(outcome.Message);
@@ -145,7 +150,23 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         InvalidOperationException Defect(string reason) => new($"The later call of {type.Class.Name}.{due.Method} failed: {reason}");
     }
 
-    private IPreparedCall Compute(EntityMethod method, Invocation invocation, in ApplyContext context)
+    private IPreparedCall Compute(EntityMethod method, Invocation invocation, ApplyContext context) =>
+        RunWithinLimits(method, context, () => BindAndRun(method, invocation, context));
+
+    private IPreparedCall RunWithinLimits(EntityMethod method, in ApplyContext context, Func<IPreparedCall> run)
+    {
+        if (context.Level < Levels.CountsSteps)
+        {
+            return run();
+        }
+
+        var limit = type.Limits.Run(run, out var computed);
+        return limit == Limit.None
+            ? computed!
+            : new FailedCall(EntityOutcomes.MeetsLimit(limit, $"{type.Class.Name}.{method.Method.Name}", type.Limits), method.NeedsEntry);
+    }
+
+    private IPreparedCall BindAndRun(EntityMethod method, Invocation invocation, in ApplyContext context)
     {
         if (method.TryBind(parameter => invocation[parameter.Name], out var arguments, out var loss) is { } flaw)
         {

@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.Json;
 using Csmr.Comparing;
 using Csmr.Entities;
+using Csmr.UserCode.Builds;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Json;
 
@@ -32,7 +33,7 @@ internal sealed class EntityMethod
     public EntityMethod(MethodInfo method, CallJson json, DeclaredTypes types, XmlComments comments, List<MethodFacts> reached)
         : this(method, json)
     {
-        var needsEntry = reached.Exists(static facts => facts.NeedsEntry);
+        NeedsEntry = reached.Exists(static facts => facts.NeedsEntry);
         var parameters = Parameters.Select(parameter => parameter.Define(types, comments)).OrderBy(static one => one.IsOptional);
         var refusals = reached.SelectMany(static facts => facts.Refusals).DistinctBy(static refusal => refusal.Code);
         var definition = new OperationDefinition
@@ -40,8 +41,8 @@ internal sealed class EntityMethod
             Name = JsonNamingPolicy.KebabCaseLower.ConvertName(method.Name),
             Summary = method.GetCustomAttribute<DescriptionAttribute>()?.Description ?? comments.FindSummary(method)
                 ?? $"Calls {method.ReflectedType!.Name}.{method.Name}.",
-            Access = IsRead && !needsEntry ? OperationAccess.Read : OperationAccess.Update,
-            ChangesNothing = IsRead && needsEntry,
+            Access = IsRead && !NeedsEntry ? OperationAccess.Read : OperationAccess.Update,
+            ChangesNothing = IsRead && NeedsEntry,
             ChangesNothingIf = EntityOutcomes.IsUnchanged,
             Parameters = [StateOperations.Key, .. parameters],
             Fields = [DefineResult(method, types, comments)],
@@ -60,10 +61,21 @@ internal sealed class EntityMethod
 
     public bool IsRead { get; }
 
+    /// <summary>Whether the operation may use the time or random numbers.</summary>
+    public bool NeedsEntry { get; }
+
+    /// <summary>Lists the public and private methods that the author of a class has written.</summary>
+    public static IEnumerable<MethodInfo> ListMethods(Type entity) => entity
+        .GetMethods(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+        .Where(static method => !method.IsSpecialName && method.Name[0] != '<'
+            && !Libraries.IsOfDotNet(method.GetBaseDefinition().Module.Assembly)
+            && !method.IsDefined(typeof(System.Runtime.CompilerServices.CompilerGeneratedAttribute)))
+        .OrderBy(static method => method.MetadataToken);
+
     /// <summary>Tells why a method cannot be called from the log; null if it can.</summary>
     public static string? FindFlaw(MethodInfo method) =>
         method.ContainsGenericParameters ? "is generic. Give it fixed types, or make it private."
-        : method.ReturnType.GetMethod(nameof(Task.GetAwaiter)) is not null ? $"returns a task. {ForbiddenMembers.NoThreads}"
+        : method.ReturnType.GetMethod(nameof(Task.GetAwaiter)) is not null ? $"returns a task. {Cures.Threads.Text}"
         : ListTypes(method).FirstOrDefault(IsNoData) is { } type
         ? $"takes or returns a {type.Name}, which cannot be sent as JSON. Use a type that holds data, or make the method private."
         : method.IsPublic && ListParameters(method).Any(static parameter => EntityParameter.GetName(parameter) == Key)

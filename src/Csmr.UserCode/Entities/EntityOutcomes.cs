@@ -1,4 +1,5 @@
 using Csmr.Comparing;
+using Csmr.UserCode.Counting;
 
 namespace Csmr.UserCode.Entities;
 
@@ -27,6 +28,24 @@ internal static class EntityOutcomes
 
     public static Outcome RefuseSize(int bytes) => Outcome.Refused(
         TooLarge, $"The entity would have {bytes} bytes, and may have {BytesMax}. Spread its data over more keys.");
+
+    public static Outcome MeetsLimit(Limit limit, string method, CallLimits limits) => limit switch
+    {
+        Limit.Steps => Outcome.Fault(
+            "entity.too-long",
+            $"{method} needs more than {limits.Steps} steps. Nothing was changed. "
+            + "Look for a loop that does not end, or raise StepsMax of [Entity]."),
+        Limit.Size => Outcome.Fault(
+            "entity.too-much-memory",
+            $"{method} makes an array, a text or a collection of more than {limits.Bytes} bytes. Nothing was changed. "
+            + "Limit its size, or raise BytesMax of [Entity]."),
+        Limit.Output => Outcome.Refused(
+            TooLarge, $"The result or the state of {method} has more than {CallLimits.OutputBytesMax} bytes. Return the data in pages."),
+        _ => Outcome.Fault(
+            "entity.too-deep",
+            $"{method} nests more than {CallLimits.DepthMax} calls, or fills its stack. Nothing was changed. "
+            + "Look for a recursion that does not end."),
+    };
 
     public static Outcome Unreadable(string flaw) => Outcome.Fault(
         "entity.unreadable",

@@ -4,6 +4,7 @@ using System.Reflection;
 using System.Text.Json;
 using Csmr.Comparing;
 using Csmr.Composition.Json;
+using Csmr.UserCode.Counting;
 using Csmr.UserCode.Json;
 
 namespace Csmr.UserCode.Entities;
@@ -33,6 +34,8 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
 
     public int Position => parameter.Position;
 
+    private CallLimits AtGateway => field ??= CallLimits.Of(parameter.Member.ReflectedType!) with { IsReplicated = false };
+
     private bool IsOptional => parameter.HasDefaultValue || _nullability.WriteState == NullabilityState.Nullable;
 
     public static string GetName(ParameterInfo parameter) => JsonNamingPolicy.CamelCase.ConvertName(parameter.Name ?? "");
@@ -57,7 +60,7 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
             Schema = schema,
             Example = type.Carrier == ValueKind.Long ? $"{Math.Min(Math.Max(1, least ?? 1), most ?? long.MaxValue)}"
                 : type.Element?.Fields is [_, ..] ? null : SchemaExamples.Find(schema),
-            CheckValue = isPlain ? null : value => TryRead(value, out _),
+            CheckValue = isPlain ? null : CheckAtGateway,
         };
     }
 
@@ -77,6 +80,9 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
     public ValueLoss? FindLoss(object? given, object? arriving) =>
         given is null ? null : json.Exact?.FindLoss(Fit(given), arriving, parameter.ParameterType, Place);
 
+    public bool TakesAsCollection(Array? items) =>
+        parameter.ParameterType != typeof(object) && parameter.ParameterType.IsInstanceOfType(items);
+
     public Value Write(object? argument)
     {
         var type = DeclaredTypes.Plain(parameter.ParameterType);
@@ -92,6 +98,10 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
     /// <summary>Compares two values as C# does: 1.50 is 1.5, and a time is the same at each offset.</summary>
     public bool AreEqual(Value one, Value other) =>
         one == other || (TryRead(one, out var first) is null && TryRead(other, out var second) is null && Equals(first, second));
+
+    private string? CheckAtGateway(Value value) => AtGateway.Run(() => TryRead(value, out _), out var flaw) == Limit.None
+        ? flaw
+        : "is not valid: its type or its rules need too many steps, or too much memory.";
 
     private string? TryConvert(Value value, out object? argument)
     {

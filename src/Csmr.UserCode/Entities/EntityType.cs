@@ -6,6 +6,7 @@ using Csmr.Comparing;
 using Csmr.Entities;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Checks;
+using Csmr.UserCode.Counting;
 using Csmr.UserCode.Json;
 using Csmr.UserCode.States;
 
@@ -14,8 +15,6 @@ namespace Csmr.UserCode.Entities;
 /// <summary>The state machine of a class with <see cref="EntityAttribute"/>.</summary>
 public sealed class EntityType : IStateMachineType
 {
-    private const int FlawsShownMax = 10;
-
     private readonly Dictionary<string, EntityMethod> _byOperation = [];
     private readonly Dictionary<string, EntityMethod> _byName = [];
     private readonly List<EntityMethod> _calledLater = [];
@@ -24,8 +23,19 @@ public sealed class EntityType : IStateMachineType
     /// <summary>Reads and checks the class.</summary>
     /// <exception cref="MachineCatalogException">It cannot be an entity. The message has each reason with its cure.</exception>
     public EntityType(Type entity)
+        : this(new EntityCode(entity))
     {
-        (Class, State) = (entity, new StateJson(entity));
+        if (Code.HasErrors)
+        {
+            throw Code.Refuse([]);
+        }
+    }
+
+    /// <summary>Reads a class whose code may have errors. A build that a group has run must load with them, or its log is lost.</summary>
+    internal EntityType(EntityCode code)
+    {
+        var entity = code.Running;
+        (Code, State, Limits) = (code, new StateJson(entity), CallLimits.Of(entity));
         Exact = new ExactState(entity, entity.GetCustomAttribute<EntityAttribute>()!.TrustedAssemblies);
         Calls = new CallJson(Exact);
         var (name, comments, flaws) = (GetName(entity), new XmlComments(), new List<string>());
@@ -35,10 +45,9 @@ public sealed class EntityType : IStateMachineType
             Settings = new EntitySettings(entity.GetCustomAttribute<EntityAttribute>()!.Settings, comments, flaws);
             operations.AddRange(ReadClass(comments, flaws));
         }
-        catch (Exception cause) when (cause is InvalidOperationException or NotSupportedException or ArgumentException or IOException
-            or TypeLoadException or MissingMemberException or TargetInvocationException or BadImageFormatException)
+        catch (Exception cause) when (EntityCode.Explain(cause) is { } flaw)
         {
-            flaws.Add((cause is TargetInvocationException { InnerException: { } inner } ? inner : cause).Message);
+            flaws.Add(flaw);
         }
 
         operations.AddRange(StateOperations.Define(name));
@@ -46,9 +55,7 @@ public sealed class EntityType : IStateMachineType
             $"Two operations of {entity.Name} would be named '{named.Key}'. Rename a method."));
         if (flaws.Count > 0)
         {
-            var all = flaws.Distinct().ToArray();
-            var more = all.Length > FlawsShownMax ? $" {all.Length - FlawsShownMax} more problems follow." : "";
-            throw new MachineCatalogException($"Entity {entity.Name} cannot be used. {string.Join(' ', all.Take(FlawsShownMax))}{more}");
+            throw code.Refuse(flaws);
         }
 
         var summary = entity.GetCustomAttribute<DescriptionAttribute>()?.Description ?? comments.FindSummary(entity);
@@ -58,7 +65,10 @@ public sealed class EntityType : IStateMachineType
         };
     }
 
-    public Type Class { get; }
+    /// <summary>The class that runs the calls.</summary>
+    public Type Class => Code.Running;
+
+    public EntityCode Code { get; }
 
     public MachineDefinition Definition { get; }
 
@@ -79,6 +89,8 @@ public sealed class EntityType : IStateMachineType
     internal CallJson EarlierCalls => field ??= new CallJson(exact: null);
 
     internal EntitySettings Settings { get; }
+
+    internal CallLimits Limits { get; }
 
     public static bool IsEntity(Type type) => type.IsDefined(typeof(EntityAttribute), inherit: false);
 
@@ -142,19 +154,14 @@ public sealed class EntityType : IStateMachineType
 
     private List<OperationDefinition> ReadClass(XmlComments comments, List<string> flaws)
     {
-        if (Class.IsAbstract || Class.ContainsGenericParameters || StateJson.FindConstructor(Class) is not { } constructor)
-        {
-            flaws.Add("It needs a constructor without parameters, and must not be abstract, static or generic.");
-            return [];
-        }
-
         var stateTypes = new StateTypes(State);
         stateTypes.Check(Class, Class.Name);
         flaws.AddRange(stateTypes.Flaws);
 
-        var code = new ReachableCode(Class.GetCustomAttribute<EntityAttribute>()!.TrustedAssemblies);
-        var (methods, types, operations) =
-            (ListMethods(Class).ToArray(), new DeclaredTypes(Calls, comments), new List<OperationDefinition>());
+        // The copy that counts steps may have its types in another order.
+        var order = EntityMethod.ListMethods(Code.Written).Select(static method => method.Name).ToList();
+        var methods = EntityMethod.ListMethods(Class).OrderBy(method => order.IndexOf(method.Name)).ToArray();
+        var (types, operations) = (new DeclaredTypes(Calls, comments), new List<OperationDefinition>());
         foreach (var method in methods.Where(static method => method.IsPublic))
         {
             if (EntityMethod.FindFlaw(method) is { } flaw)
@@ -163,7 +170,7 @@ public sealed class EntityType : IStateMachineType
                 continue;
             }
 
-            var made = new EntityMethod(method, Calls, types, comments, code.From([method]));
+            var made = new EntityMethod(method, Calls, types, comments, Code.Check.From(method.Name));
             operations.Add(made.Definition);
             (_byOperation[made.Definition.Name], _byName[method.Name]) = (made, made);
         }
@@ -176,10 +183,7 @@ public sealed class EntityType : IStateMachineType
             }
         }
 
-        // The serializer also runs code of the user: constructors and properties.
-        var carried = methods.Where(static method => method.IsPublic).SelectMany(EntityMethod.ListTypes).Concat(stateTypes.Seen);
-        var reached = code.From([constructor, .. methods, .. carried.Distinct().SelectMany(ListSerialized)]);
-        flaws.AddRange(reached.SelectMany(static facts => facts.Flaws));
+        var reached = Code.Check.Reached;
         flaws.AddRange(reached.SelectMany(static facts => facts.LaterCalls).Where(name => !_byName.ContainsKey(name)).Select(name =>
             $"CallLater names '{name}', but {Class.Name} has no single instance method of that name. Use nameof(Method)."));
         if (operations.Count == 0 && flaws.Count == 0)
@@ -191,37 +195,10 @@ public sealed class EntityType : IStateMachineType
         {
             _calledLater.AddRange(reached.SelectMany(static facts => facts.LaterCalls).Distinct().Select(name => _byName[name]));
             using var culture = new InvariantCulture();
-            Exact.Statics = new StaticObjects(reached.SelectMany(static facts => facts.Statics).Distinct());
+            using var apart = Meter.BeginInitializer();
+            Exact.Statics = new StaticObjects(Code.Statics);
         }
 
         return operations;
-    }
-
-    private static IEnumerable<MethodInfo> ListMethods(Type entity) => entity
-        .GetMethods(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
-        .Where(static method => !method.IsSpecialName && method.Name[0] != '<'
-            && !ReachableCode.IsOfDotNet(method.GetBaseDefinition().Module.Assembly)
-            && !method.IsDefined(typeof(System.Runtime.CompilerServices.CompilerGeneratedAttribute)))
-        .OrderBy(static method => method.MetadataToken);
-
-    private IEnumerable<MethodBase> ListSerialized(Type type)
-    {
-        var (seen, open) = (new HashSet<Type>(), new Stack<Type>([type]));
-        while (open.TryPop(out var next))
-        {
-            if (!seen.Add(next))
-            {
-                continue;
-            }
-
-            var properties = ReachableCode.IsOfDotNet(next.Assembly) || next == Class ? [] : next.GetProperties();
-            Type?[] parts = [next.GetElementType(), .. next.GenericTypeArguments, .. properties.Select(static one => one.PropertyType)];
-            parts.OfType<Type>().ToList().ForEach(open.Push);
-            foreach (var method in properties.SelectMany(static one => one.GetAccessors()).Concat<MethodBase>(next.GetConstructors())
-                .Concat(ReachableCode.ListVirtual(next)))
-            {
-                yield return method;
-            }
-        }
     }
 }

@@ -1,6 +1,8 @@
+using System.Text;
 using System.Text.Json;
 using Csmr.Comparing;
 using Csmr.Entities;
+using Csmr.UserCode.Counting;
 using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
@@ -20,7 +22,7 @@ internal readonly struct MethodRun(EntityType type, EntityStore store, EntityMet
 
     public IPreparedCall Run(object?[] arguments)
     {
-        using var culture = new InvariantCulture();
+        using var culture = new InvariantCulture(withMessages: IsExact);
         object entity;
         List<StaticInstance>? lent;
         try
@@ -59,6 +61,8 @@ internal readonly struct MethodRun(EntityType type, EntityStore store, EntityMet
             }
             finally
             {
+                // The call may have used all its steps.
+                using var apart = Meter.BeginInitializer();
                 changed = type.Exact.Repair(lent);
             }
 
@@ -75,6 +79,7 @@ internal readonly struct MethodRun(EntityType type, EntityStore store, EntityMet
         }
         catch (RefusedException refusal)
         {
+            Meter.Current.CheckOutput(Encoding.UTF8.GetByteCount(refusal.Message));
             return new FailedCall(Outcome.Refused(refusal.Code, refusal.Message), call.HasRandom);
         }
 

@@ -1,6 +1,8 @@
 using System.ComponentModel.DataAnnotations;
 using System.Reflection;
 using System.Text.Json.Serialization.Metadata;
+using System.Text.RegularExpressions;
+using Csmr.UserCode.Counting;
 
 namespace Csmr.UserCode.Json;
 
@@ -75,6 +77,17 @@ internal sealed class ArgumentRules(bool isWhole)
         {
             return rule.FormatErrorMessage(name);
         }
+        catch (RegexMatchTimeoutException slow) when (context is not null && rule is RegularExpressionAttribute)
+        {
+            // Another replica may have been fast enough.
+            return Meter.Current.IsReplicated && MatchesWhole(slow) ? null : rule.FormatErrorMessage(name);
+        }
+    }
+
+    private static bool MatchesWhole(RegexMatchTimeoutException slow)
+    {
+        var patient = Regexes.Get(slow.Pattern, RegexOptions.None, slow.MatchTimeout, mayBeLinear: true, Meter.Current);
+        return patient.Match(slow.Input).Value == slow.Input;
     }
 
     private static object? RequireNullable(JsonPropertyInfo member) =>

@@ -1,8 +1,10 @@
 using System.ComponentModel.DataAnnotations;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Composition.Json;
+using Csmr.UserCode.Counting;
 using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Json;
@@ -89,6 +91,7 @@ internal sealed class CallJson
 
     private Value WriteText(string text)
     {
+        Meter.Current.CheckOutput(Encoding.UTF8.GetByteCount(text));
         CallLosses.CheckText(Exact is null ? "" : text);
         return Value.Of(text);
     }

@@ -33,7 +33,7 @@ internal static class CanonicalJson
     /// <summary>The serializer escapes what its version of Unicode does not know. All replicas must write the same bytes.</summary>
     public static byte[] Write(object? value, JsonTypeInfo type)
     {
-        var json = JsonSerializer.SerializeToUtf8Bytes(value, type);
+        var json = JsonOutput.Write(value, type);
         if (!json.AsSpan().Contains((byte)'\\'))
         {
             return json;

@@ -4,6 +4,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
+using Csmr.UserCode.Counting;
 using Csmr.UserCode.Json;
 
 namespace Csmr.UserCode.States;
@@ -127,6 +128,7 @@ internal sealed class ExactState
 
     private EntityBytes? WriteFirst()
     {
+        using var apart = Meter.BeginInitializer();
         var (entity, walk) = (Types.Of(_entity).Json.CreateObject!(), new StateWalk(this, mayLend: true));
         walk.Run(entity);
         return walk.HoldsStatics && Write(entity, mayLend: true, out var loss) is { } stored && loss is null ? stored : null;

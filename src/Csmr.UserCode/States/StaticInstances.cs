@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Csmr.UserCode.Counting;
 using Csmr.UserCode.Json;
 
 namespace Csmr.UserCode.States;
@@ -20,6 +21,7 @@ internal sealed class StaticInstances
 
     public StaticInstances(ExactState state, Type type)
     {
+        using var apart = Meter.BeginInitializer();
         _state = state;
         _comparesByValue = StoredTypes.ComparesByValue(type);
         foreach (var (name, value) in state.Statics.All.Where(one => one.Value.GetType() == type && one.Value is not Array))

@@ -59,7 +59,7 @@ internal sealed class StaticObjects
         : Note.None;
 
     private static IEnumerable<StaticObject> Read(FieldInfo field) =>
-        !field.DeclaringType!.ContainsGenericParameters && TryRead(() => field.GetValue(null)) is { } value
+        TryRead(() => field.GetValue(null)) is { } value
             ? [new($"{field.DeclaringType}.{ValueLoss.GetWrittenName(field)}", value)]
             : [];
 

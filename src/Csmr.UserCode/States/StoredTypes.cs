@@ -6,6 +6,7 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
 using Csmr.UserCode.Checks;
+using Csmr.UserCode.Counting;
 using Csmr.UserCode.Json;
 
 namespace Csmr.UserCode.States;
@@ -86,6 +87,7 @@ internal sealed class StoredTypes(JsonSerializerOptions json)
 
     private StoredType Describe(Type declared)
     {
+        using var apart = Meter.BeginInitializer();
         var type = DeclaredTypes.Plain(declared);
         var info = json.GetTypeInfo(type);
         var isImmutable = IsAll(type, [], static _ => true, static _ => true, IsUnchanging);

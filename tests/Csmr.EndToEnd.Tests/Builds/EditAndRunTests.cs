@@ -32,7 +32,11 @@ public sealed class EditAndRunTests : IDisposable
     {
         await RunAsync(LedgerSource.With(1), ("book", "[1,1,1]"));
         var first = Assert.Single(Builds);
-        await using (var server = await StartAsync(LedgerSource.With(10, "public long Dive() => Dive() + 1;")))
+
+        // Trusted code counts no steps.
+        var endless = LedgerSource.With(10, "public long Dive() => Dive() + 1;")
+            .Replace("[Entity]", "[Entity(TrustedAssemblies = [\"Ledger\"])]", StringComparison.Ordinal);
+        await using (var server = await StartAsync(endless))
         {
             Assert.Equal("[2,10,11]", await CallAsync(server, "book"));
             await Assert.ThrowsAsync<HttpRequestException>(() => CallAsync(server, "dive"));

@@ -51,7 +51,7 @@ public sealed partial class EntityCheckTests
             new MachineUnderTest(new EntityType(typeof(Everyday))).Call("sort", ("key", "k"), ("text", "b"))["result"]);
 
     [Fact]
-    public void Replicas_OfCodeThatTheCheckCannotSee_AreReportedOnce()
+    public void Replicas_OfCodeThatIsWronglyTrusted_AreReportedOnce()
     {
         var reports = new List<string>();
         var type = new EntityType(typeof(WithHiddenState)) { Comparer = new AnswerComparer(reports.Add) };
@@ -61,6 +61,59 @@ public sealed partial class EntityCheckTests
         }
 
         Assert.StartsWith("WithHiddenState.Count is not deterministic", Assert.Single(reports));
+    }
+
+    [Fact]
+    public void Table_ThatTheProgramHasFilled_KeepsItsData_WithAWarning()
+    {
+        WithTable.Rates["de"] = 19;
+        var type = new EntityType(typeof(WithTable));
+
+        Assert.Equal(Value.Of(19), new MachineUnderTest(type).Call("rate", ("key", "k"))["result"]);
+        Assert.StartsWith("reads the static field WithTable.Rates, which the program has changed.", Assert.Single(type.Code.Findings).Text);
+    }
+
+    [Fact]
+    public void GeneratedRegex_ThatNeverEnds_MeetsTheSteps_AndNotItsTimeout() => Assert.Equal(
+        "entity.too-long",
+        new MachineUnderTest(new EntityType(typeof(WithSlowPattern))).Call("fits", ("key", "k"), ("text", $"{new string('a', 60)}b")).Outcome.Code);
+
+    [Fact]
+    public void Exception_OfTheCountedCopy_HasTheWrittenLine()
+    {
+        var thrown = Assert.Throws<InvalidOperationException>(
+            () => new MachineUnderTest(new EntityType(typeof(WithException))).Call("fail", ("key", "k")));
+
+        Assert.Contains($"EntityCheckTests.cs:line {thrown.Message}", thrown.StackTrace);
+    }
+
+    [Entity]
+    private sealed class WithTable
+    {
+        public static readonly Dictionary<string, int> Rates = [];
+
+        public int Rate() => Rates.GetValueOrDefault("de");
+    }
+
+    [Entity(StepsMax = 100_000_000)]
+    private sealed partial class WithSlowPattern
+    {
+        [GeneratedRegex(@"^(?<run>a+)+\k<run>$", RegexOptions.None, matchTimeoutMilliseconds: 1)]
+        private static partial Regex Pattern { get; }
+
+        public bool Fits(string text) => Pattern.IsMatch(text);
+    }
+
+    [Entity]
+    private sealed class WithException
+    {
+        public void Fail()
+        {
+            var line = FindLine();
+            throw new InvalidOperationException($"{line + 1}");
+        }
+
+        private static int FindLine([System.Runtime.CompilerServices.CallerLineNumber] int line = 0) => line;
     }
 
     [Entity]
@@ -237,7 +290,7 @@ public sealed partial class EntityCheckTests
         }
     }
 
-    [Entity]
+    [Entity(TrustedMembers = ["WithHiddenState.Calls"])]
     private sealed class WithHiddenState
     {
         private static readonly List<int> Calls = [];

@@ -15,7 +15,8 @@ internal static class PlanLayout
             Join(plan.Balance?.Drain ?? []),
             Join(plan.Balance?.Zones.Select(static node => $"{node.Key}={node.Value}") ?? []),
             .. plan.Groups.Select(static group =>
-                $"{group.Id} {group.F} {group.Replicas.Count(static one => one.IsWitness)} {group.Build} {Join(group.AllowedNodes ?? [])}"),
+                $"{group.Id} {group.F} {group.Replicas.Count(static one => one.IsWitness)} {group.EarlierBuild} "
+                + Join(group.AllowedNodes ?? [])),
         ];
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines))));
     }

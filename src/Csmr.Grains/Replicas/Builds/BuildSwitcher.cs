@@ -35,11 +35,13 @@ internal sealed class BuildSwitcher(
 
     private string? Named => execution.Build is ({ } code, true) ? code.Id : null;
 
-    private bool IsWanted => node.Status.IsServing && execution.Build.Code is not null && Named != group.Build;
+    private string Running => group.BuildAt(node.InForce.Level)!;
+
+    private bool IsWanted => node.Status.IsServing && execution.Build.Code is not null && Named != Running;
 
     private bool HasLevel => node.InForce.Level >= Levels.NamesBuilds;
 
-    public BuildStatus Describe() => new(group.Build!, Named)
+    public BuildStatus Describe() => new(Running, Named)
     {
         Missing = execution.MissingBuild,
         IsSwitching = IsWanted && HasLevel && _obstacle is null,
@@ -58,7 +60,7 @@ internal sealed class BuildSwitcher(
         else if (HasLevel && !_isTrying && !_wasRefused && _nextTry.IsOver)
         {
             _isTrying = true;
-            _ = TryAsync(execution.Build.Code!.Id, group.Build!);
+            _ = TryAsync(execution.Build.Code!.Id, Running);
         }
     }
 

@@ -19,6 +19,7 @@ internal sealed class BuildWatch(
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private string? _reported;
+    private string _running = group.Build!;
     private bool _hasRequested;
     private Deadline _nextLook;
 
@@ -26,8 +27,9 @@ internal sealed class BuildWatch(
 
     public void Tick(ILogNode node)
     {
+        _running = group.BuildAt(node.InForce.Level)!;
         var applied = new Slot(execution.AppliedUpTo);
-        if (!_hasRequested && builds.HasEarlier && KeptBuilds.MayRelease(group.Build!, Named, applied, lastAtStart))
+        if (!_hasRequested && builds.HasEarlier && KeptBuilds.MayRelease(_running, Named, applied, lastAtStart))
         {
             _hasRequested = true;
             requestSnapshot(applied);
@@ -52,7 +54,7 @@ internal sealed class BuildWatch(
     /// <summary>A snapshot of this replica is on the disk.</summary>
     public void NoteSnapshot(Slot slot, string? build)
     {
-        if (builds.HasEarlier && KeptBuilds.MayRelease(group.Build!, build, slot, lastAtStart))
+        if (builds.HasEarlier && KeptBuilds.MayRelease(_running, build, slot, lastAtStart))
         {
             _ = LongWork.RunAsync(builds.Release);
         }
@@ -63,6 +65,6 @@ internal sealed class BuildWatch(
         missing is null ? LogLevel.Information : LogLevel.Warning,
         missing is null
             ? "executes again"
-            : $"lacks build {missing}. It votes, and waits for a snapshot with build {group.Build}. "
+            : $"lacks build {missing}. It votes, and waits for a snapshot with build {_running}. "
                 + "Start all servers with that build (docs/operate/builds.md)");
 }

@@ -1,8 +1,6 @@
-using System.Reflection;
-using System.Runtime.Loader;
-using Csmr.Mutation;
 using Csmr.TestKit.Machines;
 using Csmr.TestKit.Simulation;
+using Csmr.UserCode.Builds;
 using Csmr.UserCode.Entities;
 
 namespace Csmr.Unit.Tests.Entities.Generated;
@@ -35,18 +33,12 @@ public sealed class GeneratedEntityTests
         var random = new Random(seed);
         var maker = new EntityMaker(random);
         var classes = Enumerable.Range(0, ClassesPerSeed).Select(_ => maker.Next()).ToArray();
-        var compiled =
-            SourceAssembly.Compile("Generated", ShapeMaker.Library + string.Join('\n', classes.Select(static one => one.Source)));
+        var source = ShapeMaker.Library + string.Join('\n', classes.Select(static one => one.Source));
+        using var folder = new BuildFolder();
+        var plain = Build.LoadToCompare(folder.Compile("Generated", source, isOptimized: seed % 2 == 0));
 
-        // Each side has its own static fields.
-        var (plain, stored) = (Load(compiled), Load(compiled));
-        return classes.Sum(one => RunCalls(one, plain.GetType(one.Name)!, new EntityType(stored.GetType(one.Name)!), random));
-    }
-
-    private static Assembly Load(byte[] assembly)
-    {
-        using var stream = new MemoryStream(assembly);
-        return new AssemblyLoadContext("generated").LoadFromStream(stream);
+        // The entity runs the copy that counts steps, which has its own static fields.
+        return classes.Sum(one => RunCalls(one, plain.GetType(one.Name)!, new EntityType(plain.GetType(one.Name)!), random));
     }
 
     private static int RunCalls(GeneratedEntity generated, Type plain, EntityType type, Random random)

@@ -1,0 +1,147 @@
+using System.Reflection;
+using Csmr.Entities;
+using Csmr.UserCode.Builds;
+using Csmr.UserCode.Entities;
+using Csmr.UserCode.Json;
+
+namespace Csmr.UserCode.Checks;
+
+/// <summary>Reads all code that an entity can run, and finds where replicas could differ. It runs none of that code.</summary>
+internal sealed class CodeCheck
+{
+    private static readonly Cure StoredHash = new(false, "Hash codes differ between processes. Give the field [JsonIgnore].");
+
+    private readonly ReachableCode _code;
+    private readonly EntityAttribute _attribute;
+    private readonly MethodInfo[] _methods;
+    private readonly HashSet<Type> _stored;
+    private readonly SerializedTypes _results;
+    private readonly List<Flaw> _staticChanges;
+
+    // The platform calls these: the entity's methods, and what the serializer needs. Converters and rules stand apart.
+    private readonly MethodBase[] _roots;
+    private readonly MethodBase[] _ofAttributes;
+
+    public CodeCheck(Type entity)
+    {
+        _attribute = entity.GetCustomAttribute<EntityAttribute>()!;
+        _code = new ReachableCode(_attribute.TrustedAssemblies);
+        _methods = [.. EntityMethod.ListMethods(entity)];
+        _stored = SerializedTypes.OfState(entity);
+        var later = _code.From(_methods).SelectMany(static facts => facts.LaterCalls).ToHashSet();
+        var called = Array.FindAll(_methods, method => method.IsPublic || later.Contains(method.Name));
+        _results = new SerializedTypes(called.Select(static method => method.ReturnType));
+        var arguments = new SerializedTypes(called.SelectMany(static method => EntityMethod.ListTypes(method).SkipLast(1)));
+        Type[] settings = _attribute.Settings is { } given ? [given] : [];
+        var carried = new SerializedTypes([.. arguments.All, .. _results.All, .. _stored.Except([entity]), .. settings]);
+        _roots = [StateJson.FindConstructor(entity)!, .. _methods, .. ImpliedCalls.ListVirtual(entity), .. carried.ListMembers()];
+        _ofAttributes = [.. carried.ListCodeOfAttributes(), .. SerializedTypes.ListCode(SerializedTypes.ListAttributes(entity))];
+        Reached = _code.From([.. _roots, .. _ofAttributes]);
+        ComparesTexts = Reached.Exists(static facts => facts.ComparesTexts is not null) || arguments.All.Any(TextComparisons.SortsTexts);
+        _staticChanges = FindStaticChanges();
+        Findings = [.. FindFlaws().Where(IsReported).Select(Describe).Distinct().OrderBy(static finding => !finding.IsError)];
+    }
+
+    public List<MethodFacts> Reached { get; }
+
+    public IReadOnlyList<CodeFinding> Findings { get; }
+
+    /// <summary>Whether an answer may depend on the server's <see cref="TextOrders">order of texts</see>.</summary>
+    public bool ComparesTexts { get; }
+
+    /// <summary>The static fields that the code reads.</summary>
+    public IEnumerable<FieldInfo> Statics =>
+        Reached.SelectMany(static facts => facts.Statics).Distinct().Where(static one => !one.DeclaringType!.ContainsGenericParameters);
+
+    /// <summary>Lists the code that a public method can run.</summary>
+    public List<MethodFacts> From(string method) => _code.From(_methods.Where(one => one.IsPublic && one.Name == method));
+
+    /// <summary>Whether calls change the object of a static field, as they do with a cache.</summary>
+    public bool IsChanged(FieldInfo field) => _staticChanges.Exists(flaw => flaw.Member == CodeNames.Of(field));
+
+    private static bool IsHashing(MethodBase method) => method.IsVirtual && method.Name.Contains("HashCode", StringComparison.Ordinal);
+
+    private static bool IsInitializer(MethodBase method) => method is ConstructorInfo { IsStatic: true };
+
+    private static Flaw Soften(Flaw flaw) => flaw with { Cure = flaw.Cure with { IsError = false } };
+
+    private static CodeFinding Describe(Flaw flaw)
+    {
+        var method = flaw.Site.In.Method;
+        var trust = flaw.Cure.IsError ? "" : $" If it is right here, write [Entity(TrustedMembers = [\"{flaw.Member}\"])].";
+        var line = SourceLines.Find(method, flaw.Site.Instruction.Offset);
+        return new CodeFinding(flaw.Cure.IsError, CodeNames.Of(method), line, $"{flaw.Deed} {flaw.Member}. {flaw.Cure.Text}{trust}");
+    }
+
+    private bool IsReported(Flaw flaw) => !Array.Exists(_attribute.TrustedMembers, name =>
+        flaw.Member == name || flaw.Member == $"new {name}()" || flaw.Member.StartsWith($"{name}.", StringComparison.Ordinal));
+
+    private IEnumerable<Flaw> FindFlaws()
+    {
+        var ofResults = _results.ListMembers().Where(static member => !member.IsConstructor);
+        var leaving = _methods.Where(static method => method.IsPublic).Concat(ofResults);
+        return FindInMethods()
+            .Concat(FindInReflectedCode())
+            .Concat(_staticChanges)
+            .Concat(FindStoredHashes())
+            .Concat(FindTextOrder())
+            .Concat(DotNetCalls.FindRandomKeys(Reached))
+            .Concat(VaryingOrders.Find(_code, Reached, [.. leaving.Select(_code.Find).OfType<MethodFacts>()]));
+    }
+
+    private IEnumerable<Flaw> FindInMethods()
+    {
+        // Collections call GetHashCode, and their order does not depend on it.
+        var besideHashes = _code.From([.. _roots, .. _ofAttributes], stopsAt: IsHashing).ToHashSet();
+        var flaws = Reached.SelectMany(static facts => facts.Flaws)
+            .Where(flaw => flaw.Cure != Cures.Hash || besideHashes.Contains(flaw.Site.In));
+
+        // A converter mostly reads the times that it has written itself, in a form that needs no time zone.
+        var besideConverters = _code.From(_roots).ToHashSet();
+        return flaws.Select(flaw =>
+            (flaw.Cure == Cures.Zone || flaw.Cure == Cures.TimeText) && !besideConverters.Contains(flaw.Site.In) ? Soften(flaw) : flaw);
+    }
+
+    // With reflection, or with a result of the type object, members of each type that the code names may run.
+    private IEnumerable<Flaw> FindInReflectedCode()
+    {
+        if (!_results.All.Contains(typeof(object)) && !Reached.Exists(static facts => facts.Reflects))
+        {
+            return [];
+        }
+
+        var operands = Reached.SelectMany(static facts => facts.Code)
+            .Select(static one => (one.Operand as ConstructorInfo)?.DeclaringType ?? one.Operand);
+        var named = new SerializedTypes(operands.OfType<Type>());
+        var ofAttributes = named.All.SelectMany(SerializedTypes.ListAttributes).Select(static attribute => attribute.Constructor);
+        var possible = _code.From([.. named.ListMembers(), .. named.ListCodeOfAttributes(), .. ofAttributes], stopsAt: IsHashing);
+        return possible.Except(Reached).SelectMany(static facts => facts.Flaws).Select(Soften);
+    }
+
+    // The constructor of a static object often adds it to a list of all of them.
+    private List<Flaw> FindStaticChanges()
+    {
+        var atStart = _code.From(Reached.Select(static facts => facts.Method).Where(IsInitializer)).ToHashSet();
+        var roots = _roots.Concat(_ofAttributes)
+            .Where(root => !(root.IsConstructor && _code.Find(root) is { } facts && atStart.Contains(facts)));
+        return StaticChanges.Find(_code, _code.From(roots, stopsAt: IsInitializer));
+    }
+
+    private IEnumerable<Flaw> FindStoredHashes() =>
+        from site in Reached.Where(static facts => IsHashing(facts.Method)).SelectMany(static facts => facts.Sites)
+        let field = site.Is("stfld") ? (FieldInfo)site.Operand! : null
+        where field is not null && new StoredField(field).IsStored && _stored.Any(field.DeclaringType!.IsAssignableFrom)
+        select new Flaw(site, "stores a hash code in", CodeNames.Of(field), StoredHash);
+
+    private IEnumerable<Flaw> FindTextOrder()
+    {
+        var cure = new Cure(
+            IsError: false,
+            $"Only servers with the order {TextOrders.OfServer} can then execute this entity. "
+            + "Use StringComparer.Ordinal or StringComparison.Ordinal.");
+        var sites = TextOrders.OfServer == TextOrders.Ordinal ? [] : Reached.Select(static facts => facts.ComparesTexts).OfType<Site>();
+        return sites.Select(site => new Flaw(site, "compares texts by culture in", Name(site.Operand!), cure));
+
+        static string Name(object member) => member is FieldInfo field ? CodeNames.Of(field) : CodeNames.Of((MethodBase)member);
+    }
+}

@@ -1,0 +1,17 @@
+namespace Csmr.UserCode.Checks;
+
+/// <summary>A place in an entity's code at which replicas could differ.</summary>
+/// <param name="IsError">Whether they are known to. Otherwise it is a warning.</param>
+/// <param name="Method">The method, such as <c>Account.Deposit</c>.</param>
+/// <param name="Line">Its line; null without symbols.</param>
+/// <param name="Text">The rest of the sentence, and the cure.</param>
+public sealed record CodeFinding(bool IsError, string Method, SourceLine? Line, string Text)
+{
+    public override string ToString() => Line is null ? $"{Method} {Text}" : $"{Method} ({Line}) {Text}";
+}
+
+/// <summary>A line of a source file, with the path that the compiler had.</summary>
+public sealed record SourceLine(string File, int Number)
+{
+    public override string ToString() => $"{File.Split('/', '\\')[^1]}:{Number}";
+}

@@ -1,0 +1,127 @@
+using System.Reflection;
+using System.Security.Cryptography;
+using System.Text.RegularExpressions;
+using Csmr.UserCode.Counting;
+
+namespace Csmr.UserCode.Checks;
+
+/// <summary>Judges a call of .NET by its overload and its constant arguments, or else by <see cref="DotNetMembers"/>.</summary>
+internal static class DotNetCalls
+{
+    private static readonly Cure Timeout = new(
+        false,
+        "Replicas match without a time-out, and this pattern may not run in linear time. Use [GeneratedRegex], whose steps are counted.");
+
+    /// <summary>Returns null if the call is allowed.</summary>
+    public static Cure? FindCure(Site site, MethodBase called)
+    {
+        var owner = called.DeclaringType!;
+        var parameters = called.GetParameters();
+        return (CodeNames.Of(owner), called.Name) switch
+        {
+            ("Activator", "CreateInstance") when !ImpliedCalls.Reflects(site, called) => null,
+            ("Random", ".ctor") when parameters.Length == 0 => Cures.Numbers,
+            ("DateTimeOffset", ".ctor") when parameters.Length == 1 => Cures.Zone,
+            ("DateTime", _) when Gets(site, parameters, DateTimeKind.Local) => Cures.Zone with { IsError = false },
+            ("Path", "GetFullPath") when parameters.Length == 1 => Cures.Outside,
+            ("Environment", "get_CurrentManagedThreadId") when !CodeNames.IsOfCompiler(site.In.Method.DeclaringType!) => Cures.Threads,
+            ("Regex", _) when MayNeedTimeout(site, parameters) => Timeout,
+            (_, "ToString" or "AppendFormatted") when ShowsException(site, called) => Cures.Trace,
+            _ when called.Name.EndsWith("Estimate", StringComparison.Ordinal) || called.Name.EndsWith("Native", StringComparison.Ordinal) =>
+                Cures.Unknown,
+            _ when OpensFile(owner, parameters) => Cures.Outside,
+            _ when DrawsSecret(site, called, parameters) => Cures.Secrets,
+            _ when ReadsTime(site, called, parameters) => Cures.TimeText,
+            _ when Array.Exists(parameters, parameter => TakesZone(site, called, parameter)) => Cures.Zone,
+            _ => DotNetMembers.FindCure(called),
+        };
+    }
+
+    /// <summary>Finds algorithms that make a random key or IV, because no code gives them one.</summary>
+    public static IEnumerable<Flaw> FindRandomKeys(IEnumerable<MethodFacts> reached)
+    {
+        var calls = reached.SelectMany(static facts => facts.Sites)
+            .Where(static site => site.Operand is MethodBase { DeclaringType.Namespace: "System.Security.Cryptography" })
+            .Select(static site => (Site: site, Called: (MethodBase)site.Operand!)).ToArray();
+        return calls.Where(call => call.Called.GetParameters().Length == 0 && LacksKey(call.Called))
+            .Select(static call => new Flaw(call.Site, "uses", CodeNames.Of(call.Called), Cures.Secrets));
+
+        bool Has(string start) => Array.Exists(calls, call => call.Called.Name.StartsWith(start, StringComparison.Ordinal));
+
+        bool LacksKey(MethodBase called) => called.Name switch
+        {
+            ".ctor" or "Create" when called.DeclaringType!.IsAssignableTo(typeof(AsymmetricAlgorithm)) => !Has("Import") && !Has("From"),
+            ".ctor" => called.DeclaringType!.IsAssignableTo(typeof(HMAC)) && !Has("set_Key"),
+            "get_Key" => called.DeclaringType == typeof(SymmetricAlgorithm) && !Has("set_Key"),
+            "get_IV" or "CreateEncryptor" => !Has("set_IV") && !Has("set_Mode"),
+            _ => false,
+        };
+    }
+
+    private static bool Gets(Site site, ParameterInfo[] parameters, Enum member) => parameters
+        .Where(parameter => parameter.ParameterType == member.GetType())
+        .SelectMany(site.ListSources)
+        .Any(source => source.Constant is int number && number == Convert.ToInt32(member));
+
+    private static bool OpensFile(Type owner, ParameterInfo[] parameters) =>
+        parameters is [{ Name: "path" or "fileName" or "filename" or "inputUri" or "outputFileName" or "uri" } first, ..]
+        && first.ParameterType == typeof(string)
+        && owner.Name is "StreamReader" or "StreamWriter" or "XDocument" or "XElement" or "XmlDocument" or "XmlReader" or "XmlWriter"
+            or "XPathDocument" or "X509Certificate2" or "X509CertificateLoader" or "TextFieldParser" or "JsonConfigurationExtensions";
+
+    private static bool DrawsSecret(Site site, MethodBase called, ParameterInfo[] parameters) =>
+        called.DeclaringType!.Namespace == "System.Security.Cryptography" && Array.Exists(parameters, parameter => parameter.Name switch
+        {
+            "saltSize" or "keySizeInBits" or "curve" => called.Name is ".ctor" or "Create",
+            "padding" => called.Name.Contains("Sign", StringComparison.Ordinal)
+                && site.ListSources(parameter).Any(static source => source.Operand is MethodBase { Name: "get_Pss" }),
+            _ => false,
+        });
+
+    // Each converter of .NET gives a text without an offset that of the server, or converts one with an offset to the server's.
+    private static bool ReadsTime(Site site, MethodBase called, ParameterInfo[] parameters)
+    {
+        var owner = called.DeclaringType!;
+        if (called.Name is "Deserialize" or "GetValue" or "GetValues" or "TryGetValue" or "ChangeType" or "ToType" or "GetConverter")
+        {
+            return new SerializedTypes(ImpliedCalls.ListTypes(site, called)).All.Any(IsTime) || Gets(site, parameters, TypeCode.DateTime);
+        }
+
+        var isParser = owner.Namespace
+            is "System.Text.Json" or "System.Text.Json.Nodes" or "System.Xml" or "System.Xml.Linq" or "System.Buffers.Text";
+        var outputs = parameters.Where(static one => one.IsOut).Select(static one => one.ParameterType.GetElementType());
+        return isParser && outputs.Append((called as MethodInfo)?.ReturnType).Any(IsTime);
+    }
+
+    private static bool IsTime(Type? type) =>
+        type == typeof(DateTime) || type == typeof(DateTimeOffset) || type == typeof(DateTime?) || type == typeof(DateTimeOffset?);
+
+    // ToString and texts with $ get UTC from SameResults. Other ways to format a DateTime do not.
+    private static bool TakesZone(Site site, MethodBase called, ParameterInfo parameter)
+    {
+        var isSame = called.Name == "AppendFormatted" || (called.Name == nameof(ToString) && called.DeclaringType!.IsValueType);
+        if (parameter.Name != "format" || isSame || called.DeclaringType == typeof(Console))
+        {
+            return false;
+        }
+
+        var hasTime = called.DeclaringType == typeof(DateTime)
+            || site.In.Sites.Any(static one => one.Is("box", "constrained") && IsPlainTime(one.Operand));
+        var texts = site.ListSources(parameter).SelectMany(static source => source.ListSources(0).Append(source));
+        var formats = texts.Select(static source => source.Constant).OfType<string>().SelectMany(ListFormats);
+        return hasTime && formats.Any(SameResults.ShowsZone);
+
+        static bool IsPlainTime(object? type) => typeof(DateTime).Equals(type) || typeof(DateTime?).Equals(type);
+    }
+
+    private static IEnumerable<string> ListFormats(string text) =>
+        text.Contains('{') ? text.Split('{').Skip(1).Select(static hole => hole.Split('}')[0].Split(':', 2)[^1]) : [text];
+
+    private static bool ShowsException(Site site, MethodBase called) => site.In.Method.GetMethodBody()!.ExceptionHandlingClauses.Count > 0
+        && site.ListSources(called.Name == nameof(ToString) ? 0 : 1).Any(static source => source.At == ValueFlow.Caught);
+
+    private static bool MayNeedTimeout(Site site, ParameterInfo[] parameters) =>
+        parameters is [.., { Name: "matchTimeout" }]
+        && site.ListSources(Array.Find(parameters, static one => one.Name == "pattern")!)
+            .Any(static source => source.Constant is not string pattern || Regexes.TryMakeLinear(pattern, RegexOptions.None) is null);
+}

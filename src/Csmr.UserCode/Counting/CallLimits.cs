@@ -1,0 +1,101 @@
+using System.Reflection;
+using System.Runtime.ExceptionServices;
+using Csmr.Entities;
+
+namespace Csmr.UserCode.Counting;
+
+/// <summary>The limit that a call has met.</summary>
+internal enum Limit
+{
+    None,
+    Steps,
+    Depth,
+    Size,
+    Output,
+
+    /// <summary>The call needs a larger stack than an ordinary thread has. It runs again, so this is no fault.</summary>
+    Stack,
+}
+
+/// <summary>G8: what one call may use. All of it is counted and nothing is measured, so each replica ends a call alike.</summary>
+/// <param name="Steps">The most steps (<see cref="Prices"/>).</param>
+/// <param name="Bytes">The size of the largest array, text or collection.</param>
+internal sealed record CallLimits(long Steps, long Bytes)
+{
+    /// <summary>The most methods that run inside each other.</summary>
+    public const int DepthMax = 100_000;
+
+    /// <summary>The most bytes of a result. Orleans sends no message above 100 MB.</summary>
+    public const int OutputBytesMax = 64 << 20;
+
+    private const int OrdinaryDepth = 200;
+
+    // Only the pages that a call uses take memory.
+    private const int LargeStackBytes = 512 << 20;
+
+    /// <summary>Whether all replicas run the call. A gateway checks arguments alone, so time-outs of .NET may end that.</summary>
+    public bool IsReplicated { get; init; } = true;
+
+    public static CallLimits Of(Type entity)
+    {
+        var attribute = entity.GetCustomAttribute<EntityAttribute>()!;
+        return new CallLimits(attribute.StepsMax, attribute.BytesMax);
+    }
+
+    /// <summary>Runs code that changes nothing outside itself. It may run twice.</summary>
+    /// <returns>The limit that has ended it. Then it has no result.</returns>
+    public Limit Run<T>(Func<T> code, out T? result)
+    {
+        var limit = Run(code, OrdinaryDepth, out result);
+        if (limit == Limit.Stack)
+        {
+            (limit, result) = RunOnLargeStack(code);
+        }
+
+        return limit;
+    }
+
+    private Limit Run<T>(Func<T> code, int depthMax, out T? result)
+    {
+        var meter = Meter.Begin(this, depthMax);
+        try
+        {
+            result = code();
+        }
+        catch (Exception) when (meter.Met != Limit.None)
+        {
+            // .NET may have wrapped the meter's exception into another one.
+            result = default;
+        }
+        finally
+        {
+            meter.Dispose();
+        }
+
+        return meter.Met;
+    }
+
+    private (Limit Limit, T? Result) RunOnLargeStack<T>(Func<T> code)
+    {
+        var limit = Limit.None;
+        T? result = default;
+        ExceptionDispatchInfo? thrown = null;
+        var thread = new Thread(RunDeep, LargeStackBytes) { IsBackground = true, Name = "Deep call" };
+        thread.Start();
+        thread.Join();
+        thrown?.Throw();
+        return (limit, result);
+
+        void RunDeep()
+        {
+            try
+            {
+                limit = Run(code, DepthMax, out result);
+            }
+            catch (Exception cause)
+            {
+                thrown = ExceptionDispatchInfo.Capture(cause);
+            }
+        }
+    }
+}

@@ -1,0 +1,97 @@
+using Mono.Cecil;
+using Mono.Cecil.Cil;
+
+namespace Csmr.UserCode.Counting;
+
+/// <summary>A copy of an assembly whose methods count their steps. The file stays as it is.</summary>
+/// <param name="Code">The copy.</param>
+/// <param name="Symbols">Its line numbers, for debuggers and stack traces; null if the file has none.</param>
+internal sealed record CountedAssembly(byte[] Code, byte[]? Symbols)
+{
+    /// <summary>Makes the copy.</summary>
+    /// <param name="path">The assembly's file.</param>
+    /// <param name="folders">The folders with the assemblies that it refers to.</param>
+    /// <exception cref="NotSupportedException">The file cannot be rewritten.</exception>
+    public static CountedAssembly Of(string path, params string[] folders)
+    {
+        try
+        {
+            return TryWithSymbols(path, folders) ?? Rewrite(path, folders, symbols: null);
+        }
+        catch (Exception cause) when (cause is not (IOException or OutOfMemoryException))
+        {
+            throw new NotSupportedException(
+                $"The steps of {Path.GetFileName(path)} cannot be counted: {cause.Message} Name it in TrustedAssemblies.", cause);
+        }
+    }
+
+    // A kept build has no file of symbols, so a damaged one must make no difference.
+    private static CountedAssembly? TryWithSymbols(string path, string[] folders)
+    {
+        try
+        {
+            return Rewrite(path, folders, new DefaultSymbolReaderProvider(throwIfNoSymbol: false));
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            return null;
+        }
+    }
+
+    private static CountedAssembly Rewrite(string path, string[] folders, ISymbolReaderProvider? symbols)
+    {
+        using var references = new DefaultAssemblyResolver();
+        Array.ForEach(references.GetSearchDirectories(), references.RemoveSearchDirectory);
+        Array.ForEach(folders, references.AddSearchDirectory);
+        using var module = ModuleDefinition.ReadModule(path, new ReaderParameters
+        {
+            AssemblyResolver = references,
+            MetadataResolver = new ConstantResolver(references),
+            SymbolReaderProvider = symbols,
+            InMemory = true,
+        });
+        var added = new AddedCode(module);
+        foreach (var method in module.GetTypes().SelectMany(static type => type.Methods).Where(static method => method.HasBody))
+        {
+            CountedMethod.Rewrite(method, added);
+        }
+
+        // The copy has none of the code that was compiled ahead.
+        module.Attributes = ModuleAttributes.ILOnly;
+        module.Architecture = TargetArchitecture.I386;
+        return Write(module);
+    }
+
+    private static CountedAssembly Write(ModuleDefinition module)
+    {
+        using var code = new MemoryStream();
+        using var symbols = module.HasSymbols ? new MemoryStream() : null;
+        module.Write(code, new WriterParameters
+        {
+            SymbolStream = symbols,
+            SymbolWriterProvider = symbols is null ? null : new PortablePdbWriterProvider(),
+        });
+        return new CountedAssembly(code.ToArray(), symbols?.ToArray());
+    }
+
+    /// <summary>
+    /// Cecil looks the enum of each constant up. A program may have constants of a framework that this process lacks, and no entity can
+    /// use those. They get a stand-in, and lose their values.
+    /// </summary>
+    private sealed class ConstantResolver(IAssemblyResolver references) : MetadataResolver(references)
+    {
+        public override TypeDefinition Resolve(TypeReference type)
+        {
+            try
+            {
+                return base.Resolve(type) ?? StandIn(type);
+            }
+            catch (AssemblyResolutionException)
+            {
+                return StandIn(type);
+            }
+        }
+
+        private static TypeDefinition StandIn(TypeReference type) => new(type.Namespace, type.Name, TypeAttributes.Public);
+    }
+}
