@@ -77,6 +77,7 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
             throw new ArgumentException($"{method} cannot be called after an infinite delay. Leave the call out.", nameof(delay));
         }
 
+        arguments = Gather(method, arguments);
         var (called, given) = WriteArguments(method, arguments);
         var later = new LaterCall(++Revision, TimeMs + Math.Max(1, (long)Math.Ceiling(delay.TotalMilliseconds)), method, given);
         if (called.TryBind(parameter => later.Find(parameter.Name), out var arriving) is { } flaw)
@@ -84,7 +85,7 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
             throw new ArgumentException($"{method} cannot be called later. {flaw}", nameof(arguments));
         }
 
-        foreach (var (parameter, argument) in called.Parameters.Zip(arguments ?? []))
+        foreach (var (parameter, argument) in called.Parameters.Zip(arguments))
         {
             NoteLoss(parameter.FindLoss(argument, arriving[parameter.Position]));
         }
@@ -97,7 +98,7 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
     public override int CancelCalls(string method, params object?[] arguments)
     {
         RequireUpdate();
-        var ((called, given), before) = (WriteArguments(method, arguments), LaterCalls.Length);
+        var ((called, given), before) = (WriteArguments(method, Gather(method, arguments)), LaterCalls.Length);
         LaterCalls = Array.FindAll(LaterCalls, call => call.Method != method
             || called.Parameters.Zip(given).Any(one => !one.First.AreEqual(call.Find(one.First.Name), one.Second.Value)));
         return before - LaterCalls.Length;
@@ -115,12 +116,18 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
         }
     }
 
-    // C# passes a single null as the array.
-    private (EntityMethod Method, (string Name, Value Value)[] Given) WriteArguments(string name, object?[]? arguments)
+    // C# passes a single null, or a single string[], as the array of all arguments.
+    private object?[] Gather(string method, object?[]? arguments)
+    {
+        var isOneArray = entry.Level >= Levels.ExactValues && arguments?.GetType() != typeof(object[])
+            && type.FindMethod(method, entry.Level)?.Parameters is [var first, ..] && first.TakesAsCollection(arguments);
+        return arguments is null || isOneArray ? [arguments] : arguments;
+    }
+
+    private (EntityMethod Method, (string Name, Value Value)[] Given) WriteArguments(string name, object?[] arguments)
     {
         var method = type.FindMethod(name, entry.Level)
             ?? throw new ArgumentException($"{type.Class.Name} has no method '{name}'.", nameof(name));
-        arguments ??= [null];
         return arguments.Length <= method.Parameters.Length
             ? (method, [.. method.Parameters.Zip(arguments, static (parameter, argument) => (parameter.Name, parameter.Write(argument)))])
             : throw new ArgumentException($"{name} takes {method.Parameters.Length} arguments, not {arguments.Length}.", nameof(arguments));

@@ -36,7 +36,7 @@ internal sealed class CallJson
         JsonConverter[] numbers = [new FiniteConverter<float>(), new FiniteConverter<double>(), new ExactDecimalConverter()];
         _writing = CreateOptions(CallLosses.WatchWriting, [.. times, new WholeTextConverter(), new WholeCharConverter(), Enums]);
         _reading = CreateOptions(
-            reading + CallLosses.WatchReading,
+            reading + InitialCollections.Keep + CallLosses.WatchReading,
             [.. times, .. strict, .. numbers, new StaticInstanceConverter(exact)],
             allowsTypeLast: true);
     }

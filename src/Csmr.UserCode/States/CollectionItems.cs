@@ -83,6 +83,9 @@ internal abstract class CollectionItems
     /// <summary>Returns the items of a carrier, for <see cref="Fill"/> and <see cref="CreateFull"/>.</summary>
     public abstract ICollection ReadItems(object carrier, Func<JsonElement, int, object?> read);
 
+    /// <summary>Returns the items of any such collection, in the same form.</summary>
+    public abstract ICollection Copy(object collection);
+
     /// <summary>Lists the items of a collection, or the values of a dictionary.</summary>
     public abstract IEnumerable ListValues(object collection);
 
@@ -107,6 +110,8 @@ internal class ListItems<T> : CollectionItems
 
     public override ICollection ReadItems(object carrier, Func<JsonElement, int, object?> read) =>
         carrier as List<T> ?? [.. ((List<JsonElement>)carrier).Select((item, position) => (T)read(item, position)!)];
+
+    public override ICollection Copy(object collection) => ((IEnumerable<T>)collection).ToList();
 
     public override IEnumerable ListValues(object collection) => (IEnumerable)collection;
 

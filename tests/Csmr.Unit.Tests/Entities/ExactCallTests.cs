@@ -108,8 +108,50 @@ public sealed class ExactCallTests
         Assert.StartsWith("The result of Desk.Order has a Accepted", Assert.Single(warnings));
     }
 
+    [Fact]
+    public async Task Argument_WithCollectionsInItsInitializers_HasTheirComparersAndKinds()
+    {
+        var cluster = InMemoryCluster.FromEntities([typeof(Catalog)], _time);
+        async Task<string?> FindAsync(string filter) =>
+            (await cluster.InvokeAsync("find", new { key = "k", filter = JsonElement.Parse(filter) })).ResultAs<string>();
+
+        Assert.Equal("1 5 1,2", await FindAsync("""{"tags":["tea","Tea"],"prices":{"Tea":5},"sizes":[2,1,2]}"""));
+        await Assert.ThrowsAsync<CsmrInvalidCallException>(() => FindAsync("""{"prices":{"Tea":5,"tea":6}}"""));
+    }
+
+    [Fact]
+    public async Task LaterCall_WithOneArrayOfTexts_GetsItAsOneArgument()
+    {
+        var cluster = InMemoryCluster.FromEntities([typeof(Catalog)], _time);
+        await cluster.InvokeAsync("plan", new { key = "k", names = "a b".Split(' ') });
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal("""{"names":["a","b"]}""", (await cluster.InvokeAsync("read-catalog", new { key = "k" })).Result.GetRawText());
+    }
+
     private async Task<string> CallAsync(string operation, string arguments) =>
         (await _cluster.InvokeAsync(operation, JsonElement.Parse($$"""{"key":"k"{{arguments}}}"""))).Result.GetRawText();
+
+    private sealed class Filter
+    {
+        public HashSet<string> Tags { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+        public Dictionary<string, int> Prices { get; init; } = new(StringComparer.OrdinalIgnoreCase);
+
+        public ICollection<int> Sizes { get; set; } = new SortedSet<int>();
+    }
+
+    [Entity]
+    private sealed class Catalog
+    {
+        public string[] Names { get; private set; } = [];
+
+        public string Find(Filter filter) => $"{filter.Tags.Count} {filter.Prices["TEA"]} {string.Join(',', filter.Sizes)}";
+
+        public void Plan(EntityContext context, string[] names) => context.CallLater(nameof(Take), TimeSpan.Zero, names);
+
+        private void Take(string[] names) => Names = names;
+    }
 
     private readonly struct Money(long cents)
     {
