@@ -91,6 +91,24 @@ public sealed partial class PackageTests
         Assert.True(File.Exists(answers), log);
         Assert.Equal("30 20 7", await File.ReadAllTextAsync(answers, TestContext.Current.CancellationToken));
         Assert.All(["data/csmr", "stored"], folder => Assert.NotEmpty(Directory.GetDirectories(Path.Combine(bank, "AppHost", folder))));
+        await AssertBuildFailsAsync(bank, "Path.Combine(\"a\", \"b\")", "Doubtful.cs(4): error CSMR2019: Doubtful.Ask uses Path.Combine.");
+        await AssertBuildFailsAsync(bank, "DateTime.Now", "Doubtful.cs(4): error CSMR0203: Doubtful.Ask uses DateTime.Now.");
+    }
+
+    private async Task AssertBuildFailsAsync(string solution, string expression, string finding)
+    {
+        var source = $$"""
+            [Csmr.Entities.Entity]
+            public sealed class Doubtful
+            {
+                public object Ask() => {{expression}};
+            }
+            """;
+        await File.WriteAllTextAsync(Path.Combine(solution, "Bank", "Doubtful.cs"), source, TestContext.Current.CancellationToken);
+        await using var build = OwnedProcess.Start(["dotnet", "build", "Bank", "--no-restore", "-v", "quiet"], feed.Place, solution);
+
+        Assert.NotEqual(0, await build.WaitForExitAsync(TimeSpan.FromMinutes(5)));
+        Assert.Contains(finding, build.Output, StringComparison.Ordinal);
     }
 
     /// <summary>Adds an AppHost and a caller to a new solution. Aspire's SDK and orchestrator come from nuget.org.</summary>

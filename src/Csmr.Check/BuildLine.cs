@@ -1,0 +1,38 @@
+using Csmr.Composition.Findings;
+using Csmr.UserCode;
+using Csmr.UserCode.Checks;
+
+namespace Csmr.Check;
+
+/// <summary>A finding in the form that MSBuild and editors read: <c>Account.cs(12): error CSMR0203: …</c>.</summary>
+internal sealed record BuildLine(string Origin, bool IsError, string Text)
+{
+    /// <summary>Loads the entities of an assembly as a server does.</summary>
+    public static List<BuildLine> Find(string assembly) => Catch(assembly, () =>
+    {
+        var entities = MachineAssemblies.ListEntities(MachineAssemblies.Load(assembly));
+        return entities.SelectMany(entity => Find(assembly, entity));
+    });
+
+    public override string ToString() => IsError
+        ? $"{Origin}: error {FindingCodes.BadAssembly.Id}: {Text}"
+        : $"{Origin}: warning {FindingCodes.MayDiffer.Id}: {Text}";
+
+    private static List<BuildLine> Find(string assembly, Type entity) =>
+        Catch(assembly, () => MachineAssemblies.ReadEntity(entity).Code.Findings.Select(finding => Of(assembly, finding)));
+
+    private static BuildLine Of(string assembly, CodeFinding finding) =>
+        new(finding.Line is var (file, number) ? $"{file}({number})" : assembly, finding.IsError, $"{finding.Method} {finding.Text}");
+
+    private static List<BuildLine> Catch(string assembly, Func<IEnumerable<BuildLine>> find)
+    {
+        try
+        {
+            return [.. find().Distinct()];
+        }
+        catch (MachineCatalogException flaw)
+        {
+            return [new BuildLine(assembly, IsError: true, flaw.Message.ReplaceLineEndings(" "))];
+        }
+    }
+}
