@@ -135,10 +135,11 @@ internal sealed class LaneGroup
         }
     }
 
-    public void TickUntilSpread(int leaders) => TickUntil(
-        () => LaneLeaders.CountBy(static one => one).Select(static one => one.Value).ToArray() is var counts
-            && (counts.Length, counts.Sum()) == (leaders, Lanes) && counts.Max() - counts.Min() <= 1,
-        $"O5: {leaders} replicas share the lanes");
+    public bool IsSpread(int leaders) =>
+        LaneLeaders.CountBy(static one => one).Select(static one => one.Value).ToArray() is var counts
+        && (counts.Length, counts.Sum()) == (leaders, Lanes) && counts.Max() - counts.Min() <= 1;
+
+    public void TickUntilSpread(int leaders) => TickUntil(() => IsSpread(leaders), $"O5: {leaders} replicas share the lanes");
 
     /// <summary>Repeats a call, as a client does, until it is answered.</summary>
     public void TickUntilAnswered(Func<LaneReplica, long> call)

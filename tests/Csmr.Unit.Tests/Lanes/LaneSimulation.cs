@@ -159,13 +159,21 @@ internal sealed class LaneSimulation
         _group.TickUntilAnswered(_group.Read);
         _group.TickUntil(() => _group.Leader is { Node.IsChanging: false }, "O4: all lanes have the same members");
         var members = _group.Leader!.Node!.Configuration.Members.Where(static member => !member.IsWitness).ToArray();
-        _group.TickUntilSpread(Math.Min(_group.Lanes, members.Count(static member => !member.IsLearner)));
+        var leaders = Math.Min(_group.Lanes, members.Count(static member => !member.IsLearner));
+        _group.TickUntilSpread(leaders);
         _group.TickUntilAnswered(_group.Propose);
+        _group.TickUntil(() => members.All(HasCaughtUp), "O3: all replicas have executed the last round");
+
+        // A replica that lacks a snapshot gives its lane away, and gets one back later. Each new leader begins a round (A6).
         _group.TickUntil(
-            () => members.All(member => _group.Replicas[member.Id.Ordinal].Applied == _group.Leader?.Node!.Status.Last),
-            "O3: all replicas have executed the last round");
+            () => members.All(HasCaughtUp) && _group.IsSpread(leaders) && _group.LaneLeaders.Index().All(IsServing),
+            "O5: the lanes are spread, and no hand-over is in progress");
         var last = _group.Leader!.Node!.Status.Last;
         _group.Tick(50);
         Assert.True(last == _group.Leader?.Node!.Status.Last, $"O3: the lanes do not come to rest at {last}\n{_group.Describe()}");
+
+        bool HasCaughtUp(Member member) => _group.Replicas[member.Id.Ordinal].Applied == _group.Leader?.Node!.Status.Last;
+
+        static bool IsServing((int Number, LaneReplica Leader) lane) => lane.Leader.Node?.Lanes[lane.Number].IsServing == true;
     }
 }

@@ -15,6 +15,10 @@ public sealed class LaneTests
     [Trait("Long", "seeds")]
     public void FurtherRuns_AmongFaults_KeepTheRules() => Run(FurtherSeeds.After(20, seeds: 30));
 
+    /// <summary>A replica gets a lane while it lacks a snapshot. It gives the lane away, and gets it back 40 ticks later.</summary>
+    [Fact]
+    public void Lanes_ThatSpreadASecondTime_ComeToRest() => new LaneSimulation(seed: 45_379_163).Run();
+
     [Fact]
     public void Command_InOneLane_IsAnsweredWithoutATick_AndTakesOneRound()
     {
