@@ -85,6 +85,7 @@ public sealed partial class LanedNode : ILogNode
     {
         foreach (var lane in _lanes)
         {
+            lane.Node.TrimLimit = _merger?.Merged ?? Slot.None;
             lane.Tick(GetTime(lane, now));
             if (lane.IsLeading && LaneMembers.FindNext(lane.Node.Configuration, Configuration) is { } next)
             {

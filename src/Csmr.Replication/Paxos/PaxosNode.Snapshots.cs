@@ -20,6 +20,9 @@ public sealed partial class PaxosNode
     /// <summary>Whether the host has given its state up, and no snapshot has been installed since.</summary>
     public bool HasDroppedState { get; private set; }
 
+    /// <summary>S4: later entries stay in memory. A lane delivers entries that are in no state until their round is whole.</summary>
+    internal Slot TrimLimit { get; set; } = new(long.MaxValue);
+
     /// <summary>G4: the host cannot execute the delivered entries. The node goes on voting, but neither leads nor delivers.</summary>
     public void DropState()
     {
@@ -122,9 +125,10 @@ public sealed partial class PaxosNode
     /// </summary>
     private void Trim()
     {
+        var covered = TrimLimit < _delivered ? TrimLimit : _delivered;
         if (!Options.IsWitness)
         {
-            _acceptor.Trim(_leadership is { HeldByAll: var held } && held < _delivered ? held : _delivered);
+            _acceptor.Trim(_leadership is { HeldByAll: var held } && held < covered ? held : covered);
         }
     }
 

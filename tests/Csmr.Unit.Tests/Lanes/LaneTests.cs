@@ -19,6 +19,10 @@ public sealed class LaneTests
     [Fact]
     public void Lanes_ThatSpreadASecondTime_ComeToRest() => new LaneSimulation(seed: 45_379_163).Run();
 
+    /// <summary>S4: each replica lacks the entries of another lane. No replica can execute them, so no snapshot has them.</summary>
+    [Fact]
+    public void Entries_OfRoundsThatAreNotWhole_StayInTheLog() => new LaneSimulation(seed: 3_355).Run();
+
     [Fact]
     public void Command_InOneLane_IsAnsweredWithoutATick_AndTakesOneRound()
     {
