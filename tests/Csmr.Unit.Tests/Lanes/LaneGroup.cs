@@ -114,7 +114,7 @@ internal sealed class LaneGroup
                 _network.Dequeue();
                 if (Replicas[next.To.Ordinal] is { MissedTicks: 0 } receiver)
                 {
-                    receiver.Step(node => node.Receive(next.From, MessageCodec.Read(next.Bytes)));
+                    receiver.Receive(next.From, MessageCodec.Read(next.Bytes));
                 }
             }
 

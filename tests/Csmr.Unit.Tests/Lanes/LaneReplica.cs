@@ -81,6 +81,17 @@ internal sealed class LaneReplica(LaneGroup group, NodeOptions options)
         }
     }
 
+    public void Receive(ReplicaId from, Message message) => Step(node =>
+    {
+        // T1: a promise tells the group's time. The node knows the clocks of its last tick, and that may be before a pause.
+        if (message is LaneMessage { Content: Prepare })
+        {
+            node.GetTimeMs(group.Now);
+        }
+
+        node.Receive(from, message);
+    });
+
     /// <summary>Does a part of the work that takes time.</summary>
     public void Work()
     {

@@ -23,6 +23,10 @@ public sealed class LaneTests
     [Fact]
     public void Entries_OfRoundsThatAreNotWhole_StayInTheLog() => new LaneSimulation(seed: 3_355).Run();
 
+    /// <summary>T1: the candidate has restarted, so it takes the time from a voter. That one has had no tick after its pause.</summary>
+    [Fact]
+    public void Promise_AfterAPause_TellsThePresentTime() => new LaneSimulation(seed: 1_639).Run();
+
     [Fact]
     public void Command_InOneLane_IsAnsweredWithoutATick_AndTakesOneRound()
     {
