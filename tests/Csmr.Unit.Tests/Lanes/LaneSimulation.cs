@@ -156,7 +156,9 @@ internal sealed class LaneSimulation
         _group.Replicas.ForEach(static replica => replica.MissedTicks = 0);
         _group.Replicas.ForEach(static replica => replica.Step(static node => node.CancelHandOver()));
         _group.TickUntilAnswered(_group.Propose);
-        _group.TickUntilAnswered(_group.Read);
+
+        // O2: only the leader of the first lane takes reads.
+        _group.TickUntilAnswered(_ => _group.Read(_group.Leader!));
         _group.TickUntil(() => _group.Leader is { Node.IsChanging: false }, "O4: all lanes have the same members");
         var members = _group.Leader!.Node!.Configuration.Members.Where(static member => !member.IsWitness).ToArray();
         var leaders = Math.Min(_group.Lanes, members.Count(static member => !member.IsLearner));

@@ -27,6 +27,10 @@ public sealed class LaneTests
     [Fact]
     public void Promise_AfterAPause_TellsThePresentTime() => new LaneSimulation(seed: 1_639).Run();
 
+    /// <summary>With this seed, 50 random choices among the five leaders all miss the first one.</summary>
+    [Fact]
+    public void Read_AfterTheFaults_GoesToTheFirstLane() => new LaneSimulation(seed: 5_003).Run();
+
     [Fact]
     public void Command_InOneLane_IsAnsweredWithoutATick_AndTakesOneRound()
     {
