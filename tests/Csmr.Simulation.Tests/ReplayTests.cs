@@ -27,6 +27,7 @@ public sealed class ReplayTests(ITestOutputHelper output)
     [InlineData("moving", 18615, "a group answers an old try of a call while the next one is at another group")]
     [InlineData("walk", 204908, "a configuration that was proposed in vain is chosen late")]
     [InlineData("walk", 759630, "the same, behind two configurations")]
+    [InlineData("membership", 77123456789880, "an older copy of a disk reports the slots of its snapshot at the start")]
     [InlineData("released", 71234567890460, "a damaged move would drop keys that it has not packed", Traits = ["Long", "seeds"])]
     public void Replay_OfWhatOnceBrokeSomething_HoldsAllInvariants(string engine, ulong seed, string story)
     {

@@ -31,7 +31,10 @@ internal sealed class SeedOracle(int seeds, bool keepsMajority)
         {
             _disks.TryAdd((message.Table, message.From), seed.Disk.Disk);
             Require(_disks[(message.Table, message.From)] == seed.Disk.Disk, "Y1", "a second disk votes under one id");
-            Require(!seed.Disk.IsOlderCopy, "Y3", "an older copy of a disk votes");
+
+            // If a snapshot is ahead of the journal, a replica reports its slots at the start. It has taken no message for that.
+            var isUnasked = message.Message is Accepted { Round: 0, HeardMs: 0 };
+            Require(!seed.Disk.IsOlderCopy || isUnasked, "Y3", "an older copy of a disk votes");
         }
     }
 
