@@ -14,7 +14,7 @@ internal sealed partial class Executor
     public Footprint FootprintToTakeBack(ReadOnlyMemory<byte> packed) => Read(packed, out var originalGroup) is not { } invocation
         ? Footprint.None
         : invocation.Operation.Access == OperationAccess.Update && !IsGroupOperation(invocation)
-            && _images.FindKind(_machine) == ImageKind.Whole ? Footprint.Everything : GetFootprint(invocation, originalGroup);
+            && _images.FindKind(_machine) == ImageKind.Whole ? Footprint.Everything : GetFootprint(packed, invocation, originalGroup);
 
     /// <summary>
     /// Whether an invocation can be executed tentatively: it changes nothing, or just what it changes can be saved. Machines of users
@@ -44,6 +44,7 @@ internal sealed partial class Executor
         }
 
         var image = new WireWriter();
+        using var running = Running?.Enter(invocation, packed);
         try
         {
             if (originalGroup == KeyLocations.AllHeld)
@@ -83,6 +84,7 @@ internal sealed partial class Executor
             return false;
         }
 
+        using var running = Running?.Enter(invocation, packed);
         try
         {
             foreach (var (owner, part) in HeldKeys.SplitImage(originalGroup, image))

@@ -8,7 +8,7 @@ internal sealed partial class Executor
     /// <summary>Null if one thread does everything.</summary>
     private PreparedCalls? Prepared { get; set; }
 
-    public PreparedCalls PrepareWith(IPreparingThreads threads) => Prepared = new PreparedCalls(threads, FindCall);
+    public PreparedCalls PrepareWith(IPreparingThreads threads) => Prepared = new PreparedCalls(threads, FindCall, Running);
 
     private (IStateMachine, Invocation)? FindCall(ReadOnlyMemory<byte> packed)
     {

@@ -47,6 +47,11 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
 
     public CallCounter? Counter { get; set; }
 
+    /// <summary>Null if no thread looks for calls that hang.</summary>
+    public RunningCalls? Running { get; set; }
+
+    public MachineFactory Factory => factory;
+
     public KeyLocations Locations { get; } = new(self, factory.Create, retentionMs);
 
     /// <summary>Whether a restore has replaced the machine's state since the last call.</summary>
@@ -95,7 +100,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
 
         if (Writes.NeedsFootprints && invocation.Operation.HasChanged(outcome))
         {
-            Writes.Add(new StateWrite(GetFootprint(invocation, originalGroup), invocation.Operation.Takes == TakenPart.All));
+            Writes.Add(new StateWrite(GetFootprint(packed, invocation, originalGroup), invocation.Operation.Takes == TakenPart.All));
         }
 
         return outcome;
@@ -129,7 +134,13 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         try
         {
             var entry = factory.Definition.IsEntity ? context with { Group = self, Level = factory.Level } : context;
-            return Prepared is null ? machine.Apply(call, entry) : Prepared.Apply(packed, machine, call, entry);
+            if (Prepared is not null)
+            {
+                return Prepared.Apply(packed, machine, call, entry);
+            }
+
+            using var running = Running?.Enter(call, packed);
+            return machine.Apply(call, entry);
         }
         finally
         {
@@ -169,10 +180,12 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     }
 
     /// <summary>The footprint; nothing if the invocation cannot be executed, everything if the machine cannot tell.</summary>
-    public Footprint GetFootprint(ReadOnlyMemory<byte> packed) => Read(packed, out var originalGroup) is { } invocation ? GetFootprint(invocation, originalGroup) : Footprint.None;
+    public Footprint GetFootprint(ReadOnlyMemory<byte> packed) =>
+        Read(packed, out var originalGroup) is { } invocation ? GetFootprint(packed, invocation, originalGroup) : Footprint.None;
 
-    private Footprint GetFootprint(Invocation invocation, GroupId originalGroup)
+    private Footprint GetFootprint(ReadOnlyMemory<byte> packed, Invocation invocation, GroupId originalGroup)
     {
+        using var running = Running?.Enter(invocation, packed);
         try
         {
             // A user's machine may return null although the compiler forbids it. Then it cannot tell.

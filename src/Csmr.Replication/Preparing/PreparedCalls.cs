@@ -1,3 +1,5 @@
+using Csmr.Replication.Machine;
+
 namespace Csmr.Replication.Preparing;
 
 /// <summary>
@@ -5,10 +7,11 @@ namespace Csmr.Replication.Preparing;
 /// a prepared call counts if nothing that it has read was written since (X1). It is no replicated state.
 /// </summary>
 /// <param name="find">Reads a packed call and finds its state machine; null if it is no call of a state machine.</param>
-internal sealed class PreparedCalls(IPreparingThreads threads, Func<ReadOnlyMemory<byte>, (IStateMachine, Invocation)?> find)
+internal sealed class PreparedCalls(
+    IPreparingThreads threads, Func<ReadOnlyMemory<byte>, (IStateMachine, Invocation)?> find, RunningCalls? running)
 {
     // Each call is compared with all others within this distance.
-    private const int AheadMax = 128;
+    public const int AheadMax = 128;
 
     private readonly List<ExpectedCall> _calls = [];
     private readonly Dictionary<(ReadOnlyMemory<byte> Packed, ApplyContext Context), int> _positions = [];
@@ -38,6 +41,7 @@ internal sealed class PreparedCalls(IPreparingThreads threads, Func<ReadOnlyMemo
     public Outcome Apply(ReadOnlyMemory<byte> packed, IStateMachine machine, Invocation invocation, in ApplyContext context)
     {
         var prepared = Take(packed, context);
+        using var shown = running?.Enter(invocation, packed);
         if (_next < _end && invocation.Operation.Access == OperationAccess.Update)
         {
             Drop(FindFootprint(machine, invocation));
@@ -116,6 +120,7 @@ internal sealed class PreparedCalls(IPreparingThreads threads, Func<ReadOnlyMemo
             if (call.Footprint is null)
             {
                 call.Found = find(call.Packed);
+                using var shown = call.Found is { } found ? running?.Enter(found.Invocation, call.Packed) : null;
                 call.Footprint = call.Found is var (machine, invocation) ? FindFootprint(machine, invocation) : Footprint.None;
             }
 
@@ -127,7 +132,12 @@ internal sealed class PreparedCalls(IPreparingThreads threads, Func<ReadOnlyMemo
 
         if (chosen.Count > 1)
         {
-            threads.Run(chosen.Count, index => chosen[index].Prepare(current));
+            threads.Run(chosen.Count, index =>
+            {
+                var call = chosen[index];
+                using var shown = running?.Enter(call.Found!.Value.Invocation, call.Packed, place: 1 + index);
+                call.Prepare(current);
+            });
         }
     }
 
