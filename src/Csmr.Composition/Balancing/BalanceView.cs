@@ -67,6 +67,9 @@ public sealed record MemberView(ReplicaId Id, string Node, bool IsWitness = fals
     /// <summary>Whether its state has differed, and no verification has found it right since.</summary>
     public bool IsSuspect { get; init; }
 
+    /// <summary>Whether it hangs in a call. It votes, but cannot lead.</summary>
+    public bool IsHanging { get; init; }
+
     public bool Answers => SilentFor is null && !IsLost;
 
     public override string ToString() => $"{Id}@{Node}";

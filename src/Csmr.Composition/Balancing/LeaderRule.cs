@@ -48,7 +48,7 @@ internal sealed class LeaderRule
                 from candidate in _movable[source.Node]
                 where Weigh(candidate) >= source.Excess
                 from member in candidate.Members
-                where member is { Answers: true, IsWitness: false, IsLearner: false } && _loads.ContainsKey(member.Node)
+                where member is { Answers: true, IsHanging: false, IsWitness: false, IsLearner: false } && _loads.ContainsKey(member.Node)
                 select (Group: candidate, member.Node, After: _loads[member.Node] + Weigh(candidate));
             var fitting = moves.Where(move => move.After <= limit && !source.Chain.Contains(move.Node))
                 .OrderBy(move => Math.Max(move.After, _loads[source.Node] - Weigh(move.Group)));

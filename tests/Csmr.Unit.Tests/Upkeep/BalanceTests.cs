@@ -121,6 +121,18 @@ public sealed class BalanceTests
     }
 
     [Fact]
+    public void Leader_GoesToNoReplicaThatHangs()
+    {
+        var view = View();
+        var groups = view.Groups.Select(static group => group with
+        {
+            Load = 100,
+            Members = [.. group.Members.Select(member => member with { IsHanging = member.Node != group.Leader })],
+        });
+        Assert.Null(BalancePlanner.Decide(view with { Groups = [.. groups] }).Step);
+    }
+
+    [Fact]
     public void DeadSuspect_IsRemovedBeforeItIsReplaced_UnlessAnotherSuspectLives()
     {
         var view = View();
