@@ -27,6 +27,8 @@ internal static class ReplicaGauges
             static look => look.Status?.StateBytes ?? 0);
         Gauge("csmr.replica.differing", "{replica}", "1 while a replica of the group may be wrong, else 0",
             static look => look.Differing);
+        Gauge("csmr.replica.hanging", "{replica}", "1 while the replica hangs in a call of its state machine, else 0",
+            static look => look.Status?.Hang is null ? 0 : 1);
         Gauge("csmr.replica.journal", "By", "Journal that the replica still needs", static look => look.Status?.JournalBytes ?? 0);
     }
 

@@ -50,6 +50,8 @@ internal sealed class ClusterView(
 
     public LocalReplicaStatus? LocalReplicas { get; internal set; }
 
+    public IEnumerable<(GroupId Group, LongCall Call)> Hangs { get; internal set; } = [];
+
     internal bool HasStarted => start.IsOver;
 
     public async Task<ClusterStatus> GetStatusAsync(CancellationToken cancellationToken = default)
@@ -73,10 +75,12 @@ internal sealed class ClusterView(
     /// <param name="isServing">For each group whether it has a serving leader that this silo reaches.</param>
     /// <param name="isAnswering">Whether any replica of any group answers. Without a leader it still reads, and only this gateway can tell callers that their writes are not done.</param>
     /// <param name="isRaising">Whether the groups of a new cluster are still being raised.</param>
-    internal void Note(bool[] isServing, bool isAnswering, bool isRaising = false)
+    /// <param name="hanging">The number of groups without a leader in which a replica hangs. The start does not wait for them.</param>
+    internal void Note(bool[] isServing, bool isAnswering, bool isRaising = false, int hanging = 0)
     {
         IsReady = !isRaising && Array.TrueForAll(isServing, static serves => serves);
-        if (IsReady || clock.GetElapsedTime(_startedAt) > StartPatience)
+        var lacksOnlyHanging = hanging > 0 && isServing.Count(static serves => !serves) == hanging;
+        if (IsReady || lacksOnlyHanging || clock.GetElapsedTime(_startedAt) > StartPatience)
         {
             start.End();
         }
@@ -160,7 +164,9 @@ internal sealed class ClusterWatch(
         {
             var isServing = await checks.RunAsync();
             var isRaising = !view.HasStarted && !isServing.Contains(false) && await upgrade.IsNewAndBehindAsync();
-            view.Note(isServing, checks.TakeIsAnswered(), isRaising);
+            var hanging = groups.All.Where(static group => group.Leaders.Hangs.Calls.Length > 0).ToArray();
+            view.Hangs = [.. hanging.SelectMany(static group => group.Leaders.Hangs.Calls, static (group, call) => (group.Group.Id, call))];
+            view.Note(isServing, checks.TakeIsAnswered(), isRaising, hanging.Count(static group => group.Leaders.Known is null));
             foreach (var group in groups.All)
             {
                 events.NoteLeader(group.Group.Id.Name, group.Leaders.Known?.Node);

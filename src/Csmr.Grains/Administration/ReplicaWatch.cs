@@ -54,6 +54,10 @@ internal sealed class ReplicaWatch(LocalReplicas local, GroupClient groups, IGra
         // A group in memory also begins anew when its last member has restarted. The next restart must not wait for that, or it would wait for ever.
         { Role: "outcast" } when durability == Durability.Memory => null,
         { Role: "leader", IsServing: true } => null,
+
+        // A hanging update hangs at all servers. They must stay in the load balancer for their other groups.
+        { KnowsHang: true, Role: "leader" or "candidate" or "pre-candidate" } => null,
+        { KnowsHang: true, Role: "follower" } when chosenUpTo is null => null,
         { Role: "follower" } when chosenUpTo is null => "no leader is reached",
         { Role: "follower" } => status.ChosenUpTo >= chosenUpTo ? null : $"behind by {chosenUpTo - status.ChosenUpTo} slots",
         _ => status.Role,

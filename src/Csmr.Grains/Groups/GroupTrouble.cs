@@ -18,7 +18,20 @@ internal static class GroupTrouble
             return null;
         }
 
-        if (asked.FirstOrDefault(static answer => answer.Status is { Role: "leader" } leader && leader.AppliedUpTo < leader.ChosenUpTo) is (var node, { } replaying))
+        var hangs = asked.Select(static answer => answer.Status?.Hang).OfType<LongCall>();
+        var named = string.Concat(hangs.Select(static hang => $"{hang.Describe(showsKey: false)} "));
+        var executing = asked.Select(static answer => answer.Status).Where(Executes);
+        var isCause = named.Length > 0 && executing.All(static status => status!.Hang is not null);
+        return named + (isCause ? "No other replica can lead. The server's log says what to do." : Explain(group, asked));
+    }
+
+    private static bool Executes(ReplicaStatus? status) =>
+        status is not null && status.Members.Any(member => member.Id == status.Replica && member is { IsWitness: false, IsLearner: false });
+
+    private static string Explain(GroupPlan group, IReadOnlyList<(string Node, ReplicaStatus? Status)> asked)
+    {
+        var leaders = asked.Where(static answer => answer.Status is { Role: "leader", Hang: null });
+        if (leaders.FirstOrDefault(static answer => answer.Status!.AppliedUpTo < answer.Status.ChosenUpTo) is (var node, { } replaying))
         {
             return string.Create(CultureInfo.InvariantCulture, $"Its leader {node} replays its log: slot {replaying.AppliedUpTo:N0} of {replaying.ChosenUpTo:N0}. It serves when it is done.");
         }

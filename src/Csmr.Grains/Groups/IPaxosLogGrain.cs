@@ -66,6 +66,11 @@ internal interface IPaxosLogGrain : IGrainWithStringKey
     [Alias("Wake"), OneWay]
     Task WakeAsync() => Task.CompletedTask;
 
+    /// <summary>Takes all long calls of another replica. Called only if the status has <see cref="ReplicaStatus.LongCalls"/>.</summary>
+    /// <param name="node">The node of that replica.</param>
+    [Alias("NoteLongCalls"), ResponseTimeout("00:00:03")]
+    Task NoteLongCallsAsync(string node, [Immutable] LongCall[] calls) => Task.CompletedTask;
+
     /// <summary>Tells the replica's status.</summary>
     /// <param name="withDigest">Whether to compute a digest of the state, which costs as much as a snapshot.</param>
     [Alias("Status"), ResponseTimeout("00:00:10")]

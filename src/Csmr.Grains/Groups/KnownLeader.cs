@@ -14,6 +14,7 @@ internal sealed class KnownLeader(string node, IPaxosLogGrain grain, string? bal
     private readonly GroupTime _time = new(clock);
     private long _sentBytes;
     private int _slowness = 1;
+    private volatile bool _knowsSlowRead;
 
     /// <summary>The node that has its disk.</summary>
     public string Node { get; } = node;
@@ -43,10 +44,25 @@ internal sealed class KnownLeader(string node, IPaxosLogGrain grain, string? bal
     public void Note(ReplicaStatus status)
     {
         (Ballot, Misses, ChosenUpTo, IdleMark) = (status.Promised, 0, status.ChosenUpTo, status.IdleMark);
+        _knowsSlowRead = status.LongCalls is { } calls && Array.Exists(calls, static call => !call.IsHanging);
         if (status.TimeMs > 0)
         {
             _time.Learn(status.TimeMs);
         }
+    }
+
+    /// <summary>Waits for the answer to a batch of reads. A slow read gets more time, because each repetition would be as slow.</summary>
+    public async Task<GroupReply> WaitForReadsAsync(Task<GroupReply> asked, TimeSpan patience)
+    {
+        Task<GroupReply> wait;
+        do
+        {
+            wait = asked.WaitAsync(patience, clock, Lost);
+            await ((Task)wait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        while (wait.IsFaulted && !asked.IsCompleted && _knowsSlowRead);
+
+        return await wait;
     }
 
     /// <summary>It does not lead any more.</summary>

@@ -46,11 +46,14 @@ internal sealed class LeaderFinder
         (_group, _silos, _options, _clock) = (group, silos, options, clock);
         _probeTimeout = options.ProbeTimeout;
         _pause = options.ProbePause;
+        Hangs = new KnownHangs(clock);
         _candidates = [.. nodes.Select(node => new Candidate(node, grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, group.Id))))];
         _lanes = group.Lanes > 1 ? new LaneRoutes(silos.Self, Connect) : null;
     }
 
     public int Lanes => _group.Lanes;
+
+    public KnownHangs Hangs { get; }
 
     /// <summary>The leader, if one is known.</summary>
     public KnownLeader? Known => _known;
@@ -275,6 +278,7 @@ internal sealed class LeaderFinder
     {
         if (status is { Replica: >= 0 })
         {
+            Hangs.Note(status);
             var version = _group.Machine.Definition.VersionAt(Math.Max(status.Level, Levels.First), Math.Max(status.MachineVersion, MachineDefinition.FirstVersion));
             lock (_lock)
             {

@@ -214,6 +214,11 @@ internal sealed partial class RequestQueue(
     {
         var requests = batch.Requests;
         var leader = await leaders.FindAsync(_patience);
+        if (isRead)
+        {
+            leaders.Hangs.Refuse(requests);
+        }
+
         if (leader is null)
         {
             return;
@@ -245,8 +250,9 @@ internal sealed partial class RequestQueue(
             using var span = !CallTrace.IsOn ? null : CallTrace.StartTry(group, requests.Select(static request => request.Trace), isRead);
             batch.AskedAt = clock.GetTimestamp();
             sending = leader.Begin(packed.Length);
-            var asked = isRead ? leader.Grain.ReadAsync(packed) : leader.Grain.ProposeAsync(packed);
-            var reply = await asked.WaitAsync(sending.Patience, clock, leader.Lost);
+            var reply = isRead
+                ? await leader.WaitForReadsAsync(leader.Grain.ReadAsync(packed), sending.Patience)
+                : await leader.Grain.ProposeAsync(packed).WaitAsync(sending.Patience, clock, leader.Lost);
             batch.AskedAt = long.MaxValue;
             leader.End(sending, isLate: false);
             sending = default;

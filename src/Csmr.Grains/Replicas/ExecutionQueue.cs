@@ -122,6 +122,15 @@ internal sealed class ExecutionQueue(
         }
     }
 
+    /// <summary>Tells all callers to ask another replica. The entries stay in the queue.</summary>
+    public void AbandonCallers()
+    {
+        _reads.Clear();
+        _awaits.Clear();
+        _watches.Clear();
+        pending.AbandonAll();
+    }
+
     /// <summary>Sends no further batches. Another replica of the group may take over the replica grain.</summary>
     public void Stop() => _isStopped = true;
 
@@ -171,15 +180,12 @@ internal sealed class ExecutionQueue(
             _deliveries.Dequeue();
         }
 
-        _reads.Clear();
-        _awaits.Clear();
-        _watches.Clear();
         if (_restore is null)
         {
             DropState();
         }
 
-        pending.AbandonAll();
+        AbandonCallers();
     }
 
     private bool IsEmpty => _deliveries.Count == 0 && _reads.Count == 0 && _awaits.Count == 0 && _watches.Count == 0 && !_isRecheckDue && _restore is null;

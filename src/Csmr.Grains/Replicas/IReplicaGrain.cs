@@ -15,7 +15,8 @@ internal interface IReplicaGrain : IGrainWithStringKey
 {
     /// <summary>Applies chosen entries in order, then answers reads.</summary>
     /// <returns>The answers to the batches that have a token.</returns>
-    [Alias("Execute"), ResponseTimeout("01:00:00")]
+    /// <remarks>A time-out would stop a replica that hangs, and take its server out of the load balancer.</remarks>
+    [Alias("Execute"), ResponseTimeout("365.00:00:00")]
     Task<ExecutionResult> ExecuteAsync(ExecutionWork work);
 
     /// <summary>Empties the state, because another replica of the group starts in this silo.</summary>

@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Hosting;
+using Csmr.Grains.Replicas.Hangs;
 using Csmr.Grains.Replicas.Lanes;
 using Csmr.Grains.Replicas.Snapshots;
 using Csmr.Grains.Silos;
 using Csmr.Replication.Keys;
+using Csmr.Replication.Machine;
 using Csmr.Replication.Ports;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -35,6 +37,9 @@ internal sealed partial class LocalReplicas
         Counters = ports.Plan.Balance is { } balance && (balance.SpreadsLeaders || ports.Plan.Groups.Any(static group => group.IsSpare))
             ? ports.Plan.Groups.ToDictionary(static group => group.Id, static _ => new CallCounter())
             : new Dictionary<GroupId, CallCounter>();
+        Running = ports.Plan.Groups.Where(static group => !group.Machine.Definition.IsPartOfPlatform)
+            .ToDictionary(static group => group.Id, static _ => new RunningCalls());
+        HangLog = new HangLog(logger);
         _ports = ports;
         _logger = logger;
         Silo = silo.Name;
@@ -77,6 +82,11 @@ internal sealed partial class LocalReplicas
 
     /// <summary>The calls of each group; none if no balancer needs them.</summary>
     public IReadOnlyDictionary<GroupId, CallCounter> Counters { get; }
+
+    /// <summary>The calls that run now, for each group with a user's state machine.</summary>
+    public IReadOnlyDictionary<GroupId, RunningCalls> Running { get; }
+
+    public HangLog HangLog { get; }
 
     public bool SpreadsLeaders => _ports.Plan.Balance is { SpreadsLeaders: true };
 

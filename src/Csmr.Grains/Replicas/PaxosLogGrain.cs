@@ -95,6 +95,12 @@ internal sealed class PaxosLogGrain(
         return Task.CompletedTask;
     }
 
+    public Task NoteLongCallsAsync(string node, LongCall[] calls)
+    {
+        Running?.Hangs.Note(node, calls);
+        return WakeAsync();
+    }
+
     public async Task<ReplicaStatus> StatusAsync(bool withDigest)
     {
         var status = Running is { } replica ? await replica.DescribeAsync(withDigest) : null;

@@ -1,4 +1,5 @@
 using Csmr.Composition.Plans;
+using Csmr.Grains.Replicas.Hangs;
 using Csmr.Grains.Replicas.Preparing;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
@@ -26,12 +27,14 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
     private RequestWaiters _waiters = null!;
     private FootprintWatches _watches = null!;
     private ExpectedCalls? _expected;
+    private RunningCalls? _running;
     private GroupPlan _group = null!;
     private MachineFaults _faults = null!;
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
         _group = local.ClaimExecution(this.GetPrimaryKeyString());
+        _running = local.Running.GetValueOrDefault(_group.Id);
         _faults = new MachineFaults(_group.Id.Name, local.Silo, logger);
         Begin();
         return Task.CompletedTask;
@@ -64,6 +67,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
 
     private void Execute(ExecutionWork work, ExecutionResult result)
     {
+        using HeldThreads.Scope? held = _running is null ? null : HeldThreads.Enter();
         foreach (var token in work.CancelledWatches)
         {
             _watches.Remove(token);
@@ -181,6 +185,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
     {
         var machine = new ReplicatedMachine(_group.Machine, _group.Settings, _group.Id, language, local.FindBuilds(_group));
         (machine.Failed, machine.Counter) = (_faults.Note, local.Counters.GetValueOrDefault(_group.Id));
+        _running?.Watch(machine);
         machine.Writes.Changes = _group.IsFollowed ? new ChangeHistory() : null;
         return machine;
     }

@@ -1,6 +1,7 @@
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas.Builds;
+using Csmr.Grains.Replicas.Hangs;
 using Csmr.Grains.Replicas.Lanes;
 using Csmr.Grains.Replicas.Membership;
 using Csmr.Grains.Replicas.Snapshots;
@@ -44,6 +45,7 @@ internal sealed class RunningReplica
     private readonly BuildSwitcher? _switcher;
     private readonly BuildWatch? _builds;
     private readonly LaneLog? _laneLog;
+    private readonly ReadGuard _reads;
     private bool _isServing;
 
     public RunningReplica(
@@ -68,7 +70,10 @@ internal sealed class RunningReplica
         _peers = new PeerLinks(node, group.Id, local.Silo, silos, grains, clock);
         _pace = new ReplicaPace(node, ticks, local.Idle, _peers, Now);
         _handOver = new LeaderHandOver(_pace, _pending, local, Step, clock);
-        _snapshots = new SnapshotScheduler(node, group, local, IsWitness ? null : executor, () => _execution.AppliedUpTo, Step, clock);
+        Hangs = new HangWatch(group.Id, node, _execution, _handOver, local, grains, clock);
+        _reads = new ReadGuard(() => Hangs.LongCalls, clock);
+        _snapshots = new SnapshotScheduler(
+            node, group, local, IsWitness ? null : executor, () => _execution.AppliedUpTo, Step, clock) { Hangs = Hangs };
         _transfer = new SnapshotTransfer(group, local, _peers, Step, _snapshots.Request);
         _runner = new EffectRunner(node, group.Id, local.GetJournal(group), _peers, _execution, _transfer, _pending, fail);
 
@@ -79,6 +84,7 @@ internal sealed class RunningReplica
             group.Id, node, local.Leaders, local.Verifications, _peers, next => _ = _handOver.RunAsync(next, PlacementLimit), clock)
         {
             Gathers = !local.SpreadsLeaders,
+            HangsAt = Hangs.HangsAt,
         };
         _members = new MemberChanges(node, group, _peers, grains, _pending, Step, Now);
         _levelRaiser = new LevelRaiser(node, group, levels, _pending, Step, Now, () => _execution.Build.Code?.Type.Definition.Version);
@@ -92,6 +98,8 @@ internal sealed class RunningReplica
     }
 
     public ILogNode Node { get; }
+
+    public HangWatch Hangs { get; }
 
     public bool IsStopped { get; private set; }
 
@@ -115,11 +123,12 @@ internal sealed class RunningReplica
 
     private bool IsWitness => Node.Options.IsWitness;
 
-    private bool AnswersFromState => !IsStopped && !IsWitness && !_local.IsStopping && _execution.MissingBuild is null;
+    private bool AnswersFromState => !IsStopped && !IsWitness && !_local.IsStopping && _execution.MissingBuild is null && Hangs.Own is null;
 
     // Work that counts ticks, or that must not wait for a beat.
     private bool HasWork =>
-        _pending.Bytes > 0 || _execution.HasWork || _snapshots.HasWork || _members.HasWork || (_isServing && HasLeaderWork);
+        _pending.Bytes > 0 || _execution.HasWork || _snapshots.HasWork || _members.HasWork || (_isServing && HasLeaderWork)
+        || Hangs.LongCalls.Length > 0;
 
     private bool HasLeaderWork => _outboxes.HasWork || _placement.WantsMove || _levelRaiser.IsBehind
         || _switcher is { HasWork: true } || Node.TimeMs + (2_000L * _local.Options.BeatSeconds) >= _execution.DueAtMs;
@@ -132,7 +141,8 @@ internal sealed class RunningReplica
                 batch, AwaitAsync, ProposeNowAsync, TimeSpan.FromMilliseconds(_local.Options.RepetitionPatienceMs), _clock)
             : ProposeNowAsync(batch);
 
-    public Task<GroupReply> ReadAsync(byte[] batch) => SubmitAsync(batch, static (node, token, _, _) => node.Read(token));
+    public Task<GroupReply> ReadAsync(byte[] batch) =>
+        _reads.ReadAsync(batch, isStale: false, allowed => SubmitAsync(allowed, static (node, token, _, _) => node.Read(token)));
 
     public void Deliver(int from, string node, byte[] message)
     {
@@ -154,7 +164,10 @@ internal sealed class RunningReplica
         }
     }
 
-    public async Task<GroupReply> ReadStaleAsync(byte[] batch, int ageMsMax)
+    public Task<GroupReply> ReadStaleAsync(byte[] batch, int ageMsMax) =>
+        _reads.ReadAsync(batch, isStale: true, allowed => ReadOwnStateAsync(allowed, ageMsMax));
+
+    private async Task<GroupReply> ReadOwnStateAsync(byte[] batch, int ageMsMax)
     {
         if (!AnswersFromState)
         {
@@ -201,7 +214,7 @@ internal sealed class RunningReplica
     /// <summary>Describes the replica; null if it has stopped meanwhile.</summary>
     public async Task<ReplicaStatus?> DescribeAsync(bool withDigest)
     {
-        var digest = withDigest && !IsWitness && _execution.MissingBuild is null
+        var digest = withDigest && !IsWitness && _execution.MissingBuild is null && Hangs.Own is null
             ? await StatusDigest.ReadAsync(_executor, Node, _clock)
             : null;
         return IsStopped ? null : Describe(digest);
@@ -210,7 +223,8 @@ internal sealed class RunningReplica
     public Task<bool> HandOverAsync(string? to)
     {
         var successor = Node.Configuration.Members.FirstOrDefault(one => one is { IsWitness: false, IsLearner: false } && one.Node == to);
-        return to is null || successor is not null ? _handOver.RunAsync(successor?.Id, HandOverLimit) : Task.FromResult(false);
+        var isPossible = to is null || (successor is not null && !Hangs.HangsAt(to));
+        return isPossible ? _handOver.RunAsync(successor?.Id, HandOverLimit) : Task.FromResult(false);
     }
 
     public void PinLeader(string leader)
@@ -276,6 +290,8 @@ internal sealed class RunningReplica
     private ReplicaStatus Describe(StatusDigest? digest) => ReplicaStatuses.Of(Node, _group, _local, _peers) with
     {
         Code = _switcher?.Describe(),
+        Hang = Hangs.Own,
+        LongCalls = Hangs.LongCalls,
         Leader = _runner.FindLeaderNode(),
         IsPinned = _placement.IsPinned,
         TimeMs = Node.GetTimeMs(Now()),
@@ -287,6 +303,7 @@ internal sealed class RunningReplica
 
     private void TickParts(ILogNode node)
     {
+        Hangs.Tick();
         if (node.Status.IsServing != _isServing)
         {
             _isServing = node.Status.IsServing;
@@ -317,9 +334,10 @@ internal sealed class RunningReplica
 
     private Task<GroupReply> SubmitAsync(byte[] batch, Action<ILogNode, long, byte[], HostTime> step)
     {
-        if (IsStopped || _pending.Bytes + batch.Length > _local.Options.OpenBytesMax)
+        var isOut = IsStopped || Hangs.Own is not null;
+        if (isOut || _pending.Bytes + batch.Length > _local.Options.OpenBytesMax)
         {
-            return Task.FromResult(IsStopped ? GroupReply.NotLeader(null) : GroupReply.Overloaded);
+            return Task.FromResult(isOut ? GroupReply.NotLeader(null) : GroupReply.Overloaded);
         }
 
         var answer = _pending.AddAsync(batch, out var token, CallTrace.StartBatch(_pending.Group));

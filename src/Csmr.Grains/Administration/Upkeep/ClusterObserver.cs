@@ -85,6 +85,7 @@ internal sealed class ClusterObserver : IDisposable
         new(new ReplicaId(member.Id), member.Node, member.IsWitness, member.IsLearner)
         {
             IsLost = status?.Role == "outcast",
+            IsHanging = status?.Hang is not null,
 
             // A server that reads its journal is back, however long that takes.
             SilentFor = status?.Role is "starting" or "forming" ? TimeSpan.Zero : silentFor,

@@ -98,6 +98,12 @@ public sealed class ReplicaOptions
     /// <summary>The same for all replicas of a silo together, in equal shares.</summary>
     public long RetainedLogsBytes { get; set; } = 256 << 20;
 
+    /// <summary>
+    /// The time after which a single call of a user's state machine counts as hanging. The first two tries of a client last 9 s
+    /// together. The default is less, so the caller of a read still gets the reason.
+    /// </summary>
+    public TimeSpan HangLimit { get; set; } = TimeSpan.FromSeconds(8.5);
+
     /// <summary>Seconds between two heartbeats of an idle group.</summary>
     internal int BeatSeconds { get; set; } = 1;
 
@@ -130,6 +136,7 @@ internal sealed class ReplicaOptionsValidator : IValidateOptions<ReplicaOptions>
         checks.Require(options.SnapshotJournalPercent is >= 1 and <= 1000, "SnapshotJournalPercent must be between 1 and 1000");
         checks.Require(options.RetainedLogBytes >= 0, "RetainedLogBytes must not be negative");
         checks.Require(options.RetainedLogsBytes >= 0, "RetainedLogsBytes must not be negative");
+        checks.Require(options.HangLimit >= TimeSpan.FromMilliseconds(100), "HangLimit must be at least 100 ms");
         return checks.Result;
     }
 }

@@ -20,6 +20,9 @@ public interface IClusterView
     /// <summary>Why the silo takes no calls, if it waits for the restore of a new cluster; else null. This only reads a field.</summary>
     string? AwaitedRestore => null;
 
+    /// <summary>The calls in which replicas hung a moment ago. This asks no other server.</summary>
+    IEnumerable<(GroupId Group, LongCall Call)> Hangs => [];
+
     /// <summary>The replicas of this silo that do not take part, as of a moment ago; null if the silo has no replicas. This only reads a field.</summary>
     LocalReplicaStatus? LocalReplicas { get; }
 
@@ -225,6 +228,17 @@ public sealed record ReplicaStatus
     /// <summary>Whether a lane still has other members than <see cref="Members"/>.</summary>
     [Id(32)]
     internal bool IsChanging { get; init; }
+
+    /// <summary>The call in which this replica hangs; null if it does not.</summary>
+    [Id(33)]
+    public LongCall? Hang { get; init; }
+
+    /// <summary>The slow reads and hanging calls of all replicas, as far as it knows them; null if it takes no notice of them.</summary>
+    [Id(34)]
+    internal LongCall[]? LongCalls { get; init; }
+
+    /// <summary>Whether it knows that a replica of its group hangs.</summary>
+    internal bool KnowsHang => LongCalls is { } calls && Array.Exists(calls, static call => call.IsHanging);
 }
 
 /// <summary>A lane of a group.</summary>

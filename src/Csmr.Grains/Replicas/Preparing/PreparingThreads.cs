@@ -9,6 +9,9 @@ namespace Csmr.Grains.Replicas.Preparing;
 /// </summary>
 internal sealed class PreparingThreads : IPreparingThreads
 {
+    // If all helpers hang in calls, they take no jobs.
+    private const int WaitingJobsMax = 1024;
+
     private static readonly BlockingCollection<Job> Jobs = [];
     private static readonly Lock Starting = new();
     private static int _started;
@@ -31,7 +34,7 @@ internal sealed class PreparingThreads : IPreparingThreads
     public void Run(int count, Action<int> work)
     {
         var job = new Job(count, work);
-        for (var helper = 1; helper < Math.Min(_threads, count); helper++)
+        for (var helper = 1; helper < Math.Min(_threads, count) && Jobs.Count < WaitingJobsMax; helper++)
         {
             Jobs.Add(job);
         }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Csmr.Composition.Plans;
+using Csmr.Grains.Replicas.Hangs;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
@@ -38,6 +39,10 @@ internal sealed class SnapshotScheduler(
     private bool _isWanted;
     private long? _failedAt;
     private Slot _requested;
+    private TaskCompletionSource? _captureHangs;
+
+    /// <summary>Tells whether the replica hangs in a call. It can capture no state then.</summary>
+    public HangWatch? Hangs { get; init; }
 
     /// <summary>Called when a snapshot is on the disk, with the build that it names.</summary>
     public Action<Slot, string?>? Saved { get; set; }
@@ -64,13 +69,19 @@ internal sealed class SnapshotScheduler(
     /// <param name="isIdle">Whether ticks are rare. The journal grows all the same, by the records of other groups.</param>
     public void Tick(bool isIdle)
     {
+        var isHanging = Hangs?.Own is not null;
+        if (isHanging)
+        {
+            _captureHangs?.TrySetResult();
+        }
+
         if ((++_ticks % CheckTicks != 0 && !isIdle) || !Taking.IsCompleted
             || (_failedAt is { } at && clock.GetElapsedTime(at) < PauseAfterFailure))
         {
             return;
         }
 
-        if (executor is not null && executedUpTo() < _chosenAtStart.Number && !node.HasDroppedState)
+        if (executor is not null && executedUpTo() < _chosenAtStart.Number && !node.HasDroppedState && !isHanging)
         {
             // After a start, the replica executes its log first. An earlier snapshot would replace only a small part of the log.
             return;
@@ -92,6 +103,12 @@ internal sealed class SnapshotScheduler(
             return;
         }
 
+        if (isDue && Hangs is { IsReplaced: true })
+        {
+            // Otherwise the entries that wait for the hanging call would fill the memory and the journal.
+            step(static node => node.DropState());
+        }
+
         if (node.HasDroppedState)
         {
             // Like a witness, it has no state of its own that could shorten its journal.
@@ -101,7 +118,7 @@ internal sealed class SnapshotScheduler(
         {
             step(static node => node.FetchSnapshot());
         }
-        else if (newest <= node.Status.ChosenUpTo && local.Snapshots.TryBegin())
+        else if (!isHanging && newest <= node.Status.ChosenUpTo && local.Snapshots.TryBegin())
         {
             // A snapshot that is ahead of the log was received, and is about to be installed. The log must not begin behind it before that (S1).
             Taking = TakeAsync(isDue ? Slot.None : _requested, newest);
@@ -137,6 +154,10 @@ internal sealed class SnapshotScheduler(
             step(node => node.Compact(saved.Slot));
             Saved?.Invoke(saved.Slot, view?.Build);
         }
+        catch (OperationCanceledException) when (_captureHangs is { Task.IsCompleted: true })
+        {
+            // The other replicas of the silo get their turns.
+        }
         catch (Exception cause)
         {
             // The journal grows until the next try succeeds.
@@ -149,9 +170,17 @@ internal sealed class SnapshotScheduler(
         }
     }
 
-    private static async Task<MachineView> CaptureAsync(IReplicaGrain executor)
+    private async Task<MachineView> CaptureAsync(IReplicaGrain executor)
     {
-        var captured = await executor.CaptureAsync();
+        _captureHangs = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var capture = executor.CaptureAsync();
+        capture.Ignore();
+        if (await Task.WhenAny(capture, _captureHangs.Task) != capture)
+        {
+            throw new OperationCanceledException("the replica hangs");
+        }
+
+        var captured = await capture;
         return captured.View ?? throw new InvalidOperationException(captured.Failure);
     }
 
