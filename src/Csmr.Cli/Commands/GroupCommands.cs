@@ -163,6 +163,15 @@ internal static class GroupCommands
         foreach (var group in all.Groups)
         {
             screen.Print($"{group.Group}  {string.Join("  ", group.Replicas.Select(Brief))}{DescribeLanes(group, "  ")}");
+            PrintHangs(screen, group);
+        }
+    }
+
+    private static void PrintHangs(Screen screen, GroupAnswer group)
+    {
+        foreach (var replica in group.Replicas.Where(static replica => replica.Hang is not null))
+        {
+            screen.Print($"{group.Group}: {replica.Hang}");
         }
     }
 
@@ -171,7 +180,8 @@ internal static class GroupCommands
         : "";
 
     private static string Brief(ReplicaAnswer replica) => $"{replica.Replica}@{replica.Node} "
-        + (replica.Reachable ? $"{(replica.Witness ? "witness, " : "")}{replica.Role}" : "not reachable");
+        + (replica.Reachable ? $"{(replica.Witness ? "witness, " : "")}{replica.Role}" : "not reachable")
+        + (replica.Hang is null ? "" : ", hangs");
 
     private static void PrintReplicas(Screen screen, GroupAnswer group)
     {
@@ -194,5 +204,7 @@ internal static class GroupCommands
                 .Select(static lane => $", leads lane {lane.Index + 1}"));
             screen.Print($"{Brief(replica)}{lanes}{place}{(replica.Stopped is { Length: > 0 } stopped ? $", stopped: {stopped}" : "")}");
         }
+
+        PrintHangs(screen, group);
     }
 }

@@ -5,7 +5,11 @@ using System.Text.Json.Serialization;
 namespace Csmr.Composition.Status;
 
 [Description("The answer to a health check.")]
-public sealed record HealthAnswer([property: Description("`live` or `ready`.")] string Status);
+public sealed record HealthAnswer([property: Description("`live` or `ready`.")] string Status)
+{
+    [Description("With `groups=all`: the operations in which replicas hang, although their groups serve.")]
+    public string? Detail { get; init; }
+}
 
 [Description("The composition and the cluster, as the answering server sees them.")]
 public sealed record ClusterAnswer(
@@ -119,4 +123,8 @@ public sealed record ReplicaAnswer(
     [property: Description("The part of its server's journal that cannot be deleted because this replica needs it, in bytes.")]
     long? JournalBytes,
     [property: Description("A digest of the state at `appliedUpTo`. Present if a single group is requested.")] string? Digest,
-    [property: Description("The reason why the replica has stopped permanently.")] string? Stopped);
+    [property: Description("The reason why the replica has stopped permanently.")] string? Stopped)
+{
+    [Description("A sentence that names the call in which the replica hangs. It has the key if the caller may administer checkpoints.")]
+    public string? Hang { get; init; }
+}

@@ -21,6 +21,9 @@ internal enum ReplicaState
 
     /// <summary>It has stopped for good: its server has to be restarted.</summary>
     Stopped = 4,
+
+    /// <summary>It hangs in a call. It votes, but executes nothing.</summary>
+    Hanging = 5,
 }
 
 /// <summary>What is wrong with a group.</summary>
@@ -50,7 +53,7 @@ internal enum GroupProblem
 internal readonly record struct DiagnosedReplica(ReplicaEntry Entry, ReplicaState State, long Lag, bool Votes)
 {
     /// <summary>Whether it gives its vote now.</summary>
-    public bool IsVoting => Votes && (State is ReplicaState.Well or ReplicaState.Behind);
+    public bool IsVoting => Votes && (State is ReplicaState.Well or ReplicaState.Behind or ReplicaState.Hanging);
 }
 
 /// <summary>A group with its problem.</summary>
@@ -73,9 +76,10 @@ internal sealed record DiagnosedGroup(GroupStatus Status, GroupProblem Problem, 
         var chosen = status.Replicas.Max(static replica => replica.Status?.ChosenUpTo ?? 0);
         var members = status.Replicas.FirstOrDefault(static replica => replica.Status is { IsServing: true })?.Status!.Members ?? [];
         DiagnosedReplica[] replicas = [.. status.Replicas.Select(replica => Examine(replica, chosen, members))];
+        var lags = Array.Exists(replicas, static replica => replica.State is ReplicaState.Behind or ReplicaState.Hanging);
         var problem = !status.IsServed() ? GroupProblem.NoLeader
             : Array.TrueForAll(replicas, static replica => replica.IsVoting || !replica.Votes)
-                ? (Array.Exists(replicas, static replica => replica.State == ReplicaState.Behind) ? GroupProblem.Behind : GroupProblem.None)
+                ? (lags ? GroupProblem.Behind : GroupProblem.None)
             : HasNoSpare(replicas) ? GroupProblem.AtRisk
             : GroupProblem.Reduced;
         return new DiagnosedGroup(status, problem, replicas);
@@ -98,6 +102,7 @@ internal sealed record DiagnosedGroup(GroupStatus Status, GroupProblem Problem, 
         return new DiagnosedReplica(
             replica,
             status.Stopped is not null || status.Role is "stopped" or "outcast" ? ReplicaState.Stopped
+                : status.Hang is not null ? ReplicaState.Hanging
                 : status.Role is "starting" or "forming" or "learner" ? ReplicaState.Starting
                 : lag > LagMin ? ReplicaState.Behind
                 : ReplicaState.Well,
@@ -107,7 +112,8 @@ internal sealed record DiagnosedGroup(GroupStatus Status, GroupProblem Problem, 
 }
 
 /// <summary>The state of the cluster in one word, with what it is about. The page makes a sentence of it.</summary>
-/// <param name="Code"><c>no-leader</c>, <c>stopped</c>, <c>node-down</c>, <c>replica-down</c>, <c>behind</c>, <c>starting</c> or <c>well</c>.</param>
+/// <param name="Code"><c>group-hangs</c>, <c>no-leader</c>, <c>stopped</c>, <c>replica-hangs</c>,
+/// <c>node-down</c>, <c>replica-down</c>, <c>behind</c>, <c>starting</c> or <c>well</c>.</param>
 internal sealed record ClusterDiagnosis(string Code)
 {
     /// <summary>The groups, the worst first.</summary>
@@ -134,6 +140,12 @@ internal sealed record ClusterDiagnosis(string Code)
     /// <summary>The groups that miss a replica, and stop if one more fails.</summary>
     public int AtRisk => Groups.Count(static group => group.Problem == GroupProblem.AtRisk);
 
+    /// <summary>The hanging call that it is about.</summary>
+    private LongCall? Hang { get; init; }
+
+    /// <summary>The same for a caller that may see keys.</summary>
+    public ClusterDiagnosis WithKey() => this with { Detail = Hang?.Describe(showsKey: true) ?? Detail };
+
     /// <summary>Examines a cluster.</summary>
     /// <param name="status">Its status.</param>
     /// <returns>The diagnosis: the worst problem.</returns>
@@ -144,6 +156,11 @@ internal sealed record ClusterDiagnosis(string Code)
         var silent = replicas.GroupBy(static one => one.Replica.Entry.Node, StringComparer.Ordinal)
             .Where(static node => node.All(static one => one.Replica.State == ReplicaState.Down))
             .Select(static node => node.Key).Order(StringComparer.Ordinal).ToArray();
+        if (groups is [{ Problem: GroupProblem.NoLeader } first, ..] && first.Replicas.Any(Hangs))
+        {
+            return NameHang("group-hangs", first, groups);
+        }
+
         if (groups is [{ Problem: GroupProblem.NoLeader } worst, ..])
         {
             return new ClusterDiagnosis("no-leader")
@@ -161,6 +178,11 @@ internal sealed record ClusterDiagnosis(string Code)
             return Create("stopped", stopped) with { Detail = stopped.Replica.Entry.Status?.Stopped };
         }
 
+        if (Array.Find(groups, static group => group.Replicas.Any(Hangs)) is { } hanging)
+        {
+            return NameHang("replica-hangs", hanging, groups);
+        }
+
         return silent.Length > 0 ? new ClusterDiagnosis("node-down") { Groups = groups, Nodes = silent, Count = silent.Length }
             : Find(ReplicaState.Down) is { } down ? Create("replica-down", down)
             : Find(ReplicaState.Behind) is { } behind ? Create("behind", behind) with { Lag = behind.Replica.Lag }
@@ -176,6 +198,22 @@ internal sealed record ClusterDiagnosis(string Code)
             Group = about.Group,
             Nodes = [about.Replica.Entry.Node],
             Count = replicas.Count(one => one.Replica.State == about.Replica.State),
+        };
+    }
+
+    private static bool Hangs(DiagnosedReplica replica) => replica.State == ReplicaState.Hanging;
+
+    private static ClusterDiagnosis NameHang(string code, DiagnosedGroup group, DiagnosedGroup[] groups)
+    {
+        var hangs = group.Replicas.Where(Hangs).Select(static replica => replica.Entry.Status!.Hang!).ToArray();
+        return new ClusterDiagnosis(code)
+        {
+            Groups = groups,
+            Group = group.Status.Id.Name,
+            Nodes = [.. hangs.Select(static hang => hang.Node)],
+            Hang = hangs[0],
+            Detail = hangs[0].Describe(showsKey: false),
+            Count = hangs.Length,
         };
     }
 }

@@ -154,6 +154,7 @@ internal static class ConsoleAnswers
         ReplicaState.Behind => "behind",
         ReplicaState.Starting => "starting",
         ReplicaState.Stopped => "stopped",
+        ReplicaState.Hanging => "hanging",
         _ => "down",
     };
 

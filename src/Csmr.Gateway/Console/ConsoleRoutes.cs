@@ -38,6 +38,7 @@ internal static class ConsoleRoutes
         status.MapRead("/overview", async context =>
         {
             var (now, silo) = await shared.GetAsync();
+            now = context.MaySeeKeys() ? now.WithKey() : now;
             var (skip, limit) = (ReadNumber(context, "skip", 0, int.MaxValue), ReadNumber(context, "limit", 50, GroupsMax));
             await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Overview(plan, now, silo, shared.Age, skip, limit));
         });
@@ -51,8 +52,7 @@ internal static class ConsoleRoutes
         {
             var limit = ReadNumber(context, "limit", 50, EventsMax);
             var jobs = (await ended.GetAsync()).OrderByDescending(static job => job.EndedAtMs).Take(limit);
-            var showsNames = context.Features.Get<CallerIdentity>()?.Principal?.MayAdminister(AdministrationArea.Checkpoints) != false;
-            await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Events(history.GetEvents(limit), jobs, showsNames));
+            await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Events(history.GetEvents(limit), jobs, context.MaySeeKeys()));
         });
         status.MapRead("/moves", async context =>
             await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Moves(moves.Sets, await moves.ListMovedAsync())));

@@ -17,7 +17,7 @@ internal static class ClusterAnswers
         [.. status.Silos.Select(static silo => new SiloAnswer(silo.Name, silo.Address, silo.Status))],
         [.. plan.Groups.Select(group => Summarize<GroupSummary>(group, status.Groups.FirstOrDefault(now => now.Id == group.Id)))]);
 
-    public static GroupAnswer Of(Plan plan, GroupStatus group)
+    public static GroupAnswer Of(Plan plan, GroupStatus group, bool showsKeys)
     {
         // The unfinished calls are those of the leader, or else of the replica that has executed the most slots.
         var pending = group.Replicas
@@ -31,7 +31,7 @@ internal static class ClusterAnswers
             GroupTimeMs = group.TimeMs > 0 ? group.TimeMs : null,
             Pending = pending is null ? null : Of(pending),
             Moved = pending is { Moved.Count: > 0 } ? [.. pending.Moved.Select(Of)] : null,
-            Replicas = [.. group.Replicas.Select(Of)],
+            Replicas = [.. group.Replicas.Select(replica => Of(replica) with { Hang = replica.Status?.Hang?.Describe(showsKeys) })],
         };
     }
 

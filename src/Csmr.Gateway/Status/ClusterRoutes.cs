@@ -18,7 +18,8 @@ internal static class ClusterRoutes
         status.MapRead("/groups", async context =>
         {
             var now = await view.GetStatusAsync(context.RequestAborted);
-            await JsonAnswer.WriteRecordAsync(context, new GroupsAnswer([.. now.Groups.Select(group => ClusterAnswers.Of(plan, group))]));
+            var groups = now.Groups.Select(group => ClusterAnswers.Of(plan, group, context.MaySeeKeys()));
+            await JsonAnswer.WriteRecordAsync(context, new GroupsAnswer([.. groups]));
         });
         status.MapRead("/groups/{group}", context => AnswerGroupAsync(context, plan, view));
     }
@@ -33,6 +34,6 @@ internal static class ClusterRoutes
             return;
         }
 
-        await JsonAnswer.WriteRecordAsync(context, ClusterAnswers.Of(plan, status));
+        await JsonAnswer.WriteRecordAsync(context, ClusterAnswers.Of(plan, status, context.MaySeeKeys()));
     }
 }

@@ -35,7 +35,14 @@ internal static class HealthRoutes
 
     // The question of a client's health check: whether every group has a leader.
     private static Task AnswerGroupsAsync(HttpContext context, IClusterView view) =>
-        view.IsReady ? JsonAnswer.WriteAsync(context, Ready) : AnswerNotReadyAsync(context, view, isReadyWithLeaders: true);
+        view.IsReady ? AnswerServedAsync(context, view) : AnswerNotReadyAsync(context, view, isReadyWithLeaders: true);
+
+    // The route is open to all callers, so it shows no keys.
+    private static Task AnswerServedAsync(HttpContext context, IClusterView view)
+    {
+        var hangs = string.Join(' ', view.Hangs.Select(static hang => $"{hang.Group}: {hang.Call.Describe(showsKey: false)}"));
+        return JsonAnswer.WriteAsync(context, hangs.Length == 0 ? Ready : StatusJson.Write(new HealthAnswer("ready") { Detail = hangs }));
+    }
 
     private static Task AnswerStoppedAsync(HttpContext context, (GroupId Group, string Reason)[] stopped) => AnswerAsync(
         context,
@@ -55,7 +62,7 @@ internal static class HealthRoutes
         GroupStatus[] missing = [.. status.Groups.Where(static group => !group.IsServed())];
         if (missing.Length == 0 && isReadyWithLeaders)
         {
-            await JsonAnswer.WriteAsync(context, Ready);
+            await AnswerServedAsync(context, view);
             return;
         }
 

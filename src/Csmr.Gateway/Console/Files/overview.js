@@ -30,6 +30,12 @@ function diagnose({ state, nodes, groupCount }) {
       return [state.count === 1 ? `${state.group} has no leader` : `${count(state.count)} of ${some(groupCount, 'group')} have no leader`,
         `Reads and writes that need ${them} fail.${state.count < groupCount ? ' The other groups serve.' : ''} `
           + `${state.detail ? `${state.group}: ${state.detail}` : ''}`, 'bad'];
+    case 'group-hangs':
+      return [`A method hangs in ${state.group}`,
+        `${state.detail} Reads and writes that need the group fail. The log of ${node} says what to do.`, 'bad'];
+    case 'replica-hangs':
+      return [`A method of ${state.group} hangs on ${list(state.nodes)}`,
+        `${state.detail} All groups still serve. Mend the method, and restart the server on ${node}.`, 'warn'];
     case 'stopped':
       return [`The replica of ${state.group} on ${node} has stopped`, `${state.detail ?? 'Its log says why.'} Restart the server on ${node}.${risk}`, 'warn'];
     case 'node-down':

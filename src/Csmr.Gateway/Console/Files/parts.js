@@ -55,6 +55,7 @@ export const some = (number, thing) => `${count(number)} ${thing}${number === 1 
 
 const words = {
   leader: 'leader', follower: 'follower', witness: 'witness', behind: 'lags', starting: 'starting', stopped: 'stopped', down: 'down',
+  hanging: 'hangs',
 };
 
 /**
