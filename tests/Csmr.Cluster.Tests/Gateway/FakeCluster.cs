@@ -84,6 +84,9 @@ internal sealed class FakeView(Plan plan) : IClusterView
     /// <summary>The groups without a leader.</summary>
     public HashSet<string> Lost { get; } = [];
 
+    /// <summary>The call in which the replicas of its node hang.</summary>
+    public LongCall? Hang { get; set; }
+
     public Task<ClusterStatus> GetStatusAsync(CancellationToken cancellationToken = default) => Task.FromResult(new ClusterStatus(
         "n1",
         IsReady,
@@ -107,6 +110,7 @@ internal sealed class FakeView(Plan plan) : IClusterView
                 IsServing = !isLost && replica.Node == "n1",
                 Leader = isLost ? null : "n1",
                 Promised = "3.0",
+                Hang = replica.Node == Hang?.Node ? Hang : null,
                 LastSlot = 12,
                 ChosenUpTo = 12,
                 AppliedUpTo = 11,
