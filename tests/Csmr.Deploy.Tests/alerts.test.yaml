@@ -235,6 +235,19 @@ tests:
     alert_rule_test:
       - {eval_time: 95m, alertname: CsmrReplicaGone, exp_alerts: []}
 
+  - name: a slow call ends at one replica, and a call hangs at another
+    interval: 1m
+    input_series:
+      - {series: 'csmr_replica_hanging{namespace="shop", group="hall", silo="n1"}', values: '0x5 1x10'}
+      - {series: 'csmr_replica_hanging{namespace="shop", group="hall", silo="n2"}', values: '0x5 1 0x10'}
+    alert_rule_test:
+      - {eval_time: 6m, alertname: CsmrReplicaHangs, exp_alerts: []}
+      - eval_time: 8m
+        alertname: CsmrReplicaHangs
+        exp_alerts:
+          - exp_labels: {severity: critical, namespace: shop, group: hall, silo: n1}
+            exp_annotations: {summary: 'The replica of group hall at n1 hangs in a call.'}
+
   - name: a wrong replica is replaced in one group, and stays in another
     interval: 1m
     input_series:

@@ -20,6 +20,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The replica of group {{ $labels.group }} at {{ $labels.silo }} takes no part: another loss may take the majority.'
+      - alert: CsmrReplicaHangs
+        expr: csmr_replica_hanging == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: 'The replica of group {{ $labels.group }} at {{ $labels.silo }} hangs in a call.'
       - alert: CsmrReplicaGone
         expr: max by (namespace, job, silo, group) (last_over_time(csmr_replica_participating[1h])) unless max by (namespace, job, silo, group) (csmr_replica_participating) unless on (namespace, job, group) (count by (namespace, job, group) (csmr_replica_participating) >= count by (namespace, job, group) (csmr_replica_participating offset 1h))
         for: 10m
