@@ -144,6 +144,19 @@ internal sealed partial class ReplayWalk
         bytes[_random.Below(bytes.Length)] = (byte)_random.Below(256);
         reached.Add("damaged");
         _hasDamagedMove |= CommandBatch.Read(flight.Proposal).Any(command => _jobs.GetValueOrDefault(command.Id) == "moved");
-        return new Flight(flight.Group, _random.Chance(300) ? bytes[..^1] : bytes, 0);
+        return new Flight(flight.Group, _random.Chance(300) || IsOfLaterRelease(bytes) ? bytes[..^1] : bytes, 0);
+    }
+
+    // A changed byte can make a valid command of a later release. A gateway sends such a command only if all replicas know it.
+    private bool IsOfLaterRelease(byte[] proposal)
+    {
+        try
+        {
+            return level < Levels.ExecutesTentatively && CommandBatch.Read(proposal).Any(static command => command.AllowsTentative);
+        }
+        catch (WireFormatException)
+        {
+            return false;
+        }
     }
 }
