@@ -1,3 +1,4 @@
+using Csmr.Replication.Lanes;
 using Csmr.Replication.Paxos;
 
 namespace Csmr.Grains.Replicas;
@@ -30,7 +31,11 @@ internal sealed class ReplicaPace
     /// <summary>Gives a message to the node.</summary>
     public void Receive(ReplicaId from, Message message)
     {
-        ReadClocksIfIdle();
+        if (IsIdle || message.AsksForTime())
+        {
+            _node.GetTimeMs(_now());
+        }
+
         _rule.OnMessage(from, message);
         _node.Receive(from, message);
         ReadClocksIfIdle();

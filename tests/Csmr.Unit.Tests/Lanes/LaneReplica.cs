@@ -83,8 +83,7 @@ internal sealed class LaneReplica(LaneGroup group, NodeOptions options)
 
     public void Receive(ReplicaId from, Message message) => Step(node =>
     {
-        // T1: a promise tells the group's time. The node knows the clocks of its last tick, and that may be before a pause.
-        if (message is LaneMessage { Content: Prepare })
+        if (message.AsksForTime())
         {
             node.GetTimeMs(group.Now);
         }
