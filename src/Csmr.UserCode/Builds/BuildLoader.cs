@@ -29,13 +29,13 @@ internal sealed class BuildLoader : AssemblyLoadContext
 
     private readonly ConcurrentDictionary<string, Lazy<Assembly>> _loaded = new();
     private readonly BuildSource _source;
-    private readonly Func<AssemblyName, bool>? _counts;
+    private readonly CopyRules? _rules;
 
-    public BuildLoader(BuildSource source, Func<AssemblyName, bool>? counts = null)
+    public BuildLoader(BuildSource source, CopyRules? rules = null)
         : base($"build {Path.GetFileName(source.Folder)}")
     {
         _source = source;
-        _counts = counts;
+        _rules = rules;
         ResolvingUnmanagedDll += (_, name) => new[] { name, $"{name}.so", $"lib{name}.so" }
             .Select(file => Path.Combine(source.Otherwise, file)).Where(File.Exists).Select(LoadUnmanagedDllFromPath).FirstOrDefault();
     }
@@ -49,19 +49,18 @@ internal sealed class BuildLoader : AssemblyLoadContext
     public static string FindFile(Assembly assembly) => Files.TryGetValue(assembly, out var path) ? path : assembly.Location;
 
     /// <summary>Loads the code of an entity again, and lets it count its steps. Null if it has no file.</summary>
-    public static BuildLoader? Count(Type entity)
+    public static BuildLoader? Count(Type entity, MethodBase[] initializers)
     {
         if (FindFile(entity.Assembly) is not { Length: > 0 } path)
         {
             return null;
         }
 
-        // A trusted library may have caches, so its steps may differ between replicas.
         var trusted = entity.GetCustomAttribute<EntityAttribute>()!.TrustedAssemblies;
+        var rules = new CopyRules(path, trusted, [.. initializers.Select(static method => method.MetadataToken)]);
         var folder = Path.GetDirectoryName(path)!;
         var source = (GetLoadContext(entity.Assembly) as BuildLoader)?._source ?? new BuildSource(folder, folder);
-        var loader = Counting.GetOrCreateValue(entity.Assembly).GetOrAdd(
-            string.Join(',', trusted), _ => new BuildLoader(source, name => !Libraries.IsOfDotNet(name) && !trusted.Contains(name.Name)));
+        var loader = Counting.GetOrCreateValue(entity.Assembly).GetOrAdd(rules.Key, _ => new BuildLoader(source, rules));
         loader.LoadFile(path);
         return loader;
     }
@@ -94,9 +93,9 @@ internal sealed class BuildLoader : AssemblyLoadContext
 
     private Assembly Read(string path)
     {
-        if (_counts?.Invoke(AssemblyName.GetAssemblyName(path)) == true && !Libraries.IsShared(path))
+        if (_rules?.Rewrites(path) == true)
         {
-            var counted = CountedAssembly.Of(path, _source.Folder, _source.Otherwise);
+            var counted = CountedAssembly.Of(path, _rules, _source.Folder, _source.Otherwise);
             return Read(counted.Code, counted.Symbols);
         }
 

@@ -36,13 +36,17 @@ internal sealed class CodeCheck
         var carried = new SerializedTypes([.. arguments.All, .. _results.All, .. _stored.Except([entity]), .. settings]);
         _roots = [StateJson.FindConstructor(entity)!, .. _methods, .. ImpliedCalls.ListVirtual(entity), .. carried.ListMembers()];
         _ofAttributes = [.. carried.ListCodeOfAttributes(), .. SerializedTypes.ListCode(SerializedTypes.ListAttributes(entity))];
-        Reached = _code.From([.. _roots, .. _ofAttributes]);
+        Initializers = ModuleInitializers.ListNeeded(entity.Module, _code, _code.From([.. _roots, .. _ofAttributes]));
+        Reached = _code.From([.. _roots, .. _ofAttributes, .. Initializers]);
         ComparesTexts = Reached.Exists(static facts => facts.ComparesTexts is not null) || arguments.All.Any(TextComparisons.SortsTexts);
         _staticChanges = FindStaticChanges();
         Findings = [.. FindFlaws().Where(IsReported).Select(Describe).Distinct().OrderBy(static finding => !finding.IsError)];
     }
 
     public List<MethodFacts> Reached { get; }
+
+    /// <summary>The <see cref="ModuleInitializers"/> that the entity needs.</summary>
+    public MethodBase[] Initializers { get; }
 
     public IReadOnlyList<CodeFinding> Findings { get; }
 
@@ -98,8 +102,12 @@ internal sealed class CodeCheck
 
         // A converter mostly reads the times that it has written itself, in a form that needs no time zone.
         var besideConverters = _code.From(_roots).ToHashSet();
-        return flaws.Select(flaw =>
-            (flaw.Cure == Cures.Zone || flaw.Cure == Cures.TimeText) && !besideConverters.Contains(flaw.Site.In) ? Soften(flaw) : flaw);
+        bool IsOfConverter(Flaw flaw) =>
+            (flaw.Cure == Cures.Zone || flaw.Cure == Cures.TimeText) && !besideConverters.Contains(flaw.Site.In);
+
+        // A module's initializer may also do work for the rest of its program.
+        var besideInitializers = _code.From([.. _roots, .. _ofAttributes]).ToHashSet();
+        return flaws.Select(flaw => IsOfConverter(flaw) || !besideInitializers.Contains(flaw.Site.In) ? Soften(flaw) : flaw);
     }
 
     // With reflection, or with a result of the type object, members of each type that the code names may run.

@@ -10,13 +10,14 @@ internal sealed record CountedAssembly(byte[] Code, byte[]? Symbols)
 {
     /// <summary>Makes the copy.</summary>
     /// <param name="path">The assembly's file.</param>
+    /// <param name="rules">What it changes.</param>
     /// <param name="folders">The folders with the assemblies that it refers to.</param>
     /// <exception cref="NotSupportedException">The file cannot be rewritten.</exception>
-    public static CountedAssembly Of(string path, params string[] folders)
+    public static CountedAssembly Of(string path, CopyRules rules, params string[] folders)
     {
         try
         {
-            return TryWithSymbols(path, folders) ?? Rewrite(path, folders, symbols: null);
+            return TryWithSymbols(path, rules, folders) ?? Rewrite(path, rules, folders, symbols: null);
         }
         catch (Exception cause) when (cause is not (IOException or OutOfMemoryException))
         {
@@ -26,11 +27,11 @@ internal sealed record CountedAssembly(byte[] Code, byte[]? Symbols)
     }
 
     // A kept build has no file of symbols, so a damaged one must make no difference.
-    private static CountedAssembly? TryWithSymbols(string path, string[] folders)
+    private static CountedAssembly? TryWithSymbols(string path, CopyRules rules, string[] folders)
     {
         try
         {
-            return Rewrite(path, folders, new DefaultSymbolReaderProvider(throwIfNoSymbol: false));
+            return Rewrite(path, rules, folders, new DefaultSymbolReaderProvider(throwIfNoSymbol: false));
         }
         catch (Exception cause) when (cause is not OutOfMemoryException)
         {
@@ -38,7 +39,7 @@ internal sealed record CountedAssembly(byte[] Code, byte[]? Symbols)
         }
     }
 
-    private static CountedAssembly Rewrite(string path, string[] folders, ISymbolReaderProvider? symbols)
+    private static CountedAssembly Rewrite(string path, CopyRules rules, string[] folders, ISymbolReaderProvider? symbols)
     {
         using var references = new DefaultAssemblyResolver();
         Array.ForEach(references.GetSearchDirectories(), references.RemoveSearchDirectory);
@@ -50,11 +51,7 @@ internal sealed record CountedAssembly(byte[] Code, byte[]? Symbols)
             SymbolReaderProvider = symbols,
             InMemory = true,
         });
-        var added = new AddedCode(module);
-        foreach (var method in module.GetTypes().SelectMany(static type => type.Methods).Where(static method => method.HasBody))
-        {
-            CountedMethod.Rewrite(method, added);
-        }
+        rules.Apply(path, module);
 
         // The copy has none of the code that was compiled ahead.
         module.Attributes = ModuleAttributes.ILOnly;

@@ -80,7 +80,7 @@ public sealed class EntityCode
 
     private void UseCountedCopy()
     {
-        if (BuildLoader.Count(Written) is not { } loader)
+        if (BuildLoader.Count(Written, Check.Initializers) is not { } loader)
         {
             return;
         }

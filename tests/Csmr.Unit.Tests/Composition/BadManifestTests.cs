@@ -32,8 +32,8 @@ public sealed partial class BadManifestTests
     {
         var shown = Directory.EnumerateFiles(Folder, "*.yaml").SelectMany(static file => Expected(Path.GetFileName(file))).Select(static line => line[..8]);
 
-        // Shown by tests of their own: the size of a text, a transaction, files beside an assembly, and a machine of a user.
-        Assert.Equal(FindingCodes.All.Select(static code => code.Id).Except(["CSMR0002", "CSMR1020", "CSMR2012", "CSMR2014"]), shown.Distinct().Order(StringComparer.Ordinal));
+        // Shown by tests of their own: the size of a text, a transaction, files beside an assembly, and machines of a user.
+        Assert.Equal(FindingCodes.All.Select(static code => code.Id).Except(["CSMR0002", "CSMR1020", "CSMR2012", "CSMR2014", "CSMR2019"]), shown.Distinct().Order(StringComparer.Ordinal));
     }
 
     [Fact]

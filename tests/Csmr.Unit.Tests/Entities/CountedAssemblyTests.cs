@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Checks;
+using Csmr.UserCode.Counting;
 
 namespace Csmr.Unit.Tests.Entities;
 
@@ -15,8 +16,9 @@ public sealed class CountedAssemblyTests
     public void EachMethod_OfALibrary_CanBeChecked_AndItsCopyCompiles(string name)
     {
         var folder = AppContext.BaseDirectory;
-        var loader = new BuildLoader(new BuildSource(folder, folder), counts: library => library.Name == name);
-        var copy = loader.LoadFile(Path.Combine(folder, $"{name}.dll"));
+        var path = Path.Combine(folder, $"{name}.dll");
+        var rules = new CopyRules(path, trusted: [.. Libraries.OfServer.Keys.Except([name])], initializers: []);
+        var copy = new BuildLoader(new BuildSource(folder, folder), rules).LoadFile(path);
         var code = new ReachableCode(trusted: []);
         var checkedMethods = ListMethods(Assembly.Load(name)).Select(code.Find).OfType<MethodFacts>().ToList();
 

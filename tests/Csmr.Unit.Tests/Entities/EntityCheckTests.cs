@@ -1,8 +1,11 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Csmr.Composition.Compiling;
 using Csmr.Entities;
+using Csmr.Services;
 using Csmr.TestKit.Machines;
+using Csmr.UserCode;
 using Csmr.UserCode.Entities;
 
 namespace Csmr.Unit.Tests.Entities;
@@ -61,6 +64,19 @@ public sealed partial class EntityCheckTests
         }
 
         Assert.StartsWith("WithHiddenState.Count is not deterministic", Assert.Single(reports));
+    }
+
+    [Theory]
+    [InlineData(false, "CSMR0203")]
+    [InlineData(true, "CSMR2019")]
+    public void Manifest_WithARefusedEntity_OnlyWarnsIfItsBuildHasRun(bool hasRun, string code)
+    {
+        var text = ManifestSources.WriteDefault("clocks", [typeof(WithClock)]);
+        var source = ManifestSources.FromText("csmr.yaml", text, static () => [typeof(WithClock).Assembly], _ => hasRun);
+        var compiled = ManifestCompiler.Compile(source, ShippedMachines.Catalog);
+
+        Assert.Contains("uses DateTime.UtcNow", Assert.Single(compiled.Findings, finding => finding.Code.Id == code).Message);
+        Assert.Equal(hasRun, compiled.Plan is not null);
     }
 
     [Fact]

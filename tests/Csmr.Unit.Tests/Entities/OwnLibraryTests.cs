@@ -28,6 +28,28 @@ public sealed class OwnLibraryTests
     }
 
     [Fact]
+    public void Copy_RunsOnlyTheModuleInitializers_ThatTheEntityNeeds()
+    {
+        using var folder = new BuildFolder();
+        var root = folder.Compile("Wallets", $$"""
+            using System.Runtime.CompilerServices;
+            {{Wallet}}
+            public static class Fees
+            {
+                private static readonly long[] All = [0];
+                public static long Of() => All[0];
+                [ModuleInitializer] public static void Fill() => All[0] = 7;
+            }
+            public static class Program
+            {
+                [ModuleInitializer] public static void Start() => _ = typeof(Program).Assembly.Location[0];
+            }
+            """);
+
+        Assert.Equal(7, AskFee(MachineAssemblies.Find([MachineAssemblies.Load(root)], "wallet")!));
+    }
+
+    [Fact]
     public void KeptBuild_WithItsEarlierId_RunsWithTheLibraryOfTheServer()
     {
         using var folder = new BuildFolder();

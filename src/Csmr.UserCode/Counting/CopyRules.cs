@@ -1,0 +1,58 @@
+using System.Reflection;
+using Csmr.UserCode.Builds;
+using Mono.Cecil;
+using Mono.Cecil.Cil;
+
+namespace Csmr.UserCode.Counting;
+
+/// <summary>How the copy of an entity's code differs from its files.</summary>
+/// <param name="root">The entity's file.</param>
+/// <param name="trusted">The names of its trusted libraries. They may have caches, so their steps may differ between replicas.</param>
+/// <param name="initializers">The tokens of the <see cref="Checks.ModuleInitializers"/> that it needs.</param>
+internal sealed class CopyRules(string root, string[] trusted, int[] initializers)
+{
+    /// <summary>The entities of a file that have the same key share a copy.</summary>
+    public string Key => $"{string.Join(',', trusted)} {string.Join(',', initializers)}";
+
+    public bool Rewrites(string path) => AssemblyName.GetAssemblyName(path) is var name
+        && !Libraries.IsOfDotNet(name) && !Libraries.IsShared(path)
+        && (path == root || !trusted.Contains(name.Name) || Build.ReadReferences(path).Any(IsOfOrleans));
+
+    public void Apply(string path, ModuleDefinition module)
+    {
+        // Orleans looks for these in each assembly of the process, and would find each grain twice.
+        var attributes = module.Assembly.CustomAttributes;
+        attributes.Where(static one => IsOfOrleans(one.AttributeType.FullName)).ToList().ForEach(one => attributes.Remove(one));
+        if (path == root)
+        {
+            RemoveInitializers(module);
+        }
+
+        if (trusted.Contains(module.Assembly.Name.Name))
+        {
+            return;
+        }
+
+        var added = new AddedCode(module);
+        foreach (var method in module.GetTypes().SelectMany(static type => type.Methods).Where(static method => method.HasBody))
+        {
+            CountedMethod.Rewrite(method, added);
+        }
+    }
+
+    private static bool IsOfOrleans(string name) => name.StartsWith("Orleans.", StringComparison.Ordinal);
+
+    private void RemoveInitializers(ModuleDefinition module)
+    {
+        var starts = module.Types[0].Methods.Where(static method => method.IsConstructor);
+        foreach (var call in starts.SelectMany(static start => start.Body.Instructions))
+        {
+            if (call.Operand is MethodDefinition called && !initializers.Contains(called.MetadataToken.ToInt32())
+                && called.CustomAttributes.Any(static one => one.AttributeType.Name == "ModuleInitializerAttribute"))
+            {
+                call.OpCode = OpCodes.Nop;
+                call.Operand = null;
+            }
+        }
+    }
+}
