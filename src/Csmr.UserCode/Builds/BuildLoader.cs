@@ -68,7 +68,10 @@ internal sealed class BuildLoader : AssemblyLoadContext
     public Assembly LoadFile(string path) => _loaded.GetOrAdd(File.Exists(path) ? path : throw Missing(path), Prepare).Value;
 
     /// <summary>Finds this loader's copy of a type.</summary>
-    public Type Find(Type written) => Type.GetType(written.AssemblyQualifiedName!, LoadFromAssemblyName, null, throwOnError: true)!;
+    public Type Find(Type written) => Type.GetType(written.AssemblyQualifiedName!, Find, null, throwOnError: true)!;
+
+    /// <summary>Finds this loader's copy of an assembly, in the version that its folder has.</summary>
+    public Assembly Find(AssemblyName written) => LoadFromAssemblyName(new AssemblyName { Name = written.Name });
 
     protected override Assembly? Load(AssemblyName assemblyName)
     {

@@ -40,7 +40,8 @@ internal sealed class CodeCheck
         Reached = _code.From([.. _roots, .. _ofAttributes, .. Initializers]);
         ComparesTexts = Reached.Exists(static facts => facts.ComparesTexts is not null) || arguments.All.Any(TextComparisons.SortsTexts);
         _staticChanges = FindStaticChanges();
-        Findings = [.. FindFlaws().Where(IsReported).Select(Describe).Distinct().OrderBy(static finding => !finding.IsError)];
+        var findings = FindFlaws().Where(flaw => !IsTrusted(flaw.Member)).Select(flaw => Describe(flaw, entity.Assembly));
+        Findings = [.. findings.Distinct().OrderBy(static finding => !finding.IsError)];
     }
 
     public List<MethodFacts> Reached { get; }
@@ -60,8 +61,9 @@ internal sealed class CodeCheck
     /// <summary>Lists the code that a public method can run.</summary>
     public List<MethodFacts> From(string method) => _code.From(_methods.Where(one => one.IsPublic && one.Name == method));
 
-    /// <summary>Whether calls change the object of a static field, as they do with a cache.</summary>
-    public bool IsChanged(FieldInfo field) => _staticChanges.Exists(flaw => flaw.Member == CodeNames.Of(field));
+    /// <summary>Whether calls may change the object of a static field: it looks like a cache, or the author trusts it.</summary>
+    public bool MayChange(FieldInfo field) => CodeNames.Of(field) is var name
+        && (IsTrusted(name) || _staticChanges.Exists(flaw => flaw.Member == name && flaw.Cure == StaticChanges.Cache));
 
     private static bool IsHashing(MethodBase method) => method.IsVirtual && method.Name.Contains("HashCode", StringComparison.Ordinal);
 
@@ -69,16 +71,19 @@ internal sealed class CodeCheck
 
     private static Flaw Soften(Flaw flaw) => flaw with { Cure = flaw.Cure with { IsError = false } };
 
-    private static CodeFinding Describe(Flaw flaw)
+    private static CodeFinding Describe(Flaw flaw, Assembly own)
     {
         var method = flaw.Site.In.Method;
-        var trust = flaw.Cure.IsError ? "" : $" If it is right here, write [Entity(TrustedMembers = [\"{flaw.Member}\"])].";
+        var library = method.Module.Assembly;
+        var trust = library != own ? $" If you trust this library, write [Entity(TrustedAssemblies = [\"{library.GetName().Name}\"])]."
+            : flaw.Cure.IsError ? ""
+            : $" If it is right here, write [Entity(TrustedMembers = [\"{flaw.Member}\"])].";
         var line = SourceLines.Find(method, flaw.Site.Instruction.Offset);
         return new CodeFinding(flaw.Cure.IsError, CodeNames.Of(method), line, $"{flaw.Deed} {flaw.Member}. {flaw.Cure.Text}{trust}");
     }
 
-    private bool IsReported(Flaw flaw) => !Array.Exists(_attribute.TrustedMembers, name =>
-        flaw.Member == name || flaw.Member == $"new {name}()" || flaw.Member.StartsWith($"{name}.", StringComparison.Ordinal));
+    private bool IsTrusted(string member) => Array.Exists(_attribute.TrustedMembers, name =>
+        member == name || member == $"new {name}()" || member.StartsWith($"{name}.", StringComparison.Ordinal));
 
     private IEnumerable<Flaw> FindFlaws()
     {
@@ -132,7 +137,7 @@ internal sealed class CodeCheck
         var atStart = _code.From(Reached.Select(static facts => facts.Method).Where(IsInitializer)).ToHashSet();
         var roots = _roots.Concat(_ofAttributes)
             .Where(root => !(root.IsConstructor && _code.Find(root) is { } facts && atStart.Contains(facts)));
-        return StaticChanges.Find(_code, _code.From(roots, stopsAt: IsInitializer));
+        return StaticChanges.Find(_code, _code.From(roots, stopsAt: IsInitializer), Reached);
     }
 
     private IEnumerable<Flaw> FindStoredHashes() =>

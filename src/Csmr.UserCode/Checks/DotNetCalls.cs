@@ -12,6 +12,8 @@ internal static class DotNetCalls
         false,
         "Replicas match without a time-out, and this pattern may not run in linear time. Use [GeneratedRegex], whose steps are counted.");
 
+    private static readonly Cure Year = new(true, "It takes the year from the server's clock. Put one into the text and into the format.");
+
     /// <summary>Returns null if the call is allowed.</summary>
     public static Cure? FindCure(Site site, MethodBase called)
     {
@@ -23,6 +25,8 @@ internal static class DotNetCalls
             ("Random", ".ctor") when parameters.Length == 0 => Cures.Numbers,
             ("DateTimeOffset", ".ctor") when parameters.Length == 1 => Cures.Zone,
             ("DateTime", _) when Gets(site, parameters, DateTimeKind.Local) => Cures.Zone with { IsError = false },
+            ("DateTime", "ParseExact" or "TryParseExact") when ReadsWholeDate(site, parameters) => null,
+            ("DateOnly", "ParseExact" or "TryParseExact") when ListFormatTexts(site, parameters[1]).Any(LacksYear) => Year,
             ("Path", "GetFullPath") when parameters.Length == 1 => Cures.Outside,
             ("Environment", "get_CurrentManagedThreadId") when !CodeNames.IsOfCompiler(site.In.Method.DeclaringType!) => Cures.Threads,
             ("Regex", _) when MayNeedTimeout(site, parameters) => Timeout,
@@ -32,8 +36,7 @@ internal static class DotNetCalls
             _ when OpensFile(owner, parameters) => Cures.Outside,
             _ when DrawsSecret(site, called, parameters) => Cures.Secrets,
             _ when ReadsTime(site, called, parameters) => Cures.TimeText,
-            _ when Array.Exists(parameters, parameter => TakesZone(site, called, parameter)) => Cures.Zone,
-            _ => DotNetMembers.FindCure(called),
+            _ => FindZoneInFormat(site, called, parameters) ?? DotNetMembers.FindCure(called),
         };
     }
 
@@ -82,7 +85,8 @@ internal static class DotNetCalls
     private static bool ReadsTime(Site site, MethodBase called, ParameterInfo[] parameters)
     {
         var owner = called.DeclaringType!;
-        if (called.Name is "Deserialize" or "GetValue" or "GetValues" or "TryGetValue" or "ChangeType" or "ToType" or "GetConverter")
+        if (called.Name is "Deserialize" or "GetValue" or "GetValues" or "TryGetValue" or "ChangeType" or "ToType" or "GetConverter"
+            || owner.Name == "RangeAttribute")
         {
             return new SerializedTypes(ImpliedCalls.ListTypes(site, called)).All.Any(IsTime) || Gets(site, parameters, TypeCode.DateTime);
         }
@@ -97,21 +101,43 @@ internal static class DotNetCalls
         type == typeof(DateTime) || type == typeof(DateTimeOffset) || type == typeof(DateTime?) || type == typeof(DateTimeOffset?);
 
     // ToString and texts with $ get UTC from SameResults. Other ways to format a DateTime do not.
-    private static bool TakesZone(Site site, MethodBase called, ParameterInfo parameter)
+    private static Cure? FindZoneInFormat(Site site, MethodBase called, ParameterInfo[] parameters)
     {
-        var isSame = called.Name == "AppendFormatted" || (called.Name == nameof(ToString) && called.DeclaringType!.IsValueType);
-        if (parameter.Name != "format" || isSame || called.DeclaringType == typeof(Console))
+        var formats = called.Name is "Format" or "AppendFormat" or "TryFormat" or "Write" or "WriteLine" or "Create"
+            || called.DeclaringType == typeof(IFormattable);
+        if (!formats || called.DeclaringType == typeof(Console)
+            || Array.Find(parameters, static one => one.Name == "format") is not { } format)
         {
-            return false;
+            return null;
         }
 
         var hasTime = called.DeclaringType == typeof(DateTime)
             || site.In.Sites.Any(static one => one.Is("box", "constrained") && IsPlainTime(one.Operand));
-        var texts = site.ListSources(parameter).SelectMany(static source => source.ListSources(0).Append(source));
-        var formats = texts.Select(static source => source.Constant).OfType<string>().SelectMany(ListFormats);
-        return hasTime && formats.Any(SameResults.ShowsZone);
+        var texts = hasTime ? ListFormatTexts(site, format) : [];
+        return texts.OfType<string>().SelectMany(ListFormats).Any(SameResults.ShowsZone) ? Cures.Zone
+            : texts.Contains(null) ? Cures.Zone with { IsError = false }
+            : null;
 
         static bool IsPlainTime(object? type) => typeof(DateTime).Equals(type) || typeof(DateTime?).Equals(type);
+    }
+
+    /// <summary>Lists the texts that a parameter may get, also as a span. A computed one is null.</summary>
+    private static string?[] ListFormatTexts(Site site, ParameterInfo format) =>
+    [
+        .. site.ListSources(format)
+            .SelectMany(static source =>
+                source.Operand is MethodBase { Name: "op_Implicit" or "AsSpan" } ? source.ListSources(0) : [source])
+            .Select(static source => source.Constant as string),
+    ];
+
+    private static bool LacksYear(string? format) => format is "m" or "M" || (format is { Length: > 1 } && !format.Contains('y'));
+
+    // With a year, and without a zone or a style, the text says all.
+    private static bool ReadsWholeDate(Site site, ParameterInfo[] parameters)
+    {
+        var styles = parameters.Where(static one => one.ParameterType.IsEnum).SelectMany(site.ListSources);
+        return styles.All(static style => style.Constant is 0) && ListFormatTexts(site, parameters[1]) is [{ } format]
+            && format.Contains("yyyy", StringComparison.Ordinal) && !format.AsSpan().ContainsAny("zZKG");
     }
 
     private static IEnumerable<string> ListFormats(string text) =>

@@ -1,25 +1,18 @@
-using System.Collections;
 using System.Reflection;
-using System.Text;
-using Csmr.UserCode.Builds;
 
 namespace Csmr.UserCode.Checks;
 
 /// <summary>Finds the code that changes the object of a <c>static readonly</c> field, or an object in it.</summary>
 internal sealed class StaticChanges(ReachableCode code, List<MethodFacts> reached) : ValueTrail(code, reached)
 {
+    public static readonly Cure Cache = new(false, "That is right only for a cache that no answer depends on, and threads share it.");
+
     private static readonly Cure Lost = new(true, "All keys share it, and a restart loses it. Use an instance field, or change a copy.");
-    private static readonly Cure Cache = new(false, "That is right only for a cache that no answer depends on, and threads share it.");
+
+    private static readonly Cure Hashing = new(false, "Threads share it, and get wrong hashes. Use the static method HashData.");
 
     private static readonly Cure Copied =
         new(false, "Each entity stores its own copy of a collection that it could change. Compare the items, or keep a flag.");
-
-    private static readonly string[] Changing =
-    [
-        "set_", "Add", "TryAdd", "Insert", "Remove", "Clear", "Push", "Pop", "TryPop", "Enqueue", "Dequeue", "TryDequeue",
-        "Fill", "Set", "Append", "Replace", "Write", "UnionWith", "ExceptWith", "IntersectWith", "SymmetricExceptWith", "Next", "Shuffle",
-        "Sort", "Reverse", "Increment", "Decrement", "Exchange", "CompareExchange", "GetValueRefOrAdd",
-    ];
 
     // These return an item, or a view with the same items.
     private static readonly string[] Showing =
@@ -28,12 +21,13 @@ internal sealed class StaticChanges(ReachableCode code, List<MethodFacts> reache
         "ThenBy", "Skip", "Take", "OfType", "Cast", "As", "op_Implicit",
     ];
 
+    private readonly HashSet<string> _compared = [];
     private FieldInfo? _field;
 
     /// <summary>Looks at the code that runs in a call. Initializers may fill their objects.</summary>
-    public static List<Flaw> Find(ReachableCode code, List<MethodFacts> inCalls)
+    public static List<Flaw> Find(ReachableCode code, List<MethodFacts> inCalls, List<MethodFacts> reached)
     {
-        var changes = new StaticChanges(code, inCalls);
+        var changes = new StaticChanges(code, [.. inCalls.Union(reached.Where(static facts => facts.Method.IsVirtual))]);
         foreach (var site in inCalls.Where(static facts => facts.Statics.Count > 0).SelectMany(static facts => facts.Sites))
         {
             if (site.Operand is FieldInfo { IsInitOnly: true } field && site.In.Statics.Contains(field) && MayHoldObjects(field.FieldType))
@@ -43,17 +37,23 @@ internal sealed class StaticChanges(ReachableCode code, List<MethodFacts> reache
             }
         }
 
-        return changes.Flaws;
+        // Code that asks for an object such as Product.None mostly leaves it alone. If not, its call fails.
+        return changes.Flaws.FindAll(flaw => flaw.Cure != Lost || !changes._compared.Contains(flaw.Member));
     }
 
     protected override IEnumerable<Site> Judge(Site source, Site use, int position)
     {
+        if (source.Is("ldsfld", "call") && IsComparison(use) && !use.ListSources(1 - position).Any(static other => other.Is("ldnull")))
+        {
+            _compared.Add(CodeNames.Of(_field!));
+        }
+
         if (IsComparedWithState(source, use, position))
         {
             Flaws.Add(new Flaw(use, "compares by reference with the static field", CodeNames.Of(_field!), Copied));
         }
 
-        if (use.Operand is MethodInfo called && use.Is("call"))
+        if (use.Operand is MethodInfo called && use.Is("call", "ldvirtftn"))
         {
             return JudgeCall(use, called, position);
         }
@@ -79,19 +79,11 @@ internal sealed class StaticChanges(ReachableCode code, List<MethodFacts> reache
     private static bool MayHoldObjects(Type? type) =>
         type is not null && type != typeof(string) && (!type.IsValueType || type.IsGenericType);
 
-    private static bool BeginsWithAny(string name, string[] starts) =>
-        Array.Exists(starts, start => name.StartsWith(start, StringComparison.Ordinal));
+    private static bool IsComparison(Site use) =>
+        use.Is("ceq", "beq", "bne") || use.Operand is MethodInfo { Name: nameof(Equals) or nameof(ReferenceEquals) };
 
-    // Other types return a changed copy from methods with these names.
-    private static bool CanChange(Type type) => type.IsArray || (Libraries.IsOfDotNet(type.Assembly)
-        && type != typeof(string) && type.Namespace != "System.Collections.Immutable"
-        && (type.IsAssignableTo(typeof(IEnumerable)) || type.IsAssignableTo(typeof(Stream)) || type == typeof(StringBuilder)
-            || CodeNames.Of(type) is "Span" or "MemoryExtensions" or "CollectionExtensions" or "CollectionsMarshal" or "PriorityQueue"
-                or "Random" or "Interlocked" or "Volatile" or "JsonNode" or "IncrementalHash" or "TextWriter"));
-
-    private static bool IsComparedWithState(Site source, Site use, int position) =>
-        (use.Is("ceq", "beq", "bne") || use.Operand is MethodInfo { Name: nameof(Equals) or nameof(ReferenceEquals) })
-        && FindType(source) is { } type && CanChange(type)
+    private static bool IsComparedWithState(Site source, Site use, int position) => IsComparison(use)
+        && FindType(source) is { } type && ChangingMembers.CanChange(type)
         && use.ListSources(1 - position).Any(static other => other.Is("ldfld", "call"));
 
     private static bool IsTestedForNull(MethodFacts method, FieldInfo field) =>
@@ -102,9 +94,10 @@ internal sealed class StaticChanges(ReachableCode code, List<MethodFacts> reache
     {
         var parameter = called.GetParameters().ElementAtOrDefault(called.IsStatic ? position : position - 1);
         var isTarget = position == 0
-            ? BeginsWithAny(called.Name, Changing) && called.Name != "SetEquals" && CanChange(called.DeclaringType!)
-            : parameter?.Name is "destination" or "destinationArray" || called.Name is "Shuffle" or "NextBytes" or "CopyTo";
-        if (isTarget)
+            ? ChangingMembers.Has(called.Name) && ChangingMembers.CanChange(called.DeclaringType!)
+            : parameter is { Name: "destination" or "destinationArray" } or { ParameterType.Name: "Span`1" }
+                || called.Name is "Shuffle" or "NextBytes" or "CopyTo" || (called.Name, parameter?.Name) is ("GetBytes", "bytes");
+        if (isTarget || (called.Name == "MoveNext" && use.ListSources(0).Any(static source => source.Is("ldsfld"))))
         {
             Report(use, isCache: use.In.Sites.Any(static site => site.Operand is MethodBase { Name: "TryGetValue" or "ContainsKey" }));
         }
@@ -112,6 +105,11 @@ internal sealed class StaticChanges(ReachableCode code, List<MethodFacts> reache
         if (position > 0)
         {
             return [];
+        }
+
+        if (called.Name.EndsWith("ComputeHash", StringComparison.Ordinal))
+        {
+            Flaws.Add(new Flaw(use, "hashes with the static field", CodeNames.Of(_field!), Hashing));
         }
 
         if (called.Name == nameof(List<>.ForEach))
@@ -125,7 +123,8 @@ internal sealed class StaticChanges(ReachableCode code, List<MethodFacts> reache
             return [use with { At = use.At - 1 }]; // the address of the variable that gets the item
         }
 
-        var shows = called.Name is "Find" or "Address" or "Get" || BeginsWithAny(called.Name, Showing);
+        var shows = called.Name is "Find" or "Address" or "Get"
+            || Array.Exists(Showing, start => called.Name.StartsWith(start, StringComparison.Ordinal));
         return shows && MayHoldObjects(called.ReturnType) ? [use] : [];
     }
 

@@ -14,7 +14,7 @@ internal sealed class VaryingOrders(ReachableCode code, List<MethodFacts> reache
     [
         "get_Item", "get_Count", "get_Length", "get_IsEmpty", "get_Comparer", "get_KeyComparer", "Contains", "ContainsKey", "ContainsValue",
         "TryGetValue", "TryGetKey", "GetValueOrDefault", "GetValueRefOrNullRef", "GetAlternateLookup", "Count", "LongCount", "Any", "All",
-        "Sum", "Min", "Max", "Average", "Single", "SingleOrDefault", "Order", "OrderDescending", "OrderBy", "OrderByDescending", "Overlaps",
+        "Sum", "Min", "Max", "Average", "Single", "SingleOrDefault", "Order", "OrderDescending", "Overlaps",
         "SetEquals", "IsSubsetOf", "IsSupersetOf", "IsProperSubsetOf", "IsProperSupersetOf", "ExceptWith", "IntersectWith", "Equals",
         "GetHashCode", "ThrowIfNull", "Add", "Remove", "set_Item",
     ];
@@ -56,9 +56,20 @@ internal sealed class VaryingOrders(ReachableCode code, List<MethodFacts> reache
             ListUses(field).Where(static site => site.Is("ld")).ToList().ForEach(Begin);
         }
 
+        if (use.Is("stelem") && position > 0)
+        {
+            Report(use, isError: false);
+        }
+
         if (use.Operand is not MethodBase called || !use.Is("call", "newobj") || IsBlind(source, use, called, position))
         {
             return [];
+        }
+
+        // Sorting keeps the order of equal items, and only keys are sure to differ.
+        if (called.Name is "OrderBy" or "OrderByDescending" or "ThenBy" or "ThenByDescending")
+        {
+            return SortsByKey(use) ? [] : [use];
         }
 
         // A query or a copy has the same order.
@@ -68,7 +79,8 @@ internal sealed class VaryingOrders(ReachableCode code, List<MethodFacts> reache
             return [use];
         }
 
-        Report(use);
+        // A loop may only add the items up.
+        Report(use, isError: called.Name != "GetEnumerator" || !_collection.StartsWith("Frozen", StringComparison.Ordinal));
         return [];
     }
 
@@ -77,12 +89,11 @@ internal sealed class VaryingOrders(ReachableCode code, List<MethodFacts> reache
         // A lambda may return the collection itself, as for a Lazy.
         if (ofPlatform.Contains(source.In) || (!hasCallers && !Varies(((MethodInfo)source.In.Method).ReturnType)))
         {
-            Report(source);
+            Report(source, isError: true);
         }
     }
 
-    // Builders and enumerators are nested in their collection.
-    private static string Name(Type type) => CodeNames.Of(type.DeclaringType ?? type);
+    private static string Name(Type type) => CodeNames.Of(type is { Name: "Builder", DeclaringType: { } built } ? built : type);
 
     private static bool HasFixedHash(Type key) => key.IsPrimitive || key.IsEnum || key == typeof(Guid) || key == typeof(decimal)
         || key == typeof(DateOnly) || key == typeof(TimeOnly) || key == typeof(DateTime)
@@ -93,10 +104,18 @@ internal sealed class VaryingOrders(ReachableCode code, List<MethodFacts> reache
         var isOnlyHeld = called.DeclaringType!.IsAssignableTo(typeof(Delegate))
             || ImpliedCalls.ListTypeArguments(called).Contains(FindType(source));
         var isList = called.Name == "get_Item" && called.DeclaringType.GenericTypeArguments.Length == 1;
-        return isOnlyHeld || (BlindToOrder.Contains(called.Name) && !isList) || (position == 1 && called.Name is "Except" or "Intersect")
-            || (called.Name != "GetEnumerator" && Varies(FindType(use)))
+        var rounds = called.Name is "Sum" or "Average" && FindType(use) is { Name: nameof(Double) or nameof(Single) };
+        return isOnlyHeld || (BlindToOrder.Contains(called.Name) && !isList && !rounds)
+            || (position == 1 && called.Name is "Except" or "Intersect")
+            || Varies(FindType(use))
             || called.DeclaringType.Name.Contains("Sorted", StringComparison.Ordinal);
     }
 
-    private void Report(Site use) => Flaws.Add(new Flaw(use, "depends on the order of", _collection, Cures.Order));
+    private static bool SortsByKey(Site sort) => sort.ListSources(1).SelectMany(static made => made.ListSources(1))
+        .Select(static named => named.Operand).OfType<MethodBase>()
+        .Any(static selector => Instructions.Read(selector).TrueForAll(static one =>
+            one.Is("ldarg", "ret") || one.Operand is MethodBase { Name: "get_Key" }));
+
+    private void Report(Site use, bool isError) =>
+        Flaws.Add(new Flaw(use, "depends on the order of", _collection, Cures.Order with { IsError = isError }));
 }

@@ -1,5 +1,6 @@
 using Mono.Cecil;
 using Mono.Cecil.Cil;
+using Mono.Cecil.Rocks;
 
 namespace Csmr.UserCode.Counting;
 
@@ -19,6 +20,8 @@ internal sealed class AddedCode(ModuleDefinition module)
 
     public static Instruction Load(VariableDefinition local) => Instruction.Create(OpCodes.Ldloc, local);
 
+    public static Instruction Address(VariableDefinition local) => Instruction.Create(OpCodes.Ldloca, local);
+
     public static Instruction Store(VariableDefinition local) => Instruction.Create(OpCodes.Stloc, local);
 
     public static VariableDefinition AddLocal(MethodBody body, TypeReference type)
@@ -26,6 +29,21 @@ internal sealed class AddedCode(ModuleDefinition module)
         body.Variables.Add(new VariableDefinition(type));
         return body.Variables[^1];
     }
+
+    /// <summary>Puts the type arguments of a method or a field into a type of its signature.</summary>
+    public static TypeReference Fill(TypeReference type, MemberReference member) => type switch
+    {
+        _ when member.DeclaringType.IsArray => type,
+        GenericParameter { Type: GenericParameterType.Method } one => ((GenericInstanceMethod)member).GenericArguments[one.Position],
+        GenericParameter one when member.DeclaringType is GenericInstanceType owner => owner.GenericArguments[one.Position],
+        GenericInstanceType generic =>
+            generic.ElementType.MakeGenericInstanceType([.. generic.GenericArguments.Select(one => Fill(one, member))]),
+        ArrayType array => Fill(array.ElementType, member).MakeArrayType(array.Rank),
+        ByReferenceType reference => new ByReferenceType(Fill(reference.ElementType, member)),
+        PointerType pointer => new PointerType(Fill(pointer.ElementType, member)),
+        IModifierType modified => Fill(modified.ElementType, member),
+        _ => type,
+    };
 
     public MethodReference Import(Type owner, string method)
     {

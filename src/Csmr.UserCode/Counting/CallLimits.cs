@@ -13,6 +13,9 @@ internal enum Limit
     Size,
     Output,
 
+    /// <summary>The call would change one of the <see cref="SharedObjects"/>.</summary>
+    Shared,
+
     /// <summary>The call needs a larger stack than an ordinary thread has. It runs again, so this is no fault.</summary>
     Stack,
 }
@@ -28,7 +31,7 @@ internal sealed record CallLimits(long Steps, long Bytes)
     /// <summary>The most bytes of a result. Orleans sends no message above 100 MB.</summary>
     public const int OutputBytesMax = 64 << 20;
 
-    private const int OrdinaryDepth = 200;
+    private const int OrdinaryDepth = 500;
 
     // Only the pages that a call uses take memory.
     private const int LargeStackBytes = 512 << 20;

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Reflection;
 using Csmr.UserCode.Builds;
 using Mono.Cecil;
@@ -20,9 +21,8 @@ internal sealed class CopyRules(string root, string[] trusted, int[] initializer
 
     public void Apply(string path, ModuleDefinition module)
     {
-        // Orleans looks for these in each assembly of the process, and would find each grain twice.
         var attributes = module.Assembly.CustomAttributes;
-        attributes.Where(static one => IsOfOrleans(one.AttributeType.FullName)).ToList().ForEach(one => attributes.Remove(one));
+        attributes.Where(IsLeftOut).ToList().ForEach(one => attributes.Remove(one));
         if (path == root)
         {
             RemoveInitializers(module);
@@ -39,6 +39,11 @@ internal sealed class CopyRules(string root, string[] trusted, int[] initializer
             CountedMethod.Rewrite(method, added);
         }
     }
+
+    // Orleans reads the attributes of each assembly in the process, and would find each grain twice. Code for a debugger needs many
+    // times longer to reach its limit.
+    private static bool IsLeftOut(CustomAttribute attribute) => IsOfOrleans(attribute.AttributeType.FullName)
+        || (attribute.AttributeType.Name == nameof(DebuggableAttribute) && !Debugger.IsAttached);
 
     private static bool IsOfOrleans(string name) => name.StartsWith("Orleans.", StringComparison.Ordinal);
 

@@ -1,6 +1,5 @@
 using Mono.Cecil;
 using Mono.Cecil.Cil;
-using Mono.Cecil.Rocks;
 using static Csmr.UserCode.Counting.AddedCode;
 
 namespace Csmr.UserCode.Counting;
@@ -27,16 +26,19 @@ internal sealed class CountedCall(MethodBody body, AddedCode added, VariableDefi
             return IsNew ? Before(ReserveAllDimensions(array)) : [call];
         }
 
-        if (Prices.NamespaceOf(_called).Split('.')[0] is not ("System" or "Microsoft") || IsOfCompiler())
+        if (!Prices.IsOfDotNet(_called) || IsOfCompiler())
         {
             return [call, .. added.Spend(meter, Owner == "EntityContext" ? Prices.OfContext(_called) : price)];
         }
 
-        var code = hasPrefix ? [call] : MakeSame() ?? CountArguments();
+        var depth = Prices.DepthOf(_called);
+        Instruction[] code = hasPrefix ? [call] : [.. Nest(depth), .. CountInput(), .. MakeSame() ?? CountArguments(), .. Nest(-depth)];
         return [.. code, .. CountResult(), .. added.Spend(meter, price + Prices.OfCall(_called))];
     }
 
     private bool IsOfCompiler() => Prices.IsOfDelegate(_called) || Owner == "RuntimeHelpers";
+
+    private Instruction[] Nest(int depth) => depth == 0 ? [] : [Load(meter), Number(depth), added.Call(typeof(Meter), nameof(Meter.Nest))];
 
     private Instruction[]? MakeSame() => (Owner, _called.Name) switch
     {
@@ -48,9 +50,10 @@ internal sealed class CountedCall(MethodBody body, AddedCode added, VariableDefi
         ("ArrayPool`1", "Rent") or ("GC", "AllocateUninitializedArray") =>
             [.. CountArguments(), Op(OpCodes.Dup), CallSame(nameof(SameResults.Clear))],
         ("DateTime", "ToString") when _called.Parameters is [{ ParameterType.Name: "String" }, ..] => FormatInUtc(),
-        (_, "AppendFormatted") when _called is GenericInstanceMethod { GenericArguments: [{ FullName: "System.DateTime" }] }
+        (_, "AppendFormatted") when _called is GenericInstanceMethod { GenericArguments: [var shown] }
+            && shown.FullName is "System.DateTime" or "System.Nullable`1<System.DateTime>"
             && _called.Parameters is [_, .., { ParameterType.Name: "String" }] =>
-            Before([Load(Arguments[0]), Load(Arguments[^1]), Load(meter), CallSame(nameof(SameResults.InUtc)), Store(Arguments[0])]),
+            Before([Load(Arguments[0]), Address(Arguments[^1]), Load(meter), CallInUtc(shown), Store(Arguments[0])]),
         _ => null,
     };
 
@@ -66,7 +69,24 @@ internal sealed class CountedCall(MethodBody body, AddedCode added, VariableDefi
             return Before(Look(nameof(Sizes.Check), Number(Prices.BytesOfItem(_called))));
         }
 
-        return Prices.Walks(_called) ? [.. Look(nameof(Sizes.Walk)), call] : [call];
+        return [call];
+    }
+
+    private Instruction[] CountInput()
+    {
+        if (Prices.OfEachItem(_called) is not (> 0 and var steps))
+        {
+            return [];
+        }
+
+        var input = Owner == "List`1" ? Op(OpCodes.Dup) : Load(Arguments[0]);
+        var skipped = _called.Name is "Insert" or "RemoveAt" ? Load(Arguments[0]) : Number(0);
+        return
+        [
+            .. StoreArguments(),
+            input, skipped, Instruction.Create(OpCodes.Ldc_R8, steps), Load(meter), added.Call(typeof(Sizes), nameof(Sizes.Walk)),
+            .. Arguments.Select(Load),
+        ];
     }
 
     private Instruction[] CountResult()
@@ -140,8 +160,8 @@ internal sealed class CountedCall(MethodBody body, AddedCode added, VariableDefi
         var time = AddLocal(body, body.Method.Module.ImportReference(typeof(DateTime)));
         return Before(
         [
-            Instruction.Create(OpCodes.Ldobj, time.VariableType), Load(Arguments[0]), Load(meter), CallSame(nameof(SameResults.InUtc)),
-            Store(time), Instruction.Create(OpCodes.Ldloca, time),
+            Instruction.Create(OpCodes.Ldobj, time.VariableType), Address(Arguments[0]), Load(meter), CallSame(nameof(SameResults.InUtc)),
+            Store(time), Address(time),
         ]);
     }
 
@@ -154,17 +174,10 @@ internal sealed class CountedCall(MethodBody body, AddedCode added, VariableDefi
     private Instruction[] Look(string method, params Instruction[] arguments) =>
         [Op(OpCodes.Dup), .. arguments, Load(meter), added.Call(typeof(Sizes), method)];
 
+    private Instruction CallInUtc(TypeReference time) =>
+        CallSame(time.IsGenericInstance ? nameof(SameResults.InUtcOrNull) : nameof(SameResults.InUtc));
+
     private Instruction CallSame(string method) => added.Call(typeof(SameResults), method);
 
-    /// <summary>Puts the type arguments of the call into a type of its signature.</summary>
-    private TypeReference Fill(TypeReference type) => type switch
-    {
-        GenericParameter { Type: GenericParameterType.Method } one => ((GenericInstanceMethod)_called).GenericArguments[one.Position],
-        GenericParameter one => ((GenericInstanceType)_called.DeclaringType).GenericArguments[one.Position],
-        GenericInstanceType generic => generic.ElementType.MakeGenericInstanceType([.. generic.GenericArguments.Select(Fill)]),
-        ArrayType { IsVector: true } array => new ArrayType(Fill(array.ElementType)),
-        ByReferenceType reference => new ByReferenceType(Fill(reference.ElementType)),
-        IModifierType modified => Fill(modified.ElementType),
-        _ => type,
-    };
+    private TypeReference Fill(TypeReference type) => AddedCode.Fill(type, _called);
 }

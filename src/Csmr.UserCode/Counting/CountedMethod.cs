@@ -11,11 +11,16 @@ internal sealed class CountedMethod
     // A loop counts its rounds in a local variable, which costs next to nothing.
     private const int RoundsAtOnce = 1024;
 
+    // Otherwise a first call may run all its steps in slow code that collects a profile.
+    private const MethodImplAttributes OptimizedAtOnce =
+        (MethodImplAttributes)System.Reflection.MethodImplAttributes.AggressiveOptimization;
+
     private readonly MethodBody _body;
     private readonly AddedCode _added;
     private readonly VariableDefinition _meter;
     private readonly VariableDefinition _depth;
     private readonly VariableDefinition _rounds;
+    private readonly GuardedWrites _writes;
 
     private CountedMethod(MethodDefinition method, AddedCode added)
     {
@@ -24,19 +29,19 @@ internal sealed class CountedMethod
         _meter = AddLocal(_body, added.MeterType);
         _depth = AddLocal(_body, method.Module.TypeSystem.Int32);
         _rounds = AddLocal(_body, method.Module.TypeSystem.Int32);
+        _writes = new GuardedWrites(_body, added, _meter);
     }
 
     public static void Rewrite(MethodDefinition method, AddedCode added)
     {
-        if (!IsPlainAccessor(method))
+        if (!IsPlainGetter(method))
         {
             new CountedMethod(method, added).Rewrite();
         }
     }
 
-    private static bool IsPlainAccessor(MethodDefinition method) => method is { IsSpecialName: true, IsConstructor: false }
-        && method.Body.Instructions.All(static one =>
-            one.OpCode.Code is Code.Ldarg_0 or Code.Ldarg_1 or Code.Ldfld or Code.Stfld or Code.Ret);
+    private static bool IsPlainGetter(MethodDefinition method) =>
+        method.IsSpecialName && method.Body.Instructions.All(static one => one.OpCode.Code is Code.Ldarg_0 or Code.Ldfld or Code.Ret);
 
     private static bool JumpsBack(Instruction jump) => jump.Operand switch
     {
@@ -85,7 +90,12 @@ internal sealed class CountedMethod
                 new CountedCall(_body, _added, _meter, same).Rewrite(hasPrefix: written.Previous?.OpCode == OpCodes.Constrained),
             _ => [same],
         };
-        code = JumpsBack(written) ? [.. CountRound(code[0]), .. code] : code;
+        code = [.. _writes.Before(written), .. code];
+        if (JumpsBack(written))
+        {
+            code = [.. CountRound(code[0]), .. code];
+            _body.Method.ImplAttributes |= OptimizedAtOnce;
+        }
 
         // Jumps, handlers and line numbers refer to the written instruction, so it becomes the first one.
         written.OpCode = code[0].OpCode;

@@ -45,6 +45,9 @@ public sealed class Meter : IDisposable
 
     internal static Meter Current => _current ??= new Meter(limits: null, int.MaxValue);
 
+    /// <summary>The objects that the code must not change; null for none.</summary>
+    internal SharedObjects? Shared { get; set; }
+
     internal Limit Met { get; private set; }
 
     /// <summary>Begins code that runs once in a process. It must not count for the call that happens to come first.</summary>
@@ -102,6 +105,8 @@ public sealed class Meter : IDisposable
         }
     }
 
+    public void Nest(int depth) => Depth += depth;
+
     public void BeginCatch()
     {
         Spend(Prices.Catch);
@@ -139,20 +144,20 @@ public sealed class Meter : IDisposable
         }
     }
 
+    [DoesNotReturn]
+    internal void End(Limit limit)
+    {
+        Met = IsOver ? Met : limit;
+        _stepsLeft = -1;
+        throw new LimitException();
+    }
+
     private void CheckDepth()
     {
         if (_limits is not null && (Depth > _depthMax || !RuntimeHelpers.TryEnsureSufficientExecutionStack()))
         {
             End(_depthMax < CallLimits.DepthMax ? Limit.Stack : Limit.Depth);
         }
-    }
-
-    [DoesNotReturn]
-    private void End(Limit limit)
-    {
-        Met = IsOver ? Met : limit;
-        _stepsLeft = -1;
-        throw new LimitException();
     }
 }
 

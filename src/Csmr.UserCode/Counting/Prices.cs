@@ -28,8 +28,8 @@ internal static class Prices
         ("System", "Decimal" or "String") => 20,
         ("System.Linq", _) => 50,
         ("System", "Random") => 200,
-        ("System.Text.Json", "JsonSerializer" or "JsonDocument") or ("System.Security.Cryptography", _) => 500,
-        ("System.Text.RegularExpressions", "Regex") => called.Name == ".ctor" ? 10_000 : 200,
+        ("System.Text.Json", "JsonSerializer" or "JsonDocument") or ("System.Security.Cryptography", _) => 1000,
+        ("System.Text.RegularExpressions", "Regex" or "Match") => called.Name == ".ctor" ? 10_000 : 200,
         _ => 10,
     };
 
@@ -89,11 +89,32 @@ internal static class Prices
         or "Append" or "AppendLine" or "AppendFormat" or "AppendJoin" or "Replace" or "Write" or "WriteByte"
         || (called.Name == "set_Item" && called.DeclaringType.Name.EndsWith("`2", StringComparison.Ordinal));
 
-    /// <summary>Whether it looks at each item of its first argument.</summary>
-    public static bool Walks(MethodReference called) => (called.DeclaringType.Name, called.Name, called.Parameters.Count)
-        is ("Enumerable", "Sum" or "Min" or "Max" or "Average", 1)
-        or ("List`1", "Sort" or "Reverse", 0)
-        or ("Array", "Sort" or "Reverse", 1);
+    /// <summary>The price of each item of a list, or else of the first argument. It is 0 if the method may end at once.</summary>
+    public static double OfEachItem(MethodReference called) => (called.DeclaringType.Name, called.Name, called.Parameters.Count) switch
+    {
+        ("List`1", "Sort", < 3) or ("Array", "Sort", < 3) or ("Enumerable", "Order" or "OrderDescending", _) => 50,
+        ("List`1", "Insert" or "RemoveAt", _) => 0.25,
+        ("List`1", "Contains" or "IndexOf" or "Remove", 1) =>
+            ((GenericInstanceType)called.DeclaringType).GenericArguments[0].IsPrimitive ? 0.125 : 1,
+        ("Enumerable", "Sum" or "Min" or "Max" or "Average", 1) or ("List`1", "Reverse", 0) or ("Array", "Reverse", 1) => 1,
+        (_, "HashData" or "ComputeHash", 1) or ("JsonSerializer", "Deserialize", _) or ("JsonDocument" or "JsonNode", "Parse", _) =>
+            called.Parameters[0].ParameterType is { IsArray: true } or { MetadataType: MetadataType.String } ? 2 : 0,
+        _ => 0,
+    };
+
+    /// <summary>
+    /// How many nested calls a method of .NET counts for, if it calls the user's code. Some catch each exception and throw it again, which
+    /// takes quadratic time in a recursion.
+    /// </summary>
+    public static int DepthOf(MethodReference called) => (called.DeclaringType.Name, called.Name) switch
+    {
+        ("JsonSerializer" or "Lazy`1" or "Activator" or "Validator" or "PropertyInfo", _) => 100,
+        (_, "Sort" or "BinarySearch" or "DynamicInvoke") or ("Regex", "Replace") => 100,
+        ("Enumerable", _) or ("String", "Join" or "Format") => 10,
+        _ => 0,
+    };
+
+    public static bool IsOfDotNet(MethodReference called) => NamespaceOf(called).Split('.')[0] is "System" or "Microsoft";
 
     public static string NamespaceOf(MethodReference called)
     {

@@ -61,7 +61,8 @@ public static class Regexes
     }
 
     // The linear engine needs long for its start. Only a repeated group makes the other one take exponential time.
-    private static bool MayBeSlow(string pattern, TimeSpan timeout) => timeout != Regex.InfiniteMatchTimeout
+    private static bool MayBeSlow(string pattern, TimeSpan timeout) =>
+        (timeout != Regex.InfiniteMatchTimeout && pattern.AsSpan().ContainsAny("+*{"))
         || pattern.Contains(")+", StringComparison.Ordinal)
         || pattern.Contains(")*", StringComparison.Ordinal)
         || pattern.Contains("){", StringComparison.Ordinal);

@@ -27,7 +27,8 @@ public static class Sizes
     public static void Check(object? collection, int itemBytes, Meter meter) => meter.CheckSize((double)Count(collection) * itemBytes);
 
     /// <summary>Comes before .NET looks at each item.</summary>
-    public static void Walk(object? collection, Meter meter) => meter.Spend(Count(collection));
+    public static void Walk(object? collection, int skipped, double stepsOfItem, Meter meter) =>
+        meter.Spend((long)(Math.Max(0, Count(collection) - (uint)skipped) * stepsOfItem));
 
     /// <summary>The time of a multiplication grows faster than its number.</summary>
     public static void NoteNumber(BigInteger number, Meter meter)

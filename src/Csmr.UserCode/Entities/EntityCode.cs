@@ -88,7 +88,7 @@ public sealed class EntityCode
         // A library that cannot be rewritten must fail now, and not in a call.
         foreach (var library in Check.Reached.Select(static facts => facts.Method.Module.Assembly).Distinct())
         {
-            loader.LoadFromAssemblyName(library.GetName());
+            loader.Find(library.GetName());
         }
 
         var copies = Array.ConvertAll(Statics, field => loader.Find(field.DeclaringType!).GetField(field.Name, ImpliedCalls.All)!);
@@ -112,6 +112,6 @@ public sealed class EntityCode
         }
 
         using var culture = new InvariantCulture();
-        return Statics.Where((field, at) => !Check.IsChanged(field) && StaticValues.Differ(field, copies[at])).FirstOrDefault();
+        return Statics.Where((field, at) => !Check.MayChange(field) && StaticValues.Differ(field, copies[at])).FirstOrDefault();
     }
 }

@@ -31,6 +31,8 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public long DueAtMs => _store.LaterCalls.FirstAtMs;
 
+    private bool IsStrict => _store.IsStrict || _store.States.Revision == 0;
+
     public Outcome Apply(Invocation invocation, in ApplyContext context)
     {
         if (type.FindOperation(invocation.Operation.Name, context.Level) is not { } method)
@@ -129,11 +131,11 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         _store.LaterCalls.Set(key, [due with { AtMs = context.TimeMs + pauseMs, Failures = due.Failures + 1 }, .. others]);
         var method = type.FindMethod(due.Method, context.Level) ?? throw Defect("this build has no such method");
         var entry = context;
-        var outcome = RunWithinLimits(method, entry, () =>
+        var outcome = RunWithinLimits(method, entry, shared =>
         {
             var flaw = method.TryBind(parameter => due.Find(parameter.Name), out var arguments);
             var call = flaw is null ? Begin(method, key, others, entry) : throw Defect(flaw);
-            return new MethodRun(type, _store, method, call, invocation: null).Run(arguments);
+            return new MethodRun(type, _store, method, call, invocation: null, shared).Run(arguments);
         }).Commit();
         if (outcome.Kind == OutcomeKind.Fault)
         {
@@ -151,22 +153,29 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     }
 
     private IPreparedCall Compute(EntityMethod method, Invocation invocation, ApplyContext context) =>
-        RunWithinLimits(method, context, () => BindAndRun(method, invocation, context));
+        RunWithinLimits(method, context, shared => BindAndRun(method, invocation, context, shared));
 
-    private IPreparedCall RunWithinLimits(EntityMethod method, in ApplyContext context, Func<IPreparedCall> run)
+    private IPreparedCall RunWithinLimits(EntityMethod method, in ApplyContext context, Func<SharedObjects?, IPreparedCall> run)
     {
         if (context.Level < Levels.CountsSteps)
         {
-            return run();
+            return run(null);
         }
 
-        var limit = type.Limits.Run(run, out var computed);
-        return limit == Limit.None
-            ? computed!
-            : new FailedCall(EntityOutcomes.MeetsLimit(limit, $"{type.Class.Name}.{method.Method.Name}", type.Limits), method.NeedsEntry);
+        var shared = IsStrict ? type.Shared?.ForOneCall() : null;
+        var limit = type.Limits.Run(() => run(shared), out var computed);
+        if (limit == Limit.None)
+        {
+            return computed!;
+        }
+
+        var outcome = limit == Limit.Shared
+            ? EntityOutcomes.LosesValue(type.Exact.DescribeChange(shared!.Changed!))
+            : EntityOutcomes.MeetsLimit(limit, $"{type.Class.Name}.{method.Method.Name}", type.Limits);
+        return new FailedCall(outcome, method.NeedsEntry);
     }
 
-    private IPreparedCall BindAndRun(EntityMethod method, Invocation invocation, in ApplyContext context)
+    private IPreparedCall BindAndRun(EntityMethod method, Invocation invocation, in ApplyContext context, SharedObjects? shared)
     {
         if (method.TryBind(parameter => invocation[parameter.Name], out var arguments, out var loss) is { } flaw)
         {
@@ -176,7 +185,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         var key = invocation[0].AsString();
         var call = Begin(method, key, _store.LaterCalls.Find(key), context);
         call.NoteLoss(loss);
-        return new MethodRun(type, _store, method, call, invocation).Run(arguments);
+        return new MethodRun(type, _store, method, call, invocation, shared).Run(arguments);
     }
 
     private EntityCall Begin(EntityMethod method, string key, LaterCall[] laterCalls, in ApplyContext context) =>
@@ -185,6 +194,6 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
             Stored = _store.Find(key),
             IsRead = method.IsRead,
             LaterCalls = laterCalls,
-            IsStrict = context.Level >= Levels.ExactValues && (_store.IsStrict || _store.States.Revision == 0),
+            IsStrict = context.Level >= Levels.ExactValues && IsStrict,
         };
 }

@@ -92,6 +92,8 @@ public sealed class EntityType : IStateMachineType
 
     internal CallLimits Limits { get; }
 
+    internal SharedObjects? Shared { get; private set; }
+
     public static bool IsEntity(Type type) => type.IsDefined(typeof(EntityAttribute), inherit: false);
 
     public static string GetName(Type entity) =>
@@ -197,6 +199,7 @@ public sealed class EntityType : IStateMachineType
             using var culture = new InvariantCulture();
             using var apart = Meter.BeginInitializer();
             Exact.Statics = new StaticObjects(Code.Statics);
+            Shared = SharedObjects.Of(new StaticObjects(Code.Statics.Where(field => !Code.Check.MayChange(field))));
         }
 
         return operations;

@@ -13,7 +13,9 @@ namespace Csmr.UserCode.Entities;
 /// <param name="method">The method.</param>
 /// <param name="call">The call's context.</param>
 /// <param name="invocation">The caller's call; null for a later call.</param>
-internal readonly struct MethodRun(EntityType type, EntityStore store, EntityMethod method, EntityCall call, Invocation? invocation)
+/// <param name="shared">The objects that the method must not change; null for none.</param>
+internal readonly struct MethodRun(
+    EntityType type, EntityStore store, EntityMethod method, EntityCall call, Invocation? invocation, SharedObjects? shared)
 {
     // The replicas of one process, and the threads of one replica, share the static objects.
     private static readonly Lock Lending = new();
@@ -34,6 +36,7 @@ internal readonly struct MethodRun(EntityType type, EntityStore store, EntityMet
             return new FailedCall(EntityOutcomes.Unreadable(type.Explain(flaw)));
         }
 
+        shared?.Lent = lent;
         return lent is null ? Invoke(entity, arguments) : InvokeWithStatics(entity, arguments, lent);
     }
 
@@ -75,12 +78,17 @@ internal readonly struct MethodRun(EntityType type, EntityStore store, EntityMet
         Value result;
         try
         {
+            Meter.Current.Shared = shared;
             result = call.Loss is null ? method.Invoke(entity, arguments, call, isAnswered: invocation is not null) : Value.Null;
         }
         catch (RefusedException refusal)
         {
             Meter.Current.CheckOutput(Encoding.UTF8.GetByteCount(refusal.Message));
             return new FailedCall(Outcome.Refused(refusal.Code, refusal.Message), call.HasRandom);
+        }
+        finally
+        {
+            Meter.Current.Shared = null;
         }
 
         if (call.Loss is not null)

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using System.Globalization;
 using System.Reflection;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.RegularExpressions;
@@ -25,7 +26,7 @@ internal sealed class ArgumentRules(bool isWhole)
         foreach (var rule in rules)
         {
             var context = isWhole ? new ValidationContext(owner ?? value ?? name) { DisplayName = name, MemberName = member } : null;
-            if (FindFlaw(rule, value, name, context) is { } flaw)
+            if (FindFlaw(isWhole ? InUtc(rule) : rule, value, name, context) is { } flaw)
             {
                 throw new ValidationException(flaw);
             }
@@ -53,6 +54,34 @@ internal sealed class ArgumentRules(bool isWhole)
             && (ofClass.Length > 0 || type.Type.IsAssignableTo(typeof(IValidatableObject))))
         {
             type.OnDeserialized += value => CheckObject(value, ofClass);
+        }
+    }
+
+    // [Range] would read its times in the server's time zone.
+    private static ValidationAttribute InUtc(ValidationAttribute rule)
+    {
+        if (rule is not RangeAttribute { Minimum: string least, Maximum: string most, OperandType: var type } range
+            || rule.GetType() != typeof(RangeAttribute) || (type != typeof(DateTime) && type != typeof(DateTimeOffset)))
+        {
+            return rule;
+        }
+
+        var same = new RangeAttribute(type, Convert(least), Convert(most))
+        {
+            MinimumIsExclusive = range.MinimumIsExclusive,
+            MaximumIsExclusive = range.MaximumIsExclusive,
+        };
+        if (range.ErrorMessage is { } message)
+        {
+            same.ErrorMessage = message;
+        }
+
+        return same;
+
+        string Convert(string bound)
+        {
+            var time = DateTimeOffset.Parse(bound, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);
+            return type == typeof(DateTime) ? $"{time.ToUniversalTime().DateTime:O}" : $"{time:O}";
         }
     }
 

@@ -79,8 +79,11 @@ internal sealed class ExactState
     /// <summary>Undoes what a method has done to static objects of its state. Returns null if it has changed none.</summary>
     public ValueLoss? Repair(List<StaticInstance> lent) =>
         lent.Distinct().Where(one => FindInstances(one.Value.GetType()).Repair(one)).ToArray() is [var changed, ..]
-            ? new ValueLoss(_entity.Name, $"has changed the static object {changed.Name}, which all keys share", "Store a copy of it.")
+            ? DescribeChange(changed.Name)
             : null;
+
+    public ValueLoss DescribeChange(string staticObject) =>
+        new(_entity.Name, $"has changed the static object {staticObject}, which all keys share", "Store a copy of it.");
 
     public byte[] WriteJson(object value, Type? declared = null) =>
         CanonicalJson.Write(value, _writing.GetTypeInfo(declared ?? value.GetType()));

@@ -7,6 +7,17 @@ using Microsoft.Extensions.Hosting;
 
 namespace Csmr.Cluster.Tests.Hosting;
 
+/// <summary>A grain in the assembly of an entity. Orleans must not find its copy too.</summary>
+public interface IGreeterGrain : IGrainWithIntegerKey
+{
+    Task<string> GreetAsync();
+}
+
+public sealed class GreeterGrain : Grain, IGreeterGrain
+{
+    public Task<string> GreetAsync() => Task.FromResult("Hello");
+}
+
 /// <summary>CSMR in a silo that a program has already.</summary>
 public sealed class JoinedSiloTests : IDisposable
 {
@@ -38,6 +49,7 @@ public sealed class JoinedSiloTests : IDisposable
             var answer = await host.Services.GetRequiredService<ICsmrCaller>()
                 .InvokeAsync("visit", new { key = "home" }, options, TestContext.Current.CancellationToken);
             Assert.Equal(start, answer.Result.GetInt32());
+            Assert.Equal("Hello", await host.Services.GetRequiredService<IGrainFactory>().GetGrain<IGreeterGrain>(0).GreetAsync());
             await host.StopAsync(TestContext.Current.CancellationToken);
         }
     }

@@ -68,7 +68,7 @@ public sealed class SameAnswerTests : IDisposable
         const string Members = """
             private string _seen = "";
             public string Run(int n) => _seen += new[] { "anna", "Bob" }.Order().First()
-                + new DateTime(2030, 1, 1).ToString("zz") + $"{new DateTime(2030, 1, 1):zz}" + System.Globalization.CultureInfo.CurrentUICulture;
+                + default(DateTime).ToString("zz") + $"{(DateTime?)new DateTime(2030, 1, 1):zz}" + System.Globalization.CultureInfo.CurrentUICulture;
             """;
         var abroad = new Place
         {

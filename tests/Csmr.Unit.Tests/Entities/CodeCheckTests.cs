@@ -1,4 +1,5 @@
 using System.Reflection;
+using Csmr.TestKit.Machines;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Checks;
 
@@ -58,6 +59,10 @@ public sealed class CodeCheckTests(WrittenEntities<CodeCheckTests> entities) : I
     [InlineData($"=> Tax; {Tax}", "depends on the order")]
     [InlineData($"{{ foreach (var one in All) return one.Key; return 0; }} static IReadOnlyDictionary<string, int> All => Tax; {Tax}", "depends on the order")]
     [InlineData("=> 0; public string M(ImmutableHashSet<string> all) => all.First();", "depends on the order")]
+    [InlineData($"=> Tax.OrderBy(t => t.Value).First().Key; {Tax}", "depends on the order")]
+    [InlineData("=> DateOnly.ParseExact(\"03-15\", \"MM-dd\");", "takes the year")]
+    [InlineData("=> DateTime.ParseExact(\"\", \"yyyy-MM-ddZ\", null);", "DateTime.ParseExact")]
+    [InlineData($"=> Tax.Sum(t => 1.0 / t.Value); {Tax}", "depends on the order")]
     public void Member_ThatVaries_IsRefused(string body, string member) => AssertFinding(body, member, isError: true);
 
     [Theory]
@@ -71,7 +76,21 @@ public sealed class CodeCheckTests(WrittenEntities<CodeCheckTests> entities) : I
     [InlineData("{ new Random(n).Shuffle(S); return S; } static readonly int[] S = [2, 1];")]
     [InlineData("{ S.ForEach(box => box.N++); return 0; } static readonly List<Box> S = [];")]
     [InlineData("=> S.Append(n).ToString(); static readonly StringBuilder S = new();")]
+    [InlineData("=> S.Next(); static readonly I S = new A(); interface I { int Next(); } class A : I { int _k; public int Next() => ++_k; }")]
+    [InlineData("=> new[] { n }.Where(S.Add); static readonly HashSet<int> S = [];")]
+    [InlineData("=> Encoding.UTF8.GetBytes(\"a\", S); static readonly byte[] S = new byte[9];")]
+    [InlineData("=> S.MoveNext(); static readonly IEnumerator<int> S = Enumerable.Range(0, 9).GetEnumerator();")]
     public void StaticObject_ThatACallChanges_IsRefused(string body) => AssertFinding(body, "changes the object of the static field", isError: true);
+
+    [Theory]
+    [InlineData("{ _all = S; _all.Add(n); return 0; } List<int> _all = []; static readonly List<int> S = [];")]
+    [InlineData("{ List<Box> all = [S]; return all[0].Next(); } static readonly Box S = new();")]
+    [InlineData("{ foreach (var (_, box) in S) box.N++; return 0; } static readonly Dictionary<int, Box> S = new() { [1] = new() };")]
+    [InlineData("{ (S with { N = n }).All[0]++; return 0; } record A(int N, int[] All); static readonly A S = new(0, [0]);")]
+    [InlineData("=> S(); static readonly Func<int> S = Make(0); static Func<int> Make(int k) => () => ++k;")]
+    [InlineData("{ try { S.ToList()[0].Items.Add(n); } catch { } return 0; } static readonly Box[] S = [new()];")]
+    public void StaticObject_ThatACallReachesByAnyWay_FailsTheCall(string body) => Assert.All(entities.Of(body), static type => Assert.Contains(
+        $"has changed the static object {type.Class.Name}.S", new MachineUnderTest(type).Call("run", ("key", "k"), ("n", 3)).Outcome.Message));
 
     [Theory]
     [InlineData("=> Vector<int>.Count;", "TrustedMembers = [\"Vector.Count\"]")]
@@ -84,12 +103,15 @@ public sealed class CodeCheckTests(WrittenEntities<CodeCheckTests> entities) : I
     [InlineData("=> new A(); class A { public DateTime At => DateTime.Now; }", "DateTime.Now")]
     [InlineData("=> Regex.IsMatch(\"a\", \"(?=a)\", RegexOptions.None, TimeSpan.FromSeconds(1));", "[GeneratedRegex]")]
     [InlineData("=> S.TryGetValue(n, out var known) ? known : S[n] = n * n; static readonly Dictionary<int, int> S = [];", "a cache")]
+    [InlineData("=> S.ComputeHash([1]); static readonly SHA256 S = SHA256.Create();", "HashData")]
+    [InlineData("=> string.Format(S, new DateTime(n)); static readonly string S = \"{0:zzz}\";", "time zones")]
+    [InlineData("{ foreach (var (a, _) in new[] { (1, 2) }.ToFrozenSet()) n += a; return n; }", "depends on the order")]
     public void Code_ThatMayVary_LoadsWithAWarning(string body, string text) => AssertFinding(body, text, isError: false);
 
     [Theory]
     [InlineData("{ var a = new A(); a.Changed += () => n++; a.Raise(); return n; } class A { public event Action Changed; public void Raise() => Changed(); }", "4")]
     [InlineData("=> new HashSet<A> { new() }.Count; class A { object[] Parts() => [\"a\"]; public override int GetHashCode() => Parts().Select(p => p.GetHashCode()).Aggregate((a, b) => a ^ b); }", "1")]
-    [InlineData($"=> Tax[\"de\"] + Tax.Values.Sum() + Tax.OrderBy(t => t.Value).First().Value; {Tax}", "77")]
+    [InlineData($"=> Tax[\"de\"] + Tax.Values.Sum() + Tax.OrderBy(t => t.Value).ThenBy(t => t.Key).First().Value; {Tax}", "77")]
     [InlineData("=> S.Contains((\"a\", n)); static readonly IReadOnlySet<(string, int)> S = new[] { (\"a\", 3) }.ToFrozenSet();", "true")]
     [InlineData("=> _all = _all.SetItem(\"a\", n); ImmutableSortedDictionary<string, int> _all = ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal);", "{\"a\":3}")]
     [InlineData("{ var all = S; if (n > 0) { all = new(all); all.Add(n); } return all; } static readonly List<int> S = [1];", "[1,3]")]
@@ -105,6 +127,10 @@ public sealed class CodeCheckTests(WrittenEntities<CodeCheckTests> entities) : I
     [InlineData("=> Regex.Replace(\"Ab\", \"(a)\", m => m.Value + n, RegexOptions.IgnoreCase) + Regex.Split(\"a,b\", \",\")[1];", "\"A3bb\"")]
     [InlineData("{ Span<int> s = [n, 1]; s.Sort(); List<int> all = [.. s, .. s[1..]]; return string.Join('-', \"a\", $\"{all[^1],2}\", n switch { 3 => \"c\" }); }", "\"a- 3-c\"")]
     [InlineData("=> Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(\"a\")))[..4] + new { n } + Enum.Parse<DayOfWeek>(\"1\");", "\"CA97{ n = 3 }Monday\"")]
+    [InlineData("{ var box = n > 0 ? new Box() : S; return box == S ? -1 : ++box.N; } static readonly Box S = new();", "1")]
+    [InlineData("=> DateTime.ParseExact(\"2030-01-31\", \"yyyy-MM-dd\", null).Day + new[] { 1, 5 }.AsQueryable().Count(x => x > n);", "32")]
+    [InlineData("=> new[] { S }[0].Text + T.Sum(); static readonly A S = new(); class A { string _t; public string Text => _t ??= \"a\"; } static readonly IEnumerable<int> T = All(); static IEnumerable<int> All() { yield return 1; }", "\"a1\"")]
+    [InlineData("{ var all = new float[2, 2]; all[1, 1] = n; var one = new[] { 1f }; one[0] += all[1, 1] + S[0]; return one; } static readonly float[] S = [1];", "[5]")]
     public void OrdinaryCode_HasNoFinding_AndItsResult(string body, string json)
     {
         Assert.All(entities.Of(body), static type => Assert.Empty(type.Code.Findings));

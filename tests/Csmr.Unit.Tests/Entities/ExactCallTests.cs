@@ -120,6 +120,16 @@ public sealed class ExactCallTests
     }
 
     [Fact]
+    public async Task Range_OfTimes_IsReadAsUtc()
+    {
+        var cluster = InMemoryCluster.FromEntities([typeof(Catalog)], _time);
+        Task OpenAsync(string at) => cluster.InvokeAsync("open", new { key = "k", at });
+
+        await OpenAsync("2030-01-01T00:00:00Z");
+        Assert.Contains("between 01/01/2030 00:00:00 and", (await Assert.ThrowsAsync<CsmrInvalidCallException>(() => OpenAsync("2029-12-31T23:59:59Z"))).Message);
+    }
+
+    [Fact]
     public async Task LaterCall_WithOneArrayOfTexts_GetsItAsOneArgument()
     {
         var cluster = InMemoryCluster.FromEntities([typeof(Catalog)], _time);
@@ -149,6 +159,8 @@ public sealed class ExactCallTests
         public string Find(Filter filter) => $"{filter.Tags.Count} {filter.Prices["TEA"]} {string.Join(',', filter.Sizes)}";
 
         public void Plan(EntityContext context, string[] names) => context.CallLater(nameof(Take), TimeSpan.Zero, names);
+
+        public int Open([Range(typeof(DateTime), "2030-01-01T01:00:00+01:00", "2031-01-01")] DateTime at) => at.Year;
 
         private void Take(string[] names) => Names = names;
     }
