@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Csmr.Entities;
 
@@ -58,6 +59,8 @@ internal sealed record CallLimits(long Steps, long Bytes)
         return limit;
     }
 
+    // The JIT may need exponential time for loops in nested handlers, so these stay apart from those of the callers.
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private Limit Run<T>(Func<T> code, int depthMax, out T? result)
     {
         var meter = Meter.Begin(this, depthMax);

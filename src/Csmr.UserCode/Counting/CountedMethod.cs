@@ -139,6 +139,9 @@ internal sealed class CountedMethod
             [Instruction.Create(OpCodes.Isinst, caught), Load(_meter), Call(nameof(Meter.MayCatch)), Op(OpCodes.Endfilter)]);
         handler.HandlerType = ExceptionHandlerType.Filter;
         handler.CatchType = null;
+
+        // The JIT inlines no method with a catch. With a filter it would, and it may need exponential time for nested handlers.
+        _body.Method.NoInlining = true;
     }
 
     /// <summary>Puts the whole method into <c>using (Meter.BeginInitializer())</c>.</summary>

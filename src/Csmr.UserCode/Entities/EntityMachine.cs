@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Csmr.Changes;
 using Csmr.Services;
 using Csmr.UserCode.Counting;
@@ -175,6 +176,8 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         return new FailedCall(outcome, method.NeedsEntry);
     }
 
+    // If the JIT of .NET 10.0.12 inlines this into the nested handlers of its callers, it never ends, and takes all memory.
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private IPreparedCall BindAndRun(EntityMethod method, Invocation invocation, in ApplyContext context, SharedObjects? shared)
     {
         if (method.TryBind(parameter => invocation[parameter.Name], out var arguments, out var loss) is { } flaw)
