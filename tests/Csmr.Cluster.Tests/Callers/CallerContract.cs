@@ -56,6 +56,9 @@ public abstract partial class CallerContract(string own)
     /// <summary>Ends when a call waits for a job. A try that is still on its way can get one after its caller has left.</summary>
     protected virtual Task UntilWaitingAsync(string queue) => Task.CompletedTask;
 
+    /// <summary>Ends when the gateway knows that the caller has left. Over HTTP, the next call may overtake that news.</summary>
+    protected virtual Task UntilLeftAsync(string queue) => Task.CompletedTask;
+
     [Fact]
     public async Task Values_AreReadAsTheyWereWritten()
     {
@@ -188,6 +191,7 @@ public abstract partial class CallerContract(string own)
         await UntilWaitingAsync(queue);
         await tired.CancelAsync();
         await Assert.ThrowsAsync<CsmrCanceledException>(() => cancelled);
+        await UntilLeftAsync(queue);
         var next = Jobs.TakeAsync(queue, options: Patient, cancellationToken: Stop);
         await Jobs.EnqueueAsync(queue, "work", cancellationToken: Stop);
         Assert.Equal(1, (await next)!.Attempt);

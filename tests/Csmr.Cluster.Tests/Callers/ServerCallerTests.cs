@@ -24,6 +24,9 @@ public sealed class RestCallerTests(ServedCluster shared) : CallerContract("rest
     protected override ICsmrCaller Client => shared.Rest;
 
     protected override Task UntilWaitingAsync(string queue) => shared.UntilWaitingAsync(queue);
+
+    protected override Task UntilLeftAsync(string queue) =>
+        Until.TrueAsync(() => shared.Runner.FindWaiters(new GroupId("jobs"), queue).Length == 0, "the cancelled call has ended");
 }
 
 /// <summary>One cluster with a web server, and both clients.</summary>
