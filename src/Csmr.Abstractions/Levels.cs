@@ -181,4 +181,7 @@ public static class Levels
 
     /// <summary>A build runs with its own libraries. Its id covers all of them, and the order of texts if it compares any.</summary>
     public const int OwnLibraries = 9;
+
+    /// <summary>A group gives up atomic calls that wait too long and are not in doubt, and refuses work behind the others.</summary>
+    public const int GivesCallsUp = 9;
 }

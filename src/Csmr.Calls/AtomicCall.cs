@@ -1,6 +1,7 @@
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
 using Csmr.Grains.Replicas;
+using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;
 
 namespace Csmr.Calls;
@@ -19,7 +20,7 @@ internal sealed class AtomicCall(Call call, IGroups groups, ClockSuggestions clo
     private const int BytesMax = (4 << 20) + (64 << 10);
 
     private CompositeRequest? _request;
-    private bool _isSent;
+    private int _tries;
 
     private PlanRun Run => call.Run;
 
@@ -54,13 +55,12 @@ internal sealed class AtomicCall(Call call, IGroups groups, ClockSuggestions clo
     /// <summary>The request of the first try, then one for the groups that are known to have the keys by then.</summary>
     private CompositeRequest NextRequest()
     {
-        if (_isSent)
+        if (_tries++ > 0)
         {
             call.Run = Run.Again();
             return BuildRequest();
         }
 
-        _isSent = true;
         return _request!;
     }
 
@@ -77,15 +77,24 @@ internal sealed class AtomicCall(Call call, IGroups groups, ClockSuggestions clo
             body = new MulticastCall(sent.Destinations, sent.Program.ToBytes()) { Request = fingerprint }.Pack();
         }
 
-        var command = identity.ToCommand(step: 0, body) with
+        var level = sent.Destinations.Min(groups.FindLevel);
+        var giveUp = GiveUpRules.Choose(level, readsOnly: call.Plan.Access == OperationAccess.Read);
+
+        // Without a suggested clock, no group promises its part before it has heard of all others. That suits a write of a whole store.
+        var suggests = giveUp != GiveUpRule.UntilPromised || !sent.Program.Steps.Any(static step => step.Store is not null);
+
+        // M9: the groups remember a read that they have given up, so each try needs a new id.
+        var command = identity.ToCommand(step: giveUp == GiveUpRule.Always ? _tries : 0, body) with
         {
             IsComposite = true,
-            SuggestedClock = clocks.Next(sent.Destinations.Max(groups.FindTimeMs)),
-            AllowsTentative = sent.Destinations.All(groups.ExecutesTentatively) && rate.Allows(name),
+            GiveUp = giveUp,
+            SuggestedClock = suggests ? clocks.Next(sent.Destinations.Max(groups.FindTimeMs)) : 0,
+            AllowsTentative = suggests && level >= Levels.ExecutesTentatively && rate.Allows(name),
         };
         PlannedKey[] keys = sent.HasMovedKeys && identity.IsRepeatable ? [.. new StepKeys(call.Plan, sent).Keys] : [];
         return _request = new CompositeRequest(sent.Destinations, command, identity.Retention, keys)
         {
+            Level = level,
             Tried = command.AllowsTentative ? isFinal => rate.Note(name, isFinal) : null,
         };
     }

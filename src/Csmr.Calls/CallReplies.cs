@@ -136,9 +136,10 @@ internal static class CallReplies
         var reply = results[worst].Outcome is { } fault
             ? NotDone(CallStatus.Fault, fault.Code, fault.Message)
             : Judge(call, results[worst], call.Plan.ChangesNothing);
-        if (isOpen && reply.Certainty == Certainty.NotDone && reply.Status != CallStatus.Fault)
+        if (results[worst].Kind == GroupResultKind.Unknown
+            || (isOpen && reply is { Certainty: Certainty.NotDone, Status: not CallStatus.Fault }))
         {
-            reply = call.Plan.ChangesNothing ? Unanswered(results[worst].Location.Group) : Unknown(call, results[worst].Location.Group);
+            reply = Open(call, GroupResult.FindCause(results), call.Plan.ChangesNothing);
         }
 
         return reply with
@@ -170,7 +171,7 @@ internal static class CallReplies
         var group = result.Location.Group;
         if (result.Kind == GroupResultKind.Unknown)
         {
-            return changesNothing ? Unanswered(group) : Unknown(call, group);
+            return Open(call, result, changesNothing);
         }
 
         // Without a key or session there was no earlier request that may have been executed.
@@ -202,8 +203,21 @@ internal static class CallReplies
             Certainty.Unknown,
             "expired",
             "The request is older than its results are kept, or wants them kept for longer than is allowed."),
+        NotExecutedReason.Blocked => Unavailable(DescribeBlock(result)),
         _ => NoLeader(group, result.Trouble),
     };
+
+    /// <summary>A try may have been executed, or may be executed yet.</summary>
+    private static CallReply Open(Call call, in GroupResult cause, bool changesNothing)
+    {
+        var isBlocked = cause.Reason == NotExecutedReason.Blocked;
+        var group = isBlocked ? cause.WaitsFor : cause.Location.Group;
+        return !changesNothing ? Unknown(call, group) : isBlocked ? Unavailable(DescribeBlock(cause)) : Unanswered(group);
+    }
+
+    private static string DescribeBlock(in GroupResult result) =>
+        $"Group '{result.Location.Group}' waits for group '{result.WaitsFor}'. This call needs that group, or a key that an atomic call "
+        + $"with that group holds. Try again when '{result.WaitsFor}' serves (csmr groups). {result.Trouble}".TrimEnd();
 
     private static CallReply Unanswered(GroupId group) =>
         Unavailable($"Group '{group}' did not answer in time. The call changes nothing: try again.");

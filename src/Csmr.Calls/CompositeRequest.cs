@@ -12,6 +12,9 @@ internal readonly record struct PlannedKey(GroupId OriginalGroup, string Key);
 /// <param name="Keys">The keys that were moved, if previous groups may have executed an earlier try; else none.</param>
 internal sealed record CompositeRequest(IReadOnlyList<GroupId> Groups, Command Command, ResultRetention Retention, IReadOnlyCollection<PlannedKey> Keys)
 {
+    /// <summary>The lowest level of its groups, as far as it was known when the command was made.</summary>
+    public int Level { get; init; }
+
     /// <summary>Called when all groups have answered, if they may execute the command tentatively: with whether their tentative answers were final.</summary>
     public Action<bool>? Tried { get; init; }
 }

@@ -48,6 +48,9 @@ internal enum NotExecutedReason : byte
 
     /// <summary>The request's id belongs to another request.</summary>
     IdReused,
+
+    /// <summary>The request would have to wait for <see cref="GroupResult.WaitsFor"/>.</summary>
+    Blocked,
 }
 
 /// <summary>What a caller learns of one request to one group.</summary>
@@ -87,6 +90,12 @@ internal readonly record struct GroupResult(GroupResultKind Kind)
     /// <summary>Why no leader took the request, for people; null or empty if there was no time to send it.</summary>
     public string? Trouble { get; init; }
 
+    /// <summary>If the request is blocked: the group that does not answer. Then <see cref="Trouble"/> is about that group.</summary>
+    public GroupId WaitsFor { get; init; }
+
+    /// <summary>Whether the group has said that the request waits in its order. Then it is not the reason for a late answer.</summary>
+    public bool HasArrived { get; init; }
+
     /// <summary>The plan of this silo does not have the group.</summary>
     public static GroupResult OfUnknownGroup { get; } = NotExecuted(NotExecutedReason.Unavailable) with
     {
@@ -113,8 +122,16 @@ internal readonly record struct GroupResult(GroupResultKind Kind)
         CommandReplyKind.SessionsFull => NotExecuted(NotExecutedReason.Full),
         CommandReplyKind.MustBeOrdered => NotExecuted(NotExecutedReason.NeedsOrder),
         CommandReplyKind.Moved => NotExecuted(reply.Moved is null ? NotExecutedReason.KeysMoving : NotExecutedReason.KeysMoved),
+        CommandReplyKind.Blocked => NotExecuted(NotExecutedReason.Blocked) with { WaitsFor = reply.WaitsFor },
         _ => new GroupResult(GroupResultKind.Unknown),
     };
+
+    /// <summary>Finds the result that says best why an atomic request has no answer.</summary>
+    public static GroupResult FindCause(IEnumerable<GroupResult> results) => results.MaxBy(static result => (
+        result.Outcome is not { IsDone: true },
+        result.Reason == NotExecutedReason.Blocked,
+        !string.IsNullOrEmpty(result.Trouble),
+        !result.HasArrived));
 
     /// <summary>The result of the last try of a request, made the result of the whole request.</summary>
     /// <param name="mayHaveRun">Whether an earlier try may have been executed.</param>

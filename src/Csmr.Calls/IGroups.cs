@@ -32,6 +32,6 @@ internal interface IGroups
     /// <summary>The time of a group in milliseconds; 0 for an unknown group.</summary>
     long FindTimeMs(GroupId group);
 
-    /// <summary>Whether a group may answer an atomic call before the other groups have agreed (M7).</summary>
-    bool ExecutesTentatively(GroupId group);
+    /// <summary>The level that decides how a group orders atomic calls.</summary>
+    int FindLevel(GroupId group);
 }

@@ -79,7 +79,8 @@ internal sealed class MemoryGroups : IGroups
 
     public long FindTimeMs(GroupId group) => _groups[group].Machine.TimeMs;
 
-    public bool ExecutesTentatively(GroupId group) => false;
+    // No group is late or down here, so calls need no tentative answers and are never given up.
+    public int FindLevel(GroupId group) => Levels.First;
 
     /// <summary>Returns whether the group had messages for others.</summary>
     private bool Deliver(GroupId from)

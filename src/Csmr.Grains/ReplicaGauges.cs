@@ -29,6 +29,8 @@ internal static class ReplicaGauges
             static look => look.Differing);
         Gauge("csmr.replica.hanging", "{replica}", "1 while the replica hangs in a call of its state machine, else 0",
             static look => look.Status?.Hang is null ? 0 : 1);
+        Meter.CreateObservableGauge("csmr.replica.stuck", MeasureStuck, "s",
+            "At a leader: how long the oldest atomic call has waited for another group; no value unless it has waited for 3 s");
         Gauge("csmr.replica.journal", "By", "Journal that the replica still needs", static look => look.Status?.JournalBytes ?? 0);
     }
 
@@ -58,6 +60,19 @@ internal static class ReplicaGauges
         {
             Looks.TryRemove(key, out _);
             ServiceGauges.Forget(silo, key.Group);
+        }
+    }
+
+    private static IEnumerable<Measurement<long>> MeasureStuck()
+    {
+        foreach (var ((silo, group), look) in Looks)
+        {
+            if (look.Status?.Stuck is { } call)
+            {
+                KeyValuePair<string, object?>[] tags =
+                    [new("silo", silo), new("group", group), new("operation", call.Operation), new("waits_for", call.WaitsFor)];
+                yield return new Measurement<long>(call.AgeMs / 1000, tags);
+            }
         }
     }
 

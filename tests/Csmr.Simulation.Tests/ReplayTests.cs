@@ -4,6 +4,7 @@ using Csmr.TestKit.Multicast;
 using Csmr.TestKit.Released;
 using Csmr.TestKit.Seeds;
 using Csmr.TestKit.Simulation;
+using Csmr.TestKit.Troubles;
 
 namespace Csmr.Simulation.Tests;
 
@@ -45,6 +46,7 @@ public sealed class ReplayTests(ITestOutputHelper output)
             "groups" => GroupsRuns.Run(seed, new Probes()),
             "moving" => new MovingWalk().Run(seed),
             SeedSimulation.Engine => SeedSimulation.Run(seed, output.WriteLine),
+            TroubleSimulation.Engine => TroubleSimulation.Run(seed, new Probes()),
             "released" => ReplayOfARelease(seed),
             _ => new ClocklessWalk(new Probes()).Run(seed),
         };
@@ -54,7 +56,7 @@ public sealed class ReplayTests(ITestOutputHelper output)
             Assert.Fail(engine switch
             {
                 "timed" => Shrinker.ShrinkTimed(outcome),
-                "multicast" or "groups" or "moving" or "released" or SeedSimulation.Engine => outcome.ToString(),
+                "multicast" or "groups" or "moving" or "released" or SeedSimulation.Engine or TroubleSimulation.Engine => outcome.ToString(),
                 _ => Shrinker.ShrinkWalk(outcome),
             });
         }

@@ -69,6 +69,19 @@ internal sealed record SpreadOperation(
         static GroupId[] Sort(IEnumerable<GroupId> groups) => [.. groups.OrderBy(static group => group.Name, StringComparer.Ordinal)];
     }
 
+    /// <inheritdoc cref="OperationPlan.WithoutSpares"/>
+    public OperationPlan LeaveOut(OperationPlan whole, Func<GroupId, bool> isLeftOut)
+    {
+        if (whole.Steps is not [{ Store: not null } first, ..] || Spares.Where(isLeftOut).ToArray() is not { Length: > 0 } leftOut)
+        {
+            return whole;
+        }
+
+        var fewer = (this with { Spares = [.. Spares.Except(leftOut)] }).ToPlan(first.Service)!;
+        GroupVersion[] versions = [.. whole.Versions.Where(version => !leftOut.Contains(version.Group))];
+        return whole with { Steps = fewer.Steps, Return = fewer.Return, Versions = versions };
+    }
+
     private static NotExpression IsGiven(Expression value) => new(new EqualsExpression(value, ConstantExpression.Null));
 
     private Expression[] Page(SpreadSteps steps)

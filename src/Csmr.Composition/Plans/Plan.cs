@@ -263,6 +263,12 @@ public sealed record OperationPlan
     /// <summary>Whether it is an operation of a store on many keys, whose steps are its groups or its items.</summary>
     public bool IsSpread => Spread is not null && Steps.Count > 1;
 
+    /// <summary>
+    /// Leaves spare groups out of an operation on all keys of a store. That is safe: a group refuses the call if it has given keys to
+    /// one of them (P4).
+    /// </summary>
+    public OperationPlan WithoutSpares(Func<GroupId, bool> isLeftOut) => Spread?.LeaveOut(this, isLeftOut) ?? this;
+
     /// <summary>Not null for an unchanged operation of a store that a partition can offer too.</summary>
     internal Compiling.SpreadOperation? Spread { get; init; }
 

@@ -32,6 +32,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     private readonly GroupReads _reads;
     private readonly ChangeCalls _changes;
     private readonly RestoreGate? _gate;
+    private readonly Func<GroupId, bool> _isNew;
     private Description? _description;
 
     public CallRunner(
@@ -47,6 +48,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     {
         (_plan, _options, _clock, _level, _gate) = (plan, options.Value, clock, level, gate);
         _binder = new CallBinder(plan, locations, _options.Limits, clock);
+        _isNew = group => groups[group].Leaders.IsNew;
         _steps = new StepRunner(groups);
         _waiting = new WaitingCalls(groups, _options, clock, clients);
         _overload = new OverloadCheck(groups, locations);
@@ -72,7 +74,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
 
         // Unknown names are not measured: each would be a series of its own.
         return _binder.TryFind(request.ToCallRequest(caller, _options), out var operation, out var refusal)
-            ? BeginAsync(operation, request, caller, cancellationToken)
+            ? BeginAsync(operation.WithoutSpares(_isNew), request, caller, cancellationToken)
             : new(refusal.ToInvocationReply());
     }
 

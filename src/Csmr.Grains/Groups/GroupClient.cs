@@ -17,7 +17,7 @@ namespace Csmr.Grains.Groups;
 /// </summary>
 internal sealed class GroupClient : IGroups, IDisposable
 {
-    private static readonly GroupResult Overloaded = GroupResult.NotExecuted(NotExecutedReason.Overloaded);
+    public static readonly GroupResult Overloaded = GroupResult.NotExecuted(NotExecutedReason.Overloaded);
 
     private readonly FrozenDictionary<GroupId, GroupConnection> _groups;
     private readonly KnownLocations _locations;
@@ -45,6 +45,7 @@ internal sealed class GroupClient : IGroups, IDisposable
         });
         (_locations, _clock, _ticker) = (locations, clock, ticker);
         Previous = new PreviousGroups(_groups, locations, clock);
+        Atomic = new AtomicSender(this, clock);
         _sweep = new Ticker.Duty(ticker, Sweep);
         ticker.Add(_sweep);
         Stopping = lifetime.ApplicationStopping;
@@ -57,6 +58,8 @@ internal sealed class GroupClient : IGroups, IDisposable
     /// <summary>Asks the groups that had keys before.</summary>
     public PreviousGroups Previous { get; }
 
+    public AtomicSender Atomic { get; }
+
     public IEnumerable<GroupConnection> All => _groups.Values;
 
     public GroupConnection this[GroupId group] => _groups[group];
@@ -65,12 +68,12 @@ internal sealed class GroupClient : IGroups, IDisposable
 
     public long FindTimeMs(GroupId group) => Find(group)?.TimeMs ?? 0;
 
-    public bool ExecutesTentatively(GroupId group) => Find(group)?.Leaders.Level >= Levels.ExecutesTentatively;
+    public int FindLevel(GroupId group) => Find(group)?.Leaders.Level ?? Levels.First;
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<GroupResult> SendAsync(Call call, StepCall step, bool isOrdered)
     {
-        for (var mayHaveRun = false; ;)
+        for (var (mayHaveRun, hasLostTry, blocks) = (false, false, 0); ;)
         {
             var result = GroupResult.OfUnknownGroup;
             if (_groups.TryGetValue(step.Group, out var group))
@@ -79,7 +82,7 @@ internal sealed class GroupClient : IGroups, IDisposable
                 if (isOrdered && step.Location.Epoch > 0 && call.Identity.IsRepeatable
                     && await Previous.FindResultAsync(call, [FindKey(step)], call.Identity.ToCommand(step.Index, packed)) is { } earlier)
                 {
-                    return earlier;
+                    return earlier.AfterTries(hasLostTry);
                 }
 
                 if (call.AgeMsMax > 0 && !isOrdered && await group.StaleReads.ReadAsync(call, packed) is { } stale)
@@ -98,13 +101,20 @@ internal sealed class GroupClient : IGroups, IDisposable
                 result = await pending.Task;
 
                 // A group says that keys were moved only if it has executed no try of the request: the last group's tries count.
-                mayHaveRun = pending.MayHaveRun;
+                mayHaveRun = pending.MayHaveRun || hasLostTry;
+            }
+
+            if (result.Reason == NotExecutedReason.Blocked && RetryRule.RetriesAfter(++blocks, call.Deadline))
+            {
+                hasLostTry = mayHaveRun;
+                await Task.Delay(RetryRule.BlockPause, _clock, call.Abandoned);
+                continue;
             }
 
             if (result.Reason is not (NotExecutedReason.NeedsOrder or NotExecutedReason.KeysMoving or NotExecutedReason.KeysMoved)
                 || call.Deadline.IsOver)
             {
-                return result.AfterTries(mayHaveRun) with { Location = step.Location, IsOrdered = isOrdered };
+                return ExplainBlock(result).AfterTries(mayHaveRun) with { Location = step.Location, IsOrdered = isOrdered };
             }
 
             if (result.Reason == NotExecutedReason.NeedsOrder)
@@ -131,9 +141,12 @@ internal sealed class GroupClient : IGroups, IDisposable
             var pending = _groups[group].Send(command, retention, deadline, CancellationToken.None);
             var result = await pending.Task;
             mayHaveRun |= pending.MayHaveRun;
-            if (deadline.IsOver || RetryRule.PauseAfter(RequestKind.Job, result.Reason, mayHaveRun, limit - deadline.Left) is not { } pause)
+
+            // The groups remember a read that they have given up.
+            var isOver = deadline.IsOver || (result.Reason == NotExecutedReason.Blocked && command.GiveUp == GiveUpRule.Always);
+            if (isOver || RetryRule.PauseAfter(RequestKind.Job, result.Reason, mayHaveRun, limit - deadline.Left) is not { } pause)
             {
-                return result.AfterTries(mayHaveRun) with { Location = KeyLocation.ForUnmoved(group), IsOrdered = true };
+                return ExplainBlock(result).AfterTries(mayHaveRun) with { Location = KeyLocation.ForUnmoved(group), IsOrdered = true };
             }
 
             await Task.Delay(pause, _clock);
@@ -151,41 +164,11 @@ internal sealed class GroupClient : IGroups, IDisposable
         return (await pending.Task).AfterTries(pending.MayHaveRun);
     }
 
-    public async Task<GroupResult[]> SendToAllAsync(Call call, Func<CompositeRequest> build)
-    {
-        while (true)
-        {
-            var request = build();
-            if (request.Groups.Any(group => !_groups.ContainsKey(group)))
-            {
-                // No group gets the request if one cannot.
-                return [.. request.Groups.Select(static group => GroupResult.OfUnknownGroup with { Location = KeyLocation.ForUnmoved(group) })];
-            }
+    public Task<GroupResult[]> SendToAllAsync(Call call, Func<CompositeRequest> build) => Atomic.SendAsync(call, build);
 
-            if (await Previous.FindResultAsync(call, request.Keys, request.Command) is { } earlier)
-            {
-                return [.. request.Groups.Select(_ => earlier)];
-            }
-
-            if (request.Groups.Any(group => !_groups[group].GetLimit(isOrdered: true).Admit(call.Deadline)))
-            {
-                var refused = Overloaded with { IsOrdered = true };
-                return [.. request.Groups.Select(group => refused with { Location = KeyLocation.ForUnmoved(group) })];
-            }
-
-            var results = await SendToEachAsync(request, call.Deadline, call.Abandoned);
-            if (!Array.Exists(results, static result => result.Reason == NotExecutedReason.KeysMoved))
-            {
-                return results;
-            }
-
-            await Task.Delay(RetryRule.MovePause, _clock, call.Abandoned);
-            if (call.Deadline.IsOver)
-            {
-                return results;
-            }
-        }
-    }
+    /// <summary>Adds to the result of a blocked request why the missing group does not serve.</summary>
+    public GroupResult ExplainBlock(in GroupResult result) =>
+        result.Reason == NotExecutedReason.Blocked ? result with { Trouble = Find(result.WaitsFor)?.Leaders.Trouble } : result;
 
     public Task<bool> CollectAsync(
         Call call, CompositeRequest request, Func<IEnumerable<(GroupId Group, byte[] Read)>> findOpen, Func<GroupResult, bool> take) =>
@@ -206,45 +189,6 @@ internal sealed class GroupClient : IGroups, IDisposable
 
     private static PlannedKey FindKey(in StepCall step) =>
         new(step.Location.OriginalGroup, PartitionFunction.GetKeyText(step.Invocation[step.Invocation.Operation.KeyParameters[0]]));
-
-    private async Task<GroupResult[]> SendToEachAsync(CompositeRequest request, Deadline deadline, CancellationToken cancellationToken)
-    {
-        var results = new GroupResult[request.Groups.Count];
-        var mayHaveRun = new bool[results.Length];
-        var tentative = new TentativeReplies(results.Length);
-        for (var open = Enumerable.Range(0, results.Length).ToArray(); ;)
-        {
-            await Task.WhenAll(open.Select(TryAsync));
-            request.Tried?.Invoke(tentative.IsFinal);
-
-            // If one group has given keys away, no group executes this request. If one has taken the request, the others hear of it there, and all will have an answer.
-            var isOver = Array.Exists(results, static result => result.Reason == NotExecutedReason.KeysMoved) || deadline.IsOver;
-            var mayBeTaken = Array.Exists(results, static result => result.Kind != GroupResultKind.NotExecuted);
-            open = isOver ? [] : [.. Enumerable.Range(0, results.Length).Where(i => FindPause(results[i], mayBeTaken) is not null)];
-            if (open.Length == 0)
-            {
-                return results;
-            }
-
-            await Task.Delay(open.Max(i => FindPause(results[i], mayBeTaken)!.Value), _clock, cancellationToken);
-        }
-
-        async Task TryAsync(int i)
-        {
-            var pending = _groups[request.Groups[i]].Send(request.Command, request.Retention, deadline, cancellationToken, (tentative, i));
-            var result = await pending.Task;
-            tentative.GiveUp();
-
-            // A later answer does not take back what an earlier try may have done.
-            mayHaveRun[i] |= pending.MayHaveRun;
-            var location = KeyLocation.ForUnmoved(request.Groups[i]);
-            results[i] =
-                result.AfterTries(mayHaveRun[i]) with { Location = location, IsOrdered = true, AnsweredAt = _clock.GetTimestamp() };
-        }
-
-        static TimeSpan? FindPause(in GroupResult result, bool mayBeTaken) =>
-            result.Kind == GroupResultKind.Answered ? null : RetryRule.PauseAfter(RequestKind.Call, result.Reason, mayBeTaken, default);
-    }
 
     private void WakeSweep() => _sweep.IsAwake = true;
 

@@ -35,6 +35,9 @@ internal sealed class GroupConnection
 
     public StaleReads StaleReads { get; }
 
+    /// <summary>Whether the silo has stopped sending requests.</summary>
+    public bool IsClosed => _isClosed;
+
     /// <summary>The group's time, as this silo computes it, in milliseconds.</summary>
     public long TimeMs => _time.NowMs;
 

@@ -78,6 +78,11 @@ internal sealed class LeaderFinder
     public string? Trouble => _known is not null ? null
         : GroupTrouble.Of(_group, [.. _candidates.Select(candidate => (candidate.Node, _silos.Find(candidate.Node) is null ? null : candidate.Status))]) ?? "Its last leader does not answer.";
 
+    /// <summary>Whether the group was never formed, by the last answers of the nodes.</summary>
+    public bool IsNew => _known is null && _losses == 0
+        && Array.Exists(_candidates, static one => one.Status?.Role == "forming")
+        && Array.TrueForAll(_candidates, static one => one.Status?.Role is null or "forming" or "none");
+
     /// <summary>Finds the leader.</summary>
     /// <param name="patience">How long to wait at most.</param>
     /// <returns>The leader; null if none is known yet. The caller may ask again at once.</returns>

@@ -28,6 +28,7 @@ internal sealed class PendingRequest(in Command command, ResultRetention retenti
     private bool _isStampedAgain;
     private int _phase;
     private bool _mayHaveRun;
+    private bool _hasLostTry;
 
     /// <summary>The command.</summary>
     public ref readonly Command Command => ref _command;
@@ -97,8 +98,16 @@ internal sealed class PendingRequest(in Command command, ResultRetention retenti
     /// <param name="isCertain">Whether this try was certainly not executed.</param>
     public void MarkReturned(bool isCertain)
     {
+        _hasLostTry |= !isCertain;
         _mayHaveRun |= !isCertain;
         Interlocked.CompareExchange(ref _phase, _mayHaveRun ? WaitingAgain : Waiting, Sent);
+    }
+
+    /// <summary>The group has it in its order, and will answer later.</summary>
+    public void MarkAwaited()
+    {
+        _mayHaveRun = IsAwaited = true;
+        Interlocked.CompareExchange(ref _phase, WaitingAgain, Sent);
     }
 
     /// <summary>The group replied.</summary>
@@ -111,6 +120,12 @@ internal sealed class PendingRequest(in Command command, ResultRetention retenti
         if (Interlocked.Exchange(ref _phase, Ended) == Ended)
         {
             return;
+        }
+
+        if (reply.Kind == CommandReplyKind.Blocked)
+        {
+            // The group has given up the tries that it had in its order. Only a try without any reply may still be on its way.
+            _mayHaveRun = _hasLostTry;
         }
 
         if (completed is null)
@@ -145,7 +160,8 @@ internal sealed class PendingRequest(in Command command, ResultRetention retenti
         if (phase != Ended)
         {
             _mayHaveRun = phase != Waiting;
-            TrySetResult((_mayHaveRun ? new GroupResult(GroupResultKind.Unknown) : GroupResult.NotExecuted(NotExecutedReason.Unavailable)) with { Trouble = trouble });
+            var result = _mayHaveRun ? new GroupResult(GroupResultKind.Unknown) : GroupResult.NotExecuted(NotExecutedReason.Unavailable);
+            TrySetResult(result with { Trouble = trouble, HasArrived = IsAwaited });
         }
     }
 }

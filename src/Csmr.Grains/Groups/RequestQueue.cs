@@ -311,14 +311,12 @@ internal sealed partial class RequestQueue(
             locations.Learn(replies[i]);
             if (replies[i].Kind == CommandReplyKind.Tentative && request.Tentative is { } tentative)
             {
-                request.MarkReturned(isCertain: false);
-                request.IsAwaited = true;
+                request.MarkAwaited();
                 Hold(tentative, request, replies[i], leader);
             }
             else if (replies[i].Kind is CommandReplyKind.Waiting or CommandReplyKind.Tentative)
             {
-                request.MarkReturned(isCertain: false);
-                request.IsAwaited = true;
+                request.MarkAwaited();
                 (awaited ??= []).Add(request);
                 request.Tentative?.Replies.GiveUp();
             }

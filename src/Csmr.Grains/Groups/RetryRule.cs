@@ -22,6 +22,14 @@ internal static class RetryRule
     /// <summary>A move of keys takes some milliseconds.</summary>
     public static readonly TimeSpan MovePause = TimeSpan.FromMilliseconds(10);
 
+    /// <summary>A block may be over in a moment: a call that was only slow ends, or a read in front of the request is given up.</summary>
+    public static readonly TimeSpan BlockPause = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>A job waits so long for a group that is missing.</summary>
+    public static readonly TimeSpan JobBlockLimit = TimeSpan.FromSeconds(20);
+
+    private const int BlocksMax = 3;
+
     private static readonly TimeSpan OverloadPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan JobPause = TimeSpan.FromMilliseconds(100);
 
@@ -41,8 +49,12 @@ internal static class RetryRule
         NotExecutedReason.KeysMoving or NotExecutedReason.KeysMoved => kind == RequestKind.Call ? MovePause : JobMovePauseAfter(waited),
         NotExecutedReason.Overloaded or NotExecutedReason.Full when kind == RequestKind.Job => JobPause,
         NotExecutedReason.Overloaded or NotExecutedReason.Full when mayBeTaken => OverloadPause,
+        NotExecutedReason.Blocked when kind == RequestKind.Job && waited < JobBlockLimit => BlockPause,
         _ => null,
     };
+
+    /// <summary>Whether a call is sent again after it was blocked so often. Its answer must name the block, and no time-out.</summary>
+    public static bool RetriesAfter(int blocks, Deadline deadline) => blocks < BlocksMax && deadline.Left > 4 * BlockPause;
 
     private static TimeSpan JobMovePauseAfter(TimeSpan waited) =>
         waited.TotalSeconds % JobMoveEvery.TotalSeconds < JobMoveFor.TotalSeconds ? JobMovePause : JobMoveEvery - JobMoveFor;

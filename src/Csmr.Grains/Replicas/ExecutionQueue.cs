@@ -42,6 +42,12 @@ internal sealed class ExecutionQueue(
 
     public long AppliedUpTo { get; private set; }
 
+    /// <inheritdoc cref="ExecutionResult.TimeMs"/>
+    public long TimeMs { get; private set; }
+
+    /// <inheritdoc cref="ExecutionResult.Oldest"/>
+    public (long? PendingMs, long? WaitMs) Oldest { get; private set; }
+
     /// <inheritdoc cref="ExecutionResult.Build"/>
     public (MachineBuild? Code, bool IsNamed) Build { get; private set; }
 
@@ -201,7 +207,7 @@ internal sealed class ExecutionQueue(
             using var span = CallTrace.StartExecution(FindTrace(work), pending.Group, work.Deliveries.Count > 0 ? work.Deliveries[0].Slot.Number : 0);
             var result = await replica.ExecuteAsync(work);
             span?.Stop();
-            (Build, MissingBuild) = (result.Build, result.MissingBuild);
+            (Build, MissingBuild, TimeMs, Oldest) = (result.Build, result.MissingBuild, result.TimeMs, result.Oldest);
             (AppliedUpTo, KeptBytes, DueAtMs, _hasWaitingWriters) = (result.AppliedUpTo, result.KeptBytes, result.DueAtMs, result.HasWaitingWriters);
             foreach (var (token, replies) in result.Answers)
             {

@@ -133,6 +133,10 @@ internal sealed class ExecutionResult
     [Id(5)]
     public long DueAtMs { get; set; } = long.MaxValue;
 
+    /// <summary>The arrival of the oldest pending atomic call, and of the oldest one that is not overdue; null if there is none.</summary>
+    [field: NonSerialized]
+    public (long? PendingMs, long? WaitMs) Oldest { get; set; }
+
     /// <summary>The code that executes the next entry, and whether the group has named it.</summary>
     [field: NonSerialized]
     public (MachineBuild? Code, bool IsNamed) Build { get; set; }

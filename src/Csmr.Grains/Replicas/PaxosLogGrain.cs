@@ -76,12 +76,12 @@ internal sealed class PaxosLogGrain(
 
     public Task<GroupReply> ReadStaleAsync(byte[] batch, int ageMsMax) => Running?.ReadStaleAsync(batch, ageMsMax) ?? NotLeader;
 
-    public Task<GroupReply> AwaitAsync(byte[] ids) => Running?.AwaitAsync(ids) ?? NotLeader;
+    public Task<GroupReply> AwaitAsync(byte[] ids) => Running?.Waits.AwaitAsync(ids) ?? NotLeader;
 
-    public Task<GroupReply> WatchAsync(byte[] watch) => Running?.WatchAsync(watch, null, CancellationToken.None) ?? NotLeader;
+    public Task<GroupReply> WatchAsync(byte[] watch) => Running?.Waits.WatchAsync(watch, null, CancellationToken.None) ?? NotLeader;
 
     public Task<GroupReply> AwaitTurnAsync(byte[] watch, long waitedMs, CancellationToken gone) =>
-        Running?.WatchAsync(watch, waitedMs, gone) ?? NotLeader;
+        Running?.Waits.WatchAsync(watch, waitedMs, gone) ?? NotLeader;
 
     public Task DeliverAsync(int from, string node, byte[] message)
     {

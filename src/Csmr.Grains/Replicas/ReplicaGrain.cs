@@ -19,7 +19,6 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
     : SiloOnlyGrain, IReplicaGrain
 {
     private const int ChannelBytesMax = 256 << 10;
-    private const int PendingListedMax = 100;
     private const int DueAtOnceMax = 512;
 
     private readonly List<byte[]> _replies = [];
@@ -120,6 +119,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         _machine.ListOutgoing(result.Outgoing);
         result.AppliedUpTo = _machine.AppliedUpTo.Number;
         (result.TimeMs, result.DueAtMs) = (_machine.TimeMs, _machine.FindDueTime());
+        result.Oldest = (_machine.FindOldestPendingMs(), _machine.FindOldestWaitMs());
         result.HasManyResults = _machine.HasManyResults;
         result.KeptBytes = _machine.KeptBytes;
         result.HasWaitingWriters = _watches.HasWaitingWriters;
@@ -136,23 +136,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
 
     public Task<byte[][]> PackDueAsync(long nowMs) => Task.FromResult(_machine.PackDue(nowMs, DueAtOnceMax));
 
-    public Task<PendingStatus> PendingAsync(long nowMs)
-    {
-        var pending = _machine.Pending.ToArray();
-        return Task.FromResult(new PendingStatus
-        {
-            Count = pending.Length,
-            OldestAgeMs = pending.Length == 0 ? 0 : Math.Max(0, Math.Max(nowMs, _machine.TimeMs) - pending.Min(static call => call.SinceMs)),
-            Calls = [.. pending.Take(PendingListedMax).Select(static call => new PendingEntry
-            {
-                RequestId = $"{call.Id.Session}-{call.Id.Sequence}",
-                Groups = [.. call.Destinations.Select(static group => group.Name)],
-                State = call.IsExecuted ? "executed" : call.IsFinal ? "ordered" : "proposed",
-            })],
-            Moved = [.. _machine.KeyRanges.Where(static place => place.Range.Epoch > 0).Select(static place => new MovedEntry(
-                place.OriginalGroup.Name, place.Range.From, place.Range.To, place.Range.Group.Name, place.Range.Epoch))],
-        });
-    }
+    public Task<PendingStatus> PendingAsync(long nowMs) => Task.FromResult(PendingStatuses.Of(_machine, Math.Max(nowMs, _machine.TimeMs)));
 
     public Task<CapturedState> CaptureAsync()
     {

@@ -32,6 +32,7 @@ internal sealed class RunningReplica
     private readonly OutboxSender _outboxes;
     private readonly ExecutionQueue _execution;
     private readonly DueSender _due;
+    private readonly StuckWatch _stuck;
     private readonly PeerLinks _peers;
     private readonly ReplicaPace _pace;
     private readonly LeaderHandOver _handOver;
@@ -62,6 +63,8 @@ internal sealed class RunningReplica
             ReadTimeMs = () => node.GetTimeMs(Now()),
             DropState = () => Step(static node => node.DropState()),
         };
+        Waits = new ReplicaWaits(_execution, _pending, () => AnswersFromState, clock);
+        _stuck = new StuckWatch(executor, _execution, local.Options, notice => _ = ProposeNowAsync(notice));
         _due = new DueSender(
             executor.PackDueAsync,
             (command, retention, limit) => groups.SendOnceAsync(group.Id, command, retention, limit),
@@ -101,6 +104,8 @@ internal sealed class RunningReplica
 
     public HangWatch Hangs { get; }
 
+    public ReplicaWaits Waits { get; }
+
     public bool IsStopped { get; private set; }
 
     /// <summary>
@@ -130,7 +135,7 @@ internal sealed class RunningReplica
         _pending.Bytes > 0 || _execution.HasWork || _snapshots.HasWork || _members.HasWork || (_isServing && HasLeaderWork)
         || Hangs.LongCalls.Length > 0;
 
-    private bool HasLeaderWork => _outboxes.HasWork || _placement.WantsMove || _levelRaiser.IsBehind
+    private bool HasLeaderWork => _outboxes.HasWork || _stuck.HasWork || _placement.WantsMove || _levelRaiser.IsBehind
         || _switcher is { HasWork: true } || Node.TimeMs + (2_000L * _local.Options.BeatSeconds) >= _execution.DueAtMs;
 
     public void Wake() => _pace.Wake();
@@ -138,7 +143,7 @@ internal sealed class RunningReplica
     public Task<GroupReply> ProposeAsync(byte[] batch) =>
         _execution.KeptBytes >= _local.Options.KeptBytesMax && !ReplicatedMachine.IsChannelBatch(batch)
             ? AdmissionControl.ProposeAsync(
-                batch, AwaitAsync, ProposeNowAsync, TimeSpan.FromMilliseconds(_local.Options.RepetitionPatienceMs), _clock)
+                batch, Waits.AwaitAsync, ProposeNowAsync, TimeSpan.FromMilliseconds(_local.Options.RepetitionPatienceMs), _clock)
             : ProposeNowAsync(batch);
 
     public Task<GroupReply> ReadAsync(byte[] batch) =>
@@ -189,24 +194,6 @@ internal sealed class RunningReplica
         _execution.AddReads([token]);
         _execution.SendNext();
         return await answer with { AgeMs = ageMs };
-    }
-
-    // Each replica that has executed a request knows its reply.
-    public Task<GroupReply> AwaitAsync(byte[] ids) => AskExecutorAsync(token => _execution.AddAwait(new PendingRead(token, ids)), out _);
-
-    public async Task<GroupReply> WatchAsync(byte[] watch, long? waitedMs, CancellationToken gone)
-    {
-        var notice = AskExecutorAsync(token => _execution.AddWatch(new PendingWatch(token, watch, waitedMs)), out var token);
-        try
-        {
-            return await notice.WaitAsync(FootprintWatches.Lifetime, _clock, gone);
-        }
-        catch (Exception exception) when (exception is TimeoutException or OperationCanceledException)
-        {
-            _pending.Complete(token, GroupReply.Answered([], 0));
-            _execution.CancelWatch(token);
-            return await notice;
-        }
     }
 
     public async Task<MovedEntry[]> ListMovedAsync() => IsWitness ? [] : [.. (await _executor.PendingAsync(0)).Moved];
@@ -290,6 +277,7 @@ internal sealed class RunningReplica
     private ReplicaStatus Describe(StatusDigest? digest) => ReplicaStatuses.Of(Node, _group, _local, _peers) with
     {
         Code = _switcher?.Describe(),
+        Stuck = _stuck.Stuck,
         Hang = Hangs.Own,
         LongCalls = Hangs.LongCalls,
         Leader = _runner.FindLeaderNode(),
@@ -319,6 +307,7 @@ internal sealed class RunningReplica
 
         _placement.Tick(node.Status);
         _outboxes.Tick(_isServing);
+        _stuck.Tick(_isServing, node.TimeMs);
         _execution.Tick();
         _due.Tick();
         _members.Tick();
@@ -375,21 +364,6 @@ internal sealed class RunningReplica
     {
         Node.Executed(new Slot(_execution.AppliedUpTo));
         _outboxes.Update(outgoing);
-    }
-
-    private Task<GroupReply> AskExecutorAsync(Action<long> add, out long token)
-    {
-        token = 0;
-        if (!AnswersFromState)
-        {
-            return Task.FromResult(GroupReply.NotLeader(null));
-        }
-
-        // The request's bytes are released before its reply, so they do not count.
-        var answer = _pending.AddAsync([], out token, isMeasured: false);
-        add(token);
-        _execution.SendNext();
-        return answer;
     }
 
     private HostTime Now() => new(_clock.GetUtcNow().ToUnixTimeMilliseconds(), (long)_clock.GetElapsedTime(0).TotalMilliseconds);

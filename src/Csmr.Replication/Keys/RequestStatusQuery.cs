@@ -52,6 +52,13 @@ public readonly record struct RequestStatusQuery(RequestId Id, ulong Request, lo
         return CommandBatch.ReadReply(ref reader);
     }
 
+    /// <summary>
+    /// M9: whether a group's answer confirms its results of a composite read: it has not given the read up. The gateway asks after it
+    /// has the results of all groups. So at one moment the read had its place in all of them.
+    /// </summary>
+    public static bool Confirms(CommandReply? answer) => answer?.Kind
+        is CommandReplyKind.Waiting or CommandReplyKind.Executed or CommandReplyKind.Replayed or CommandReplyKind.Superseded;
+
     internal static bool TryRead(ReadOnlyMemory<byte> packed, out RequestStatusQuery query)
     {
         query = default;

@@ -22,6 +22,7 @@ public readonly record struct Command(
     private const byte CompositeFlag = 2;
     private const byte ClockFlag = 4;
     private const byte TentativeFlag = 8;
+    private const int GiveUpShift = 4;
 
     /// <summary>
     /// For a composite operation: the logical clock that all its groups should propose, in microseconds of their time; 0 for none. It is not part of the request,
@@ -34,6 +35,9 @@ public readonly record struct Command(
     /// <see cref="Levels.ExecutesTentatively"/>. It is not part of the request, and may differ between tries.
     /// </summary>
     public bool AllowsTentative { get; init; }
+
+    /// <summary>For a composite operation whose groups all have <see cref="Levels.GivesCallsUp"/>. It may differ between tries.</summary>
+    public GiveUpRule GiveUp { get; init; }
 
     /// <summary>The fingerprint of the request. It is the same in every try, wherever the keys are.</summary>
     internal ulong Request => IsComposite ? Multicast.MulticastCall.GetRequestFingerprint(Invocation.Span) : SessionTable.Fingerprint(Keys.MovedKeyCall.Unwrap(Invocation).Span);
@@ -61,7 +65,8 @@ public readonly record struct Command(
         Id.Write(writer);
         writer.VarInt(ExpiresAtMs);
         writer.VarUInt((ulong)AcknowledgedBelow);
-        writer.Byte((byte)((IsCallerSession ? CallerSessionFlag : 0) | (IsComposite ? CompositeFlag : 0) | (SuggestedClock > 0 ? ClockFlag : 0) | (AllowsTentative ? TentativeFlag : 0)));
+        writer.Byte((byte)((IsCallerSession ? CallerSessionFlag : 0) | (IsComposite ? CompositeFlag : 0)
+            | (SuggestedClock > 0 ? ClockFlag : 0) | (AllowsTentative ? TentativeFlag : 0) | ((int)GiveUp << GiveUpShift)));
         if (SuggestedClock > 0)
         {
             writer.VarUInt((ulong)SuggestedClock);
@@ -76,7 +81,8 @@ public readonly record struct Command(
     {
         var id = RequestId.Read(ref reader);
         var (expiresAtMs, acknowledgedBelow, flags) = (reader.VarInt(), reader.Number(), reader.Byte());
-        if (flags > (CallerSessionFlag | CompositeFlag | ClockFlag | TentativeFlag))
+        var giveUp = (GiveUpRule)(flags >> GiveUpShift);
+        if (giveUp > ((flags & CompositeFlag) != 0 ? GiveUpRule.Always : GiveUpRule.Never))
         {
             throw new WireFormatException($"unknown flags {flags} of a command");
         }
@@ -96,8 +102,22 @@ public readonly record struct Command(
         {
             SuggestedClock = suggestedClock,
             AllowsTentative = (flags & TentativeFlag) != 0,
+            GiveUp = giveUp,
         };
     }
+}
+
+/// <summary>When a group may give up a composite operation that waits too long.</summary>
+public enum GiveUpRule : byte
+{
+    /// <summary>One of its groups is below <see cref="Levels.GivesCallsUp"/>.</summary>
+    Never = 0,
+
+    /// <summary>It writes. A group may give it up until the other groups can rely on its part (M10).</summary>
+    UntilPromised = 1,
+
+    /// <summary>It writes in no group. Its results count only if all groups confirm them afterwards (M9).</summary>
+    Always = 2,
 }
 
 /// <summary>The kind of a group's answer to a command or read.</summary>
@@ -144,6 +164,9 @@ public enum CommandReplyKind : byte
     /// groups of the operation answer in this way with the same clock (<see cref="Multicast.TentativeAnswers"/>). Else the operation is <see cref="Waiting"/>.
     /// </summary>
     Tentative = 10,
+
+    /// <summary>The request would have to wait for <see cref="CommandReply.WaitsFor"/>. This try is executed in no group.</summary>
+    Blocked = 11,
 }
 
 /// <summary>A group's answer to one command or read.</summary>
@@ -156,6 +179,12 @@ public readonly record struct CommandReply(CommandReplyKind Kind, Slot Slot, Out
 
     /// <summary>The clock that the group has proposed, for <see cref="CommandReplyKind.Tentative"/>.</summary>
     public long Clock { get; init; }
+
+    /// <summary>The group that does not answer, for <see cref="CommandReplyKind.Blocked"/>.</summary>
+    public GroupId WaitsFor { get; init; }
+
+    /// <summary>The reply to a request that would have to wait for a group.</summary>
+    public static CommandReply Blocked(GroupId waitsFor) => Of(CommandReplyKind.Blocked) with { WaitsFor = waitsFor };
 
     /// <summary>A reply without an outcome.</summary>
     public static CommandReply Of(CommandReplyKind kind) => new(kind, Slot.None, null);

@@ -121,6 +121,10 @@ public static class CommandBatch
         {
             Keys.MovedKeys.Write(reply.Moved, writer);
         }
+        else if (reply.Kind == CommandReplyKind.Blocked)
+        {
+            writer.String(reply.WaitsFor.Name);
+        }
     }
 
     /// <summary>Reads the replies to a batch, in the order of the commands.</summary>
@@ -149,7 +153,12 @@ public static class CommandBatch
         var slot = new Slot(reader.Number());
         var clock = kind == CommandReplyKind.Tentative ? reader.Number() : 0;
         var outcome = kind is CommandReplyKind.Executed or CommandReplyKind.Replayed or CommandReplyKind.Tentative ? Outcome.Read(ref reader) : null;
-        return new CommandReply(kind, slot, outcome) { Clock = clock, Moved = kind == CommandReplyKind.Moved ? Keys.MovedKeys.Read(ref reader) : null };
+        return new CommandReply(kind, slot, outcome)
+        {
+            Clock = clock,
+            Moved = kind == CommandReplyKind.Moved ? Keys.MovedKeys.Read(ref reader) : null,
+            WaitsFor = kind == CommandReplyKind.Blocked ? new GroupId(reader.String()) : default,
+        };
     }
 
     /// <summary>Reads a kind of reply.</summary>
@@ -157,7 +166,7 @@ public static class CommandBatch
     internal static CommandReplyKind ReadKind(ref WireReader reader)
     {
         var kind = (CommandReplyKind)reader.Byte();
-        return kind <= CommandReplyKind.Tentative ? kind : throw new WireFormatException($"unknown kind of reply {(byte)kind}");
+        return kind <= CommandReplyKind.Blocked ? kind : throw new WireFormatException($"unknown kind of reply {(byte)kind}");
     }
 
     private static WireReader Open(ReadOnlyMemory<byte> bytes)

@@ -123,8 +123,7 @@ public sealed class ReplicatedMachine
     public WriteHistory Writes => _executor.Writes;
 
     /// <summary>The composite operations that this group knows and that are not exposed yet, in the order of arrival.</summary>
-    public IEnumerable<PendingComposite> Pending => _multicast.Pending.Select(static composite =>
-        new PendingComposite(composite.Command.Id, composite.Call.Destinations, composite.SinceMs, composite.IsFinal, composite.IsExecuted));
+    public IEnumerable<PendingComposite> Pending => _multicast.Pending.Select(_multicast.Describe);
 
     /// <summary>The number of open vote rounds; 0 if no composite operation is pending.</summary>
     public int OpenRounds => _multicast.OpenRounds;
@@ -132,8 +131,8 @@ public sealed class ReplicatedMachine
     /// <summary>The locations of keys that were moved from or to this group, with their original groups.</summary>
     public IEnumerable<(GroupId OriginalGroup, KeyRangeLocation Range)> KeyRanges => _executor.Locations.All;
 
-    /// <summary>Whether a proposal of an entry holds messages of another group (else it holds commands).</summary>
-    public static bool IsChannelBatch(ReadOnlyMemory<byte> proposal) => Channels.IsBatch(proposal);
+    /// <summary>Whether a proposal of an entry holds messages of another group, or a notice about it (else it holds commands).</summary>
+    public static bool IsChannelBatch(ReadOnlyMemory<byte> proposal) => Channels.IsBatch(proposal) || GroupNotice.IsOne(proposal);
 
     /// <summary>Applies the next chosen entry.</summary>
     /// <param name="slot">Its slot: the one after <see cref="AppliedUpTo"/>.</param>
@@ -161,6 +160,10 @@ public sealed class ReplicatedMachine
             {
                 Receive(proposal);
             }
+            else if (GroupNotice.IsOne(proposal) && Level >= Levels.GivesCallsUp)
+            {
+                TakeNotice(proposal);
+            }
             else
             {
                 Submit(proposal, replies is not null);
@@ -180,7 +183,7 @@ public sealed class ReplicatedMachine
     {
         var last = new ApplyContext(AppliedUpTo, TimeMs, SessionId.None);
         _writer.Clear();
-        foreach (var packed in UnpackReads(batch))
+        foreach (var packed in ReceivedBatches.UnpackReads(batch))
         {
             if (_writer.Length > AnswerBytesMax)
             {
@@ -230,6 +233,12 @@ public sealed class ReplicatedMachine
 
     /// <inheritdoc cref="DueCalls.Pack(long, int)"/>
     public byte[][] PackDue(long nowMs, int countMax) => _executor.Due.Pack(nowMs, countMax);
+
+    /// <inheritdoc cref="StuckCalls.FindOldestMs"/>
+    public long? FindOldestWaitMs() => Level >= Levels.GivesCallsUp ? _multicast.FindOldestWaitMs() : null;
+
+    /// <summary>Finds the arrival of the oldest one of <see cref="Pending"/>; null if there is none.</summary>
+    public long? FindOldestPendingMs() => _multicast.IsIdle ? null : _multicast.Pending.FirstOrDefault()?.SinceMs;
 
     /// <summary>Finds the state of a request.</summary>
     /// <returns>Its answer, or <see cref="CommandReplyKind.Waiting"/>; null if the request is unknown.</returns>
@@ -339,7 +348,7 @@ public sealed class ReplicatedMachine
 
     private void Submit(ReadOnlyMemory<byte> proposal, bool isAwaited)
     {
-        var commands = UnpackCommands(proposal);
+        var commands = ReceivedBatches.UnpackCommands(proposal, Level);
         _sessions.Prefetch(commands);
         foreach (var command in commands)
         {
@@ -348,6 +357,14 @@ public sealed class ReplicatedMachine
             {
                 CommandBatch.WriteReply(_writer.Length > AnswerBytesMax ? SendAgain : reply, _writer);
             }
+        }
+    }
+
+    private void TakeNotice(ReadOnlyMemory<byte> proposal)
+    {
+        if (ReceivedBatches.UnpackNotice(proposal) is { } notice)
+        {
+            _multicast.Take(notice);
         }
     }
 
@@ -361,32 +378,6 @@ public sealed class ReplicatedMachine
         {
             // Only a defect of another group's replica can cause this. Nothing of the batch was taken.
             _writer.VarUInt(0);
-        }
-    }
-
-    /// <summary>Unpacks a batch of reads. Only a defect of a gateway can send other bytes. They get no answer.</summary>
-    internal static ReadOnlyMemory<byte>[] UnpackReads(ReadOnlyMemory<byte> batch)
-    {
-        try
-        {
-            return CommandBatch.ReadReads(batch);
-        }
-        catch (WireFormatException)
-        {
-            return [];
-        }
-    }
-
-    /// <summary>Unpacks the commands of a proposal. Only a defect of a gateway can send other bytes. They execute nothing.</summary>
-    internal static Command[] UnpackCommands(ReadOnlyMemory<byte> proposal)
-    {
-        try
-        {
-            return CommandBatch.Read(proposal);
-        }
-        catch (WireFormatException)
-        {
-            return [];
         }
     }
 }

@@ -22,6 +22,8 @@ internal sealed class AtomicMulticast : IOrderedActions
     private readonly OwnSteps _runner;
     private readonly TentativeSteps _tentative;
     private readonly VoteRounds _rounds;
+    private readonly OwedMessages _owed;
+    private readonly StuckCalls _stuck;
 
     public AtomicMulticast(GroupId self, Executor executor, SessionTable sessions, ICompositeLanguage? language)
     {
@@ -33,7 +35,9 @@ internal sealed class AtomicMulticast : IOrderedActions
         _undecided = new UndecidedSteps(executor, _steps, _entry);
         _runner = new OwnSteps(_steps, _undecided, Channels, _entry);
         _tentative = new TentativeSteps(executor, _steps, _undecided, _runner, _entry);
-        _rounds = new VoteRounds(self, _clock, _order, Requests, Channels, _moves, _steps, _tentative, _entry);
+        _owed = new OwedMessages(_order, Channels);
+        _stuck = new StuckCalls(_order, Requests, Channels, _steps, _undecided, _owed);
+        _rounds = new VoteRounds(self, _clock, _order, Requests, Channels, _moves, _steps, _tentative, _stuck, _entry);
     }
 
     public Channels Channels { get; }
@@ -53,6 +57,8 @@ internal sealed class AtomicMulticast : IOrderedActions
 
     /// <summary>The memory of pending operations and outboxes, in bytes. It is the same at every replica.</summary>
     public long PendingBytes => _order.Bytes + Channels.OutboxBytes + _undecided.Bytes;
+
+    bool IOrderedActions.WaitsForExposure => _sessions.Level >= Levels.GivesCallsUp;
 
     private bool IsFull => _order.All.Count >= _sessions.Limits.PendingMax || PendingBytes >= _sessions.Limits.PendingBytesMax;
 
@@ -94,6 +100,19 @@ internal sealed class AtomicMulticast : IOrderedActions
         return received;
     }
 
+    public void Take(GroupNotice notice) => _stuck.NoteOverdue(((CallsOverdue)notice).UntilMs);
+
+    /// <inheritdoc cref="StuckCalls.FindOldestMs"/>
+    public long? FindOldestWaitMs() => _stuck.FindOldestMs();
+
+    public PendingComposite Describe(Composite composite) =>
+        new(composite.Command.Id, composite.Call.Destinations, composite.SinceMs, composite.IsFinal, composite.IsExecuted)
+        {
+            IsGivenUp = composite.IsGivenUp,
+            WaitsFor = _owed.Find(composite),
+            Program = composite.Call.Program,
+        };
+
     /// <summary>Whether a read conflicts with an operation in the order.</summary>
     public bool MustBeOrdered(ReadOnlyMemory<byte> invocation) => !IsIdle && _order.Conflicts(_executor.GetFootprint(invocation));
 
@@ -102,7 +121,7 @@ internal sealed class AtomicMulticast : IOrderedActions
         writer.VarUInt((ulong)_clock.Now);
         OrderSnapshot.Write(_order, writer, level);
         _rounds.Snapshot(writer);
-        Channels.Snapshot(writer);
+        Channels.Snapshot(writer, level);
     }
 
     /// <summary>Reads the output of <see cref="Snapshot"/>, into a state just made.</summary>
@@ -123,7 +142,7 @@ internal sealed class AtomicMulticast : IOrderedActions
         }
 
         _rounds.Restore(ref reader);
-        Channels.Restore(ref reader);
+        Channels.Restore(ref reader, level);
     }
 
     void IOrderedActions.Execute(OrderedCommand command)
@@ -162,6 +181,12 @@ internal sealed class AtomicMulticast : IOrderedActions
         }
 
         composite.Cleared[composite.Self] = true;
+        if (composite is { GivenUpFor: { } waitsFor, ReadsOnly: false })
+        {
+            Channels.SendToOthers(composite.Call.Destinations, new GivenUp(composite.Command.Id, waitsFor));
+            return;
+        }
+
         Channels.SendToOthers(composite.Call.Destinations, new Cleared(composite.Command.Id));
     }
 
@@ -196,6 +221,11 @@ internal sealed class AtomicMulticast : IOrderedActions
         if (!_order.Conflicts(footprint))
         {
             return ExecuteNow(command);
+        }
+
+        if (_stuck.FindRejection(footprint) is { } blocked)
+        {
+            return blocked;
         }
 
         if (IsFull)
@@ -252,6 +282,11 @@ internal sealed class AtomicMulticast : IOrderedActions
         {
             case Cleared:
                 composite.Cleared[sender] = true;
+                break;
+            case GivenUp givenUp:
+                Invariant.Require(composite.IsGivenUp || !composite.IsExecuted, "M10");
+                composite.Cleared[sender] = true;
+                _stuck.GiveUp(composite, givenUp.WaitsFor);
                 break;
             case Voted vote:
                 Invariant.Require(composite.Run.IsUndoable && composite.HasFirstPhase(sender) && composite.Votes[sender] is null, "U2");

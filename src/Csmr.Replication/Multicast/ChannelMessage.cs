@@ -26,6 +26,10 @@ internal abstract record ChannelMessage(RequestId Id)
 
         /// <summary>A proposal of a group that has executed steps tentatively. From level <see cref="Levels.ExecutesTentatively"/> on.</summary>
         ProposedWithResults = 8,
+
+        /// <summary>From level <see cref="Levels.GivesCallsUp"/> on, as the next one.</summary>
+        ProposedFirm = 9,
+        GivenUp = 10,
     }
 
     public byte[] Pack()
@@ -34,7 +38,7 @@ internal abstract record ChannelMessage(RequestId Id)
         switch (this)
         {
             case Proposed proposed:
-                writer.Byte((byte)(proposed.HasResults ? Kind.ProposedWithResults : proposed.IsFree ? Kind.ProposedFree : Kind.Proposed));
+                writer.Byte((byte)GetKind(proposed));
                 proposed.Command.Write(writer);
                 writer.VarUInt((ulong)proposed.Clock);
                 writer.VarUInt((ulong)proposed.RemainingMs);
@@ -61,6 +65,16 @@ internal abstract record ChannelMessage(RequestId Id)
                     writer.UInt64(voided.Request);
                 }
 
+                if (voided.Reason == CommandReplyKind.Blocked)
+                {
+                    writer.String(voided.WaitsFor.Name);
+                }
+
+                break;
+            case GivenUp givenUp:
+                writer.Byte((byte)Kind.GivenUp);
+                Id.Write(writer);
+                writer.String(givenUp.WaitsFor.Name);
                 break;
             case Cleared:
                 writer.Byte((byte)Kind.Cleared);
@@ -94,6 +108,9 @@ internal abstract record ChannelMessage(RequestId Id)
         {
             Kind.Proposed or Kind.ProposedFree => new Proposed(Command.Read(ref reader), reader.Number(), ReadMs(ref reader), kind == Kind.ProposedFree),
             Kind.ProposedWithResults => new Proposed(Command.Read(ref reader), reader.Number(), ReadMs(ref reader), IsFree: true).WithResults(ref reader),
+            Kind.ProposedFirm =>
+                new Proposed(Command.Read(ref reader), reader.Number(), ReadMs(ref reader), IsFree: false) { IsFirm = true },
+            Kind.GivenUp => new GivenUp(RequestId.Read(ref reader), new GroupId(reader.String())),
             Kind.Voided or Kind.VoidedPlaced => ReadVoided(ref reader, kind == Kind.VoidedPlaced),
             Kind.Cleared => new Cleared(RequestId.Read(ref reader)),
             Kind.Voted => new Voted(RequestId.Read(ref reader), reader.Bool()),
@@ -104,13 +121,19 @@ internal abstract record ChannelMessage(RequestId Id)
         return message;
     }
 
+    private static Kind GetKind(Proposed proposed) => proposed.HasResults ? Kind.ProposedWithResults
+        : proposed.IsFree ? Kind.ProposedFree
+        : proposed.IsFirm ? Kind.ProposedFirm
+        : Kind.Proposed;
+
     private static Voided ReadVoided(ref WireReader reader, bool isPlaced)
     {
         var (id, groups, content) = (RequestId.Read(ref reader), ReadGroups(ref reader), reader.UInt64());
         var (reason, remainingMs) = (ReadReason(ref reader), ReadMs(ref reader));
         var request = isPlaced ? reader.UInt64() : content;
+        var waitsFor = reason == CommandReplyKind.Blocked ? new GroupId(reader.String()) : default;
         return !isPlaced || request != content
-            ? new Voided(id, groups, content, request, reason, remainingMs)
+            ? new Voided(id, groups, content, request, reason, remainingMs) { WaitsFor = waitsFor }
             : throw new WireFormatException("a void names its request though that is its content");
     }
 
@@ -119,6 +142,7 @@ internal abstract record ChannelMessage(RequestId Id)
     {
         var reason = CommandBatch.ReadKind(ref reader);
         return reason is CommandReplyKind.Expired or CommandReplyKind.Superseded or CommandReplyKind.IdReused or CommandReplyKind.Moved
+            or CommandReplyKind.Blocked
             ? reason
             : throw new WireFormatException($"{reason} is no reason to void an operation");
     }
@@ -157,6 +181,13 @@ internal abstract record ChannelMessage(RequestId Id)
 internal sealed record Proposed(Command Command, long Clock, long RemainingMs, bool IsFree) : ChannelMessage(Command.Id)
 {
     public MulticastCall Call { get; } = MulticastCall.Read(Command.Invocation);
+
+    /// <summary>Whether the sender promises its part, if this clock becomes the final one (M10). A free proposal is firm.</summary>
+    public bool IsFirm
+    {
+        get => field || IsFree;
+        init;
+    }
 
     /// <summary>The results of the sender's tentative steps that other groups need, by step (M7). They count if the proposal becomes final.</summary>
     public IReadOnlyList<(int Step, StepResult Result)> Results { get; init; } = [];
@@ -200,7 +231,19 @@ internal sealed record Proposed(Command Command, long Clock, long RemainingMs, b
 /// <param name="Request">The fingerprint of the request: see <see cref="Command.Request"/>.</param>
 /// <param name="RemainingMs">How long the receiver has to remember the void.</param>
 internal sealed record Voided(RequestId Id, IReadOnlyList<GroupId> Destinations, ulong Content, ulong Request, CommandReplyKind Reason, long RemainingMs)
-    : ChannelMessage(Id);
+    : ChannelMessage(Id)
+{
+    /// <inheritdoc cref="CommandReply.WaitsFor"/>
+    public GroupId WaitsFor { get; init; }
+
+    public CommandReply Reply => CommandReply.Of(Reason) with { WaitsFor = WaitsFor };
+
+    /// <summary>Whether the reason will pass, so that the same request may be executed later.</summary>
+    public bool IsTemporary => Reason is CommandReplyKind.Moved or CommandReplyKind.Blocked;
+}
+
+/// <summary>Sent in place of <see cref="Cleared"/>: the sender has given up a writing operation, so no group executes it.</summary>
+internal sealed record GivenUp(RequestId Id, GroupId WaitsFor) : ChannelMessage(Id);
 
 /// <summary>
 /// The sender's clock has reached the final timestamp, the operation is ordered there, and everything that it follows

@@ -17,6 +17,18 @@ internal sealed class Channels(GroupId self)
     /// <summary>Whether a proposal holds messages of a channel (else it holds commands).</summary>
     public static bool IsBatch(ReadOnlyMemory<byte> proposal) => proposal.Length > 0 && proposal.Span[0] == FormatVersion;
 
+    /// <summary>M8: whether a group has taken no message for a long time.</summary>
+    public bool IsSilent(GroupId group) => _peers.TryGetValue(group.Name, out var channel) && channel.IsSilent;
+
+    /// <summary>A group is late. It is silent only if it lacks messages, because then its acknowledgement will end the silence.</summary>
+    public void NoteLate(GroupId group)
+    {
+        if (_peers.TryGetValue(group.Name, out var channel))
+        {
+            channel.IsSilent = channel.Outbox.Count > 0;
+        }
+    }
+
     public void Send(GroupId to, byte[] packed)
     {
         GetOrAdd(to.Name).Outbox.Enqueue(packed);
@@ -132,7 +144,7 @@ internal sealed class Channels(GroupId self)
     }
 
     /// <summary>Writes the channels, sorted.</summary>
-    public void Snapshot(WireWriter writer)
+    public void Snapshot(WireWriter writer, int level)
     {
         writer.VarUInt((uint)_peers.Count);
         foreach (var (name, channel) in _peers)
@@ -145,12 +157,17 @@ internal sealed class Channels(GroupId self)
             {
                 writer.Bytes(message);
             }
+
+            if (level >= Levels.GivesCallsUp)
+            {
+                writer.Bool(channel.IsSilent);
+            }
         }
     }
 
     /// <summary>Reads the output of <see cref="Snapshot"/>, into channels just made.</summary>
     /// <exception cref="WireFormatException">The bytes are no channels.</exception>
-    public void Restore(ref WireReader reader)
+    public void Restore(ref WireReader reader, int level)
     {
         string? last = null;
         for (var left = reader.Count(4); left > 0; left--)
@@ -166,6 +183,7 @@ internal sealed class Channels(GroupId self)
                 OutboxBytes += message.Length;
             }
 
+            channel.IsSilent = level >= Levels.GivesCallsUp && reader.Bool();
             SnapshotRules.Require(channel.Trimmed <= long.MaxValue - channel.Outbox.Count, "a channel ends beyond every number");
             _peers.Add(name, channel);
             last = name;
@@ -193,6 +211,8 @@ internal sealed class Channels(GroupId self)
         /// <summary>The number of the last message received from the other group.</summary>
         public long Received { get; set; } = received;
 
+        public bool IsSilent { get; set; }
+
         /// <summary>Removes acknowledged messages from the outbox.</summary>
         public long Trim(long upTo)
         {
@@ -201,6 +221,7 @@ internal sealed class Channels(GroupId self)
             for (; Trimmed < upTo; Trimmed++)
             {
                 bytes += Outbox.Dequeue().Length;
+                IsSilent = false;
             }
 
             return bytes;

@@ -5,6 +5,11 @@ namespace Csmr.Replication.Multicast;
 /// <summary>The actions for operations whose turn has come.</summary>
 internal interface IOrderedActions
 {
+    /// <summary>
+    /// Whether an operation starts only when those before it are exposed. Then it has changed nothing while it waits, and can be given up.
+    /// </summary>
+    bool WaitsForExposure { get; }
+
     /// <summary>Executes a command, and sets its reply.</summary>
     void Execute(OrderedCommand command);
 
@@ -55,7 +60,6 @@ internal sealed class ExecutionOrder(IOrderedActions actions)
     private readonly Queue<Composite> _proceeding = new();
     private readonly Queue<Composite> _exposing = new();
     private readonly List<OrderedOperation> _conflicts = [];
-    private readonly List<Composite> _followed = [];
 
     /// <summary>All operations, in the order of arrival.</summary>
     public IReadOnlyList<OrderedOperation> All => _holds.All;
@@ -71,11 +75,17 @@ internal sealed class ExecutionOrder(IOrderedActions actions)
     }
 
     /// <summary>Whether a footprint conflicts with anything in the order.</summary>
-    public bool Conflicts(Footprint footprint)
+    public bool Conflicts(Footprint footprint) => FindConflicts(footprint).Count > 0;
+
+    /// <summary>Finds the operations that a footprint conflicts with. The next search overwrites the list.</summary>
+    public List<OrderedOperation> FindConflicts(Footprint footprint)
     {
         _holds.FindConflicts(footprint, _conflicts);
-        return _conflicts.Count > 0;
+        return _conflicts;
     }
+
+    /// <summary>Finds an earlier operation that keeps one from starting.</summary>
+    public OrderedOperation? FindBlocker(OrderedOperation operation) => _holds.FindBlocker(operation, actions.WaitsForExposure);
 
     /// <summary>Finds the unexposed composite operations that an operation follows, and links them.</summary>
     public void Follow(Footprint footprint, OrderedOperation operation)
@@ -121,14 +131,14 @@ internal sealed class ExecutionOrder(IOrderedActions actions)
     }
 
     /// <summary>Writes all operations in the order of arrival, and their followers.</summary>
-    public void Snapshot(WireWriter writer)
+    public void Snapshot(WireWriter writer, int level)
     {
         var positions = new Dictionary<OrderedOperation, int>(All.Count);
         writer.VarUInt((uint)All.Count);
         foreach (var operation in All)
         {
             positions.Add(operation, positions.Count);
-            operation.Snapshot(writer);
+            operation.Snapshot(writer, level);
         }
 
         // Followers are written in the order of their release. Predecessors follow from them.
@@ -183,6 +193,16 @@ internal sealed class ExecutionOrder(IOrderedActions actions)
         _holds.Remove(composite);
     }
 
+    /// <summary>Frees the keys of a composite operation that is given up.</summary>
+    public void Free(Composite composite) => _holds.Free(composite);
+
+    /// <summary>Removes a command that has not started.</summary>
+    public void Drop(OrderedCommand command)
+    {
+        _startable.Remove(command);
+        _holds.Remove(command);
+    }
+
     /// <summary>A result or a clearance of another group has arrived for a composite operation.</summary>
     public void OnChanged(Composite composite)
     {
@@ -206,26 +226,36 @@ internal sealed class ExecutionOrder(IOrderedActions actions)
                 Proceed(composite);
             }
 
-            while (_exposing.TryDequeue(out var composite))
-            {
-                TryExpose(composite);
-            }
-
+            ExposeReady();
             Start();
         }
         while (_proceeding.Count > 0 || _exposing.Count > 0);
     }
 
-    /// <summary>Starts, in the order of timestamps, the operations without an earlier conflicting one that is not executed.</summary>
+    private void ExposeReady()
+    {
+        while (_exposing.TryDequeue(out var composite))
+        {
+            TryExpose(composite);
+        }
+    }
+
+    /// <summary>Starts, in the order of timestamps, the operations that no earlier one blocks.</summary>
     private void Start()
     {
         _started.Clear();
         foreach (var operation in _startable)
         {
-            if (!_holds.IsBlocked(operation))
+            if (FindBlocker(operation) is null)
             {
                 _started.Add(operation);
                 Start(operation);
+            }
+
+            if (actions.WaitsForExposure)
+            {
+                // So a whole queue of operations on one key starts in this pass.
+                ExposeReady();
             }
         }
 

@@ -41,6 +41,18 @@ internal sealed class HoldTable
     {
         _all.Remove(operation);
         Bytes -= operation.Bytes;
+        RemoveHolds(operation);
+    }
+
+    /// <summary>An operation stays, but holds nothing any more.</summary>
+    public void Free(OrderedOperation operation)
+    {
+        RemoveHolds(operation);
+        operation.Footprint = Footprint.None;
+    }
+
+    private void RemoveHolds(OrderedOperation operation)
+    {
         if (IsWide(operation.Footprint))
         {
             _wide.Remove(operation);
@@ -81,43 +93,36 @@ internal sealed class HoldTable
         }
     }
 
-    /// <summary>Whether an operation conflicts with an earlier one that is not executed. The search ends at the first conflict.</summary>
-    /// <param name="operation">The operation.</param>
-    /// <returns>Whether it does.</returns>
-    public bool IsBlocked(OrderedOperation operation)
+    /// <summary>Finds an earlier operation that one conflicts with. The search ends at the first conflict.</summary>
+    /// <param name="withExecuted">Whether executed operations count too.</param>
+    public OrderedOperation? FindBlocker(OrderedOperation operation, bool withExecuted)
     {
         var footprint = operation.Footprint;
         if (IsWide(footprint))
         {
-            return Blocks(_all);
+            return FindIn(_all);
         }
 
-        if (Blocks(_wide))
-        {
-            return true;
-        }
-
+        var blocker = FindIn(_wide);
         foreach (var item in footprint.Items)
         {
-            if (_byKey.TryGetValue(item.From, out var holders) && Blocks(holders))
-            {
-                return true;
-            }
+            blocker ??= _byKey.TryGetValue(item.From, out var holders) ? FindIn(holders) : null;
         }
 
-        return false;
+        return blocker;
 
-        bool Blocks(List<OrderedOperation> candidates)
+        OrderedOperation? FindIn(List<OrderedOperation> candidates)
         {
             foreach (var candidate in candidates)
             {
-                if (!candidate.IsExecuted && candidate != operation && candidate.Timestamp < operation.Timestamp && candidate.Footprint.ConflictsWith(footprint))
+                if ((withExecuted || !candidate.IsExecuted) && candidate != operation && candidate.Timestamp < operation.Timestamp
+                    && candidate.Footprint.ConflictsWith(footprint))
                 {
-                    return true;
+                    return candidate;
                 }
             }
 
-            return false;
+            return null;
         }
     }
 

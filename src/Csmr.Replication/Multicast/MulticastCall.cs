@@ -102,6 +102,19 @@ public sealed record MulticastCall(IReadOnlyList<GroupId> Destinations, ReadOnly
         return -1;
     }
 
+    internal bool HasAllGroupsOf(MulticastCall other)
+    {
+        for (var i = 0; i < other.Destinations.Count; i++)
+        {
+            if (IndexOf(other.Destinations[i]) < 0)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
     /// <summary>Packs the results of a group's steps into the outcome with which the group answers.</summary>
     /// <param name="results">The results.</param>
     /// <returns>The outcome.</returns>

@@ -27,10 +27,10 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
 
     /// <summary>Finds the answer to a request, or <see cref="CommandReplyKind.Waiting"/>; null if nothing is known of it.</summary>
     public CommandReply? Find(RequestId id) =>
-        FindOpen(id) is { } open ? open.IsReleased ? open.Reply : Waiting : sessions.Find(id)?.Reply ?? FindMoved(id);
+        FindOpen(id) is { } open ? FindReply(open) ?? Waiting : sessions.Find(id)?.Reply ?? FindTemporary(id);
 
     /// <inheritdoc cref="ReplicatedMachine.FindAwaited"/>
-    public CommandReply? FindAwaited(RequestId id) => _open.ContainsKey(id) ? Find(id) : sessions.FindFirstAnswer(id) ?? FindMoved(id);
+    public CommandReply? FindAwaited(RequestId id) => _open.ContainsKey(id) ? Find(id) : sessions.FindFirstAnswer(id) ?? FindTemporary(id);
 
     /// <summary>Finds the answer to a request with the same content; null if the group knows nothing of it, and would have to.</summary>
     public CommandReply? Find(in RequestStatusQuery query, long timeMs)
@@ -52,8 +52,9 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
         // The content is the same: the other group has dropped the result, or the voided round, and has started again.
         if (FindOpen(command.Id) is { } open)
         {
-            return GetContent(open.Command) == GetContent(command) ? CommandReplyKind.Expired
-                : IsSame(open.Command, command) ? CommandReplyKind.Moved // An earlier try, with other key locations, is still open here.
+            var mayBeGivenUp = open is Composite { Unpromised: not 0 };
+            return GetContent(open.Command) == GetContent(command) && !mayBeGivenUp ? CommandReplyKind.Expired
+                : IsSame(open.Command, command) ? CommandReplyKind.Moved // An earlier try, which may come to nothing, is still open here.
                 : CommandReplyKind.IdReused;
         }
 
@@ -69,7 +70,7 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
     /// <summary>Answers the repetition of an open request; null if no request with its id is open.</summary>
     public CommandReply? ReplyIfOpen(in Command command) => FindOpen(command.Id) is not { } open ? null
         : !IsSame(open.Command, command) ? CommandReply.Of(CommandReplyKind.IdReused)
-        : open.IsReleased ? open.Reply
+        : FindReply(open) is { } reply ? reply
         : GetContent(open.Command) != GetContent(command) ? Waiting
         : ReplyPending(open);
 
@@ -86,8 +87,16 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
         return reply.Kind == CommandReplyKind.Replayed ? reply with { Kind = CommandReplyKind.Executed } : reply;
     }
 
+    /// <summary>Answers an operation that was given up.</summary>
+    public void GiveUp(Composite composite) => Released.Add((composite.Command.Id, FindReply(composite)!.Value));
+
     public void Release(OrderedOperation operation)
     {
+        if (operation is Composite { IsGivenUp: true })
+        {
+            return;
+        }
+
         Released.Add((operation.Command.Id, operation.Reply));
         if (operation is OrderedCommand)
         {
@@ -104,31 +113,43 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
     public void Close(OrderedOperation operation)
     {
         _open.Remove(operation.Command.Id);
+        var command = operation.Command with { ExpiresAtMs = Math.Max(operation.Command.ExpiresAtMs, entry.TimeMs + KeptAfterReleaseMs) };
+        if (operation is Composite { GivenUpFor: { } waitsFor } composite)
+        {
+            // M9: a read must not be confirmed later. A write has left no trace, so its client may retry it with the same key.
+            if (composite.ReadsOnly)
+            {
+                sessions.Keep(command, command.GetFingerprint(Level), CommandReply.Blocked(waitsFor));
+            }
+
+            return;
+        }
+
         if (operation.Reply.Outcome is { } outcome)
         {
-            var expiresAtMs = Math.Max(operation.Command.ExpiresAtMs, entry.TimeMs + KeptAfterReleaseMs);
-            sessions.Keep(operation.Command with { ExpiresAtMs = expiresAtMs }, operation.Reply.Slot, outcome);
+            sessions.Keep(command, operation.Reply.Slot, outcome);
         }
     }
 
     /// <summary>No group executes an operation: answers it if it was in the order here, and refuses late copies.</summary>
     public void Void(Voided voided, bool wasInOrder)
     {
-        var reply = voided.Reason == CommandReplyKind.Moved ? MovedKeys.RetrySoon : CommandReply.Of(voided.Reason);
+        var reply = voided.Reply;
         if (wasInOrder)
         {
             _open.Remove(voided.Id);
             Released.Add((voided.Id, reply));
         }
 
-        // If keys were moved, the same request is sent again when they have a location. So it is not refused later.
-        if (voided.Reason != CommandReplyKind.Moved
-            && !_open.ContainsKey(voided.Id) && sessions.Find(voided.Id) is null && !sessions.IsAcknowledged(voided.Id))
+        if (!voided.IsTemporary && !_open.ContainsKey(voided.Id) && sessions.Find(voided.Id) is null && !sessions.IsAcknowledged(voided.Id))
         {
             var unmet = new Command(voided.Id, entry.TimeMs + voided.RemainingMs, 0, false, ReadOnlyMemory<byte>.Empty, IsComposite: true);
             sessions.Keep(unmet, voided.Request, reply);
         }
     }
+
+    private static CommandReply? FindReply(OrderedOperation open) =>
+        open is Composite { GivenUpFor: { } waitsFor } ? CommandReply.Blocked(waitsFor) : open.IsReleased ? open.Reply : null;
 
     private bool IsSame(in Command one, in Command other) => Command.AreSame(one.GetFingerprint(Level), other.GetFingerprint(Level), Level);
 
@@ -137,12 +158,12 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
         ? new CommandReply(CommandReplyKind.Tentative, entry.Slot, composite.PackOwnResults()) { Clock = composite.Timestamp.Clock }
         : Waiting;
 
-    /// <summary>Finds the answer of the last entry to an operation whose keys were moved. Such answers are not kept.</summary>
-    private CommandReply? FindMoved(RequestId id)
+    /// <summary>Finds the answer of the last entry to an operation whose keys were moved or blocked. Such answers are not kept.</summary>
+    private CommandReply? FindTemporary(RequestId id)
     {
         foreach (var (released, reply) in Released)
         {
-            if (released == id && reply.Kind == CommandReplyKind.Moved)
+            if (released == id && reply.Kind is CommandReplyKind.Moved or CommandReplyKind.Blocked)
             {
                 return reply;
             }

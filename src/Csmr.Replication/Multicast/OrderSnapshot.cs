@@ -21,7 +21,7 @@ internal sealed class OrderSnapshot(GroupId self, Executor executor, StepExecuto
             }
         }
 
-        order.Snapshot(writer);
+        order.Snapshot(writer, level);
         foreach (var composite in ListTimed(order, level))
         {
             writer.VarInt(composite.StepsAtMs);
@@ -36,7 +36,7 @@ internal sealed class OrderSnapshot(GroupId self, Executor executor, StepExecuto
         }
 
         var count = _footprints.Count;
-        order.Restore(ref reader, ReadOperation);
+        order.Restore(ref reader, (ref source) => ReadOperation(ref source, level));
         SnapshotRules.Require(
             level < Levels.KeepsFootprints || count == order.All.Count, "there are more footprints than operations, or fewer");
         foreach (var composite in ListTimed(order, level))
@@ -48,7 +48,7 @@ internal sealed class OrderSnapshot(GroupId self, Executor executor, StepExecuto
     private static IEnumerable<Composite> ListTimed(ExecutionOrder order, int level) =>
         level >= Levels.KeysEndOnTime ? order.All.OfType<Composite>() : [];
 
-    private OrderedOperation ReadOperation(ref WireReader reader)
+    private OrderedOperation ReadOperation(ref WireReader reader, int level)
     {
         var isComposite = reader.Bool();
 
@@ -57,7 +57,7 @@ internal sealed class OrderSnapshot(GroupId self, Executor executor, StepExecuto
         command = command with { Invocation = command.Invocation.ToArray() };
         SnapshotRules.Require(command.IsComposite == isComposite, "an operation is of two kinds");
         OrderedOperation operation = isComposite ? ReadComposite(command, ref reader) : ReadCommand(command, ref reader);
-        operation.Restore(ref reader);
+        operation.Restore(ref reader, level);
         return operation;
     }
 

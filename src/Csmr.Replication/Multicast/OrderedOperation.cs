@@ -15,8 +15,8 @@ internal abstract class OrderedOperation
 
     public required Command Command { get; init; }
 
-    /// <summary>Its footprint at this group.</summary>
-    public required Footprint Footprint { get; init; }
+    /// <summary>Its footprint at this group; none if it was given up.</summary>
+    public required Footprint Footprint { get; set; }
 
     /// <summary>Its timestamp: the final one, or the proposal of this group. The final one is never lower.</summary>
     public required Timestamp Timestamp { get; set; }
@@ -51,7 +51,7 @@ internal abstract class OrderedOperation
     public static IComparer<OrderedOperation> ByTimestamp { get; } =
         Comparer<OrderedOperation>.Create(static (left, right) => left.Timestamp.CompareTo(right.Timestamp));
 
-    public virtual void Snapshot(WireWriter writer)
+    public virtual void Snapshot(WireWriter writer, int level)
     {
         writer.Bool(this is Composite);
         Command.Write(writer);
@@ -72,7 +72,7 @@ internal abstract class OrderedOperation
 
     /// <summary>Takes how far it has come, as <see cref="Snapshot"/> wrote it after <see cref="Timestamp"/> and <see cref="IsFinal"/>.</summary>
     /// <exception cref="WireFormatException">The bytes are no such progress.</exception>
-    public virtual void Restore(ref WireReader reader)
+    public virtual void Restore(ref WireReader reader, int level)
     {
         (IsStarted, IsExecuted) = (reader.Bool(), reader.Bool());
         SnapshotRules.Require(IsStarted ? IsFinal : !IsExecuted, "an operation has not started and is executed");
@@ -133,6 +133,31 @@ internal sealed class Composite : OrderedOperation
     /// <summary>Whether other operations may observe it here.</summary>
     public bool IsExposed { get; set; }
 
+    /// <summary>Its round, until its timestamp is final.</summary>
+    public VoteRound? Round { get; set; }
+
+    /// <summary>The groups whose proposals are no promise, a bit for each position. Each may give up until it clears the operation.</summary>
+    public ulong Unpromised { get; set; }
+
+    /// <summary>Whether the leader has found that it waits too long.</summary>
+    public bool IsOverdue { get; set; }
+
+    /// <summary>
+    /// The group that it waited for when it was given up. Then it holds nothing and executes nothing. It still exchanges all its
+    /// messages, so none arrives after it has left the order.
+    /// </summary>
+    public GroupId? GivenUpFor { get; set; }
+
+    public bool IsGivenUp => GivenUpFor is not null;
+
+    /// <summary>Whether it is overdue, and still holds its keys.</summary>
+    public bool IsStuck => IsOverdue && !IsGivenUp;
+
+    public bool ReadsOnly => Command.GiveUp == GiveUpRule.Always;
+
+    /// <summary>M10: whether no group can give it up any more. Until then, only steps that can be taken back are executed.</summary>
+    public bool IsPromised => Unpromised == 0 || Enumerable.Range(0, Cleared.Length).All(HasPromised);
+
     public bool IsExposable => IsExecuted && Array.TrueForAll(Cleared, static cleared => cleared);
 
     public IEnumerable<SettledStep> OwnResults => Results.Values.Where(settled => Run.GetGroup(settled.Step) == Self);
@@ -141,6 +166,8 @@ internal sealed class Composite : OrderedOperation
     public bool IsTentative => !IsFinal && OwnResults.Any();
 
     public long ImageBytes => Images.Sum(static image => image.Bytes);
+
+    public bool HasPromised(int group) => (Unpromised & (1UL << group)) == 0 || Cleared[group];
 
     public Outcome PackOwnResults() => MulticastCall.PackResults(OwnResults);
 
@@ -166,9 +193,9 @@ internal sealed class Composite : OrderedOperation
     /// <summary>Finds this group's vote; null if it has no first-phase steps, or they have not ended.</summary>
     public bool? FindOwnVote() => HasFirstPhase(Self) ? Run.FindVote(Self) : null;
 
-    public override void Snapshot(WireWriter writer)
+    public override void Snapshot(WireWriter writer, int level)
     {
-        base.Snapshot(writer);
+        base.Snapshot(writer, level);
         foreach (var cleared in Cleared)
         {
             writer.Bool(cleared);
@@ -187,17 +214,24 @@ internal sealed class Composite : OrderedOperation
             SnapshotVotes(writer);
         }
 
-        if (HasImages)
+        if (HasImages(level))
         {
             SnapshotImages(writer);
+        }
+
+        if (level >= Levels.GivesCallsUp)
+        {
+            writer.VarUInt(Unpromised);
+            writer.Bool(IsOverdue);
+            writer.String(GivenUpFor?.Name ?? "");
         }
     }
 
     /// <summary>Takes how far it has come; the run goes on from the results that are known.</summary>
     /// <exception cref="WireFormatException">The bytes are no such progress.</exception>
-    public override void Restore(ref WireReader reader)
+    public override void Restore(ref WireReader reader, int level)
     {
-        base.Restore(ref reader);
+        base.Restore(ref reader, level);
         for (var group = 0; group < Cleared.Length; group++)
         {
             Cleared[group] = reader.Bool();
@@ -218,13 +252,19 @@ internal sealed class Composite : OrderedOperation
             RestoreVotes(ref reader);
         }
 
-        if (HasImages)
+        if (HasImages(level))
         {
             RestoreImages(ref reader);
         }
+
+        if (level >= Levels.GivesCallsUp)
+        {
+            (Unpromised, IsOverdue) = (reader.VarUInt(), reader.Bool());
+            GivenUpFor = reader.String() is { Length: > 0 } name ? new GroupId(name) : null;
+        }
     }
 
-    private bool HasImages => Run.IsUndoable || (!IsFinal && Command.AllowsTentative);
+    private bool HasImages(int level) => Run.IsUndoable || ((!IsFinal || level >= Levels.GivesCallsUp) && Command.AllowsTentative);
 
     /// <summary>U4: a replica that is restored from this goes on alike. The verdict is not written, because it follows from the votes.</summary>
     private void SnapshotVotes(WireWriter writer)

@@ -14,6 +14,8 @@ internal sealed class OwnSteps(StepExecutor steps, UndecidedSteps undecided, Cha
     public static readonly StepResult UndoFailed =
         StepResult.Of(Outcome.Fault("undo-failed", "The state machine could not take the step back."));
 
+    private static readonly StepResult NotExecuted = StepResult.Of(Outcome.Fault("given-up", "The group has given the call up."));
+
     private static readonly StepResult TooMuchToSave = StepResult.Of(Outcome.Refused(
         "step.too-much-to-save",
         $"The operation would change more state of one group than can be taken back: {MachineImages.BytesMax} bytes. "
@@ -22,11 +24,21 @@ internal sealed class OwnSteps(StepExecutor steps, UndecidedSteps undecided, Cha
     /// <summary>Runs the steps as far as they can run now. Returns whether all steps of this group have ended.</summary>
     public bool Proceed(Composite composite)
     {
+        if (!composite.Run.IsUndoable)
+        {
+            if (!composite.IsPromised)
+            {
+                return false;
+            }
+
+            KeepTentativeSteps(composite);
+        }
+
         RunSteps(composite);
         if (composite.Run.IsUndoable && composite.Verdict is null)
         {
             Vote(composite);
-            if (FindVerdict(composite) is not { } isKept)
+            if (!composite.IsPromised || FindVerdict(composite) is not { } isKept)
             {
                 return false;
             }
@@ -56,12 +68,15 @@ internal sealed class OwnSteps(StepExecutor steps, UndecidedSteps undecided, Cha
     {
         while (composite.Run.TryNext(composite.Self, out var step))
         {
-            var result = step.Decided ?? (composite.Run.IsUndoable && composite.Run.IsFirstPhase(step.Index)
-                ? undecided.TryExecute(composite, step) ?? TooMuchToSave
-                : StepResult.Of(steps.Execute(composite, step)));
-            Settle(composite, step.Index, result);
+            Settle(composite, step.Index, step.Decided ?? Execute(composite, step));
         }
     }
+
+    private StepResult Execute(Composite composite, in CompositeStep step) => composite.IsGivenUp ? NotExecuted
+        : composite.Run.IsUndoable && composite.Run.IsFirstPhase(step.Index) ? undecided.TryExecute(composite, step) ?? TooMuchToSave
+        : StepResult.Of(steps.Execute(composite, step));
+
+    private void KeepTentativeSteps(Composite composite) => undecided.Keep(composite);
 
     /// <summary>Tells all groups this group's vote, when its first-phase steps have ended.</summary>
     private void Vote(Composite composite)

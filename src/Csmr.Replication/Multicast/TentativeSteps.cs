@@ -48,6 +48,7 @@ internal sealed class TentativeSteps(Executor executor, StepExecutor steps, Unde
 
         return new Proposed(composite.Command, composite.Timestamp.Clock, Math.Max(0, composite.Command.ExpiresAtMs - entry.TimeMs), isFree)
         {
+            IsFirm = composite.Command.GiveUp == GiveUpRule.UntilPromised && composite.HasPromised(composite.Self),
             Results = results,
             Vote = composite.Run.IsUndoable ? composite.Votes[composite.Self] : null,
         };
@@ -60,10 +61,6 @@ internal sealed class TentativeSteps(Executor executor, StepExecutor steps, Unde
         {
             // A step that could not be taken back is not executed again.
             TakeBack(composite).ForEach(step => runner.Settle(composite, step, OwnSteps.UndoFailed));
-        }
-        else if (!composite.Run.IsUndoable)
-        {
-            undecided.Keep(composite);
         }
 
         for (var group = 0; group < composite.Call.Destinations.Count; group++)

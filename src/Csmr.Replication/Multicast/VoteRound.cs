@@ -28,8 +28,8 @@ internal sealed class VoteRound(IReadOnlyList<GroupId> destinations, ulong conte
     /// <summary>Whether all votes have arrived.</summary>
     public bool IsClosed => Array.TrueForAll(_votes, static vote => vote is not null);
 
-    /// <summary>Whether a group cannot take part because its keys were moved.</summary>
-    public bool IsMoved => Array.Exists(_votes, static vote => vote is Voided { Reason: CommandReplyKind.Moved });
+    /// <summary>A void after which the request may be sent again; null if there is none.</summary>
+    public Voided? TemporaryVoid => _votes.OfType<Voided>().FirstOrDefault(static voided => voided.IsTemporary);
 
     /// <summary>The largest proposal.</summary>
     public Timestamp Final => _votes.Select((vote, i) => new Timestamp(((Proposed)vote!).Clock, Destinations[i])).Max();
@@ -52,6 +52,20 @@ internal sealed class VoteRound(IReadOnlyList<GroupId> destinations, ulong conte
         {
             cleared[group] |= _votes[group] is Proposed { IsFree: true } proposed && proposed.Clock == final.Clock;
         }
+    }
+
+    /// <summary>Finds the groups whose proposals are no promise (M10): a bit for each position.</summary>
+    public ulong FindUnpromised(Timestamp final)
+    {
+        var groups = 0UL;
+        for (var group = 0; group < _votes.Length; group++)
+        {
+            var proposal = GetProposal(group)!;
+            var isPromise = proposal.Command.GiveUp != GiveUpRule.UntilPromised || (proposal.IsFirm && proposal.Clock == final.Clock);
+            groups |= isPromise ? 0 : 1UL << group;
+        }
+
+        return groups;
     }
 
     /// <summary>Whether a group has voted.</summary>
@@ -106,6 +120,7 @@ internal sealed class VoteRound(IReadOnlyList<GroupId> destinations, ulong conte
             round.Composite = open(id, content);
             SnapshotRules.Require(
                 round.Composite is { IsFinal: false } composite && composite.Call.Destinations.SequenceEqual(destinations), "a round is about an operation that is not pending");
+            round.Composite.Round = round;
         }
 
         for (var i = 0; i < destinations.Length; i++)

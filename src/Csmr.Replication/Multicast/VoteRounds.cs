@@ -1,4 +1,3 @@
-using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Ports;
 
@@ -10,7 +9,7 @@ namespace Csmr.Replication.Multicast;
 /// </summary>
 internal sealed class VoteRounds(
     GroupId self, LogicalClock clock, ExecutionOrder order, OpenRequests requests, Channels channels,
-    MoveGuard moves, StepExecutor steps, TentativeSteps tentative, CurrentEntry entry)
+    MoveGuard moves, StepExecutor steps, TentativeSteps tentative, StuckCalls stuck, CurrentEntry entry)
 {
     private readonly Dictionary<(RequestId Id, ulong Content), VoteRound> _rounds = [];
 
@@ -22,8 +21,8 @@ internal sealed class VoteRounds(
     /// </summary>
     public CommandReply? FindRejection(RequestId id, ulong content, MulticastCall call, ICompositeRun run) =>
         _rounds.TryGetValue((id, content), out var voided)
-            ? voided.IsMoved ? MovedKeys.RetrySoon : CommandReply.Of(CommandReplyKind.Expired)
-            : moves.FindRejection(call, run, call.IndexOf(self));
+            ? voided.TemporaryVoid?.Reply ?? CommandReply.Of(CommandReplyKind.Expired)
+            : FindObstacle(call, run);
 
     /// <summary>Begins a round about the operation of a gateway.</summary>
     public Composite Begin(in Command command, ulong content, MulticastCall call, ICompositeRun run)
@@ -92,6 +91,9 @@ internal sealed class VoteRounds(
     private Composite? FindOpen(RequestId id, ulong content) =>
         requests.FindOpen(id) is Composite composite && OpenRequests.GetContent(composite.Command) == content ? composite : null;
 
+    private CommandReply? FindObstacle(MulticastCall call, ICompositeRun run) =>
+        stuck.FindRejection(call, run, call.IndexOf(self)) ?? moves.FindRejection(call, run, call.IndexOf(self));
+
     /// <summary>Votes after the first vote of another group: this group takes part, or voids the operation.</summary>
     private void AnswerVote(VoteRound round, ChannelMessage vote)
     {
@@ -102,21 +104,24 @@ internal sealed class VoteRounds(
         }
 
         var command = proposed.Command;
-        var objection = CommandReplyKind.IdReused;
+        var objection = CommandReply.Of(CommandReplyKind.IdReused);
         if (steps.Read(command) is var (call, run))
         {
             var known = requests.FindObjection(command);
-            if (known is null && moves.FindRejection(call, run, call.IndexOf(self)) is null)
+            if ((known is { } kind ? CommandReply.Of(kind) : FindObstacle(call, run)) is not { } found)
             {
                 var expiresAtMs = Math.Max(command.ExpiresAtMs, entry.TimeMs + proposed.RemainingMs);
                 Propose(command with { ExpiresAtMs = expiresAtMs }, call, run, round);
                 return;
             }
 
-            objection = known ?? CommandReplyKind.Moved;
+            objection = found;
         }
 
-        var voided = new Voided(command.Id, round.Destinations, round.Content, command.Request, objection, proposed.RemainingMs);
+        var voided = new Voided(command.Id, round.Destinations, round.Content, command.Request, objection.Kind, proposed.RemainingMs)
+        {
+            WaitsFor = objection.WaitsFor,
+        };
         Void(round, voided);
         SendVote(round, voided);
     }
@@ -129,8 +134,12 @@ internal sealed class VoteRounds(
 
         // Only if the gateway suggests a clock: logs of format versions without suggested clocks have to replay as before.
         var isFree = command.SuggestedClock > 0 && !order.Conflicts(footprint);
+        var isFirm = isFree || command.GiveUp != GiveUpRule.UntilPromised
+            || (command.SuggestedClock > 0 && !stuck.MayWaitForOtherGroups(call, footprint));
         var composite = round.Composite = new Composite
         {
+            Round = round,
+            Unpromised = isFirm ? 0 : 1UL << position,
             Command = command,
             Call = call,
             SinceMs = entry.TimeMs,
@@ -186,6 +195,7 @@ internal sealed class VoteRounds(
         {
             var final = round.Final;
             clock.AdvanceTo(final);
+            (composite.Round, composite.IsOverdue, composite.Unpromised) = (null, false, round.FindUnpromised(final));
             round.TakeCleared(composite.Cleared, final);
             tentative.Settle(round, composite, final);
             order.Finalize(composite, final);

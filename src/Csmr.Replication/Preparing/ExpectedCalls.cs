@@ -21,7 +21,7 @@ public sealed class ExpectedCalls(ReplicatedMachine machine, IPreparingThreads t
         {
             (entry.Slot, entry.TimeMs) = (delivery.Slot, Math.Max(entry.TimeMs, delivery.Entry.TimeMs));
             var commands = delivery.Entry.Proposals.Where(static proposal => !Channels.IsBatch(proposal))
-                .SelectMany(ReplicatedMachine.UnpackCommands);
+                .SelectMany(proposal => ReceivedBatches.UnpackCommands(proposal, machine.Level));
 
             // The steps of an atomic call wait for other groups, so nobody knows their contexts yet.
             foreach (var command in commands.Where(static command => !command.IsComposite))
@@ -30,7 +30,7 @@ public sealed class ExpectedCalls(ReplicatedMachine machine, IPreparingThreads t
             }
         }
 
-        foreach (var read in reads.SelectMany(static batch => ReplicatedMachine.UnpackReads(batch)))
+        foreach (var read in reads.SelectMany(static batch => ReceivedBatches.UnpackReads(batch)))
         {
             _prepared.Expect(read, new ApplyContext(entry.Slot, entry.TimeMs, SessionId.None));
         }

@@ -198,7 +198,8 @@ internal sealed class ListRequests(SimulationRandom random, int groups, int keys
     public IEnumerable<(string Key, long[] Items)> ListsOf(int group, StateCut cut)
     {
         var machine = (IItemizedStateMachine)ListMachineType.Instance.Create(MachineSettings.Defaults(ListMachineType.Instance.Definition));
-        foreach (var item in cut.Parts.SelectMany(static part => StateCut.ReadItems(part)))
+        var own = cut.Parts.TakeWhile(static part => !StateCut.IsOriginalGroup(part, out _));
+        foreach (var item in own.SelectMany(static part => StateCut.ReadItems(part)))
         {
             machine.Take(item);
         }

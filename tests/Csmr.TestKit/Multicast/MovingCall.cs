@@ -112,7 +112,10 @@ internal sealed class MovingTry
     {
         SuggestedClock = SuggestedClock,
         AllowsTentative = AllowsTentative && SuggestedClock > 0 && Call.Steps.Length > 1,
+        GiveUp = MayBeGivenUp && Call.Steps.Length > 1 ? GiveUpRule.UntilPromised : GiveUpRule.Never,
     };
+
+    public bool MayBeGivenUp { get; init; }
 
     /// <summary>The clock that the gateway suggests.</summary>
     public long SuggestedClock { get; init; }

@@ -34,6 +34,7 @@ public sealed class MovingWalk
     private long _step;
     private long _applied;
     private bool _areRaised;
+    private bool _givesUp;
     private ulong _trace;
 
     /// <summary>Counts the rare paths that the walks reach.</summary>
@@ -80,7 +81,8 @@ public sealed class MovingWalk
         _flights.Clear();
         _calls.Clear();
         _moves.Clear();
-        _areRaised = seed % 4 == 1;
+        _givesUp = seed % 8 == 3;
+        _areRaised = seed % 4 == 1 || _givesUp;
         foreach (var group in _groups)
         {
             // Clocks differ, and results are forgotten by each group's own.
@@ -94,6 +96,11 @@ public sealed class MovingWalk
 
     private void Step()
     {
+        if (_givesUp && _random.Chance(20))
+        {
+            _flights.Add(new Flight(_random.Below(_groups.Length), null, new CallsOverdue(TimeMs()).Pack(), -1, FlightKind.Command));
+        }
+
         var what = _random.Below(100);
         if (what < 12 && _callsLeft > 0)
         {
@@ -175,6 +182,7 @@ public sealed class MovingWalk
         var body = ListMove.Pack(
             ListRequests.IdOf(home), from == 0 ? "" : $"k{from - 1}", to == _keys ? null : $"k{to}", ListRequests.IdOf(source), ListRequests.IdOf(into));
         var command = new Command(new RequestId(new SessionId(9, (ulong)_moves.Count + 1), 1), ExpiresAtMs(), 0, false, body, IsComposite: true);
+        command = command with { GiveUp = _givesUp ? GiveUpRule.UntilPromised : GiveUpRule.Never };
         _moves.Add((source, command));
         _flights.Add(new Flight(source, null, Pack(command), -1, FlightKind.Command));
     }
@@ -226,7 +234,12 @@ public sealed class MovingWalk
     /// <summary>A gateway begins with a call, by what it knows of moves now.</summary>
     private void Try(MovingCall call, int gateway)
     {
-        call.Current = new MovingTry(call, gateway, _maps[gateway]) { SuggestedClock = _clocks.Next(TimeMs()), AllowsTentative = _areRaised };
+        call.Current = new MovingTry(call, gateway, _maps[gateway])
+        {
+            SuggestedClock = _clocks.Next(TimeMs()),
+            AllowsTentative = _areRaised,
+            MayBeGivenUp = _givesUp,
+        };
         GoOn(call.Current);
     }
 
@@ -277,6 +290,7 @@ public sealed class MovingWalk
         switch (reply.Kind)
         {
             case CommandReplyKind.Waiting:
+            case CommandReplyKind.Blocked when _givesUp:
                 return;
             case CommandReplyKind.MustBeOrdered when attempt.IsKnown:
                 return;
@@ -336,7 +350,7 @@ public sealed class MovingWalk
             return;
         }
 
-        if (kept is { Kind: CommandReplyKind.Waiting } or { Kind: CommandReplyKind.Moved })
+        if (kept is { Kind: CommandReplyKind.Waiting or CommandReplyKind.Moved or CommandReplyKind.Blocked })
         {
             // It may yet be void, for the sake of other keys: the group is asked again.
             return;

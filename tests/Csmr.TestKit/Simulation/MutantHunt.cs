@@ -1,6 +1,7 @@
 using Csmr.Replication.Paxos;
 using Csmr.TestKit.Multicast;
 using Csmr.TestKit.Seeds;
+using Csmr.TestKit.Troubles;
 
 namespace Csmr.TestKit.Simulation;
 
@@ -68,6 +69,7 @@ public static class MutantHunt
         "walk" => new ClocklessWalk(new Probes()).Run,
         "multicast" => new MulticastWalk().Run,
         SeedSimulation.Engine => static seed => SeedSimulation.Run(seed),
+        TroubleSimulation.Engine => static seed => TroubleSimulation.Run(seed, new Probes()),
         "moving" => new MovingWalk().Run,
         "groups" => static seed => GroupsRuns.Run(seed, new Probes()),
         "timed" => static seed => TimedRuns.Run(seed, new Probes()),

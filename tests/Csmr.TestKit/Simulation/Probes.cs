@@ -137,6 +137,15 @@ public enum Probe
 
     /// <summary>A repeated call had been executed by a group that its keys have left.</summary>
     FoundAtFormerGroup,
+
+    /// <summary>A gateway had all results of a read, and a group did not confirm them.</summary>
+    ReadNotConfirmed,
+
+    /// <summary>A write was executed after a group had given up an earlier try.</summary>
+    WriteRetried,
+
+    /// <summary>A call was refused because its key was held by a write in doubt.</summary>
+    MetStuckKey,
 }
 
 /// <summary>How often each probe was reached. Not thread-safe: one for each worker, added up at the end.</summary>

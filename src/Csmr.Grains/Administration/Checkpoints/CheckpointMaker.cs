@@ -16,6 +16,9 @@ namespace Csmr.Grains.Administration.Checkpoints;
 /// <param name="clock">The time.</param>
 internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader cuts, TimeProvider clock)
 {
+    private const int TriesMax = 3;
+
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RaisePause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan HoldPeriod = TimeSpan.FromSeconds(20);
 
@@ -91,8 +94,7 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
         {
             GroupPlan[] byName = [.. groups.OrderBy(static group => group.Id.Name, StringComparer.Ordinal)];
             GroupId[] names = [.. byName.Select(static group => group.Id)];
-            var cut = new GatewaySession().Id.ToString();
-            var steps = await calls.MulticastAsync(names, ParseRequest(cut), TransferPrograms.Cut(byName, cut));
+            var (cut, steps) = await CutExactlyAsync(byName, names);
 
             // If two groups speak of the same keys, the one that knows of more moves is right.
             GroupId[] missing =
@@ -119,6 +121,24 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
             }
 
             groups = [.. byName, .. missing.Select(host => plan.Group(host) ?? throw new NotDoneException($"keys are in group {host}, which the composition does not have any more"))];
+        }
+    }
+
+    // A slow failover is enough for a group to give a cut up.
+    private async Task<(string Id, IReadOnlyDictionary<int, SettledStep> Steps)> CutExactlyAsync(GroupPlan[] byName, GroupId[] names)
+    {
+        for (var tries = 1; ; tries++)
+        {
+            var cut = new GatewaySession().Id.ToString();
+            try
+            {
+                return (cut, await calls.MulticastAsync(names, ParseRequest(cut), TransferPrograms.Cut(byName, cut)));
+            }
+            catch (NotDoneException cause) when (cause.Code == TransferClient.GivenUp && tries < TriesMax)
+            {
+                cuts.Hold(names, cut, isWanted: false);
+                await Task.Delay(RetryPause, clock);
+            }
         }
     }
 

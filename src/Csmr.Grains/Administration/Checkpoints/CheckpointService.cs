@@ -32,7 +32,7 @@ internal sealed class CheckpointService : ICheckpoints
     {
         (_plan, _clock, _options, _jobs) = (plan, clock, options.Value, jobs);
         Store = services.GetService<ICheckpointStore>();
-        Calls = new TransferClient(groups);
+        Calls = new TransferClient(groups, clock);
         Maker = new CheckpointMaker(plan, Calls, new CutReader(plan, groups, silos, grains, clock), clock);
         Restorer = new CheckpointRestorer(Calls, clock);
     }

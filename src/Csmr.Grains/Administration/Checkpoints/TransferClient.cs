@@ -9,8 +9,11 @@ namespace Csmr.Grains.Administration.Checkpoints;
 
 /// <summary>Has groups execute <see cref="TransferOperations"/>. Each request has its own id, so a group executes it once, however often it is sent.</summary>
 /// <param name="groups">The way to the groups.</param>
-internal sealed class TransferClient(GroupClient groups)
+internal sealed class TransferClient(GroupClient groups, TimeProvider clock)
 {
+    /// <summary>The code of a cut that a group has given up.</summary>
+    public const string GivenUp = "given-up";
+
     /// <summary>How long a group may be without a leader before a job gives up.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
@@ -66,12 +69,19 @@ internal sealed class TransferClient(GroupClient groups)
         var call = new MulticastCall(destinations, program.ToBytes());
         var body = (asked is null ? call : call with { Request = MulticastCall.GetRequestFingerprint(call.Pack()) }).Pack();
         var command = new Command(id, ExpiresAtMs: 0, AcknowledgedBelow: asked is null ? 0 : id.Sequence, IsCallerSession: false, body, IsComposite: true);
-        asked ??= destinations;
-        var results = await Task.WhenAll(asked.Select(group => SendAsync(group, command)));
-        if (Array.FindIndex(results, static result => result.Outcome is not { IsDone: true }) is >= 0 and var failed)
+        if (await groups.Atomic.AwaitLeadersAsync(destinations, Deadline.After(RetryRule.JobBlockLimit, clock), default) is { } missing)
+        {
+            throw new NotDoneException(Describe(missing));
+        }
+
+        var isCut = program.Steps.All(static step => step.Operation == TransferOperations.Cut);
+        command = command with { GiveUp = GiveUpRules.Choose(destinations.Min(groups.FindLevel), readsOnly: isCut) };
+        Task<GroupResult>[] sent = [.. (asked ?? destinations).Select(group => SendAsync(group, command))];
+        var results = isCut ? await AwaitCutAsync(command, sent) : await Task.WhenAll(sent);
+        if (GroupResult.FindCause(results) is { Outcome: not { IsDone: true } } failed)
         {
             // If one group has executed it, all will.
-            var message = $"group {asked[failed]}: {Explain(results[failed])}";
+            var message = Describe(failed);
             throw Array.Exists(results, static result => result.Kind != GroupResultKind.NotExecuted) ? new OutcomeUnknownException(message) : new NotDoneException(message);
         }
 
@@ -90,6 +100,29 @@ internal sealed class TransferClient(GroupClient groups)
         return steps;
     }
 
+    /// <summary>Fails as soon as one group has given the cut up, because the missing group would answer much later.</summary>
+    private async Task<GroupResult[]> AwaitCutAsync(Command command, Task<GroupResult>[] sent)
+    {
+        await foreach (var answer in Task.WhenEach(sent))
+        {
+            ThrowIfBlocked(await answer);
+        }
+
+        var results = await groups.Atomic.ConfirmAsync(command, await Task.WhenAll(sent), Deadline.After(Patience, clock), default);
+        Array.ForEach(results, ThrowIfBlocked);
+        return results;
+    }
+
+    private static void ThrowIfBlocked(GroupResult result)
+    {
+        if (result.Reason == NotExecutedReason.Blocked)
+        {
+            throw new NotDoneException(Describe(result)) { Code = GivenUp };
+        }
+    }
+
+    private static string Describe(in GroupResult result) => $"group {result.Location.Group}: {Explain(result)}";
+
     private Task<GroupResult> SendAsync(GroupId group, in Command command) =>
         groups.Find(group) is null ? throw new NotDoneException($"this gateway's manifest has no group {group}") : groups.SendForJobAsync(group, command, Kept, Patience);
 
@@ -97,6 +130,7 @@ internal sealed class TransferClient(GroupClient groups)
     {
         { Outcome: { } outcome } => outcome.Message,
         { Reason: NotExecutedReason.IdReused } => JobList.KeyIsUsed,
+        { Reason: NotExecutedReason.Blocked } => $"it waits for group {result.WaitsFor}. {result.Trouble ?? "See csmr groups"}",
         { Reason: NotExecutedReason.Overloaded } => "too much is waiting there; try again",
         { Reason: not (NotExecutedReason.None or NotExecutedReason.Unavailable) } => $"it has not executed the request ({result.Reason})",
         { Trouble: { Length: > 0 } trouble } => $"no leader was reached. {trouble}",

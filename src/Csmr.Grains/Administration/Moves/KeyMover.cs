@@ -24,7 +24,7 @@ internal sealed class KeyMover(Plan plan, GroupClient groups, JobList jobs, Time
     private static readonly TimeSpan RaisePatience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan RaisePause = TimeSpan.FromMilliseconds(100);
 
-    private readonly TransferClient _calls = new(groups);
+    private readonly TransferClient _calls = new(groups, clock);
 
     /// <inheritdoc/>
     public IReadOnlyList<MoveSet> Sets => field ??= MoveRules.FindSets(plan);

@@ -21,7 +21,7 @@ internal sealed class GroupDigests(Plan plan, GroupClient callers, SiloMap silos
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    private readonly TransferClient _calls = new(callers);
+    private readonly TransferClient _calls = new(callers, clock);
     private readonly CutReader _cuts = new(plan, callers, silos, grains, clock);
 
     /// <summary>Compares them.</summary>

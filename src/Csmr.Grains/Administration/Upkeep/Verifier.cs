@@ -22,7 +22,7 @@ internal sealed partial class Verifier(
     private static readonly TimeSpan CopyLimit = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
-    private readonly TransferClient _calls = new(groups);
+    private readonly TransferClient _calls = new(groups, clock);
 
     /// <summary>Verifies a group.</summary>
     /// <exception cref="JobRefusedException">The group has no leader, or an older level.</exception>

@@ -37,6 +37,9 @@ public sealed class ReplicaOptions
 {
     internal const int TickMsMax = 1000;
 
+    /// <summary>How long an atomic call may wait for another group before it is overdue. A failover there must fit in.</summary>
+    internal int OverdueMs => Math.Max(3_000, 3 * ElectionTicksMax * TickMs);
+
     /// <summary>The cluster's name. A silo refuses a disk of another cluster.</summary>
     public string Cluster { get; set; } = "csmr";
 

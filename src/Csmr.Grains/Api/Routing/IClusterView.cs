@@ -237,6 +237,10 @@ public sealed record ReplicaStatus
     [Id(34)]
     internal LongCall[]? LongCalls { get; init; }
 
+    /// <summary>At a leader: the oldest atomic call that holds keys, if it has waited too long; else null.</summary>
+    [Id(40)]
+    public PendingEntry? Stuck { get; init; }
+
     /// <summary>Whether it knows that a replica of its group hangs.</summary>
     internal bool KnowsHang => LongCalls is { } calls && Array.Exists(calls, static call => call.IsHanging);
 }
@@ -313,4 +317,20 @@ public sealed record PendingEntry
     /// <summary><c>proposed</c> (a group has not voted yet), <c>ordered</c> or <c>executed</c> (here).</summary>
     [Id(2)]
     public required string State { get; init; }
+
+    /// <summary>The operations of its steps; null from an older program.</summary>
+    [Id(3)]
+    public string? Operation { get; init; }
+
+    /// <summary>How long the group has known it, in milliseconds.</summary>
+    [Id(4)]
+    public long AgeMs { get; init; }
+
+    /// <summary>The group whose message it needs, or a call in front of it does; null from an older program.</summary>
+    [Id(5)]
+    public string? WaitsFor { get; init; }
+
+    /// <summary>That message: <c>proposal</c>, <c>turn</c>, <c>vote</c> or <c>result</c>.</summary>
+    [Id(6)]
+    public string? Lacks { get; init; }
 }

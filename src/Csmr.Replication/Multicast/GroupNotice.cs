@@ -1,0 +1,49 @@
+namespace Csmr.Replication.Multicast;
+
+/// <summary>A proposal that tells a group about the trouble of other groups. From <see cref="Levels.GivesCallsUp"/> on.</summary>
+public abstract record GroupNotice
+{
+    // Batches of commands have format 1, and those of channels 2.
+    private const byte FormatVersion = 3;
+
+    private protected enum Kind : byte
+    {
+        Overdue = 1,
+    }
+
+    /// <summary>Packs it as a proposal.</summary>
+    public byte[] Pack()
+    {
+        var writer = new WireWriter();
+        writer.Byte(FormatVersion);
+        Write(writer);
+        return writer.ToArray();
+    }
+
+    internal static bool IsOne(ReadOnlyMemory<byte> proposal) => proposal.Span is [FormatVersion, ..];
+
+    /// <exception cref="WireFormatException">The bytes are no notice.</exception>
+    internal static GroupNotice Read(ReadOnlyMemory<byte> proposal)
+    {
+        var reader = new WireReader(proposal[1..]);
+        GroupNotice notice = (Kind)reader.Byte() switch
+        {
+            Kind.Overdue => new CallsOverdue(reader.VarInt()),
+            var kind => throw new WireFormatException($"unknown kind of notice {(byte)kind}"),
+        };
+        reader.End();
+        return notice;
+    }
+
+    private protected abstract void Write(WireWriter writer);
+}
+
+/// <summary>The composite operations that have arrived until a time of the group wait too long. Any time is safe.</summary>
+public sealed record CallsOverdue(long UntilMs) : GroupNotice
+{
+    private protected override void Write(WireWriter writer)
+    {
+        writer.Byte((byte)Kind.Overdue);
+        writer.VarInt(UntilMs);
+    }
+}

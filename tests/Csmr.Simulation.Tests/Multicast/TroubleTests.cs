@@ -1,0 +1,22 @@
+using Csmr.TestKit.Simulation;
+using Csmr.TestKit.Troubles;
+
+namespace Csmr.Simulation.Tests.Multicast;
+
+public sealed class TroubleTests(ITestOutputHelper output)
+{
+    private static readonly Probe[] Required =
+        [Probe.ReadNotConfirmed, Probe.WriteRetried, Probe.MetStuckKey, Probe.AnsweredTentatively, Probe.StateCut];
+
+    [Theory]
+    [InlineData(0, 300)]
+    [InlineData(300, 600, Traits = ["Long", "seeds"])]
+    public void Calls_WhoseGroupsAndKeysAreWell_AreDoneUnderLastingFaults(uint skipped, int seeds)
+    {
+        var runs = Settings.Runs("CSMR_SIM_TROUBLE", seeds);
+        var campaign = Campaign.Run(
+            TroubleSimulation.Engine, FurtherSeeds.First + skipped, runs, Settings.Limit, failuresMax: 5,
+            static probes => seed => TroubleSimulation.Run(seed, probes));
+        Closing.Check(campaign, runs, Required, runsForProbes: 300, static failure => failure.ToString(), output);
+    }
+}

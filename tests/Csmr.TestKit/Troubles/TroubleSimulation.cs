@@ -1,0 +1,201 @@
+using Csmr.Replication.Multicast;
+using Csmr.TestKit.Multicast;
+using Csmr.TestKit.Simulation;
+
+namespace Csmr.TestKit.Troubles;
+
+/// <summary>
+/// A test of progress. Clients call several groups, beside checkpoints, wide reads and moves. Then a group goes down, or two groups lose
+/// their connection, and it stays so. Each call whose groups and keys are well must be done within a bound. In the end the trouble is
+/// over, and the whole history must be atomic and strictly serializable.
+/// </summary>
+public sealed class TroubleSimulation
+{
+    /// <summary>The name of this simulation.</summary>
+    public const string Engine = "trouble";
+
+    private const int RetryTicks = 12;
+
+    private readonly SimulationRandom _random;
+    private readonly Probes _probes;
+    private readonly TroubledGroups _groups;
+    private readonly ListRequests _requests;
+    private readonly List<TroubledCall> _calls = [];
+    private readonly int _keys;
+    private readonly bool _hasMoves;
+    private long _clocks;
+
+    private TroubleSimulation(ulong seed, Probes probes)
+    {
+        (_random, _probes) = (new SimulationRandom(seed), probes);
+        (_keys, _hasMoves) = (_random.Below(6) + 1, _random.Chance(300));
+        _groups = new TroubledGroups(_random.Below(2) + 3, _random.Fork(1)) { Applied = OnApplied };
+        _requests = new ListRequests(_random, _groups.All.Length, _keys) { Undoes = _random.Chance(500) ? _random.Fork(2) : null };
+    }
+
+    private IEnumerable<TroubledCall> Open => _calls.Where(static call => !call.IsOver);
+
+    private IEnumerable<int> GroupNumbers => Enumerable.Range(0, _groups.All.Length);
+
+    /// <summary>Runs a seed.</summary>
+    public static RunOutcome Run(ulong seed, Probes probes)
+    {
+        var simulation = new TroubleSimulation(seed, probes);
+        var groups = simulation._groups;
+        Violation? violation = null;
+        try
+        {
+            simulation.Run();
+        }
+        catch (Exception exception)
+        {
+            violation = Violation.Of(exception, groups.Now);
+        }
+
+        var answers = simulation._calls.Count(static call => call.Request.History.EndedAt < long.MaxValue);
+        return new RunOutcome(Engine, seed, violation, Digests.Add((ulong)groups.Events, (ulong)answers), groups.Events, answers, 0);
+    }
+
+    private void Run()
+    {
+        _groups.IsWild = _random.Chance(350);
+        Tick(_groups.IsWild ? 80 : _random.Below(20) + 3, callsPerMille: 600);
+        if (!_groups.IsWild)
+        {
+            Suffer();
+        }
+
+        (_groups.IsWild, _groups.Apart) = (false, []);
+        _groups.Down.Clear();
+        for (var left = 2 * ProgressJudge.CallTicksMax; Open.Any() || !_groups.IsQuiet; left--)
+        {
+            Tick(left > 0 ? 1 : throw new ViolationException("M3", $"not at rest: {Open.Count()} calls are open"), callsPerMille: 0);
+        }
+
+        Check();
+    }
+
+    private void Suffer()
+    {
+        var (one, other) = PickTwo();
+        if (_random.Chance(300))
+        {
+            _groups.Apart = [one, other];
+        }
+        else
+        {
+            _groups.Down.Add(one);
+        }
+
+        var judge = new ProgressJudge(_groups, _calls, _probes);
+        for (var tick = 0; tick < 100 + ProgressJudge.CallTicksMax; tick++)
+        {
+            Tick(1, callsPerMille: tick < 10 ? 600 : tick < 100 ? 150 : 0);
+            Open.ToList().ForEach(judge.Check);
+        }
+
+        GroupNumbers.Except(_groups.Down).ToList().ForEach(judge.CheckHolders);
+    }
+
+    private (int One, int Other) PickTwo()
+    {
+        var (count, one) = (_groups.All.Length, _random.Below(_groups.All.Length));
+        return (one, (one + 1 + _random.Below(count - 1)) % count);
+    }
+
+    private void Tick(int ticks, int callsPerMille)
+    {
+        for (; ticks > 0; ticks--)
+        {
+            if (_random.Chance(callsPerMille))
+            {
+                _calls.Add(MakeCall($"call {_calls.Count}", new RequestId(new SessionId(7, (ulong)_calls.Count), 1)));
+                Try(_calls[^1]);
+            }
+
+            foreach (var call in Open.Where(IsToBeRetried))
+            {
+                // Each try of a cut needs a new name.
+                if (call.Request.IsCut || _random.Chance(60))
+                {
+                    call.Abandon();
+                }
+                else
+                {
+                    Try(call);
+                }
+            }
+
+            _groups.Tick();
+        }
+    }
+
+    private bool IsToBeRetried(TroubledCall call) =>
+        _groups.Now - call.TriedAt > (!call.IsRefused ? ProgressJudge.TryTicksMax + 1 : _groups.IsWild ? 0 : RetryTicks);
+
+    private void Try(TroubledCall call) =>
+        call.Try(call.IsMove || call.Request.IsCut || _random.Chance(100) ? 0 : (_groups.TimeMs * 1000) + (10 * ++_clocks));
+
+    private TroubledCall MakeCall(string name, RequestId id)
+    {
+        var history = new ListCall(name, _groups.Events);
+        if (_hasMoves && _random.Chance(100))
+        {
+            // The range has no lists. MovingWalk checks the calls on moved keys.
+            var (source, into) = PickTwo();
+            var (home, from) = (ListRequests.IdOf(source), $"m{_calls.Count}.");
+            var body = ListMove.Pack(home, from, $"{from}z", home, ListRequests.IdOf(into));
+            var move = new ListRequest(history, id, [source, into], body, IsComposite: true, IsRead: false);
+            return new TroubledCall(move, [source], _groups, _probes) { IsMove = true };
+        }
+
+        var request = _random.Below(20) switch
+        {
+            0 => _requests.Cut(name, id, history.BeganAt),
+            < 4 => MakeWideRead(history, id),
+            < 12 => _requests.Single(name, id, history.BeganAt),
+            _ => _requests.Composite(name, id, history.BeganAt),
+        };
+        return new TroubledCall(request, request.Groups, _groups, _probes);
+    }
+
+    private ListRequest MakeWideRead(ListCall history, RequestId id)
+    {
+        var (one, other) = PickTwo();
+        int[] groups = [.. GroupNumbers.Where(group => group == one || group == other || _random.Chance(300))];
+        ListStep[] steps = [.. groups.Select(static (_, place) => new ListStep(place, ListMachineType.Pack(ListMachineType.Scan, 0), -1))];
+        var body = new MulticastCall([.. groups.Select(ListRequests.IdOf)], ListLanguage.Pack(steps)).Pack();
+        return new ListRequest(history, id, groups, body, IsComposite: true, IsRead: false);
+    }
+
+    private void OnApplied(int group)
+    {
+        foreach (var cut in _groups.All[group].Cuts)
+        {
+            _probes.Hit(Probe.StateCut);
+            _calls.Find(call => call.Request.History.Name == cut.Id)!.CutLists.AddRange(_requests.ListsOf(group, cut));
+        }
+
+        foreach (var call in Open)
+        {
+            call.Await(group);
+        }
+    }
+
+    private void Check()
+    {
+        var final = new Dictionary<string, long[]>();
+        foreach (var group in GroupNumbers)
+        {
+            _groups.All[group].CheckReplay();
+            foreach (var key in Enumerable.Range(0, _keys).Select(static key => $"k{key}"))
+            {
+                var outcome = _groups.Read(group, ListMachineType.Pack(ListMachineType.Read, 0, key)).Outcome;
+                final[$"g{group}.{key}"] = ListMachineType.ListsOf(outcome!).Single().Items;
+            }
+        }
+
+        ListHistory.Check([.. _calls.Select(static call => call.Request.History)], final);
+        Array.ForEach(_hasMoves ? [] : _groups.All, static group => group.CheckWatches());
+    }
+}

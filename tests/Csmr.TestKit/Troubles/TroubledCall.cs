@@ -1,0 +1,158 @@
+using Csmr.Replication.Keys;
+using Csmr.Replication.Machine;
+using Csmr.Replication.Multicast;
+using Csmr.TestKit.Multicast;
+using Csmr.TestKit.Simulation;
+
+namespace Csmr.TestKit.Troubles;
+
+/// <summary>What a gateway does for one call. Unlike a real one, it sends the call also if one of its groups is down.</summary>
+/// <param name="asked">The groups that get the call. A move goes only to the group that has the keys.</param>
+internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGroups groups, Probes probes)
+{
+    private readonly Dictionary<int, CommandReply> _replies = [];
+    private readonly HashSet<int> _awaited = [];
+    private TentativeAnswers _tentative = new(0);
+    private Command _command;
+    private int _tries;
+    private bool _hasLostTry;
+    private bool _wasBlocked;
+
+    public ListRequest Request => request;
+
+    public long BegunAt { get; } = groups.Now;
+
+    public long TriedAt { get; private set; }
+
+    public bool IsMove { get; init; }
+
+    public bool Writes => IsMove || request.History.Appends.Count > 0;
+
+    public bool IsOver { get; private set; }
+
+    /// <summary>Whether all groups have answered the last try, and it is not done.</summary>
+    public bool IsRefused { get; private set; }
+
+    /// <summary>The lists that the cuts of this try have.</summary>
+    public List<(string Key, long[] Items)> CutLists { get; } = [];
+
+    public void Try(long clock)
+    {
+        _hasLostTry |= _tries++ > 0 && !IsRefused;
+        (TriedAt, IsRefused, _tentative) = (groups.Now, false, new TentativeAnswers(asked.Length));
+        _replies.Clear();
+        _awaited.Clear();
+        var id = request.Id with { Step = Writes ? 0 : _tries };
+        _command = new Command(id, TroubledGroups.RetentionMs / 2, 0, false, request.Body, request.IsComposite);
+        if (request.IsComposite)
+        {
+            var rule = Writes ? GiveUpRule.UntilPromised : GiveUpRule.Always;
+            _command = _command with { SuggestedClock = clock, AllowsTentative = clock > 0, GiveUp = rule };
+        }
+
+        var writer = new WireWriter();
+        CommandBatch.Write([_command], writer);
+        foreach (var group in asked)
+        {
+            Ask(group, () => CommandBatch.ReadReplies(groups.Apply(group, writer.ToArray()), 1)[0], reply => Take(group, reply));
+        }
+    }
+
+    /// <summary>A group has applied an entry.</summary>
+    public void Await(int group)
+    {
+        if (_awaited.Contains(group) && groups.All[group].Machine.FindAwaited(_command.Id) is { } reply)
+        {
+            Take(group, reply);
+        }
+    }
+
+    /// <summary>The client stops. If each group has refused each try, it was told that the call is not done.</summary>
+    public void Abandon()
+    {
+        IsOver = true;
+        request.History.IsRefused = IsRefused && !_hasLostTry && _replies.Values.All(static reply => reply.Kind == CommandReplyKind.Blocked);
+    }
+
+    private void Ask(int group, Func<CommandReply> ask, Action<CommandReply> take)
+    {
+        var number = _tries;
+        groups.Send(group, () =>
+        {
+            var reply = ask();
+            if (number == _tries && !IsOver)
+            {
+                take(reply);
+            }
+        });
+    }
+
+    private void Take(int group, CommandReply reply)
+    {
+        if (reply.Kind is CommandReplyKind.Waiting or CommandReplyKind.Tentative)
+        {
+            _awaited.Add(group);
+            if (reply.Kind == CommandReplyKind.Tentative && _tentative.Add(Array.IndexOf(asked, group), reply))
+            {
+                probes.Hit(Probe.AnsweredTentatively);
+                Confirm([.. asked.Select((_, position) => _tentative[position])]);
+            }
+
+            return;
+        }
+
+        if (reply is { Outcome: null, Kind: not (CommandReplyKind.Blocked or CommandReplyKind.Moved) })
+        {
+            throw new ViolationException("M1", $"{request.History.Name} was refused: {reply.Kind}");
+        }
+
+        _wasBlocked |= _awaited.Remove(group) && reply.Kind == CommandReplyKind.Blocked;
+        _replies[group] = reply;
+        IsRefused = _replies.Count == asked.Length && _replies.Values.Any(static one => one.Outcome is null);
+        if (_replies.Count == asked.Length && !IsRefused)
+        {
+            Confirm(Array.ConvertAll(asked, one => _replies[one].Outcome!));
+        }
+    }
+
+    // M9
+    private void Confirm(Outcome[] outcomes)
+    {
+        _awaited.Clear();
+        if (_command.GiveUp != GiveUpRule.Always)
+        {
+            End(outcomes);
+            return;
+        }
+
+        var (question, left) = (RequestStatusQuery.For(_command).Pack(), asked.Length);
+        Array.ForEach(asked, group => Ask(group, () => groups.Read(group, question), Count));
+
+        void Count(CommandReply reply)
+        {
+            if (!RequestStatusQuery.Confirms(RequestStatusQuery.ReadAnswer(reply.Outcome!, out _)))
+            {
+                probes.Hit(Probe.ReadNotConfirmed);
+                IsRefused = true;
+            }
+            else if (--left == 0)
+            {
+                End(outcomes);
+            }
+        }
+    }
+
+    private void End(Outcome[] outcomes)
+    {
+        if (_wasBlocked && Writes && request.IsComposite)
+        {
+            probes.Hit(Probe.WriteRetried);
+        }
+
+        // After a move, a group refuses a single command on several keys.
+        request.History.IsRefused = request.IsRefused(outcomes) || outcomes[0].Code == TransferOperations.KeysMoved;
+        (IsOver, request.History.EndedAt) = (true, groups.Events);
+        request.History.Lists.AddRange(IsMove ? [] : asked.Zip(outcomes, request.ListsOf).SelectMany(static lists => lists));
+        request.History.Lists.AddRange(CutLists);
+    }
+}
