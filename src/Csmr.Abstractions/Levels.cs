@@ -184,4 +184,7 @@ public static class Levels
 
     /// <summary>A group gives up atomic calls that wait too long and are not in doubt, and refuses work behind the others.</summary>
     public const int GivesCallsUp = 9;
+
+    /// <summary>A server passes on the calls between two others whose link is cut. No replica answers differently for it.</summary>
+    public const int RelaysCalls = 9;
 }

@@ -13,6 +13,7 @@ using Csmr.Grains.Moves;
 using Csmr.Grains.Replicas;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
+using Csmr.Grains.Silos.Relays;
 using Csmr.Grains.Upgrades;
 using Csmr.Grains.Upkeep;
 using Csmr.Replication.Ports;
@@ -110,6 +111,7 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton<IClusterView>(static provider => provider.GetRequiredService<ClusterView>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<Microsoft.Extensions.Hosting.IHostedService, ClusterWatch>());
         services.AddHostedService<QueueWatch>();
+        services.AddHostedService<LinkWatch>();
         services.TryAddSingleton<StopReason>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<Microsoft.Extensions.Hosting.IHostedService, NameWatcher>());
         return silo;
@@ -166,6 +168,8 @@ public static class CsmrSiloBuilderExtensions
         services.AddKeyedSingleton<TimeProvider, SteadyClock>(TimeProviderNames.SystemTimers);
         services.TryAddSingleton(TimeProvider.System);
         services.AddSingleton<SiloMap>();
+        services.AddSingleton<RelayFilter>();
+        services.AddSingleton<IOutgoingGrainCallFilter>(static provider => provider.GetRequiredService<RelayFilter>());
         services.AddSingleton<SiloConnections>();
         services.AddOptions<SiloConnectionOptions>().Configure<SiloConnections>(static (options, connections) =>
             options.ConfigureSiloOutboundConnection(builder => builder.Use(connections.Track)));

@@ -20,6 +20,9 @@ internal static class ReplicaKey
     /// <summary>The grain type of the grain that answers the verifier and the balancer.</summary>
     public const string UpkeepGrainType = "csmr-upkeep";
 
+    /// <summary>The grain type of the grain that passes on calls of other silos.</summary>
+    public const string RelayGrainType = "csmr-relay";
+
     /// <summary>Makes the key of a silo's own grains, by its name.</summary>
     /// <param name="silo">The silo's name.</param>
     /// <returns>The key.</returns>
@@ -62,5 +65,6 @@ internal static class ReplicaKey
         || id.Type.Value.AsSpan().SequenceEqual("csmr-replica"u8)
         || id.Type.Value.AsSpan().SequenceEqual("csmr-silo"u8)
         || id.Type.Value.AsSpan().SequenceEqual("csmr-keeper"u8)
-        || id.Type.Value.AsSpan().SequenceEqual("csmr-upkeep"u8);
+        || id.Type.Value.AsSpan().SequenceEqual("csmr-upkeep"u8)
+        || id.Type.Value.AsSpan().SequenceEqual("csmr-relay"u8);
 }

@@ -25,6 +25,9 @@ internal sealed class SiloMap(IServiceProvider services)
     /// <summary>Completes when the membership is newer than it is now, or this silo stops.</summary>
     public Task Changed => Current().Replaced.Value;
 
+    /// <summary>The silos that take calls, by their names.</summary>
+    public IReadOnlyDictionary<string, SiloAddress> Active => Current().ByName;
+
     /// <summary>Finds a silo.</summary>
     /// <param name="name">Its name.</param>
     /// <returns>Its address; null if no silo of that name takes calls.</returns>
