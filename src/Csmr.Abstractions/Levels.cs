@@ -187,4 +187,7 @@ public static class Levels
 
     /// <summary>A server passes on the calls between two others whose link is cut. No replica answers differently for it.</summary>
     public const int RelaysCalls = 9;
+
+    /// <summary>An operator can give up a group that has lost its data. The others end the calls that wait for it.</summary>
+    public const int ResetsGroups = 9;
 }

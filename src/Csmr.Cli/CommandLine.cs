@@ -78,6 +78,7 @@ public static class CommandLine
             GroupCommands.Remove(screen),
             VerifyEmptyCommand.Create(screen),
             VerifyCommand.Create(screen),
+            ResetCommand.Create(screen),
             BalanceCommands.Show(screen),
             BalanceCommands.Drain(screen),
             GroupCommands.Move(screen),

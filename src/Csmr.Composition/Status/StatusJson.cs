@@ -46,6 +46,7 @@ public sealed class UntypedAttribute : Attribute;
 [JsonSerializable(typeof(VerifyAnswer))]
 [JsonSerializable(typeof(BalanceAnswer))]
 [JsonSerializable(typeof(DrainAnswer))]
+[JsonSerializable(typeof(ResetAnswer))]
 [JsonSerializable(typeof(OperationsAnswer))]
 [JsonSerializable(typeof(ReplicationSetAnswer))]
 [JsonSerializable(typeof(CheckpointsAnswer))]

@@ -21,6 +21,7 @@ internal static class UpkeepRoutes
         changes.MapPost("/groups/{group}/verify", context =>
             MemberRoutes.ServeAsync(context, plan, group => VerifyAsync(context, group, upkeep)));
         changes.MapPost("/cluster/drain", context => DrainAsync(context, upkeep));
+        changes.MapPost("/cluster/reset-groups", context => ResetRoute.ServeAsync(context, upkeep));
         changes.MapDelete("/cluster/drain", async context =>
         {
             await upkeep.EndDrainsAsync();

@@ -101,6 +101,15 @@ internal interface IPaxosLogGrain : IGrainWithStringKey
     [Alias("Join"), ResponseTimeout("00:00:10")]
     Task<string?> JoinAsync(int id, bool isWitness, [Immutable] byte[] ticket);
 
+    /// <summary>Deletes all data of the group at this node, for a reset. Called only from <see cref="Levels.ResetsGroups"/> on.</summary>
+    /// <returns>Why it cannot; null if the data are gone.</returns>
+    [Alias("Empty"), ResponseTimeout("00:01:00")]
+    Task<string?> EmptyAsync(long reset) => throw new NotSupportedException();
+
+    /// <summary>Starts the planned replica of this node, after a reset has emptied all nodes.</summary>
+    [Alias("FormAnew"), ResponseTimeout("00:00:30")]
+    Task FormAnewAsync(long reset) => throw new NotSupportedException();
+
     /// <summary>Changes the members of the group, if this replica leads.</summary>
     [Alias("Change"), ResponseTimeout("00:00:30")]
     Task<ChangeReply> ChangeAsync(MemberChange change);

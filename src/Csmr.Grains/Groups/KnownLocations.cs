@@ -24,6 +24,9 @@ internal sealed class KnownLocations : IKeyLocations
     /// <returns>The range, with the key's current group and the previous ones; null if the key is not known to have been moved.</returns>
     public KeyRangeLocation? FindRange(GroupId originalGroup, string key) => Volatile.Read(ref _ranges).TryGetValue(originalGroup, out var ranges) ? ranges.Find(key) : null;
 
+    /// <summary>Forgets all hints, because a group that is reset may have been the only one that knew of a move.</summary>
+    public void Clear() => Volatile.Write(ref _ranges, ImmutableDictionary<GroupId, KeyRangeMap>.Empty);
+
     /// <summary>Learns from a group's reply where moved keys are.</summary>
     /// <param name="reply">The reply.</param>
     /// <returns>Whether the reply says so.</returns>

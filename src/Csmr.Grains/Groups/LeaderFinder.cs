@@ -75,13 +75,17 @@ internal sealed class LeaderFinder
     public LeaderCode? Code { get; private set; }
 
     /// <summary>Why no leader is known, by the last answers of the replicas; null if one is known.</summary>
-    public string? Trouble => _known is not null ? null
-        : GroupTrouble.Of(_group, [.. _candidates.Select(candidate => (candidate.Node, _silos.Find(candidate.Node) is null ? null : candidate.Status))]) ?? "Its last leader does not answer.";
+    public string? Trouble => _known is not null ? null : GroupTrouble.Of(_group, Answers) ?? "Its last leader does not answer.";
 
-    /// <summary>Whether the group was never formed, by the last answers of the nodes.</summary>
-    public bool IsNew => _known is null && _losses == 0
-        && Array.Exists(_candidates, static one => one.Status?.Role == "forming")
-        && Array.TrueForAll(_candidates, static one => one.Status?.Role is null or "forming" or "none");
+    /// <summary>Whether this silo has known a leader since its start.</summary>
+    public bool HasServed => _known is not null || _losses > 0;
+
+    public bool IsNew => !HasServed && GroupExistence.IsNew(Answers);
+
+    public bool IsLost => _known is null && GroupExistence.IsLost(_group, Answers);
+
+    private (string Node, ReplicaStatus? Status)[] Answers =>
+        Array.ConvertAll(_candidates, one => (one.Node, _silos.Find(one.Node) is null ? null : one.Status));
 
     /// <summary>Finds the leader.</summary>
     /// <param name="patience">How long to wait at most.</param>

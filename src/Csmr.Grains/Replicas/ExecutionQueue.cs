@@ -48,6 +48,9 @@ internal sealed class ExecutionQueue(
     /// <inheritdoc cref="ExecutionResult.Oldest"/>
     public (long? PendingMs, long? WaitMs) Oldest { get; private set; }
 
+    /// <inheritdoc cref="ExecutionResult.LastReset"/>
+    public long LastReset { get; private set; }
+
     /// <inheritdoc cref="ExecutionResult.Build"/>
     public (MachineBuild? Code, bool IsNamed) Build { get; private set; }
 
@@ -207,7 +210,8 @@ internal sealed class ExecutionQueue(
             using var span = CallTrace.StartExecution(FindTrace(work), pending.Group, work.Deliveries.Count > 0 ? work.Deliveries[0].Slot.Number : 0);
             var result = await replica.ExecuteAsync(work);
             span?.Stop();
-            (Build, MissingBuild, TimeMs, Oldest) = (result.Build, result.MissingBuild, result.TimeMs, result.Oldest);
+            (Build, MissingBuild) = (result.Build, result.MissingBuild);
+            (TimeMs, Oldest, LastReset) = (result.TimeMs, result.Oldest, result.LastReset);
             (AppliedUpTo, KeptBytes, DueAtMs, _hasWaitingWriters) = (result.AppliedUpTo, result.KeptBytes, result.DueAtMs, result.HasWaitingWriters);
             foreach (var (token, replies) in result.Answers)
             {

@@ -137,6 +137,10 @@ internal sealed class ExecutionResult
     [field: NonSerialized]
     public (long? PendingMs, long? WaitMs) Oldest { get; set; }
 
+    /// <inheritdoc cref="ReplicatedMachine.LastReset"/>
+    [field: NonSerialized]
+    public long LastReset { get; set; }
+
     /// <summary>The code that executes the next entry, and whether the group has named it.</summary>
     [field: NonSerialized]
     public (MachineBuild? Code, bool IsNamed) Build { get; set; }

@@ -18,7 +18,7 @@ namespace Csmr.Grains.Replicas;
 internal sealed partial class LocalReplicas
 {
     private readonly ConcurrentDictionary<string, bool> _claimed = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<GroupId, string> _stopped = new();
+    private readonly FormedGroups _formedInMemory = new(new Dictionary<string, long>(), static _ => { });
     private readonly ConcurrentDictionary<GroupId, LaneJournal> _laneJournals = new();
     private readonly TaskCompletionSource _admitted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ReplicaPorts _ports;
@@ -90,8 +90,7 @@ internal sealed partial class LocalReplicas
 
     public bool SpreadsLeaders => _ports.Plan.Balance is { SpreadsLeaders: true };
 
-    /// <summary>The replicas that have stopped until the process restarts, with the reasons.</summary>
-    public IReadOnlyDictionary<GroupId, string> Stopped => _stopped;
+    public FormedGroups Formed => _ports.Formed?.Invoke() ?? _formedInMemory;
 
     /// <summary>Completes when this silo has joined the cluster. Its replicas wait for that.</summary>
     public Task Admitted => _admitted.Task;
@@ -148,7 +147,6 @@ internal sealed partial class LocalReplicas
             return;
         }
 
-        _stopped[group] = cause.Message;
         LogStopped(Silo, group.Name, cause.Message, cause);
         _ports.OnReplicaStopped?.Invoke(group, cause);
     }

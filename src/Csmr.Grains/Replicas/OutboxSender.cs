@@ -96,9 +96,9 @@ internal sealed class OutboxSender(IReplicaGrain executor, GroupClient groups, A
             while (_isLeading && outbox.Received < outbox.Newest)
             {
                 var batch = await executor.PackOutgoingAsync(outbox.To.Name, outbox.Received);
-                if (await other.DeliverAsync(batch) is { } received)
+                if (await other.DeliverAsync(batch) is { } received && received > outbox.Received)
                 {
-                    outbox.Received = Math.Max(outbox.Received, received);
+                    outbox.Received = received;
                 }
                 else
                 {

@@ -105,7 +105,12 @@ internal sealed class PaxosLogGrain(
     {
         var status = Running is { } replica ? await replica.DescribeAsync(withDigest) : null;
         status ??= new ReplicaStatus { Role = _formation.GetRole(isStopped: _stopped is not null), Stopped = _stopped };
-        return status with { AwaitedNodes = _formation.MissingNodes };
+        return status with
+        {
+            AwaitedNodes = _formation.MissingNodes,
+            WasFormed = local.Formed.Contains(_group.Id),
+            LastReset = local.Formed.GetLastReset(_group.Id),
+        };
     }
 
     public Task<MovedEntry[]> ListMovedAsync() => _replica?.ListMovedAsync() ?? Task.FromResult<MovedEntry[]>([]);
@@ -163,6 +168,28 @@ internal sealed class PaxosLogGrain(
             : $"node {local.Silo} could not write: {_stopped ?? "its disk is slow; try again"}";
     }
 
+    public async Task<string?> EmptyAsync(long reset)
+    {
+        if (reset <= local.Formed.GetLastReset(_group.Id) || (Running is null && _formation.GetRole(_stopped is not null) == "starting"))
+        {
+            return "it is starting, or another reset runs";
+        }
+
+        local.Formed.Add([_group.Id], reset);
+        _formation.Join();
+        await (_replica?.DiscardAsync() ?? Task.CompletedTask);
+        (_replica, _stopped) = (null, null);
+        await GuardAsync(_removal.ClearAsync);
+        _formation.Leave();
+        _tick ??= ticker.AddTurns(Tick);
+        return _stopped;
+    }
+
+    public Task FormAnewAsync(long reset) =>
+        reset == local.Formed.GetLastReset(_group.Id) ? GuardAsync(() => _formation.FormAnewAsync(RunNewAsync)) : Task.CompletedTask;
+
+    private Task RunNewAsync(ReplicaPlan planned) => RunAsync(planned.Id, planned.IsWitness, [], ticket: null);
+
     private async Task StartAsync()
     {
         var records = await LongWork.RunAsync(() => local.GetJournal(_group).Recover(_group.Id));
@@ -179,7 +206,7 @@ internal sealed class PaxosLogGrain(
         }
         else
         {
-            await _formation.FormAsync(planned => RunAsync(planned.Id, planned.IsWitness, [], ticket: null));
+            await _formation.FormAsync(RunNewAsync);
         }
     }
 

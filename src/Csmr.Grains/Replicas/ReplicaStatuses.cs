@@ -20,7 +20,6 @@ internal static class ReplicaStatuses
             NextReplica = configuration.NextId,
             Level = node.InForce.Level,
             MachineVersion = node.InForce.MachineVersion,
-            IsServing = status.IsServing,
             IsLeaving = local.IsLeaving || local.IsStopping,
             Promised = status.Promised.ToString(),
             LastSlot = status.Last.Number,

@@ -8,6 +8,7 @@ using Csmr.Grains.Replicas.Snapshots;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Multicast;
 using Csmr.Replication.Paxos;
 
 namespace Csmr.Grains.Replicas;
@@ -47,6 +48,7 @@ internal sealed class RunningReplica
     private readonly BuildWatch? _builds;
     private readonly LaneLog? _laneLog;
     private readonly ReadGuard _reads;
+    private readonly long _reset;
     private bool _isServing;
 
     public RunningReplica(
@@ -54,6 +56,7 @@ internal sealed class RunningReplica
         SiloMap silos, GroupClient groups, AgreedLevels levels, IGrainFactory grains, TimeProvider clock, Action<Exception> fail)
     {
         (Node, _executor, _group, _formation, _local, _clock, _fail) = (node, executor, group, formation, local, clock, fail);
+        _reset = local.Formed.GetLastReset(group.Id);
         _laneLog = group.Lanes > 1 ? new LaneLog(group.Id, group.Lanes, local) : null;
         node.Executed(IsWitness ? new Slot(long.MaxValue) : Slot.None);
         _pending = new PendingReplies(group.Id.Name, clock);
@@ -128,7 +131,11 @@ internal sealed class RunningReplica
 
     private bool IsWitness => Node.Options.IsWitness;
 
-    private bool AnswersFromState => !IsStopped && !IsWitness && !_local.IsStopping && _execution.MissingBuild is null && Hangs.Own is null;
+    private bool AnswersFromState =>
+        !IsStopped && !IsWitness && !_local.IsStopping && _execution.MissingBuild is null && Hangs.Own is null && !AwaitsReset;
+
+    // M12: until the last step of its reset, the group knows neither its channels nor which of its keys were moved.
+    private bool AwaitsReset => _execution.LastReset < _reset;
 
     // Work that counts ticks, or that must not wait for a beat.
     private bool HasWork =>
@@ -277,6 +284,8 @@ internal sealed class RunningReplica
     private ReplicaStatus Describe(StatusDigest? digest) => ReplicaStatuses.Of(Node, _group, _local, _peers) with
     {
         Code = _switcher?.Describe(),
+        IsServing = Node.Status.IsServing && !AwaitsReset,
+        AwaitsReset = Node.Status.IsServing && AwaitsReset,
         Stuck = _stuck.Stuck,
         Hang = Hangs.Own,
         LongCalls = Hangs.LongCalls,
@@ -323,7 +332,7 @@ internal sealed class RunningReplica
 
     private Task<GroupReply> SubmitAsync(byte[] batch, Action<ILogNode, long, byte[], HostTime> step)
     {
-        var isOut = IsStopped || Hangs.Own is not null;
+        var isOut = IsStopped || Hangs.Own is not null || (AwaitsReset && !GroupNotice.IsOne(batch));
         if (isOut || _pending.Bytes + batch.Length > _local.Options.OpenBytesMax)
         {
             return Task.FromResult(isOut ? GroupReply.NotLeader(null) : GroupReply.Overloaded);

@@ -25,6 +25,7 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
     private SegmentedJournal? _journal;
     private SnapshotStore? _snapshots;
     private GroupPropertiesFile? _terms;
+    private FormedGroups? _formed;
     private DiskHistory? _history;
     private BuildStore? _builds;
     private Action<string> _warn = static _ => { };
@@ -42,6 +43,7 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
         {
             OnReplicaStopped = OnReplicaStopped,
             OnReplicaFormed = OnReplicaFormed,
+            Formed = () => _formed,
             Disk = () => _history,
             MeasureDisk = MeasureDisk,
             Level = () => _journal?.Level,
@@ -82,6 +84,7 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
             OnWarning = warn,
         });
         KeepLevelOfGroups(_journal);
+        _formed = FormedGroupsFile.Open(directory);
         _history = OpenHistory(directory);
         _snapshots = SnapshotStore.Open(new SnapshotStoreOptions { Directory = directory, Cluster = settings.Cluster, OnWarning = warn });
         _builds = new BuildStore(directory, settings.Plan, _journal.Level.Current.Level, settings.ReplacedBuilds, Executes, warn);
@@ -137,6 +140,8 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
 
     private void OnReplicaFormed(GroupPlan group)
     {
+        // A reset replaces a replica that has stopped.
+        _stopped.TryRemove(group.Id, out _);
         try
         {
             _terms!.Keep(group, settings.Plan);

@@ -242,6 +242,17 @@ internal sealed class KeyLocations(GroupId self, Func<IStateMachine> create, lon
         return Outcome.Done(Value.Of(isNews));
     }
 
+    /// <summary>This group takes the place of a lost one: it takes the locations that the other groups know. Its keys are empty.</summary>
+    public void Inherit(IEnumerable<MovedKeys> known)
+    {
+        foreach (var told in known.GroupBy(static keys => keys.OriginalGroup, static keys => keys.Range))
+        {
+            var entry = GetOrAdd(told.Key);
+            entry.Ranges = told.Aggregate(entry.Ranges, static (ranges, range) => ranges.With(range));
+            entry.ReceivedMachine = told.Key != self && entry.Ranges.All.Any(range => range.Group == self) ? create() : null;
+        }
+    }
+
     /// <summary>Captures the present locations. Any thread may write them.</summary>
     public KeyLocationsView? Capture() => IsEmpty && Reserved is null
         ? null

@@ -128,6 +128,9 @@ public sealed class ReplicatedMachine
     /// <summary>The number of open vote rounds; 0 if no composite operation is pending.</summary>
     public int OpenRounds => _multicast.OpenRounds;
 
+    /// <summary>The number of the last reset that this group has taken part in; 0 for none.</summary>
+    public long LastReset => _multicast.LastReset;
+
     /// <summary>The locations of keys that were moved from or to this group, with their original groups.</summary>
     public IEnumerable<(GroupId OriginalGroup, KeyRangeLocation Range)> KeyRanges => _executor.Locations.All;
 
@@ -364,7 +367,7 @@ public sealed class ReplicatedMachine
     {
         if (ReceivedBatches.UnpackNotice(proposal) is { } notice)
         {
-            _multicast.Take(notice);
+            _multicast.Take(notice, _writer);
         }
     }
 

@@ -1,5 +1,6 @@
 using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Multicast.Resets;
 using Csmr.Replication.Ports;
 
 namespace Csmr.Replication.Multicast;
@@ -24,6 +25,8 @@ internal sealed class AtomicMulticast : IOrderedActions
     private readonly VoteRounds _rounds;
     private readonly OwedMessages _owed;
     private readonly StuckCalls _stuck;
+    private readonly DroppedCalls _dropped;
+    private readonly ResetSteps _resets;
 
     public AtomicMulticast(GroupId self, Executor executor, SessionTable sessions, ICompositeLanguage? language)
     {
@@ -37,12 +40,16 @@ internal sealed class AtomicMulticast : IOrderedActions
         _tentative = new TentativeSteps(executor, _steps, _undecided, _runner, _entry);
         _owed = new OwedMessages(_order, Channels);
         _stuck = new StuckCalls(_order, Requests, Channels, _steps, _undecided, _owed);
-        _rounds = new VoteRounds(self, _clock, _order, Requests, Channels, _moves, _steps, _tentative, _stuck, _entry);
+        _dropped = new DroppedCalls(Requests);
+        _rounds = new VoteRounds(self, _clock, _order, Requests, Channels, _moves, _steps, _tentative, _stuck, _dropped, _entry);
+        _resets = new ResetSteps(_order, _rounds, Channels, _stuck, _dropped, executor.Locations, _entry);
     }
 
     public Channels Channels { get; }
 
     public OpenRequests Requests { get; }
+
+    public long LastReset => _resets.Number;
 
     public int OpenRounds => _rounds.Count;
 
@@ -100,7 +107,18 @@ internal sealed class AtomicMulticast : IOrderedActions
         return received;
     }
 
-    public void Take(GroupNotice notice) => _stuck.NoteOverdue(((CallsOverdue)notice).UntilMs);
+    public void Take(GroupNotice notice, WireWriter reply)
+    {
+        switch (notice)
+        {
+            case CallsOverdue overdue:
+                _stuck.NoteOverdue(overdue.UntilMs);
+                break;
+            case ResetNotice step:
+                _resets.Take(step).Write(reply);
+                break;
+        }
+    }
 
     /// <inheritdoc cref="StuckCalls.FindOldestMs"/>
     public long? FindOldestWaitMs() => _stuck.FindOldestMs();
@@ -122,6 +140,10 @@ internal sealed class AtomicMulticast : IOrderedActions
         OrderSnapshot.Write(_order, writer, level);
         _rounds.Snapshot(writer);
         Channels.Snapshot(writer, level);
+        if (level >= Levels.ResetsGroups)
+        {
+            _resets.Snapshot(writer);
+        }
     }
 
     /// <summary>Reads the output of <see cref="Snapshot"/>, into a state just made.</summary>
@@ -143,6 +165,10 @@ internal sealed class AtomicMulticast : IOrderedActions
 
         _rounds.Restore(ref reader);
         Channels.Restore(ref reader, level);
+        if (level >= Levels.ResetsGroups)
+        {
+            _resets.Restore(ref reader);
+        }
     }
 
     void IOrderedActions.Execute(OrderedCommand command)
@@ -196,6 +222,10 @@ internal sealed class AtomicMulticast : IOrderedActions
     {
         _moves.Remove(composite);
         Requests.Close(composite);
+        if (composite.IsGivenUp || composite.Verdict == false)
+        {
+            _dropped.Add(composite);
+        }
     }
 
     // Copies the invocation, so that a kept command does not hold the whole log entry in memory.
@@ -274,8 +304,14 @@ internal sealed class AtomicMulticast : IOrderedActions
             return;
         }
 
-        // M1: the sender has this group's proposal, so the operation stays here until the sender's vote has arrived.
+        // A reset removes operations without waiting for their messages.
         var composite = Requests.FindOpen(message.Id) as Composite;
+        if (message is Greeting || (composite is null && Channels.HasClosed))
+        {
+            return;
+        }
+
+        // M1: the sender has this group's proposal, so the operation stays here until the sender's vote has arrived.
         Invariant.Require(composite is not null && composite.Call.IndexOf(from) >= 0, "M1");
         var sender = composite.Call.IndexOf(from);
         switch (message)

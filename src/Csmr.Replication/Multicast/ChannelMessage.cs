@@ -30,6 +30,9 @@ internal abstract record ChannelMessage(RequestId Id)
         /// <summary>From level <see cref="Levels.GivesCallsUp"/> on, as the next one.</summary>
         ProposedFirm = 9,
         GivenUp = 10,
+
+        /// <summary>From level <see cref="Levels.ResetsGroups"/> on.</summary>
+        Greeting = 11,
     }
 
     public byte[] Pack()
@@ -76,6 +79,9 @@ internal abstract record ChannelMessage(RequestId Id)
                 Id.Write(writer);
                 writer.String(givenUp.WaitsFor.Name);
                 break;
+            case Greeting:
+                writer.Byte((byte)Kind.Greeting);
+                break;
             case Cleared:
                 writer.Byte((byte)Kind.Cleared);
                 Id.Write(writer);
@@ -112,6 +118,7 @@ internal abstract record ChannelMessage(RequestId Id)
                 new Proposed(Command.Read(ref reader), reader.Number(), ReadMs(ref reader), IsFree: false) { IsFirm = true },
             Kind.GivenUp => new GivenUp(RequestId.Read(ref reader), new GroupId(reader.String())),
             Kind.Voided or Kind.VoidedPlaced => ReadVoided(ref reader, kind == Kind.VoidedPlaced),
+            Kind.Greeting => new Greeting(),
             Kind.Cleared => new Cleared(RequestId.Read(ref reader)),
             Kind.Voted => new Voted(RequestId.Read(ref reader), reader.Bool()),
             Kind.StepSettled => new StepSettled(RequestId.Read(ref reader), ReadStep(ref reader), StepResult.Read(ref reader)),
@@ -241,6 +248,9 @@ internal sealed record Voided(RequestId Id, IReadOnlyList<GroupId> Destinations,
     /// <summary>Whether the reason will pass, so that the same request may be executed later.</summary>
     public bool IsTemporary => Reason is CommandReplyKind.Moved or CommandReplyKind.Blocked;
 }
+
+/// <summary>The first message to a group that was reset. It is silent until it has taken this.</summary>
+internal sealed record Greeting() : ChannelMessage(default(RequestId));
 
 /// <summary>Sent in place of <see cref="Cleared"/>: the sender has given up a writing operation, so no group executes it.</summary>
 internal sealed record GivenUp(RequestId Id, GroupId WaitsFor) : ChannelMessage(Id);

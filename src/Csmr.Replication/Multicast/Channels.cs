@@ -14,11 +14,41 @@ internal sealed class Channels(GroupId self)
 
     public long OutboxBytes { get; private set; }
 
+    public bool HasClosed => _peers.Values.Any(static channel => channel.IsClosed);
+
     /// <summary>Whether a proposal holds messages of a channel (else it holds commands).</summary>
     public static bool IsBatch(ReadOnlyMemory<byte> proposal) => proposal.Length > 0 && proposal.Span[0] == FormatVersion;
 
     /// <summary>M8: whether a group has taken no message for a long time.</summary>
-    public bool IsSilent(GroupId group) => _peers.TryGetValue(group.Name, out var channel) && channel.IsSilent;
+    public bool IsSilent(GroupId group) => _peers.TryGetValue(group.Name, out var channel) && (channel.IsSilent || channel.IsClosed);
+
+    /// <summary>Whether a group is being reset. No message goes to it, or comes from it.</summary>
+    public bool IsClosed(GroupId group) => _peers.TryGetValue(group.Name, out var channel) && channel.IsClosed;
+
+    public void Close(IEnumerable<GroupId> groups)
+    {
+        foreach (var channel in groups.Select(group => GetOrAdd(group.Name)))
+        {
+            OutboxBytes -= channel.Trim(channel.Trimmed + channel.Outbox.Count);
+            channel.IsClosed = true;
+        }
+    }
+
+    /// <summary>Begins channels whose messages come after a number, in both directions.</summary>
+    public void Open(IEnumerable<GroupId> groups, long after, bool isSilent)
+    {
+        foreach (var group in groups)
+        {
+            _peers[group.Name] = new Channel(after, after) { IsSilent = isSilent };
+            if (isSilent)
+            {
+                Send(group, new Greeting().Pack());
+            }
+        }
+    }
+
+    public IEnumerable<(GroupId Peer, long Sent, long Received)> ListNumbers() =>
+        _peers.Select(static peer => (new GroupId(peer.Key), peer.Value.Trimmed + peer.Value.Outbox.Count, peer.Value.Received));
 
     /// <summary>A group is late. It is silent only if it lacks messages, because then its acknowledgement will end the silence.</summary>
     public void NoteLate(GroupId group)
@@ -31,8 +61,11 @@ internal sealed class Channels(GroupId self)
 
     public void Send(GroupId to, byte[] packed)
     {
-        GetOrAdd(to.Name).Outbox.Enqueue(packed);
-        OutboxBytes += packed.Length;
+        if (GetOrAdd(to.Name) is { IsClosed: false } channel)
+        {
+            channel.Outbox.Enqueue(packed);
+            OutboxBytes += packed.Length;
+        }
     }
 
     public void SendToOthers(IReadOnlyList<GroupId> destinations, ChannelMessage message)
@@ -128,6 +161,11 @@ internal sealed class Channels(GroupId self)
 
         reader.End();
         var channel = GetOrAdd(from.Name);
+        if (channel.IsClosed)
+        {
+            return channel.Received;
+        }
+
         OutboxBytes -= channel.Trim(acknowledged);
         foreach (var message in messages)
         {
@@ -161,6 +199,7 @@ internal sealed class Channels(GroupId self)
             if (level >= Levels.GivesCallsUp)
             {
                 writer.Bool(channel.IsSilent);
+                writer.Bool(channel.IsClosed);
             }
         }
     }
@@ -183,7 +222,7 @@ internal sealed class Channels(GroupId self)
                 OutboxBytes += message.Length;
             }
 
-            channel.IsSilent = level >= Levels.GivesCallsUp && reader.Bool();
+            (channel.IsSilent, channel.IsClosed) = level >= Levels.GivesCallsUp ? (reader.Bool(), reader.Bool()) : default;
             SnapshotRules.Require(channel.Trimmed <= long.MaxValue - channel.Outbox.Count, "a channel ends beyond every number");
             _peers.Add(name, channel);
             last = name;
@@ -212,6 +251,8 @@ internal sealed class Channels(GroupId self)
         public long Received { get; set; } = received;
 
         public bool IsSilent { get; set; }
+
+        public bool IsClosed { get; set; }
 
         /// <summary>Removes acknowledged messages from the outbox.</summary>
         public long Trim(long upTo)

@@ -196,6 +196,18 @@ internal sealed class ExecutionOrder(IOrderedActions actions)
     /// <summary>Frees the keys of a composite operation that is given up.</summary>
     public void Free(Composite composite) => _holds.Free(composite);
 
+    /// <summary>Removes a composite operation that is given up, although it lacks messages.</summary>
+    public void Abandon(Composite composite)
+    {
+        _startable.Remove(composite);
+        foreach (var predecessor in composite.Predecessors)
+        {
+            predecessor.Followers.Remove(composite);
+        }
+
+        Expose(composite);
+    }
+
     /// <summary>Removes a command that has not started.</summary>
     public void Drop(OrderedCommand command)
     {
@@ -236,7 +248,10 @@ internal sealed class ExecutionOrder(IOrderedActions actions)
     {
         while (_exposing.TryDequeue(out var composite))
         {
-            TryExpose(composite);
+            if (composite is { IsExposable: true, IsExposed: false })
+            {
+                Expose(composite);
+            }
         }
     }
 
@@ -246,7 +261,7 @@ internal sealed class ExecutionOrder(IOrderedActions actions)
         _started.Clear();
         foreach (var operation in _startable)
         {
-            if (FindBlocker(operation) is null)
+            if (operation is not Composite { IsFrozen: true } && FindBlocker(operation) is null)
             {
                 _started.Add(operation);
                 Start(operation);
@@ -290,7 +305,7 @@ internal sealed class ExecutionOrder(IOrderedActions actions)
 
     private void Proceed(Composite composite)
     {
-        if (composite.IsExecuted || !actions.Proceed(composite))
+        if (composite.IsExecuted || composite.IsFrozen || !actions.Proceed(composite))
         {
             return;
         }
@@ -304,13 +319,8 @@ internal sealed class ExecutionOrder(IOrderedActions actions)
         _exposing.Enqueue(composite);
     }
 
-    private void TryExpose(Composite composite)
+    private void Expose(Composite composite)
     {
-        if (!composite.IsExposable || composite.IsExposed)
-        {
-            return;
-        }
-
         composite.IsExposed = true;
         _holds.Remove(composite);
         actions.Expose(composite);

@@ -1,3 +1,5 @@
+using Csmr.Replication.Multicast.Resets;
+
 namespace Csmr.Replication.Multicast;
 
 /// <summary>A proposal that tells a group about the trouble of other groups. From <see cref="Levels.GivesCallsUp"/> on.</summary>
@@ -9,6 +11,7 @@ public abstract record GroupNotice
     private protected enum Kind : byte
     {
         Overdue = 1,
+        Reset = 2,
     }
 
     /// <summary>Packs it as a proposal.</summary>
@@ -20,7 +23,8 @@ public abstract record GroupNotice
         return writer.ToArray();
     }
 
-    internal static bool IsOne(ReadOnlyMemory<byte> proposal) => proposal.Span is [FormatVersion, ..];
+    /// <summary>Whether a proposal is a notice.</summary>
+    public static bool IsOne(ReadOnlyMemory<byte> proposal) => proposal.Span is [FormatVersion, ..];
 
     /// <exception cref="WireFormatException">The bytes are no notice.</exception>
     internal static GroupNotice Read(ReadOnlyMemory<byte> proposal)
@@ -29,6 +33,7 @@ public abstract record GroupNotice
         GroupNotice notice = (Kind)reader.Byte() switch
         {
             Kind.Overdue => new CallsOverdue(reader.VarInt()),
+            Kind.Reset => ResetNotice.Read(ref reader),
             var kind => throw new WireFormatException($"unknown kind of notice {(byte)kind}"),
         };
         reader.End();

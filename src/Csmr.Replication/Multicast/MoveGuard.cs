@@ -97,7 +97,7 @@ internal sealed class MoveGuard(Executor executor, ExecutionOrder order, Current
         && IsStep(run, 0, TransferOperations.Export) && IsStep(run, 1, TransferOperations.Import)
         && IsStep(run, 2, TransferOperations.Release);
 
-    private static bool IsStep(ICompositeRun run, int step, string operation) =>
+    public static bool IsStep(ICompositeRun run, int step, string operation) =>
         run.Preview(step) is { } preview && GetOperationName(preview) == operation;
 
     private static string GetOperationName(ReadOnlyMemory<byte> invocation)

@@ -148,6 +148,12 @@ internal sealed class Composite : OrderedOperation
     /// </summary>
     public GroupId? GivenUpFor { get; set; }
 
+    /// <summary>Whether it stands still until the reset of one of its groups decides it.</summary>
+    public bool IsFrozen { get; set; }
+
+    /// <summary>Whether a reset has decided to finish it.</summary>
+    public bool IsKept { get; set; }
+
     public bool IsGivenUp => GivenUpFor is not null;
 
     /// <summary>Whether it is overdue, and still holds its keys.</summary>
@@ -223,6 +229,8 @@ internal sealed class Composite : OrderedOperation
         {
             writer.VarUInt(Unpromised);
             writer.Bool(IsOverdue);
+            writer.Bool(IsFrozen);
+            writer.Bool(IsKept);
             writer.String(GivenUpFor?.Name ?? "");
         }
     }
@@ -259,7 +267,7 @@ internal sealed class Composite : OrderedOperation
 
         if (level >= Levels.GivesCallsUp)
         {
-            (Unpromised, IsOverdue) = (reader.VarUInt(), reader.Bool());
+            (Unpromised, IsOverdue, IsFrozen, IsKept) = (reader.VarUInt(), reader.Bool(), reader.Bool(), reader.Bool());
             GivenUpFor = reader.String() is { Length: > 0 } name ? new GroupId(name) : null;
         }
     }

@@ -2,7 +2,7 @@ namespace Csmr.Replication.Multicast;
 
 /// <summary>A message that an operation waits for.</summary>
 /// <param name="Group">The group that has not sent it.</param>
-/// <param name="Kind"><c>proposal</c>, <c>turn</c> (the operation's turn has come there), <c>vote</c> or <c>result</c>.</param>
+/// <param name="Kind"><c>proposal</c>, <c>turn</c> (it is next there), <c>vote</c>, <c>result</c> or <c>reset</c>.</param>
 public readonly record struct OwedMessage(GroupId Group, string Kind);
 
 /// <summary>M13: finds the message of another group without which an operation cannot go on.</summary>
@@ -23,8 +23,13 @@ internal sealed class OwedMessages(ExecutionOrder order, Channels channels)
         return owed.Length == 0 ? null : owed.FirstOrDefault(message => channels.IsSilent(message.Group), owed[0]);
     }
 
-    private static IEnumerable<OwedMessage> List(Composite composite)
+    private IEnumerable<OwedMessage> List(Composite composite)
     {
+        if (composite.IsFrozen)
+        {
+            return composite.Call.Destinations.Where(channels.IsClosed).Select(static group => new OwedMessage(group, "reset"));
+        }
+
         if (!composite.IsFinal)
         {
             return ListWithoutProposal(composite).Select(static group => new OwedMessage(group, "proposal"));

@@ -68,6 +68,10 @@ internal sealed class VoteRound(IReadOnlyList<GroupId> destinations, ulong conte
         return groups;
     }
 
+    public IEnumerable<Timestamp> ListProposed() =>
+        _votes.Zip(Destinations).Where(static vote => vote.First is Proposed)
+            .Select(static vote => new Timestamp(((Proposed)vote.First!).Clock, vote.Second));
+
     /// <summary>Whether a group has voted.</summary>
     public bool HasVoteOf(GroupId group) => _votes[IndexOf(group)] is not null;
 

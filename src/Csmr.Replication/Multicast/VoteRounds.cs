@@ -1,4 +1,5 @@
 using Csmr.Replication.Machine;
+using Csmr.Replication.Multicast.Resets;
 using Csmr.Replication.Ports;
 
 namespace Csmr.Replication.Multicast;
@@ -9,7 +10,7 @@ namespace Csmr.Replication.Multicast;
 /// </summary>
 internal sealed class VoteRounds(
     GroupId self, LogicalClock clock, ExecutionOrder order, OpenRequests requests, Channels channels,
-    MoveGuard moves, StepExecutor steps, TentativeSteps tentative, StuckCalls stuck, CurrentEntry entry)
+    MoveGuard moves, StepExecutor steps, TentativeSteps tentative, StuckCalls stuck, DroppedCalls dropped, CurrentEntry entry)
 {
     private readonly Dictionary<(RequestId Id, ulong Content), VoteRound> _rounds = [];
 
@@ -47,6 +48,12 @@ internal sealed class VoteRounds(
             return;
         }
 
+        if (round is null && destinations.Any(channels.IsClosed))
+        {
+            // The reset finds that this group has not voted, and rolls the operation back.
+            return;
+        }
+
         if (round is null)
         {
             _rounds.Add((vote.Id, content), round = new VoteRound(destinations, content));
@@ -60,6 +67,31 @@ internal sealed class VoteRounds(
         }
 
         Close(round, vote.Id);
+    }
+
+    /// <summary>M12: gives an operation its final timestamp without the missing proposals of lost groups.</summary>
+    public void ProposeForClosedGroups(Composite composite, Timestamp final)
+    {
+        if (composite.Round is not { } round)
+        {
+            return;
+        }
+
+        foreach (var group in round.Destinations.Where(group => channels.IsClosed(group) && !round.HasVoteOf(group)))
+        {
+            round.SetVote(group, new Proposed(composite.Command, group == final.Group ? final.Clock : 0, RemainingMs: 0, IsFree: false));
+        }
+
+        Close(round, composite.Command.Id);
+    }
+
+    public void DropWithClosedGroups()
+    {
+        foreach (var (key, round) in _rounds.Where(pair => pair.Value.Destinations.Any(channels.IsClosed)))
+        {
+            clock.AdvanceTo(round.LargestClock);
+            _rounds.Remove(key);
+        }
     }
 
     public void Snapshot(WireWriter writer)
@@ -170,6 +202,7 @@ internal sealed class VoteRounds(
             tentative.TakeBack(composite);
             order.Void(composite);
             moves.Remove(composite);
+            dropped.Add(composite);
         }
 
         requests.Void(voided, wasInOrder: round.Composite is not null);

@@ -6,7 +6,10 @@ namespace Csmr.Simulation.Tests.Multicast;
 public sealed class TroubleTests(ITestOutputHelper output)
 {
     private static readonly Probe[] Required =
-        [Probe.ReadNotConfirmed, Probe.WriteRetried, Probe.MetStuckKey, Probe.AnsweredTentatively, Probe.StateCut];
+    [
+        Probe.ReadNotConfirmed, Probe.WriteRetried, Probe.MetStuckKey, Probe.AnsweredTentatively, Probe.StateCut, Probe.ResetKeptCall,
+        Probe.ResetMetDoubt,
+    ];
 
     [Theory]
     [InlineData(0, 300)]

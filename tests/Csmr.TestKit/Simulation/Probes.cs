@@ -146,6 +146,12 @@ public enum Probe
 
     /// <summary>A call was refused because its key was held by a write in doubt.</summary>
     MetStuckKey,
+
+    /// <summary>A reset has finished a call that a survivor had executed.</summary>
+    ResetKeptCall,
+
+    /// <summary>A reset has met a call that the operator had to decide.</summary>
+    ResetMetDoubt,
 }
 
 /// <summary>How often each probe was reached. Not thread-safe: one for each worker, added up at the end.</summary>

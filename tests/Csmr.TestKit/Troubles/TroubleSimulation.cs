@@ -7,7 +7,7 @@ namespace Csmr.TestKit.Troubles;
 /// <summary>
 /// A test of progress. Clients call several groups, beside checkpoints, wide reads and moves. Then a group goes down, or two groups lose
 /// their connection, and it stays so. Each call whose groups and keys are well must be done within a bound. In the end the trouble is
-/// over, and the whole history must be atomic and strictly serializable.
+/// over, or the group is reset, and the whole history must be atomic and strictly serializable.
 /// </summary>
 public sealed class TroubleSimulation
 {
@@ -23,12 +23,13 @@ public sealed class TroubleSimulation
     private readonly List<TroubledCall> _calls = [];
     private readonly int _keys;
     private readonly bool _hasMoves;
+    private readonly bool _isOld;
     private long _clocks;
 
     private TroubleSimulation(ulong seed, Probes probes)
     {
         (_random, _probes) = (new SimulationRandom(seed), probes);
-        (_keys, _hasMoves) = (_random.Below(6) + 1, _random.Chance(300));
+        (_keys, _hasMoves, _isOld) = (_random.Below(6) + 1, _random.Chance(300), _random.Chance(100));
         _groups = new TroubledGroups(_random.Below(2) + 3, _random.Fork(1)) { Applied = OnApplied };
         _requests = new ListRequests(_random, _groups.All.Length, _keys) { Undoes = _random.Chance(500) ? _random.Fork(2) : null };
     }
@@ -60,13 +61,21 @@ public sealed class TroubleSimulation
     {
         _groups.IsWild = _random.Chance(350);
         Tick(_groups.IsWild ? 80 : _random.Below(20) + 3, callsPerMille: 600);
-        if (!_groups.IsWild)
+        if (_isOld || _random.Chance(400))
+        {
+            // An operator may act before any call is overdue.
+            var (one, other) = PickTwo();
+            _groups.Down.UnionWith(_random.Chance(150) ? [one, other] : [one]);
+            Reset();
+        }
+        else if (!_groups.IsWild)
         {
             Suffer();
         }
 
         (_groups.IsWild, _groups.Apart) = (false, []);
         _groups.Down.Clear();
+        Tick(10, callsPerMille: 400);
         for (var left = 2 * ProgressJudge.CallTicksMax; Open.Any() || !_groups.IsQuiet; left--)
         {
             Tick(left > 0 ? 1 : throw new ViolationException("M3", $"not at rest: {Open.Count()} calls are open"), callsPerMille: 0);
@@ -95,6 +104,20 @@ public sealed class TroubleSimulation
         }
 
         GroupNumbers.Except(_groups.Down).ToList().ForEach(judge.CheckHolders);
+        if (_groups.Down.Count > 0 && _random.Chance(500))
+        {
+            Reset();
+        }
+    }
+
+    private void Reset()
+    {
+        var person = new SimulatedOperator(_groups, _random, _probes, () => Tick(1, callsPerMille: 200));
+        person.RunAsync().GetAwaiter().GetResult();
+        _calls.ForEach(call => call.Forget(_groups.Down, person.Overruled.Contains(call.Request.Id)));
+
+        // A late command would be executed in the new group, and the history has forgotten its items there.
+        Tick(TroubledGroups.LimitTicks, callsPerMille: 0);
     }
 
     private (int One, int Other) PickTwo()
@@ -156,7 +179,7 @@ public sealed class TroubleSimulation
             < 12 => _requests.Single(name, id, history.BeganAt),
             _ => _requests.Composite(name, id, history.BeganAt),
         };
-        return new TroubledCall(request, request.Groups, _groups, _probes);
+        return new TroubledCall(request, request.Groups, _groups, _probes) { IsOld = _isOld };
     }
 
     private ListRequest MakeWideRead(ListCall history, RequestId id)
@@ -182,6 +205,20 @@ public sealed class TroubleSimulation
         }
     }
 
+    // P1: the group that has moved keys and their original group agree on that.
+    private void CheckKeyLocations()
+    {
+        var told = _groups.All.SelectMany(static group => group.Machine.KeyRanges);
+        foreach (var (original, range) in told.Where(static one => one.Range.Epoch > 0))
+        {
+            var both = _groups.All.Where(group => group.Id == original || group.Id == range.Group);
+            if (both.Any(group => group.Machine.Executor.Locations.Find(original, range.From)?.Group != range.Group))
+            {
+                throw new ViolationException("P1", $"{original} and {range.Group} disagree about the keys from {range.From} on");
+            }
+        }
+    }
+
     private void Check()
     {
         var final = new Dictionary<string, long[]>();
@@ -195,6 +232,7 @@ public sealed class TroubleSimulation
             }
         }
 
+        CheckKeyLocations();
         ListHistory.Check([.. _calls.Select(static call => call.Request.History)], final);
         Array.ForEach(_hasMoves ? [] : _groups.All, static group => group.CheckWatches());
     }

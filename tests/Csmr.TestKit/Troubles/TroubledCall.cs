@@ -12,6 +12,7 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
 {
     private readonly Dictionary<int, CommandReply> _replies = [];
     private readonly HashSet<int> _awaited = [];
+    private readonly bool _appends = request.History.Appends.Count > 0;
     private TentativeAnswers _tentative = new(0);
     private Command _command;
     private int _tries;
@@ -26,7 +27,10 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
 
     public bool IsMove { get; init; }
 
-    public bool Writes => IsMove || request.History.Appends.Count > 0;
+    public bool Writes => IsMove || _appends;
+
+    /// <summary>Whether it is sent as before <see cref="Levels.GivesCallsUp"/>.</summary>
+    public bool IsOld { get; init; }
 
     public bool IsOver { get; private set; }
 
@@ -46,7 +50,7 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
         _command = new Command(id, TroubledGroups.RetentionMs / 2, 0, false, request.Body, request.IsComposite);
         if (request.IsComposite)
         {
-            var rule = Writes ? GiveUpRule.UntilPromised : GiveUpRule.Always;
+            var rule = IsOld ? GiveUpRule.Never : Writes ? GiveUpRule.UntilPromised : GiveUpRule.Always;
             _command = _command with { SuggestedClock = clock, AllowsTentative = clock > 0, GiveUp = rule };
         }
 
@@ -72,6 +76,19 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
     {
         IsOver = true;
         request.History.IsRefused = IsRefused && !_hasLostTry && _replies.Values.All(static reply => reply.Kind == CommandReplyKind.Blocked);
+    }
+
+    /// <summary>Groups are lost with their lists, so the history must not speak of those. The client stops, if it needs them.</summary>
+    /// <param name="isOverruled">Whether the operator has rolled the call back.</param>
+    public void Forget(HashSet<int> lost, bool isOverruled)
+    {
+        var history = request.History;
+        IsOver |= lost.Overlaps(request.Groups);
+        history.Appends.RemoveAll(append => IsLost(append.Key));
+        history.Lists.RemoveAll(list => isOverruled || IsLost(list.Key));
+        history.EndedAt = isOverruled ? long.MaxValue : history.EndedAt;
+
+        bool IsLost(string key) => lost.Any(group => key.StartsWith($"g{group}.", StringComparison.Ordinal));
     }
 
     private void Ask(int group, Func<CommandReply> ask, Action<CommandReply> take)

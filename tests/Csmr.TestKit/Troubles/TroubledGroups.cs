@@ -19,11 +19,14 @@ internal sealed class TroubledGroups
     private readonly OverdueTimer[] _timers;
     private readonly PriorityQueue<(int To, Action Arrive), (long At, long Number)> _flights = new();
     private readonly List<byte[]> _replies = [];
+
+    // Copies from snapshots make a run several times slower.
+    private readonly bool _hasCopies;
     private long _sent;
 
     public TroubledGroups(int count, SimulationRandom random)
     {
-        _random = random;
+        (_random, _hasCopies) = (random, random.Chance(80));
         All = [.. Enumerable.Range(0, count).Select(MakeGroup)];
         _timers = Array.ConvertAll(All, static _ => new OverdueTimer(LimitTicks));
     }
@@ -58,6 +61,11 @@ internal sealed class TroubledGroups
     /// <summary>Has something happen at a group after a while, unless the group is down then.</summary>
     public void Send(int to, Action arrive)
     {
+        if (Down.Contains(to))
+        {
+            return;
+        }
+
         var delay = IsWild && _random.Chance(150) ? _random.Between(4, 25) : _random.Between(0, 2);
         _flights.Enqueue((to, arrive), (Now + delay, _sent++));
     }
@@ -65,7 +73,7 @@ internal sealed class TroubledGroups
     /// <summary>Makes a proposal the next entry of a group, and returns the reply.</summary>
     public byte[] Apply(int group, byte[] proposal)
     {
-        All[group].Apply(new Entry(TimeMs, [proposal]), _replies, isCopied: _random.Chance(10));
+        All[group].Apply(new Entry(TimeMs, [proposal]), _replies, isCopied: _hasCopies && _random.Chance(100));
         var reply = _replies[0];
         Applied(group);
         return reply;
@@ -77,6 +85,9 @@ internal sealed class TroubledGroups
         CommandBatch.WriteReads([invocation], writer);
         return CommandBatch.ReadReplies(All[group].Machine.Read(writer.ToArray()), 1)[0];
     }
+
+    /// <summary>An empty group takes the place of one.</summary>
+    public void Replace(int group) => All[group] = MakeGroup(group);
 
     public void Tick()
     {

@@ -72,6 +72,16 @@ internal sealed class ClusterUpgrade(
         callers.All.Any(static group => group.Leaders.Level < Levels.Newest)
         && Array.TrueForAll(await AskAsync(), static silo => silo.Hello is null or { IsNew: true, Protocol: >= Levels.Newest });
 
+    /// <summary>Has all silos agree to a level, although some groups do not serve. Replicas are not compared.</summary>
+    /// <returns>The obstacles; none if all have agreed.</returns>
+    internal async Task<string[]> AgreeAllAsync(int level)
+    {
+        var (silos, wanted) = (await AskAsync(), new Agreement(level, []));
+        string[] obstacles = [.. silos.SelectMany(silo => ObstaclesAt(silo, wanted))];
+        return obstacles.Length > 0 ? obstacles
+            : [.. (await Task.WhenAll(silos.Select(silo => AgreeAsync(silo.Name, wanted)))).OfType<string>()];
+    }
+
     /// <summary>Asks every silo for the levels that it knows and has agreed to.</summary>
     /// <returns>The answers, in order of the names.</returns>
     internal Task<AskedSilo[]> AskAsync() => Task.WhenAll(membership.CurrentSnapshot.Members.Values

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Status;
+using Csmr.Grains.Administration.Resets;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Routing;
@@ -12,13 +13,17 @@ namespace Csmr.Grains.Administration.Upkeep;
 
 /// <summary>See <see cref="IClusterUpkeep"/>.</summary>
 internal sealed class ClusterUpkeep(
-    Plan plan, Verifier verifier, GroupClient groups, IClusterView view, SiloMap silos, IGrainFactory grains) : IClusterUpkeep
+    Plan plan, Verifier verifier, GroupResetter resetter, GroupClient groups, IClusterView view, SiloMap silos, IGrainFactory grains)
+    : IClusterUpkeep
 {
     public static JobRefusedException NotEnabled() => new(
         JobRefusal.Conflict, $"this needs level {Levels.VerifiesReplicas}. Finish the upgrade first: csmr upgrade finish");
 
     public Task<VerifyAnswer> VerifyAsync(GroupId group, bool? repairs) =>
         verifier.VerifyAsync(plan.Group(group)!, repairs ?? plan.Verify?.Repairs ?? true);
+
+    public Task<ResetAnswer> ResetAsync(IReadOnlyList<GroupId> lost, bool? keepsInDoubt) =>
+        resetter.ResetAsync([.. lost.Distinct()], keepsInDoubt);
 
     public async Task<BalanceAnswer> GetBalanceAsync()
     {

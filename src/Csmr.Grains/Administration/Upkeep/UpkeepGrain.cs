@@ -1,5 +1,6 @@
 using Csmr.Composition.Plans;
 using Csmr.Composition.Status;
+using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas;
 using Csmr.Grains.Silos;
 using Csmr.Grains.Upkeep;
@@ -43,6 +44,10 @@ internal interface IUpkeepGrain : IGrainWithStringKey
     /// <param name="nodes">The nodes to drain; none to end all drains.</param>
     [Alias("Drain"), ResponseTimeout("00:00:03")]
     Task DrainAsync(string[] nodes);
+
+    /// <summary>See <see cref="KnownLocations.Clear"/>. Called only from <see cref="Levels.ResetsGroups"/> on.</summary>
+    [Alias("ForgetMoves"), ResponseTimeout("00:00:05")]
+    Task ForgetMovesAsync();
 
     /// <summary>Asks the balancer of this silo.</summary>
     /// <returns>A <see cref="BalanceAnswer"/> as JSON.</returns>
@@ -122,6 +127,12 @@ internal sealed class UpkeepGrain(Plan plan, IOptions<UpkeepOptions> options) : 
     public Task DrainAsync(string[] nodes)
     {
         ServiceProvider.GetRequiredService<DrainedNodes>().Set(nodes);
+        return Task.CompletedTask;
+    }
+
+    public Task ForgetMovesAsync()
+    {
+        ServiceProvider.GetRequiredService<KnownLocations>().Clear();
         return Task.CompletedTask;
     }
 

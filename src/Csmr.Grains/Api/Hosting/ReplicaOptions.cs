@@ -25,10 +25,13 @@ public sealed record ReplicaPorts(Plan Plan, Func<GroupPlan, IJournal> JournalOf
     /// <summary>The builds that the host keeps for a group whose plan names a build.</summary>
     public Func<GroupPlan, IBuilds?>? Builds { get; init; }
 
+    /// <summary>The groups that the silo remembers, after the journals are open; null if it remembers them only in memory.</summary>
+    public Func<FormedGroups?>? Formed { get; init; }
+
     /// <summary>Whether this process runs all nodes. A node that does not answer is starting then, and has this build.</summary>
     public bool HasAllNodes { get; init; }
 
-    /// <summary>Called once in a process for each replica that belongs to a formed group. Must be quick.</summary>
+    /// <summary>Called when a replica that has started belongs to a formed group. Must be quick.</summary>
     public Action<GroupPlan>? OnReplicaFormed { get; init; }
 }
 

@@ -65,6 +65,9 @@ public sealed record GroupStatus(GroupId Id, string? Leader, IReadOnlyList<Repli
     /// <summary>Why no replica serves as its leader, and what to do; null if one does.</summary>
     public string? Trouble { get; init; }
 
+    /// <summary>Whether it has lost so many disks that only a reset lets it serve again.</summary>
+    public bool IsLost { get; init; }
+
     /// <summary>
     /// The group's time, in milliseconds since 1970-01-01 UTC, as its leader computes it. If no leader serves, it is the time of the replica that is furthest; 0 if no replica has told it. Leases and expiry go by it.
     /// </summary>
@@ -241,6 +244,18 @@ public sealed record ReplicaStatus
     [Id(40)]
     public PendingEntry? Stuck { get; init; }
 
+    /// <summary>Whether its server remembers that the group has served, with or without a replica there.</summary>
+    [Id(41)]
+    internal bool WasFormed { get; init; }
+
+    /// <summary>The number of the group's last reset that its server has taken part in; 0 for none.</summary>
+    [Id(42)]
+    internal long LastReset { get; init; }
+
+    /// <summary>Whether it leads, but does not serve before the reset of its group is finished.</summary>
+    [Id(43)]
+    internal bool AwaitsReset { get; init; }
+
     /// <summary>Whether it knows that a replica of its group hangs.</summary>
     internal bool KnowsHang => LongCalls is { } calls && Array.Exists(calls, static call => call.IsHanging);
 }
@@ -330,7 +345,7 @@ public sealed record PendingEntry
     [Id(5)]
     public string? WaitsFor { get; init; }
 
-    /// <summary>That message: <c>proposal</c>, <c>turn</c>, <c>vote</c> or <c>result</c>.</summary>
+    /// <summary>That message: <c>proposal</c>, <c>turn</c>, <c>vote</c>, <c>result</c> or <c>reset</c>.</summary>
     [Id(6)]
     public string? Lacks { get; init; }
 }

@@ -11,6 +11,10 @@ public interface IClusterUpkeep
     /// <param name="repairs">Whether a wrong replica is replaced; null for the manifest's setting, or else yes.</param>
     Task<VerifyAnswer> VerifyAsync(GroupId group, bool? repairs);
 
+    /// <summary>Lets lost groups begin empty, and ends the calls that wait for them (<c>docs/operate/failures.md</c>).</summary>
+    /// <param name="keepsInDoubt">What becomes of calls that only the lost groups could decide; null to be refused if there are any.</param>
+    Task<ResetAnswer> ResetAsync(IReadOnlyList<GroupId> lost, bool? keepsInDoubt) => throw new NotSupportedException();
+
     /// <summary>Tells what the balancer has done and will do (<c>docs/operate/balance.md</c>).</summary>
     Task<BalanceAnswer> GetBalanceAsync();
 

@@ -24,7 +24,10 @@ internal static class GroupDiscovery
     /// </summary>
     /// <param name="known">The members that the last call has found; empty for the first call.</param>
     /// <param name="awaits">Takes the nodes without an answer, after each round of questions.</param>
-    /// <returns>The members in the newest configuration that a node has; null if the group does not exist; empty if this silo stops before it knows.</returns>
+    /// <returns>
+    /// The members in the newest configuration that a node has, or those of the plan if all disks are lost; null if the group does not
+    /// exist; empty if this silo stops before it knows.
+    /// </returns>
     public static async Task<IReadOnlyList<MemberEntry>?> FindAsync(
         GroupPlan group, IReadOnlyList<MemberEntry> known, LocalReplicas local, SiloMap silos, IGrainFactory grains, TimeProvider clock,
         Action<string[]> awaits)
@@ -46,11 +49,13 @@ internal static class GroupDiscovery
             }
 
             // A node without an answer may have the group. So may a node with an older manifest, which does not know the group's name.
-            var awaited = others.Where((_, i) => isNeeded[i] && !(answers[i] is { Role: "none" or "forming" } || (isInMemory && answers[i] is { Role: "outcast" }))).ToArray();
+            var awaited = others.Where((_, i) => isNeeded[i] && !HasNoData(answers[i])).ToArray();
             awaits(awaited);
             if (awaited.Length == 0)
             {
-                return null;
+                var isLost = !isInMemory && (local.Formed.Contains(group.Id) || Array.Exists(answers, GroupExistence.KnowsGroup));
+                var planned = group.Replicas.Select(static one => new MemberEntry(one.Id.Ordinal, one.Node, one.IsWitness, false));
+                return isLost ? [.. planned] : null;
             }
 
             // A node that has just joined answers in a moment.
@@ -60,5 +65,7 @@ internal static class GroupDiscovery
         }
 
         return [];
+
+        bool HasNoData(ReplicaStatus? answer) => GroupExistence.HasNoData(answer) && !(isInMemory && answer!.Role == "removed");
     }
 }

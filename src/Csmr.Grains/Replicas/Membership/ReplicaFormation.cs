@@ -55,6 +55,18 @@ internal sealed class ReplicaFormation(
 
     public void Leave() => _presence = Presence.Removed;
 
+    /// <summary>Starts the planned replica after a reset has emptied all nodes.</summary>
+    public Task FormAnewAsync(Func<ReplicaPlan, Task> start)
+    {
+        if (planned is not { } replica || !IsRemoved)
+        {
+            return Task.CompletedTask;
+        }
+
+        (_presence, _isFormed) = (Presence.Present, false);
+        return start(replica);
+    }
+
     /// <summary>Starts the planned replica, unless the group exists. This silo has no data of it.</summary>
     public async Task FormAsync(Func<ReplicaPlan, Task> start)
     {

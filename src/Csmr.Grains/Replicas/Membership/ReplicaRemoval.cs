@@ -41,10 +41,16 @@ internal sealed class ReplicaRemoval(
     public async Task FreeAsync(RunningReplica replica)
     {
         await replica.DiscardAsync();
+        await ClearAsync();
+        local.ReportFreed(group.Id, replica.Node.Options.Self);
+    }
+
+    /// <summary>Deletes the log and the snapshots. No replica may run.</summary>
+    public async Task ClearAsync()
+    {
         await WriteRecordAsync();
         await ClearSnapshotsAsync();
         local.Verifications.ForgetLast(group.Id);
-        local.ReportFreed(group.Id, replica.Node.Options.Self);
     }
 
     /// <summary>K2: a later replica must not find the snapshots, because the state may have been wrong.</summary>

@@ -1,0 +1,14 @@
+using System.Text.Json.Serialization;
+
+namespace Csmr.Composition.Status;
+
+/// <summary>The answer to a reset of lost groups.</summary>
+/// <param name="Groups">The groups that have begun empty.</param>
+/// <param name="Calls">The atomic calls that waited for them.</param>
+public sealed record ResetAnswer(
+    [property: JsonRequired] IReadOnlyList<string> Groups, [property: JsonRequired] IReadOnlyList<ResetCall> Calls);
+
+/// <summary>An atomic call that a reset has ended.</summary>
+/// <param name="Kept">Whether its steps in the other groups stay; else they are rolled back.</param>
+/// <param name="InDoubt">Whether the operator has decided that.</param>
+public sealed record ResetCall(string RequestId, string Operation, bool Kept, bool InDoubt);

@@ -1,0 +1,58 @@
+using Csmr.Composition.Findings;
+using Csmr.Composition.Plans;
+using Csmr.Grains.Checkpoints;
+using Csmr.Grains.Groups;
+using Csmr.Grains.Routing;
+
+namespace Csmr.Grains.Administration.Resets;
+
+/// <summary>Refuses a reset that would delete a group with data, or that could not be finished.</summary>
+internal static class ResetGuard
+{
+    public static void CheckNames(Plan plan, IEnumerable<GroupId> lost)
+    {
+        foreach (var group in lost)
+        {
+            var others = Suggestion.Among(group.Name, "the groups are", [.. plan.Groups.Select(static one => one.Id.Name)]);
+            Require(plan.Group(group) is not null, JobRefusal.Invalid, $"there is no group '{Suggestion.Shown(group.Name)}'; {others}");
+            Require(
+                plan.Group(group)!.Durability != Durability.Memory, JobRefusal.Invalid,
+                $"group '{group}' has 'durability: memory'. It begins empty by itself when all its servers have restarted");
+        }
+    }
+
+    /// <param name="answers">For each group with disks, the answers of all nodes.</param>
+    public static void CheckCluster(
+        IReadOnlyList<(GroupPlan Group, (string Node, ReplicaStatus? Status)[] Asked)> answers, IReadOnlyList<GroupId> lost)
+    {
+        var all = answers.SelectMany(static group => group.Asked).ToArray();
+        var silent = Array.Find(all, static answer => answer.Status is null).Node;
+        Require(
+            silent is null, JobRefusal.Unreachable,
+            $"{silent} does not answer, and may have the data. Start it. If its disk is lost, start it with an empty data directory");
+        foreach (var (group, asked) in answers)
+        {
+            var isLost = GroupExistence.IsLost(group, asked, withStopped: true);
+            if (lost.Contains(group.Id))
+            {
+                // With an earlier release, a lost group has begun empty by itself. It may serve, but no other group hears it.
+                var isUnheard = GroupTrouble.Of(group, asked) is null
+                    && all.Any(one => one.Status!.Stuck is { Lacks: "proposal" } call && call.WaitsFor == group.Id.Name);
+                Require(isLost || isUnheard, JobRefusal.Conflict, $"group '{group.Id}' is not lost: most of its replicas have their data");
+                continue;
+            }
+
+            var (trouble, together) = (GroupTrouble.Of(group, asked), string.Join(' ', lost.Append(group.Id)));
+            Require(!isLost, JobRefusal.Conflict, $"group '{group.Id}' is lost too. Reset them together: csmr reset-group {together}");
+            Require(trouble is null, JobRefusal.Unreachable, $"all other groups must serve, and '{group.Id}' does not. {trouble}");
+        }
+    }
+
+    private static void Require(bool holds, JobRefusal kind, string reason)
+    {
+        if (!holds)
+        {
+            throw new JobRefusedException(kind, reason);
+        }
+    }
+}

@@ -1,0 +1,33 @@
+namespace Csmr.Grains.Hosting;
+
+/// <summary>
+/// The groups that this server has seen serving, also those without a replica here. If all disks of such a group are lost, it does not
+/// begin empty by itself. Thread-safe.
+/// </summary>
+/// <param name="stored">For the name of each group, the number of its last reset; 0 for none.</param>
+/// <param name="save">Stores them durably.</param>
+public sealed class FormedGroups(IReadOnlyDictionary<string, long> stored, Action<IReadOnlyDictionary<string, long>> save)
+{
+    private readonly Lock _lock = new();
+    private volatile IReadOnlyDictionary<string, long> _resets = stored;
+
+    internal bool Contains(GroupId group) => _resets.ContainsKey(group.Name);
+
+    internal long GetLastReset(GroupId group) => _resets.GetValueOrDefault(group.Name);
+
+    /// <exception cref="IOException">They could not be stored, and are not added.</exception>
+    internal void Add(IEnumerable<GroupId> groups, long reset = 0)
+    {
+        lock (_lock)
+        {
+            var next = _resets.ToDictionary(StringComparer.Ordinal);
+            foreach (var group in groups)
+            {
+                next[group.Name] = Math.Max(reset, GetLastReset(group));
+            }
+
+            save(next);
+            _resets = next;
+        }
+    }
+}

@@ -1,0 +1,45 @@
+using Csmr.Composition.Plans;
+using Csmr.Grains.Routing;
+
+namespace Csmr.Grains.Groups;
+
+/// <summary>Tells by the answers of all nodes whether a group is new, or has lost its data. A node without an answer has null.</summary>
+internal static class GroupExistence
+{
+    /// <summary>Whether the group was never formed, as far as the running nodes know.</summary>
+    public static bool IsNew(IReadOnlyList<(string Node, ReplicaStatus? Status)> asked) =>
+        asked.Any(static answer => answer.Status?.Role == "forming")
+        && asked.All(static answer => answer.Status is null or { Role: "forming" or "none", WasFormed: false });
+
+    /// <summary>Whether the group cannot serve without a reset, unless its disks come back.</summary>
+    /// <param name="withStopped">Whether a replica that has stopped counts as lost too.</param>
+    public static bool IsLost(GroupPlan group, IReadOnlyList<(string Node, ReplicaStatus? Status)> asked, bool withStopped = false)
+    {
+        var statuses = asked.Select(static answer => answer.Status).ToArray();
+        if (group.Durability == Durability.Memory || Array.Exists(statuses, static status => status is { IsServing: true }))
+        {
+            return false;
+        }
+
+        var informed = statuses.Where(static status => status is { Members.Count: > 0, Role: not "forming" });
+        if (informed.MaxBy(static status => status!.Configuration) is not { } newest)
+        {
+            return Array.TrueForAll(statuses, IsGone) && Array.Exists(statuses, KnowsGroup);
+        }
+
+        var voters = newest.Members.Where(static member => !member.IsLearner).ToArray();
+        var left = voters.Where(member => !asked.Any(one => one.Node == member.Node && one.Status?.Role != "forming" && IsGone(one.Status)));
+        return left.Count() <= voters.Length / 2 || Array.Exists(statuses, static status => status is { AwaitsReset: true });
+
+        bool IsGone(ReplicaStatus? status) => HasNoData(status) || (withStopped && status?.Role == "stopped");
+    }
+
+    /// <summary>Whether a node has answered, and has no data of the group.</summary>
+    public static bool HasNoData(ReplicaStatus? status) => status?.Role is "none" or "forming" or "outcast" or "removed";
+
+    /// <summary>Whether a node without a running replica knows that the group was formed.</summary>
+    public static bool KnowsGroup(ReplicaStatus? status) => status is { WasFormed: true } or { Role: "outcast" or "removed" or "stopped" };
+
+    public static string DescribeLoss(GroupId group) =>
+        $"The group is lost. Bring its disks back, or let it begin empty: csmr reset-group {group}.";
+}
