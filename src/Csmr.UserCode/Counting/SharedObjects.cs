@@ -57,12 +57,13 @@ public sealed class SharedObjects
 
     private static bool CanChange(Type type) => !Libraries.IsOfDotNet(type.Assembly) || ChangingMembers.CanChange(type);
 
-    private bool IsLent(string name) => Lent?.Exists(lent => $"{name}.".StartsWith($"{lent.Name}.", StringComparison.Ordinal)) == true;
+    private bool IsLent(object target) => Lent?.Exists(lent => lent.Saved!.Has(target)) == true;
 
     private void Check(object? target, Meter meter)
     {
         // The first hash code of an object is slow, so its type comes first.
-        if (target is not null && Array.IndexOf(_types, target.GetType()) >= 0 && _names.TryGetValue(target, out var name) && !IsLent(name))
+        if (target is not null && Array.IndexOf(_types, target.GetType()) >= 0 && _names.TryGetValue(target, out var name)
+            && !IsLent(target))
         {
             Changed = name;
             meter.End(Limit.Shared);

@@ -94,6 +94,9 @@ public sealed class EntityType : IStateMachineType
 
     internal SharedObjects? Shared { get; private set; }
 
+    /// <summary>Null if its code reads no static object that can change.</summary>
+    internal ReaderWriterLockSlim? LockOfStatics { get; private set; }
+
     public static bool IsEntity(Type type) => type.IsDefined(typeof(EntityAttribute), inherit: false);
 
     public static string GetName(Type entity) =>
@@ -200,6 +203,7 @@ public sealed class EntityType : IStateMachineType
             using var apart = Meter.BeginInitializer();
             Exact.Statics = new StaticObjects(Code.Statics);
             Shared = SharedObjects.Of(new StaticObjects(Code.Statics.Where(field => !Code.Check.MayChange(field))));
+            LockOfStatics = SharedObjects.Of(Exact.Statics) is null ? null : StaticsLock.Of(Class);
         }
 
         return operations;

@@ -17,14 +17,12 @@ namespace Csmr.UserCode.Entities;
 internal readonly struct MethodRun(
     EntityType type, EntityStore store, EntityMethod method, EntityCall call, Invocation? invocation, SharedObjects? shared)
 {
-    // The replicas of one process, and the threads of one replica, share the static objects.
-    private static readonly Lock Lending = new();
-
     private bool IsExact => call.Entry.Level >= Levels.ExactValues;
 
     public IPreparedCall Run(object?[] arguments)
     {
         using var culture = new InvariantCulture(withMessages: IsExact);
+        using var statics = new StaticsLock(type.LockOfStatics);
         object entity;
         List<StaticInstance>? lent;
         try
@@ -37,7 +35,7 @@ internal readonly struct MethodRun(
         }
 
         shared?.Lent = lent;
-        return lent is null ? Invoke(entity, arguments) : InvokeWithStatics(entity, arguments, lent);
+        return lent is null ? Invoke(entity, arguments) : InvokeWithStatics(entity, arguments, lent, statics);
     }
 
     private object Load(out List<StaticInstance>? lent)
@@ -52,25 +50,23 @@ internal readonly struct MethodRun(
         };
     }
 
-    private IPreparedCall InvokeWithStatics(object entity, object?[] arguments, List<StaticInstance> lent)
+    private IPreparedCall InvokeWithStatics(object entity, object?[] arguments, List<StaticInstance> lent, StaticsLock statics)
     {
-        lock (Lending)
+        statics.WaitUntilAlone();
+        IPreparedCall computed;
+        ValueLoss? changed;
+        try
         {
-            IPreparedCall computed;
-            ValueLoss? changed;
-            try
-            {
-                computed = Invoke(entity, arguments);
-            }
-            finally
-            {
-                // The call may have used all its steps.
-                using var apart = Meter.BeginInitializer();
-                changed = type.Exact.Repair(lent);
-            }
-
-            return changed is null ? computed : Fail(changed);
+            computed = Invoke(entity, arguments);
         }
+        finally
+        {
+            // The call may have used all its steps.
+            using var apart = Meter.BeginInitializer();
+            changed = type.Exact.Repair(lent);
+        }
+
+        return changed is null ? computed : Fail(changed);
     }
 
     private IPreparedCall Invoke(object entity, object?[] arguments)

@@ -108,7 +108,7 @@ internal sealed class StateReader(ExactState state, Dictionary<string, Note>? no
         }
 
         var found = (note?.Static is { } name ? instances.FindNamed(name, value) : null) ?? instances.FindEqual(value);
-        if (found is { CanChange: true })
+        if (found is { Saved: not null })
         {
             (Lent ??= []).Add(found);
         }

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Csmr.UserCode.Counting;
-using Csmr.UserCode.Json;
 
 namespace Csmr.UserCode.States;
 
@@ -8,8 +7,8 @@ namespace Csmr.UserCode.States;
 /// <param name="Name">Its name in notes.</param>
 /// <param name="Value">The object.</param>
 /// <param name="Json">Its JSON before any method had it.</param>
-/// <param name="CanChange">Whether a method could change it.</param>
-internal sealed record StaticInstance(string Name, object Value, byte[] Json, bool CanChange);
+/// <param name="Saved">Its fields at that time; null if no method can change it.</param>
+internal sealed record StaticInstance(string Name, object Value, byte[] Json, SavedFields? Saved);
 
 /// <summary>The static objects of one class.</summary>
 internal sealed class StaticInstances
@@ -28,7 +27,7 @@ internal sealed class StaticInstances
         {
             if (state.Types.Of(type) is { HasIdentity: true } stored && TryWrite(value) is { } json)
             {
-                _byValue.Add(value, new StaticInstance(name, value, json, CanChange: !stored.IsImmutable));
+                _byValue.Add(value, new StaticInstance(name, value, json, stored.IsImmutable ? null : new SavedFields(value)));
                 if (stored.IsImmutable && Convert.ToBase64String(json) is var text && !_byJson.TryAdd(text, _byValue[value]))
                 {
                     _byJson[text] = null;
@@ -50,22 +49,19 @@ internal sealed class StaticInstances
     public StaticInstance? FindEqual(object value) =>
         _byJson.Count > 0 && TryWrite(value) is { } json ? _byJson.GetValueOrDefault(Convert.ToBase64String(json)) : null;
 
-    /// <summary>Gives an object its first values again if a method has changed it, because it is in no snapshot.</summary>
-    /// <returns>Whether it was changed.</returns>
+    /// <summary>Gives an object its first values again, because it is in no snapshot.</summary>
+    /// <returns>Whether a method has changed its JSON.</returns>
     public bool Repair(StaticInstance lent)
     {
-        if (lent.Json.SequenceEqual(TryWrite(lent.Value)))
+        try
         {
-            return false;
+            return !lent.Json.SequenceEqual(TryWrite(lent.Value));
         }
-
-        var first = new StateReader(_state, notes: null).Read(lent.Json, lent.Value.GetType());
-        foreach (var field in StateJson.ListFields(lent.Value.GetType()).Select(static stored => stored.Field))
+        finally
         {
-            field.SetValue(lent.Value, field.GetValue(first));
+            // A method may also have replaced a part by an equal one.
+            lent.Saved!.PutBack();
         }
-
-        return true;
     }
 
     private byte[]? TryWrite(object value)
