@@ -45,10 +45,10 @@ internal sealed class CountedCall(MethodBody body, AddedCode added, VariableDefi
         ("Regex", "IsMatch" or "Match" or "Matches" or "Count" or "Replace" or "Split" or "EnumerateMatches" or "EnumerateSplits") =>
             _called.HasThis ? Before([MayBeLinear(), Load(meter), added.Call(typeof(Regexes), nameof(Regexes.Choose))]) : MatchByInstance(),
         ("RegexRunner", "CheckTimeout") => SkipAtReplicas(),
-        ("Debug" or "Trace", "Assert") => Before([Load(Arguments[0]), CallSame(nameof(SameResults.Assert))]),
-        ("Debug" or "Trace", "Fail") => [Number(0), CallSame(nameof(SameResults.Assert)), call],
+        ("Debug" or "Trace", "Assert") => Before([Load(Arguments[0]), Load(meter), CallSame(nameof(SameResults.Assert))]),
+        ("Debug" or "Trace", "Fail") => [Number(0), Load(meter), CallSame(nameof(SameResults.Assert)), call],
         ("ArrayPool`1", "Rent") or ("GC", "AllocateUninitializedArray") =>
-            [.. CountArguments(), Op(OpCodes.Dup), CallSame(nameof(SameResults.Clear))],
+            [.. CountArguments(), Op(OpCodes.Dup), Load(meter), CallSame(nameof(SameResults.Clear))],
         ("DateTime", "ToString") when _called.Parameters is [{ ParameterType.Name: "String" }, ..] => FormatInUtc(),
         (_, "AppendFormatted") when _called is GenericInstanceMethod { GenericArguments: [var shown] }
             && shown.FullName is "System.DateTime" or "System.Nullable`1<System.DateTime>"

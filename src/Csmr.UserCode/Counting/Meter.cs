@@ -45,6 +45,9 @@ public sealed class Meter : IDisposable
 
     internal static Meter Current => _current ??= new Meter(limits: null, int.MaxValue);
 
+    /// <summary>False for an entry below <see cref="Levels.CountsSteps"/>. The added code must change no result then.</summary>
+    internal bool HasLimits => _limits is not null;
+
     /// <summary>The objects that the code must not change; null for none.</summary>
     internal SharedObjects? Shared { get; set; }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 
 namespace Csmr.UserCode.Counting;
 
@@ -7,47 +8,55 @@ namespace Csmr.UserCode.Counting;
 /// that <see cref="CountedCall"/> adds calls these methods.
 /// </summary>
 [DebuggerNonUserCode]
-public static class SameResults
+public static partial class SameResults
 {
     /// <summary>A rented array has what its last user has left.</summary>
-    public static void Clear(Array rented) => Array.Clear(rented);
+    public static void Clear(Array rented, Meter meter)
+    {
+        if (meter.HasLimits)
+        {
+            Array.Clear(rented);
+        }
+    }
 
     /// <summary>Local times, and the formats <c>z</c> and <c>U</c>, take the server's time zone. This takes UTC.</summary>
     public static DateTime InUtc(DateTime time, ref string? format, Meter meter)
     {
-        if (!meter.IsReplicated || !(ShowsZone(format) || time.Kind == DateTimeKind.Local))
+        if (!meter.IsReplicated)
         {
             return time;
         }
 
-        // On the first day of the year 1, .NET takes the server's offset also for UTC.
-        format = time.Ticks < TimeSpan.TicksPerDay && format is not null ? WriteOffsets(format) : format;
-        return DateTime.SpecifyKind(time, DateTimeKind.Utc);
+        // A time without a zone keeps its kind, because the format K shows that.
+        format = WriteOffsets(format);
+        return format is "U" || time.Kind == DateTimeKind.Local ? DateTime.SpecifyKind(time, DateTimeKind.Utc) : time;
     }
 
     public static DateTime? InUtcOrNull(DateTime? time, ref string? format, Meter meter) =>
         time is null ? null : InUtc(time.Value, ref format, meter);
 
     /// <summary>A failed <see cref="Debug.Assert(bool)"/> would end the process.</summary>
-    public static void Assert(bool holds)
+    public static void Assert(bool holds, Meter meter)
     {
-        if (!holds)
+        if (!holds && meter.HasLimits)
         {
             throw new InvalidOperationException("An assertion has failed.");
         }
     }
 
-    internal static bool ShowsZone(string? format) => format is "U" || format?.Contains('z') == true;
+    internal static bool ShowsZone(string? format) => format is "U" || WriteOffsets(format) != format;
 
-    private static string WriteOffsets(string format)
-    {
-        var textsAndOffsets = Regexes.Get("""'[^']*'|"[^"]*"|\\.|%?z+""", default, Regexes.NoTimeout(), mayBeLinear: false, Meter.Current);
-        return textsAndOffsets.Replace(format, static part => part.Value.TrimStart('%') switch
+    // A single letter names a standard format.
+    private static string? WriteOffsets(string? format) => format is not { Length: > 1 } || !format.Contains('z')
+        ? format
+        : TextsAndOffsets().Replace(format, static part => part.Value.TrimStart('%') switch
         {
             "z" => "'+0'",
             "zz" => "'+00'",
             ['z', ..] => "'+00:00'",
             _ => part.Value,
         });
-    }
+
+    [GeneratedRegex("""'(?:\\.|[^'\\])*'?|"(?:\\.|[^"\\])*"?|\\.|%z|z+""", RegexOptions.Singleline, Timeout.Infinite)]
+    private static partial Regex TextsAndOffsets();
 }

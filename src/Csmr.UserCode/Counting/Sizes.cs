@@ -46,7 +46,7 @@ public static class Sizes
             return sequence;
         }
 
-        return CountEach(sequence);
+        return meter.HasLimits ? CountEach(sequence) : sequence;
     }
 
     private static IEnumerable<T> CountEach<T>(IEnumerable<T> sequence)
