@@ -27,7 +27,7 @@ internal sealed class BuildStore
     private readonly IReadOnlyCollection<string> _replaced;
     private readonly Dictionary<string, GroupRecord> _groups;
     private readonly Dictionary<GroupId, GroupBuilds> _running = [];
-    private readonly Dictionary<string, System.Reflection.Assembly?> _loaded = [];
+    private readonly Dictionary<(string Root, string Id), System.Reflection.Assembly?> _loaded = [];
 
     /// <summary>Stores the running builds of a plan.</summary>
     /// <param name="directory">The data directory, locked.</param>
@@ -102,7 +102,16 @@ internal sealed class BuildStore
             Copy(build, build.EarlierId, build.EarlierFiles);
         }
 
-        Set(group.Id, kept, new(before.Code) { [build.Id] = code, [build.EarlierId] = code });
+        // G9: two builds have one earlier id if they differ in a library that it does not cover. It stays with the first of them.
+        var stays = executes && level >= Levels.NamesBuilds && !IsReplaced(before, build.EarlierId);
+        var earlier = stays && before.Code.GetValueOrDefault(build.EarlierId) is { } first && first.IsOtherThan(build) ? first : code;
+        if (earlier.IsOtherThan(build) && level < Levels.OwnLibraries)
+        {
+            _warn($"Group {group.Id} goes on with the libraries of build {earlier.PrintedId} until level {Levels.OwnLibraries}. "
+                + "Run 'csmr upgrade finish' before you add a replica, because a new one would lack them");
+        }
+
+        Set(group.Id, kept, new(before.Code) { [build.EarlierId] = earlier, [build.Id] = code });
     }
 
     private bool IsReplaced(GroupRecord group, string id) =>
@@ -136,7 +145,9 @@ internal sealed class BuildStore
     private void Save()
     {
         DurableFile.Replace(IndexPath, file => JsonSerializer.Serialize(file, _groups, Readable));
-        var kept = _groups.Values.SelectMany(static group => group.Kept.Ids).ToHashSet();
+        var kept = _groups.Values
+            .SelectMany(static group => group.Code.Values.Select(static code => code.PrintedId).Concat(group.Kept.Ids))
+            .ToHashSet();
         foreach (var folder in Directory.GetDirectories(_folder).Where(folder => !kept.Contains(Path.GetFileName(folder))))
         {
             Directory.Delete(folder, recursive: true);
@@ -146,12 +157,14 @@ internal sealed class BuildStore
     private MachineBuild? Load(GroupPlan group, string id)
     {
         var running = Build.Find(group.Machine)!;
-        if (id == running.Id || IsReplaced(_groups[group.Id.Name], id) || (id == running.EarlierId && !running.HasLibraryOfServer))
+        var code = _groups[group.Id.Name].Code.GetValueOrDefault(id);
+        if (id == running.Id || IsReplaced(_groups[group.Id.Name], id)
+            || (id == running.EarlierId && !running.HasLibraryOfServer && code?.IsOtherThan(running) != true))
         {
             return new MachineBuild(id, group.Machine, group.Settings);
         }
 
-        if (!_groups[group.Id.Name].Code.TryGetValue(id, out var code))
+        if (code is null)
         {
             return null;
         }
@@ -162,10 +175,10 @@ internal sealed class BuildStore
             return null;
         }
 
-        var root = Path.Combine(_folder, id, code.Root);
+        var root = Path.Combine(_folder, code.PrintedId ?? id, code.Root);
         try
         {
-            var assembly = _loaded[id] = _loaded.GetValueOrDefault(id) ?? running.LoadKept(root, id);
+            var assembly = _loaded[(root, id)] = _loaded.GetValueOrDefault((root, id)) ?? running.LoadKept(root, id, code.PrintedId);
             var type = MachineAssemblies.Find([assembly], group.Definition.Name, excuses: static _ => true)
                 ?? throw new MachineCatalogException("It lacks the machine.");
             (type as EntityType)?.Warn = _warn;
@@ -191,9 +204,11 @@ internal sealed class BuildStore
     /// <param name="Root">The file with the machine.</param>
     /// <param name="Settings">The settings that the build ran with. A later manifest may lack some.</param>
     /// <param name="TextOrder">The order of texts that it ran with; null if it compares none, or if that is unknown.</param>
-    /// <param name="PrintedId">The id that the server has printed for it. Its earlier id may be another one.</param>
+    /// <param name="PrintedId">The id that the server has printed for it, and the folder with all its files.</param>
     private sealed record CodeRecord(string Root, Dictionary<string, string> Settings, string? TextOrder, string? PrintedId)
     {
+        public bool IsOtherThan(Build build) => PrintedId is not null && PrintedId != build.Id;
+
         public string? FindOtherOrder() => TextOrder == TextOrders.OfServer ? null : TextOrder;
     }
 

@@ -74,15 +74,19 @@ public sealed record Build
         return new BuildLoader(new BuildSource(folder, folder) { IsKept = true }).LoadFile(path);
     }
 
+    /// <summary>Whether a machine of this build may have that id at this server. Some of its machines may compare texts.</summary>
+    public bool HasId(string id) => id == (this with { TextOrder = null }).Id || id == (this with { TextOrder = TextOrders.OfServer }).Id;
+
     /// <summary>Loads the copy of a build beside this one, which is the running one.</summary>
     /// <param name="root">The copy's file with the machines.</param>
     /// <param name="id">The id that the copy must have at this server.</param>
+    /// <param name="wholeId">The id that covers all its files; null if that is unknown.</param>
     /// <exception cref="IOException">The copy is damaged.</exception>
-    public Assembly LoadKept(string root, string id)
+    public Assembly LoadKept(string root, string id, string? wholeId = null)
     {
         var kept = new Build(root);
-        var hasOwnLibraries = id == kept.Id || id == (kept with { TextOrder = TextOrders.OfServer }).Id;
-        if (!hasOwnLibraries && id != kept.EarlierId)
+        var hasOwnLibraries = kept.HasId(id);
+        if (!hasOwnLibraries && (id != kept.EarlierId || (wholeId is not null && !kept.HasId(wholeId))))
         {
             throw new IOException("A file of it is missing or damaged.");
         }

@@ -118,9 +118,7 @@ public sealed class SameAnswerTests : IDisposable
         await using (var server = Start(new Place()))
         {
             await CheckAsync(server, ("run", 0, "SSSS"));
-            await using var finish = ServerProcess.StartCli("upgrade", "finish", "--url", $"{server.Http.BaseAddress}");
-            Assert.True(await finish.WaitForExitAsync(Limit) == 0, finish.Output);
-            await WaitAsync(() => server.Output.Contains("has gone over from build", StringComparison.Ordinal));
+            await FinishUpgradeAsync(server);
             await CheckAsync(server, ("run", 0, "SSSSO"));
         }
 
@@ -129,6 +127,40 @@ public sealed class SameAnswerTests : IDisposable
         await using var refused = Start(new Place());
         Assert.Equal(2, await refused.WaitForExitAsync(Limit));
         Assert.Contains("Entity Hall cannot be used.", refused.Output);
+    }
+
+    [Fact]
+    [Trait("Long", "upgrade")]
+    public async Task Library_ThatTheEarlierIdDoesNotCover_ChangesOnlyWithASwitch()
+    {
+        var library = _place.Sub("Microsoft.Sample.Fees.dll");
+        void WriteFee(int fee) => SourceAssembly.Write(library, $"public static class Fees {{ public static int Of() => {fee}; }}");
+        WriteFee(1);
+        Write("""private string _seen = ""; public string Run(int n) => _seen += Fees.Of();""", library, limits: "");
+        await using var release = new ReleasedServer(ReleasedFiles.Of("1.1.0"));
+        await RunAsync(new Place { Build = release.Folder }, ("run", 0, "1"));
+        await RunAsync(new Place(), ("run", 0, "11"));
+
+        WriteFee(2);
+        await using (var server = Start(new Place()))
+        {
+            await CheckAsync(server, ("run", 0, "111"));
+            Assert.Contains("goes on with the libraries of build", server.Output);
+            await WaitForSnapshotsAsync();
+            await CheckAsync(server, ("run", 0, "1111"));
+        }
+
+        await using var last = Start(new Place());
+        await CheckAsync(last, ("run", 0, "11111"));
+        await FinishUpgradeAsync(last);
+        await CheckAsync(last, ("run", 0, "111112"));
+    }
+
+    private static async Task FinishUpgradeAsync(ServerProcess server)
+    {
+        await using var finish = ServerProcess.StartCli("upgrade", "finish", "--url", $"{server.Http.BaseAddress}");
+        Assert.True(await finish.WaitForExitAsync(Limit) == 0, finish.Output);
+        await WaitAsync(() => server.Output.Contains("has gone over from build", StringComparison.Ordinal));
     }
 
     private static async Task WaitAsync(Func<bool> holds) =>
