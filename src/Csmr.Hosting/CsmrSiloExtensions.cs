@@ -30,7 +30,7 @@ public static class CsmrSiloExtensions
         try
         {
             var warnings = new StringWriter();
-            var plan = PlanReader.Read(manifest, warnings, UserProgram.Running, node is null ? null : data);
+            var plan = PlanReader.Read(manifest, warnings, UserProgram.Running, node is null ? null : data, hasAllNodes: false);
             if (node is null)
             {
                 silo.AddCsmrGateway(plan);

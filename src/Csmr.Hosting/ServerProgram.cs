@@ -71,7 +71,7 @@ internal static class ServerProgram
     private static async Task RunAsync(ServerOptions options, UserProgram? program, ServerLog log, CancellationToken stop)
     {
         var data = options.Role == ServerRole.Gateway ? null : options.DataDirectory;
-        var plan = PlanReader.Read(options.Manifest, log.Warnings, program, data);
+        var plan = PlanReader.Read(options.Manifest, log.Warnings, program, data, hasAllNodes: options.Role == ServerRole.All);
         await WriteBuildsAsync(options, plan, log);
         var planned = await SiloPlanner.MakeAsync(options, plan, log.Warnings, stop);
         planned = [.. planned.Select(silo => ProgramServices.AddTo(silo, program, options.LogLevel is null))];

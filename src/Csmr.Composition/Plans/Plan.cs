@@ -133,6 +133,9 @@ public sealed record GroupPlan
         init;
     }
 
+    /// <summary>Why the check refuses that build; null if it is good or has run here. Only a group that has it may keep it.</summary>
+    public string? BuildRefusal { get; init; }
+
     public string? BuildAt(int level) => level < Levels.OwnLibraries ? EarlierBuild : Build;
 
     /// <summary>The machine's settings.</summary>

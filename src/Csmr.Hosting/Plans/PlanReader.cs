@@ -22,11 +22,14 @@ internal static class PlanReader
     /// <param name="warnings">Receives the warnings.</param>
     /// <param name="program">The user's program; null for the server that ships with CSMR.</param>
     /// <param name="data">The value of <c>--data</c>; null for a server without replicas.</param>
+    /// <param name="hasAllNodes">Whether all replicas have their data there.</param>
     /// <exception cref="StartException">There is no manifest, or it has errors. The message contains one error in each line.</exception>
-    public static Plan Read(string? path, TextWriter warnings, UserProgram? program, string? data)
+    public static Plan Read(string? path, TextWriter warnings, UserProgram? program, string? data, bool hasAllNodes)
     {
-        // The check may have become stricter since a build has first run. Its group must go on, and a gateway cannot know of that.
-        bool Excuses(EntityType entity) => data is null || BuildStore.HasRun(data, entity);
+        // The check may have become stricter since a build has first run. Its group must go on. A gateway cannot know of that, and
+        // a replica with a new disk learns it from its group.
+        bool Excuses(EntityType entity) => data is null || (!hasAllNodes && BuildStore.IsNew(data))
+            || (Build.Find(entity) is { } build && BuildStore.HasStarted(data, build));
 
         path ??= program is null ? null : UserProgram.Manifest;
         var (source, what) = path is null && program is not null ? Describe(program, Excuses) : Open(FindFile(path), program, Excuses);
@@ -42,7 +45,7 @@ internal static class PlanReader
             warnings.WriteLine(finding);
         }
 
-        return plan with { Groups = [.. plan.Groups.Select(AddBuild)] };
+        return plan with { Groups = [.. plan.Groups.Select(group => AddBuild(group, data))] };
     }
 
     /// <summary>The installed server has the samples beside its program.</summary>
@@ -78,8 +81,14 @@ internal static class PlanReader
         return (ManifestSources.FromText(program.Name, text, () => program.Assemblies, excuses), $"the entities of {program.Name}");
     }
 
-    private static GroupPlan AddBuild(GroupPlan group) =>
-        FindBuild(group.Machine) is { } build ? group with { Build = build.Id, EarlierBuild = build.EarlierId } : group;
+    private static GroupPlan AddBuild(GroupPlan group, string? data) => FindBuild(group.Machine) is { } build
+        ? group with { Build = build.Id, EarlierBuild = build.EarlierId, BuildRefusal = FindRefusal(group, build, data) }
+        : group;
+
+    private static string? FindRefusal(GroupPlan group, Build build, string? data) =>
+        data is not null && group.Machine is EntityType { Code.HasErrors: true } entity && !BuildStore.HasRun(data, build, group.Id)
+            ? entity.Code.Findings[0].ToString()
+            : null;
 
     private static Build? FindBuild(IStateMachineType machine) => machine.Definition.IsPartOfPlatform ? null : Build.Find(machine)
         ?? throw new StartException(

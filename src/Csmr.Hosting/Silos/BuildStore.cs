@@ -55,16 +55,21 @@ internal sealed class BuildStore
 
     private string IndexPath => Path.Combine(_folder, Index);
 
-    /// <summary>Whether a server with this <c>--data</c> has started with the build of an entity before.</summary>
-    public static bool HasRun(string data, EntityType entity) => Build.Find(entity) is { } build && Directory.Exists(data)
-        && Directory.EnumerateDirectories(data).Select(static node => Path.Combine(node, "builds"))
-            .Any(builds => Directory.Exists(Path.Combine(builds, build.Id)) || IsOfEarlierRelease(builds, build.EarlierId));
+    /// <summary>Whether no server with this <c>--data</c> has stored a build.</summary>
+    public static bool IsNew(string data) => !ReadIndexes(data).Any(static index => index.Count > 0);
+
+    /// <summary>Whether a server with this <c>--data</c> has started with a build before.</summary>
+    public static bool HasStarted(string data, Build build) =>
+        ReadIndexes(data).SelectMany(static index => index.Values).Any(group => group.Find(build).Any());
+
+    /// <summary>Whether such a server may bring a build into a group, although the check refuses it.</summary>
+    public static bool HasRun(string data, Build build, GroupId group) => HasStarted(data, build)
+        && !ReadIndexes(data).Any(index => index.GetValueOrDefault(group.Name)?.Find(build).Any(static code => code.IsRefused) == true);
 
     public IBuilds? Find(GroupPlan group) => _running.GetValueOrDefault(group.Id);
 
-    // The earlier id does not cover each library. If this release has stored it, the other id tells whether the files are the same.
-    private static bool IsOfEarlierRelease(string builds, string id) => Directory.Exists(Path.Combine(builds, id))
-        && ReadIndex(Path.Combine(builds, Index)).Values.Any(group => group.Code.GetValueOrDefault(id) is { PrintedId: null });
+    private static IEnumerable<Dictionary<string, GroupRecord>> ReadIndexes(string data) =>
+        Directory.Exists(data) ? Directory.GetDirectories(data).Select(static node => ReadIndex(Path.Combine(node, "builds", Index))) : [];
 
     private static Dictionary<string, GroupRecord> ReadIndex(string path)
     {
@@ -94,7 +99,7 @@ internal sealed class BuildStore
         }
 
         var settings = group.Definition.Settings.ToDictionary(static one => one.Name, one => group.Settings[one.Name].ToString());
-        var code = new CodeRecord(build.Root, settings, build.TextOrder, build.Id);
+        var code = new CodeRecord(build.Root, settings, build.TextOrder, build.Id) { IsRefused = group.BuildRefusal is not null };
         var kept = (executes ? before.Kept : before.Kept.Release()).Start(build.Id, build.EarlierId, level);
         Copy(build, build.Id, build.Files);
         if (build.EarlierId != build.Id && kept.Ids.Contains(build.EarlierId))
@@ -207,24 +212,32 @@ internal sealed class BuildStore
     /// <param name="PrintedId">The id that the server has printed for it, and the folder with all its files.</param>
     private sealed record CodeRecord(string Root, Dictionary<string, string> Settings, string? TextOrder, string? PrintedId)
     {
+        /// <summary>Whether the check refuses the build, and this server has no snapshot that shows that the group runs it.</summary>
+        public bool IsRefused { get; set; }
+
         public bool IsOtherThan(Build build) => PrintedId is not null && PrintedId != build.Id;
 
         public string? FindOtherOrder() => TextOrder == TextOrders.OfServer ? null : TextOrder;
     }
 
-    private sealed record GroupRecord(KeptBuilds Kept, Dictionary<string, CodeRecord> Code);
+    private sealed record GroupRecord(KeptBuilds Kept, Dictionary<string, CodeRecord> Code)
+    {
+        // The earlier id does not cover each library. If this release has stored it, the other id tells whether the files are the same.
+        public IEnumerable<CodeRecord> Find(Build build) => Code
+            .Where(one => one.Value.PrintedId is { } id ? build.HasId(id) : one.Key == build.EarlierId).Select(static one => one.Value);
+    }
 
     private sealed class GroupBuilds(BuildStore store, GroupPlan group) : IBuilds
     {
         private readonly Dictionary<string, MachineBuild?> _found = [];
         private volatile KeptBuilds _kept = store._groups[group.Id.Name].Kept;
-        private volatile bool _isReplacing = store._replaced.Count > 0;
+        private volatile bool _awaitsSnapshot = store._replaced.Count > 0 || group.BuildRefusal is not null;
 
         // Without that build, the replica finds out at the first switch that its state does not count. An entity has none by then.
         public string First =>
             !group.Definition.IsEntity && _kept.First is { } first && Find(first) is not null ? first : group.Build!;
 
-        public bool HasEarlier => _isReplacing || _kept is { Ids.Length: > 1, IsReleased: false };
+        public bool HasEarlier => _awaitsSnapshot || _kept is { Ids.Length: > 1, IsReleased: false };
 
         public bool Has(string build) => _kept.Ids.Contains(build) || store._replaced.Contains(build);
 
@@ -242,7 +255,8 @@ internal sealed class BuildStore
             {
                 try
                 {
-                    (_kept, _isReplacing) = (_kept.Release(), false);
+                    (_kept, _awaitsSnapshot) = (_kept.Release(), false);
+                    store._groups[group.Id.Name].Find(Build.Find(group.Machine)!).ToList().ForEach(static code => code.IsRefused = false);
                     store.Set(group.Id, _kept, store._groups[group.Id.Name].Code);
                     store.Save();
                 }

@@ -2,11 +2,13 @@ using System.Collections.Concurrent;
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Csmr.Chaos.Upgrades;
 using Csmr.Client;
 using Csmr.Client.Rest;
 using Csmr.Harness;
 using Csmr.Harness.Clusters;
 using Csmr.Mutation;
+using Csmr.TestKit.Released;
 
 namespace Csmr.EndToEnd.Tests.Builds;
 
@@ -67,6 +69,61 @@ public sealed class RolloutTests(ITestOutputHelper output)
         Assert.Equal(2, history.Zip(history.Skip(1)).Count(static pair => pair.First[1] != pair.Second[1]));
         Assert.True(await Wait.UntilAsync(Limit, () => HaveOneStateAsync(cluster), Cancellation), cluster.Tails());
     }
+
+    [Fact]
+    public async Task RefusedBuild_ThatTheGroupRuns_AlsoRunsOnANewDisk()
+    {
+        using var place = new TemporaryDirectory();
+        await using var release = new ReleasedServer(ReleasedFiles.Of("1.1.0"));
+        await using var cluster = await StartRefusedBuildAsync(place, release.Folder);
+        Assert.Contains("[1,1,1]", await BookOnceAsync(cluster));
+
+        cluster["n1"].Build = null;
+        await ReplaceDiskAsync(cluster, "n1");
+
+        Assert.Contains("[2,1,2]", await BookOnceAsync(cluster));
+        Assert.Contains("uses Enumerable.Shuffle.", cluster["n1"].Process!.Output);
+        Assert.True(await Wait.UntilAsync(Limit, () => HaveOneStateAsync(cluster), Cancellation), cluster.Tails());
+    }
+
+    [Fact]
+    public async Task RefusedBuild_OnNewDisksOnly_ExecutesNoCall_UntilItIsMended()
+    {
+        using var place = new TemporaryDirectory();
+        await using var cluster = await StartRefusedBuildAsync(place, server: null);
+        await WaitForStatusAsync(cluster, "the check refuses build ?");
+        await RestartAsync(cluster, "n1", "n2", "n3");
+        await WaitForStatusAsync(cluster, "the check refuses build ?");
+        Assert.Contains("uses Enumerable.Shuffle.", await BookOnceAsync(cluster));
+
+        SourceAssembly.Write(place.Sub("Ledger.dll"), LedgerSource.With(1));
+        await RestartAsync(cluster, "n1", "n2", "n3");
+        await WaitForStatusAsync(cluster, """{"group":"ledgers","build":"?","obstacles":[]}""");
+        Assert.Contains("[1,1,1]", await BookOnceAsync(cluster));
+    }
+
+    private static Task<ServerCluster> StartRefusedBuildAsync(TemporaryDirectory place, string? server)
+    {
+        const string Draw = "public int[] Draw() => [.. System.Linq.Enumerable.Shuffle([1, 2])];";
+        SourceAssembly.Write(place.Sub("Ledger.dll"), LedgerSource.With(1, Draw));
+        var options = new ServerClusterOptions
+        {
+            Manifest = static _ => LedgerSource.Manifest,
+            Directory = place.Path,
+            Gateways = 1,
+            IsArchived = false,
+            UsesSeeds = true,
+        };
+        foreach (var name in options.ReplicaNames.Concat(options.GatewayNames))
+        {
+            options.Places[name] = new Place { Build = server, DataDirectory = place.Sub($"disk-{name}") };
+        }
+
+        return ServerCluster.StartAsync(options, Cancellation);
+    }
+
+    private static Task<string> BookOnceAsync(ServerCluster cluster) =>
+        cluster.AdministerAsync(HttpMethod.Post, "/v1/book", JsonContent.Create(new { key = "k" }), Cancellation);
 
     private static async Task<bool> HaveOneStateAsync(ServerCluster cluster)
     {

@@ -31,7 +31,7 @@ internal sealed class BuildSwitcher(
     private bool _wasRefused;
 
     /// <summary>Whether it tries to switch the build.</summary>
-    public bool HasWork => IsWanted && !_wasRefused;
+    public bool HasWork => IsWanted && !_wasRefused && Refusal is null;
 
     private string? Named => execution.Build is ({ } code, true) ? code.Id : null;
 
@@ -41,11 +41,16 @@ internal sealed class BuildSwitcher(
 
     private bool HasLevel => node.InForce.Level >= Levels.NamesBuilds;
 
+    // The step from a build's earlier id to its other one brings no new code.
+    private string? Refusal => group.BuildRefusal is { } finding && Named != group.EarlierBuild
+        ? $"the check refuses build {group.Build}. {finding}"
+        : null;
+
     public BuildStatus Describe() => new(Running, Named)
     {
         Missing = execution.MissingBuild,
-        IsSwitching = IsWanted && HasLevel && _obstacle is null,
-        Obstacle = !IsWanted ? null : HasLevel ? _obstacle : "the upgrade of the cluster is not finished",
+        IsSwitching = IsWanted && HasLevel && (Refusal ?? _obstacle) is null,
+        Obstacle = !IsWanted ? null : HasLevel ? Refusal ?? _obstacle : "the upgrade of the cluster is not finished",
         Signatures = execution.Build is ({ } code, true)
             ? [.. code.Type.Definition.Offered.Select(static operation => operation.Signature).OfType<string>()]
             : [],
@@ -57,7 +62,7 @@ internal sealed class BuildSwitcher(
         {
             _obstacle = _wasRefused ? _obstacle : null;
         }
-        else if (HasLevel && !_isTrying && !_wasRefused && _nextTry.IsOver)
+        else if (HasLevel && !_isTrying && HasWork && _nextTry.IsOver)
         {
             _isTrying = true;
             _ = TryAsync(execution.Build.Code!.Id, Running);
