@@ -27,6 +27,23 @@ public static class BalanceReport
 
     public static bool IsCopying(GroupView group) => group.Members.Any(static member => member is { IsLearner: true, Answers: true });
 
+    /// <summary>Removes the names of keys. It works on the texts, because the balancer may run on a server of an earlier release.</summary>
+    public static BalanceAnswer HideKeys(BalanceAnswer balance) => balance with
+    {
+        Running = [.. balance.Running.Select(HideKeys)],
+        Next = [.. balance.Next.Select(HideKeys)],
+        Obstacles = [.. balance.Obstacles.Select(HideKeys)],
+        Done = [.. balance.Done.Select(HideKeys)],
+    };
+
+    // The error of a move may name a key too.
+    private static BalanceStepAnswer HideKeys(BalanceStepAnswer step) => HideKeys(step.Action) is var action && action != step.Action
+        ? step with { Action = action, Error = step.Error is null ? null : "the reason is in the server's log" }
+        : step;
+
+    private static string HideKeys(string text) =>
+        text.Split(SplitStep.BeforeKeys, 2) is [var before, _] ? $"{before}move a part of the keys into a spare group" : text;
+
     private static IEnumerable<string> ListSilent(BalanceView view) => view.Groups.SelectMany(static group => group.Members)
         .Where(member => view.Settings.MovesReplicas && member.SilentFor < view.Settings.DeadAfter)
         .GroupBy(static member => member.Node, member => view.Settings.DeadAfter - member.SilentFor!.Value)

@@ -53,8 +53,11 @@ public sealed record LeaderStep(GroupView Group, string Node, string Reason) : B
 
 public sealed record SplitStep(GroupView Group, KeyPart Keys, GroupView Into, string Reason) : BalanceStep(Group, Reason)
 {
+    /// <summary>Gateways hide the rest of a text behind these words, so they must never change.</summary>
+    internal const string BeforeKeys = "move the keys";
+
     public override string Action =>
-        $"move the keys{(Keys.Home == Group.Id ? "" : $" of {Keys.Home}")} from \"{Suggestion.Shown(Keys.From)}\" "
+        $"{BeforeKeys}{(Keys.Home == Group.Id ? "" : $" of {Keys.Home}")} from \"{Suggestion.Shown(Keys.From)}\" "
         + $"{(Keys.To is null ? "on" : $"to \"{Suggestion.Shown(Keys.To)}\"")} into {Into.Id}";
 
     // The next step depends on sizes and loads that are measured after the move.

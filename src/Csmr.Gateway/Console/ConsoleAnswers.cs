@@ -65,9 +65,9 @@ internal static class ConsoleAnswers
             job.EndedAtMs ?? 0, job.Kind, CheckpointAnswers.Text(job.State),
             showsNames ? job.Checkpoint : null, showsNames ? job.Keys : null)));
 
-    public static MovesAnswer Moves(IReadOnlyList<MoveSet> sets, IReadOnlyList<MovedEntry> moved) => new(
+    public static MovesAnswer Moves(IReadOnlyList<MoveSet> sets, IReadOnlyList<MovedEntry> moved, bool showsBorders) => new(
         sets.Select(static set => new MovableGroups(set.Groups.Select(static id => id.Name), set.Homes.Select(static id => id.Name))),
-        moved.Select(static keys => ClusterAnswers.Of(keys) with { Moves = null }));
+        moved.Select(keys => ClusterAnswers.Of(keys, showsBorders) with { Moves = null }));
 
     public static WaitersAnswer Waiters(IReadOnlyList<WaitingClient> waiters) =>
         new(waiters.Count, waiters.Take(WaitersMax).Select(static waiter => new Waiter(waiter.Owner, waiter.WaitedMs)));

@@ -54,8 +54,8 @@ internal static class ConsoleRoutes
             var jobs = (await ended.GetAsync()).OrderByDescending(static job => job.EndedAtMs).Take(limit);
             await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Events(history.GetEvents(limit), jobs, context.MaySeeKeys()));
         });
-        status.MapRead("/moves", async context =>
-            await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Moves(moves.Sets, await moves.ListMovedAsync())));
+        status.MapRead("/moves", async context => await JsonAnswer.WriteRecordAsync(
+            context, ConsoleAnswers.Moves(moves.Sets, await moves.ListMovedAsync(), context.MaySeeBorders())));
     }
 
     private static int ReadNumber(HttpContext context, string name, int usual, int max) =>

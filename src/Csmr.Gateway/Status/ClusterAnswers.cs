@@ -8,6 +8,8 @@ namespace Csmr.Gateway.Status;
 /// <summary>Makes the answers of the routes for the cluster and its groups.</summary>
 internal static class ClusterAnswers
 {
+    private const string HiddenKey = "…";
+
     public static ClusterAnswer Of(Plan plan, ClusterStatus status) => new(
         plan.Name,
         plan.Version,
@@ -17,7 +19,7 @@ internal static class ClusterAnswers
         [.. status.Silos.Select(static silo => new SiloAnswer(silo.Name, silo.Address, silo.Status))],
         [.. plan.Groups.Select(group => Summarize<GroupSummary>(group, status.Groups.FirstOrDefault(now => now.Id == group.Id)))]);
 
-    public static GroupAnswer Of(Plan plan, GroupStatus group, bool showsKeys)
+    public static GroupAnswer Of(Plan plan, GroupStatus group, bool showsKeys, bool showsBorders)
     {
         // The unfinished calls are those of the leader, or else of the replica that has executed the most slots.
         var pending = group.Replicas
@@ -30,12 +32,14 @@ internal static class ClusterAnswers
             Configuration = group.Configuration,
             GroupTimeMs = group.TimeMs > 0 ? group.TimeMs : null,
             Pending = pending is null ? null : Of(pending),
-            Moved = pending is { Moved.Count: > 0 } ? [.. pending.Moved.Select(Of)] : null,
+            Moved = pending is { Moved.Count: > 0 } ? [.. pending.Moved.Select(keys => Of(keys, showsBorders))] : null,
             Replicas = [.. group.Replicas.Select(replica => Of(replica) with { Hang = replica.Status?.Hang?.Describe(showsKeys) })],
         };
     }
 
-    public static MovedKeys Of(MovedEntry keys) => new(keys.Home, keys.From, keys.To, keys.Group, keys.Moves);
+    public static MovedKeys Of(MovedEntry keys, bool showsBorders) => showsBorders
+        ? new(keys.Home, keys.From, keys.To, keys.Group, keys.Moves)
+        : new(keys.Home, keys.From.Length == 0 ? "" : HiddenKey, keys.To is null ? null : HiddenKey, keys.Group, keys.Moves);
 
     private static T Summarize<T>(GroupPlan group, GroupStatus? status)
         where T : GroupSummary, new() => new()

@@ -18,7 +18,7 @@ internal static class ClusterRoutes
         status.MapRead("/groups", async context =>
         {
             var now = await view.GetStatusAsync(context.RequestAborted);
-            var groups = now.Groups.Select(group => ClusterAnswers.Of(plan, group, context.MaySeeKeys()));
+            var groups = now.Groups.Select(group => ClusterAnswers.Of(plan, group, context.MaySeeKeys(), context.MaySeeBorders()));
             await JsonAnswer.WriteRecordAsync(context, new GroupsAnswer([.. groups]));
         });
         status.MapRead("/groups/{group}", context => AnswerGroupAsync(context, plan, view));
@@ -34,6 +34,6 @@ internal static class ClusterRoutes
             return;
         }
 
-        await JsonAnswer.WriteRecordAsync(context, ClusterAnswers.Of(plan, status, context.MaySeeKeys()));
+        await JsonAnswer.WriteRecordAsync(context, ClusterAnswers.Of(plan, status, context.MaySeeKeys(), context.MaySeeBorders()));
     }
 }

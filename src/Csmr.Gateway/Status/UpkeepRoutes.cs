@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Csmr.Composition.Balancing;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Status;
 using Csmr.Gateway.Access;
@@ -15,7 +16,7 @@ internal static class UpkeepRoutes
 {
     public static void Map(IEndpointRouteBuilder routes, Plan plan, IClusterUpkeep upkeep)
     {
-        routes.MapRead("/v1/cluster/balance", context => AnswerAsync(context, upkeep.GetBalanceAsync))
+        routes.MapRead("/v1/cluster/balance", context => AnswerAsync(context, () => GetBalanceAsync(context, upkeep)))
             .RequireAdministration(AdministrationArea.Status, or: AdministrationArea.Members);
         var changes = routes.MapGroup("/v1").RequireAdministration(AdministrationArea.Members);
         changes.MapPost("/groups/{group}/verify", context =>
@@ -27,6 +28,12 @@ internal static class UpkeepRoutes
             await upkeep.EndDrainsAsync();
             await JsonAnswer.WriteRecordAsync(context, new DrainAnswer([], []));
         });
+    }
+
+    private static async Task<BalanceAnswer> GetBalanceAsync(HttpContext context, IClusterUpkeep upkeep)
+    {
+        var balance = await upkeep.GetBalanceAsync();
+        return context.MaySeeBorders() ? balance : BalanceReport.HideKeys(balance);
     }
 
     private static async Task VerifyAsync(HttpContext context, GroupId group, IClusterUpkeep upkeep)

@@ -50,6 +50,9 @@ public sealed class RestHost : IAsyncLifetime
     /// <summary>Whether there is a route <c>/bare</c> that does not say who may use it.</summary>
     internal bool IsWithBareRoute { get; init; }
 
+    /// <summary>Adds services that further routes need.</summary>
+    internal Action<IServiceCollection>? AddServices { get; init; }
+
     public HttpClient Http { get; private set; } = null!;
 
     /// <summary>All routes that are served.</summary>
@@ -82,6 +85,7 @@ public sealed class RestHost : IAsyncLifetime
             builder.Services.AddSingleton(Cluster.ServicesOf(Silo).GetRequiredService<IClusterUpkeep>());
         }
 
+        AddServices?.Invoke(builder.Services);
         builder.Services.AddCsmrRest(Plan, Options);
         _app = builder.Build();
         _app.MapCsmrRest();

@@ -2,12 +2,17 @@ using System.Text;
 using Csmr.Cli;
 using Csmr.Client;
 using Csmr.Cluster.Tests.Gateway;
+using Csmr.Cluster.Tests.Security;
+using Csmr.Composition.Balancing;
 using Csmr.Composition.Compiling;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Status;
+using Csmr.Gateway.Hosting;
+using Csmr.Grains.Routing;
 using Csmr.Grains.Upkeep;
 using Csmr.Services;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Csmr.Cluster.Tests.Upkeep;
@@ -100,6 +105,55 @@ public sealed class BalanceTests
             var reply = await cluster.CallAsync("get", $$"""{"key": "k{{key:00}}"}""");
             Assert.Contains($"\"{key} {padding}\"", Encoding.UTF8.GetString(reply.Body), StringComparison.Ordinal);
         }
+
+        Assert.Empty(await ListRoutesWithKeysAsync(cluster, static files => files.Watcher));
+        Assert.Equal(
+            ["/v1/cluster/balance", "/v1/groups/store.0", "/v1/moves"],
+            await ListRoutesWithKeysAsync(cluster, static files => files.Operator));
+    }
+
+    [Fact]
+    public void Move_ThatRunsOrHasFailed_ShowsNoKeyToTheRoleStatus()
+    {
+        const string Move = "move the keys from \"anna\" to \"anna into b\" into store.spare0";
+        BalanceStepAnswer[] steps = [new("store", Move, "large", Error: "the first is 'anna'"), new("store", "remove r1", "", Error: "no")];
+        var hidden = BalanceReport.HideKeys(
+            new BalanceAnswer(true, "n1", [], [$"store: {Move}"], steps, [$"store: could not {Move}: {steps[0].Error}"], steps, []));
+
+        Assert.DoesNotContain("anna", Encoding.UTF8.GetString(StatusJson.Write(hidden)), StringComparison.Ordinal);
+        Assert.Equal(["store: could not move a part of the keys into a spare group"], hidden.Obstacles);
+        Assert.NotNull(hidden.Done[0].Error);
+        Assert.Equal(steps[1], hidden.Done[1]);
+    }
+
+    /// <summary>Asks each route of the API, and looks for a key of the store in its answer.</summary>
+    private static async Task<List<string>> ListRoutesWithKeysAsync(SiloCluster cluster, Func<AccessFiles, string> caller)
+    {
+        using var files = new AccessFiles();
+        await using var host = new RestHost
+        {
+            Plan = cluster.Plan,
+            Cluster = cluster,
+            Options = new RestOptions { AccessFile = files.Path },
+            AddServices = services =>
+                services.AddSingleton(cluster.Upgrade).AddSingleton(cluster.ServicesOf("gateway").GetRequiredService<IClusterHistory>()),
+        };
+        await host.InitializeAsync();
+        host.Http.DefaultRequestHeaders.Authorization = new("Bearer", caller(files));
+        var paths = host.Endpoints.OfType<RouteEndpoint>()
+            .Select(static route => route.RoutePattern.RawText!.Replace("{group}", "store.0", StringComparison.Ordinal));
+        var found = new List<string>();
+        foreach (var path in paths.Where(static path => path.StartsWith("/v1/", StringComparison.Ordinal)).Distinct().Order(StringComparer.Ordinal))
+        {
+            using var answer = await host.Http.GetAsync(path, TestContext.Current.CancellationToken);
+            var text = await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+            if (Enumerable.Range(0, 50).Any(key => text.Contains($"k{key:00}", StringComparison.Ordinal)))
+            {
+                found.Add(path);
+            }
+        }
+
+        return found;
     }
 
     private static void Hurry(ISiloBuilder silo) =>
