@@ -1,5 +1,6 @@
 using Csmr.Gateway.Access;
 using Csmr.Gateway.Hosting;
+using Csmr.Gateway.Problems;
 
 namespace Csmr.Gateway.Changes;
 
@@ -12,6 +13,9 @@ internal static class BrowserFollowers
     public const string CookiePath = ChangeRoutes.Path + "/cookie";
 
     private const string CookieName = "csmr-changes";
+
+    // Browsers drop a cookie above 4,096 bytes without an error. Some of them count its name and its attributes too.
+    private const int ValueBytesMax = 4040;
 
     /// <summary>Adds what must happen before the caller is identified.</summary>
     public static void Use(IApplicationBuilder app, RestOptions options)
@@ -48,8 +52,19 @@ internal static class BrowserFollowers
 
     private static Task SetAsync(HttpContext context, string credential)
     {
+        if (Uri.EscapeDataString(credential).Length > ValueBytesMax)
+        {
+            return ProblemWriter.WriteAsync(context, new Problem(
+                ProblemTypes.InvalidRequest,
+                $"The token needs more than the {ValueBytesMax} bytes of a cookie. "
+                + "Use a library that sends it in a header, such as event-source-polyfill."));
+        }
+
+        // Each proxy appends its protocol, so the first one is the browser's.
+        var protocol = context.Request.Headers["X-Forwarded-Proto"].ToString().Split(',', StringSplitOptions.TrimEntries)[0];
+        var isSecure = context.Request.IsHttps || protocol.Equals(Uri.UriSchemeHttps, StringComparison.OrdinalIgnoreCase);
+
         // Without a path, the cookie belongs to the folder of this route, also behind a proxy with a prefix.
-        var isSecure = context.Request.IsHttps || context.Request.Headers["X-Forwarded-Proto"] == Uri.UriSchemeHttps;
         context.Response.Cookies.Append(CookieName, credential, new CookieOptions
         {
             Path = null,
