@@ -42,7 +42,12 @@ public sealed record SavedGroup(string Group, string Service, string Machine, lo
 
 /// <summary>A backup with another identity is from another cluster of the same name.</summary>
 public sealed record BackupsAnswer(
-    string Place, string? Identity, string? NextAt, string? Failure, [property: JsonRequired] IReadOnlyList<BackupAnswer> Backups);
+    string Place,
+    string? Identity,
+    string? NextAt,
+    string? Failure,
+    [property: JsonRequired] IReadOnlyList<BackupAnswer> Backups,
+    string? ListedAt);
 
 public sealed record BackupAnswer([property: JsonRequired] string Backup, string Identity, string VerifiedAt, long Bytes);
 

@@ -21,7 +21,8 @@ internal static class CheckpointAnswers
         all.NextAt is { } next ? Text(next.ToUnixTimeMilliseconds()) : null,
         all.Failure,
         [.. all.Backups.Select(static backup =>
-            new BackupAnswer(backup.Id, backup.Identity, Text(backup.VerifiedAt.ToUnixTimeMilliseconds()), backup.Bytes))]);
+            new BackupAnswer(backup.Id, backup.Identity, Text(backup.VerifiedAt.ToUnixTimeMilliseconds()), backup.Bytes))],
+        all.ListedAt is { } listed ? Text(listed.ToUnixTimeMilliseconds()) : null);
 
     public static JobsAnswer Of(ClusterList<JobStatus> all) => new([.. all.Items.Select(Of)], all.Silent.Count > 0 ? all.Silent : null);
 

@@ -38,6 +38,26 @@ public sealed class BackupTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
+    [Fact]
+    [Trait("Long", "silos")]
+    public async Task List_OfASlowFolder_IsTheLastKnownOne_WithItsTime()
+    {
+        var (folder, slow) = (new FaultyFolder(_directory.Path), new TaskCompletionSource());
+        await using var cluster =
+            await SiloCluster.StartAdjustedAsync(Shop, silo => silo.Name == "n1" ? silo with { Backups = Options(folder) } : silo);
+        await PutAsync(cluster, "apple", "1");
+        await Until.TrueAsync(async () => (await Backups(cluster).ListAsync()).Backups.Count > 0, "the first backup is made");
+        var known = await Backups(cluster).ListAsync();
+
+        (folder.BeforeList, var slowSince) = (slow.Task, DateTimeOffset.UtcNow);
+        var late = await Backups(cluster).ListAsync();
+        Assert.Equal(known.Backups, late.Backups);
+        Assert.True(late.ListedAt <= slowSince);
+
+        slow.SetResult();
+        await Until.TrueAsync(async () => (await Backups(cluster).ListAsync()).ListedAt is null, "the list is new again");
+    }
+
     /// <summary>A silo leaves its work half done in both cases. After a kill, the others need some seconds to notice.</summary>
     [Theory]
     [InlineData(false, Traits = ["Long", "silos"])]

@@ -10,6 +10,9 @@ internal sealed class FaultyFolder(string path) : IBackupFolder
 
     public bool IsDown { get; set; }
 
+    /// <summary>Lists wait for this task.</summary>
+    public Task BeforeList { get; set; } = Task.CompletedTask;
+
     /// <summary>Reads from this offset on never end.</summary>
     public long HangsFrom { get; set; } = long.MaxValue;
 
@@ -18,8 +21,11 @@ internal sealed class FaultyFolder(string path) : IBackupFolder
 
     public string Place => path;
 
-    public Task<IReadOnlyList<FolderEntry>> ListAsync(CancellationToken cancellationToken) =>
-        IsDown ? throw new IOException("the folder is down") : _real.ListAsync(cancellationToken);
+    public async Task<IReadOnlyList<FolderEntry>> ListAsync(CancellationToken cancellationToken)
+    {
+        await BeforeList.WaitAsync(cancellationToken);
+        return IsDown ? throw new IOException("the folder is down") : await _real.ListAsync(cancellationToken);
+    }
 
     public Task WriteAsync(string name, IAsyncEnumerable<ReadOnlyMemory<byte>> content, CancellationToken cancellationToken) =>
         _real.WriteAsync(name, content, cancellationToken);

@@ -29,9 +29,7 @@ internal sealed partial class BackupMaker(
 {
     private const string Kind = "backup";
 
-    // Another silo waits five seconds for the answer.
-    private static readonly TimeSpan ListPatience = TimeSpan.FromSeconds(4);
-
+    private readonly BackupListing _listing = new(clock);
     private readonly SemaphoreSlim _turn = new(1);
     private volatile string? _failure;
     private bool _hasTriedFolder;
@@ -51,24 +49,27 @@ internal sealed partial class BackupMaker(
 
     public async Task<BackupList> ListAsync()
     {
-        using var patience = new CancellationTokenSource(ListPatience, clock);
+        var askedAt = clock.GetUtcNow();
         try
         {
-            var backups = await Target.ListAsync(patience.Token).WaitAsync(patience.Token);
-            return new BackupList(Target.Place, identity.Known, backups, options.FindNext(clock.GetUtcNow()), _failure);
+            var listed = await _listing.ReadSoonAsync(Target, lifetime.ApplicationStopping)
+                ?? throw new IOException(_failure ?? $"{Target.Place} does not answer, or its list is long: try again");
+            return new BackupList(Target.Place, identity.Known, listed.Backups, options.FindNext(clock.GetUtcNow()), _failure)
+            {
+                ListedAt = listed.At < askedAt ? listed.At : null,
+            };
         }
-        catch (Exception cause) when (cause is IOException or OperationCanceledException)
+        catch (IOException cause)
         {
-            throw new JobRefusedException(
-                JobRefusal.Fault, cause is IOException ? cause.Message : _failure ?? $"{Target.Place} does not answer");
+            throw new JobRefusedException(JobRefusal.Fault, cause.Message);
         }
     }
 
     /// <summary>Finds the newest good backup of a cluster; null if it has none.</summary>
     public async Task<StoredBackup?> FindNewestAsync(string cluster, CancellationToken cancellationToken)
     {
-        var newest =
-            (await Target.ListAsync(cancellationToken)).FirstOrDefault(backup => backup.Identity == cluster && backup.DueAt <= Horizon);
+        var newest = (await _listing.ReadAsync(Target, cancellationToken))
+            .FirstOrDefault(backup => backup.Identity == cluster && backup.DueAt <= Horizon);
         Gauges.NoteNewest(newest, newest is null ? null : options.FindNext(newest.DueAt) ?? DateTimeOffset.MaxValue);
         return newest;
     }

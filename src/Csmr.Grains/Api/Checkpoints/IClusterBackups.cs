@@ -19,4 +19,8 @@ public interface IClusterBackups
 /// <param name="NextAt">The next due time; null if there is none.</param>
 /// <param name="Failure">The reason why the last try has failed; null if it has not.</param>
 public sealed record BackupList(
-    string Place, string? Identity, IReadOnlyList<StoredBackup> Backups, DateTimeOffset? NextAt, string? Failure);
+    string Place, string? Identity, IReadOnlyList<StoredBackup> Backups, DateTimeOffset? NextAt, string? Failure)
+{
+    /// <summary>The time of the list, if the folder was too slow for a new one.</summary>
+    public DateTimeOffset? ListedAt { get; init; }
+}
