@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography;
 using Amazon;
 using Amazon.Runtime;
 using Amazon.S3;
@@ -13,6 +14,8 @@ internal sealed class S3Folder(S3Access access, string bucket, string prefix) : 
     // An upload has 10,000 parts at most. The size doubles every 2,000 parts, so a file can have 480 GiB.
     private const int FirstPartBytes = 8 << 20;
     private const int PartsOfOneSize = 2_000;
+
+    private const int DownloadTriesMax = 4;
 
     // For one request with its retries.
     private static readonly TimeSpan RequestLimit = TimeSpan.FromMinutes(5);
@@ -60,7 +63,14 @@ internal sealed class S3Folder(S3Access access, string bucket, string prefix) : 
 
             if (upload is null)
             {
-                var whole = new PutObjectRequest { BucketName = bucket, Key = key, InputStream = Rewind(part), UseChunkEncoding = false };
+                var whole = new PutObjectRequest
+                {
+                    BucketName = bucket,
+                    Key = key,
+                    MD5Digest = TryHash(part),
+                    InputStream = Rewind(part),
+                    UseChunkEncoding = false,
+                };
                 await SendAsync("write", (s3, token) => s3.PutObjectAsync(whole, token), cancellationToken);
                 return;
             }
@@ -87,6 +97,7 @@ internal sealed class S3Folder(S3Access access, string bucket, string prefix) : 
                 UploadId = upload,
                 PartNumber = parts.Count + 1,
                 PartSize = part.Length,
+                MD5Digest = TryHash(part),
                 InputStream = Rewind(part),
                 UseChunkEncoding = false,
             };
@@ -101,17 +112,27 @@ internal sealed class S3Folder(S3Access access, string bucket, string prefix) : 
         async (s3, token) =>
         {
             var range = new ByteRange(offset, offset + buffer.Length - 1);
-            using var answer =
-                await s3.GetObjectAsync(new GetObjectRequest { BucketName = bucket, Key = _start + name, ByteRange = range }, token);
-
-            // Other bytes would look like a damaged backup.
-            if (answer.ContentLength != buffer.Length)
+            for (var tries = 1; ; tries++)
             {
-                throw new IOException($"the service has sent {answer.ContentLength} bytes of {name} instead of {buffer.Length}");
-            }
+                using var answer =
+                    await s3.GetObjectAsync(new GetObjectRequest { BucketName = bucket, Key = _start + name, ByteRange = range }, token);
 
-            await answer.ResponseStream.ReadExactlyAsync(buffer, token);
-            return true;
+                // Other bytes would look like a damaged backup.
+                if (answer.ContentLength != buffer.Length)
+                {
+                    throw new IOException($"the service has sent {answer.ContentLength} bytes of {name} instead of {buffer.Length}");
+                }
+
+                try
+                {
+                    await answer.ResponseStream.ReadExactlyAsync(buffer, token);
+                    return true;
+                }
+                catch (Exception) when (tries < DownloadTriesMax && !token.IsCancellationRequested)
+                {
+                    // The SDK retries a request only until it has the headers of the answer.
+                }
+            }
         },
         cancellationToken);
 
@@ -134,6 +155,20 @@ internal sealed class S3Folder(S3Access access, string bucket, string prefix) : 
 
     private static MemoryStream Rewind(MemoryStream part) => new(part.GetBuffer(), 0, (int)part.Length, writable: false);
 
+    /// <summary>A bucket with Object Lock needs this checksum. Returns null on a system that forbids MD5.</summary>
+    private static string? TryHash(MemoryStream part)
+    {
+        try
+        {
+            var content = part.GetBuffer().AsSpan(0, (int)part.Length);
+            return Convert.ToBase64String(CryptographicOperations.HashData(HashAlgorithmName.MD5, content));
+        }
+        catch (CryptographicException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Lists the uploads of killed servers. One page is enough, because each backup removes those before it.</summary>
     private async Task<IEnumerable<FolderEntry>> ListUploadsAsync(CancellationToken cancellationToken)
     {
@@ -143,10 +178,9 @@ internal sealed class S3Folder(S3Access access, string bucket, string prefix) : 
             return (page.MultipartUploads ?? []).Where(upload => upload.Key.StartsWith(_start, StringComparison.Ordinal))
                 .Select(upload => new FolderEntry(upload.Key[_start.Length..], 0, ToTime(upload.Initiated), upload.UploadId));
         }
-        catch (IOException cause)
-            when (cause.InnerException is AmazonServiceException { StatusCode: HttpStatusCode.Forbidden or HttpStatusCode.NotImplemented })
+        catch (IOException cause) when (cause.InnerException is AmazonServiceException { StatusCode: >= HttpStatusCode.BadRequest })
         {
-            // A restore needs no right to see them.
+            // A restore needs no right to see them, and a service may lack this request.
             return [];
         }
     }
