@@ -23,6 +23,7 @@ internal sealed class SeedVoter : ISeedHost, IAsyncDisposable
     private readonly SeedNode _node;
     private readonly HashSet<string> _asked = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _stop = new();
+    private readonly UngreetedConnections _ungreeted = new();
     private readonly Task _running;
     private SeedDisk _disk;
     private Task _clearing = Task.CompletedTask;
@@ -212,8 +213,9 @@ internal sealed class SeedVoter : ISeedHost, IAsyncDisposable
             try
             {
                 var socket = await _listener.AcceptSocketAsync(_stop.Token);
+                _ungreeted.Add(socket);
                 connections.RemoveAll(static connection => connection.IsCompleted);
-                connections.Add(Task.Run(() => _transport.RunAsync(socket, seed: null, ServeAsync, _stop.Token), CancellationToken.None));
+                connections.Add(Task.Run(() => RunAsync(socket), CancellationToken.None));
             }
             catch (Exception cause) when (cause is SocketException or OperationCanceledException)
             {
@@ -223,6 +225,18 @@ internal sealed class SeedVoter : ISeedHost, IAsyncDisposable
         }
 
         await Task.WhenAll(connections);
+    }
+
+    private async Task RunAsync(Socket socket)
+    {
+        await _transport.RunAsync(socket, seed: null, ServeGreetedAsync, _stop.Token);
+        _ungreeted.Remove(socket);
+
+        Task ServeGreetedAsync(SeedConnection connection, string sender)
+        {
+            _ungreeted.Remove(socket);
+            return ServeAsync(connection, sender);
+        }
     }
 
     private Task ServeAsync(SeedConnection connection, string sender) => connection.RunAsync((number, message) => Step(() =>

@@ -146,6 +146,33 @@ public sealed class SeedConnectionTests
     }
 
     [Fact]
+    public async Task Seed_WithManySilentConnections_ClosesTheOldest_AndServesANewServer()
+    {
+        await using var cluster = await SeedCluster.StartWholeAsync();
+        var silent = Enumerable.Range(0, UngreetedConnections.CountMax + 20).Select(static _ => new TcpClient()).ToArray();
+        try
+        {
+            foreach (var client in silent)
+            {
+                await client.ConnectAsync(IPAddress.Loopback, cluster.List.Seeds[0].Port, Cancellation);
+                var (stream, head) = (client.GetStream(), new byte[sizeof(int)]);
+                await stream.ReadExactlyAsync(head, Cancellation);
+                await stream.ReadExactlyAsync(new byte[BinaryPrimitives.ReadInt32BigEndian(head)], Cancellation);
+            }
+
+            // After the seed's greeting, only the end of a connection can be read.
+            Assert.All(silent[..10], static client => Assert.True(client.Client.Poll(0, SelectMode.SelectRead)));
+            await cluster.KillAsync("n2", "n3");
+            await cluster.StartAsync("n2", "late");
+            await cluster.JoinAsync("late");
+        }
+        finally
+        {
+            Array.ForEach(silent, static client => client.Dispose());
+        }
+    }
+
+    [Fact]
     public async Task Seeds_WithTls_ServeSilos_ButNeitherClientsNorServersWithoutIt()
     {
         using var certificates = new TestCertificates();
