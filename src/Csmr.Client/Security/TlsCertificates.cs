@@ -69,7 +69,18 @@ public sealed record TlsCertificates(SslStreamCertificateContext Own, X509Certif
     // If the text comes from an environment variable or from JSON, it may contain quotes, and \n instead of line ends. PEM contains neither.
     private static string DecodePem(byte[] content) => FileText.Of(content).Replace(@"\n", "\n", StringComparison.Ordinal).Replace('"', '\n');
 
-    private static SslStreamCertificateContext CreateContext(X509Certificate2Collection chain, string key) => SslStreamCertificateContext.Create(FindWithKey(chain, key), chain, offline: true);
+    private static SslStreamCertificateContext CreateContext(X509Certificate2Collection chain, string key)
+    {
+        var own = FindWithKey(chain, key);
+        if (OperatingSystem.IsWindows())
+        {
+            // TLS of Windows cannot use a key that exists only in the memory of this process.
+            using var inMemory = own;
+            own = X509CertificateLoader.LoadPkcs12(inMemory.Export(X509ContentType.Pkcs12), password: null);
+        }
+
+        return SslStreamCertificateContext.Create(own, chain, offline: true);
+    }
 
     // The authorities may stand first in the file.
     private static X509Certificate2 FindWithKey(X509Certificate2Collection certificates, string key)

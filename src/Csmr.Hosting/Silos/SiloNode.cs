@@ -96,6 +96,11 @@ internal sealed partial class SiloNode : IAsyncDisposable
     public Task StartAsync(CancellationToken cancellationToken = default)
     {
         CheckData();
+        if (!Settings.KeepsPortsReserved)
+        {
+            ReleasePorts();
+        }
+
         return Host.StartAsync(cancellationToken);
     }
 
@@ -151,7 +156,10 @@ internal sealed partial class SiloNode : IAsyncDisposable
 
     private int ReserveGatewayPort(SiloSettings settings)
     {
-        if (settings.GatewayPort == 0 && settings.UsualGatewayPort > 0 && PortReservation.TryHold(settings.Advertised, settings.UsualGatewayPort) is { } held)
+        var held = settings is not { GatewayPort: 0, UsualGatewayPort: > 0 } ? null
+            : settings.KeepsPortsReserved ? PortReservation.TryHold(settings.Advertised, settings.UsualGatewayPort)
+            : PortReservation.TryOccupy(settings.Advertised, settings.UsualGatewayPort);
+        if (held is not null)
         {
             _heldPorts.Add(held);
             return settings.UsualGatewayPort;

@@ -47,6 +47,9 @@ internal sealed record SiloSettings
     /// <summary>Adds the exporter for traces; null if there is none, or if another silo of the process has it.</summary>
     public Action<IServiceCollection>? Traces { get; init; }
 
+    /// <summary>Whether Orleans can listen on a port that is still reserved. Only Linux allows that.</summary>
+    public bool KeepsPortsReserved { get; init; } = OperatingSystem.IsLinux();
+
     /// <summary>Whether the silo takes part in Orleans' dashboard. If it also serves HTTP, it serves the dashboard's page.</summary>
     public bool HasOrleansDashboard { get; init; }
 

@@ -26,6 +26,7 @@ internal sealed class BuildLoader : AssemblyLoadContext
     private static readonly ConcurrentDictionary<string, BuildLoader> Running = new();
     private static readonly ConditionalWeakTable<Assembly, ConcurrentDictionary<string, BuildLoader>> Counting = [];
     private static readonly ConditionalWeakTable<Assembly, string> Files = [];
+    private static readonly string NativeEnding = OperatingSystem.IsWindows() ? ".dll" : OperatingSystem.IsMacOS() ? ".dylib" : ".so";
 
     private readonly ConcurrentDictionary<string, Lazy<Assembly>> _loaded = new();
     private readonly BuildSource _source;
@@ -36,7 +37,7 @@ internal sealed class BuildLoader : AssemblyLoadContext
     {
         _source = source;
         _rules = rules;
-        ResolvingUnmanagedDll += (_, name) => new[] { name, $"{name}.so", $"lib{name}.so" }
+        ResolvingUnmanagedDll += (_, name) => new[] { name, $"{name}{NativeEnding}", $"lib{name}{NativeEnding}" }
             .Select(file => Path.Combine(source.Otherwise, file)).Where(File.Exists).Select(LoadUnmanagedDllFromPath).FirstOrDefault();
     }
 

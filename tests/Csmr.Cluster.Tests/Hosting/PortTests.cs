@@ -65,6 +65,21 @@ public sealed class PortTests(HealthyCluster healthy) : IClassFixture<HealthyClu
         }
     }
 
+    /// <summary>The way of Windows and macOS. This reservation would keep Orleans from the port on Linux too.</summary>
+    [Fact]
+    public async Task Silo_ThatCannotKeepItsPortsReserved_ReleasesThemAtItsStart()
+    {
+        using var free = PortReservation.Hold();
+        var port = PortReservation.GetPort(free);
+        await using var cluster = await SiloCluster.StartSomeAsync(Plans.Store());
+        await using var silo = SiloNode.Open(cluster.SettingsOf("n1") with { UsualGatewayPort = port, KeepsPortsReserved = false });
+        Assert.Equal(port, silo.Settings.GatewayPort);
+        Assert.Null(PortReservation.TryOccupy(IPAddress.Loopback, port));
+
+        await silo.StartAsync(TestContext.Current.CancellationToken);
+        Assert.Null(PortReservation.TryOccupy(IPAddress.Loopback, port));
+    }
+
     /// <summary>Two servers that start at one time would both find that nobody listens there yet.</summary>
     [Fact]
     public void TryHold_APortThatSomebodyHasOrIsAboutToHave_IsLeftToThem()
