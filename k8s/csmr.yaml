@@ -249,6 +249,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: csmr-1.2.0
   annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
     # Pods that still run with it find it after an upgrade.
     helm.sh/resource-policy: keep
 immutable: true
@@ -602,10 +604,8 @@ spec:
   replicas: 3
   # All at once at the start: a group is formed when all its members are there. One after the other in an update, each when the one before
   # takes part in all its groups again, and has for a while.
+  # That is the default updateStrategy. Kubernetes may drop its field maxUnavailable, and Argo CD would then never be in sync.
   podManagementPolicy: Parallel
-  updateStrategy:
-    type: RollingUpdate
-    rollingUpdate: {maxUnavailable: 1}
   minReadySeconds: 10
   revisionHistoryLimit: 5
   # Volumes outlive pods, scaling down and the release: a replica whose volume is gone does not vote.

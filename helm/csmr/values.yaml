@@ -208,10 +208,12 @@ securityContext:
   container: {}
 
 tls:
-  # -- Whether the servers use TLS among each other, with a certificate that the chart provides. `auto`: yes in a new installation, if the network policy lets in no Orleans clients.
+  # -- Whether the servers use TLS among each other, with a certificate that the chart provides. `auto`: yes in a new installation, if the network policy lets in no Orleans clients. With Argo CD or `helm template`, set `true` or `false`.
   betweenServers: auto
   # -- Whether REST uses TLS, with a certificate that the chart provides.
   rest: false
+  # -- The days for which the chart signs that certificate, anew at each upgrade. macOS and iOS accept 825 at most. 0: once, for ten years.
+  restDays: 0
   # -- An issuer of cert-manager for these certificates. It must put `ca.crt` into the secret. Default: the chart signs them with an authority of its own, for ten years.
   issuer: ""
   # -- `Issuer` or `ClusterIssuer`.

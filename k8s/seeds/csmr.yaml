@@ -297,11 +297,33 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: csmr-1.2.0
   annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
     # Pods that still run with it find it after an upgrade.
     helm.sh/resource-policy: keep
 immutable: true
 data:
   manifest.yaml: "apiVersion: csmr/v1\nkind: Composition\nmetadata: {name: store, version: 1}\ndefaults: {f: 1}\nservices:\n  store: {machine: kv}\n  locks: {machine: lock}\nexpose: [store, locks]\nnodes: [csmr-replica-0, csmr-replica-1, csmr-replica-2]\n"
+---
+# Source: csmr/templates/tls-guard.yaml
+# Other values decide what tls.betweenServers=auto means, and pods with TLS cannot join pods without it. If the meaning changes,
+# Kubernetes refuses this object, and Argo CD stops before the pods. Then set tls.betweenServers to the value that is stored here.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: csmr-tls-auto
+  namespace: "csmr"
+  labels:
+    app.kubernetes.io/name: csmr
+    app.kubernetes.io/instance: "csmr"
+    app.kubernetes.io/version: "1.2.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: csmr-1.2.0
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
+immutable: true
+data:
+  tls.betweenServers: "false"
 ---
 # Source: csmr/templates/backup.yaml
 apiVersion: v1
@@ -319,6 +341,8 @@ metadata:
   annotations:
     # The backups outlive the release. A new release of this name takes the claim over.
     helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   accessModes: [ReadWriteOnce]
   resources:
@@ -746,10 +770,8 @@ spec:
   replicas: 3
   # All at once at the start: a group is formed when all its members are there. One after the other in an update, each when the one before
   # takes part in all its groups again, and has for a while.
+  # That is the default updateStrategy. Kubernetes may drop its field maxUnavailable, and Argo CD would then never be in sync.
   podManagementPolicy: Parallel
-  updateStrategy:
-    type: RollingUpdate
-    rollingUpdate: {maxUnavailable: 1}
   minReadySeconds: 10
   revisionHistoryLimit: 5
   # Volumes outlive pods, scaling down and the release: a replica whose volume is gone does not vote.

@@ -123,7 +123,7 @@ internal static class ObjectChecks
         var budget = chart.Of<V1PodDisruptionBudget>().Single(candidate => candidate.Spec.Selector.MatchLabels.SequenceEqual(replicas.Spec.Selector.MatchLabels));
         Assert.Equal("1", budget.Spec.MaxUnavailable.Value);
         Assert.Null(budget.Spec.MinAvailable);
-        Assert.Equal("RollingUpdate", replicas.Spec.UpdateStrategy.Type);
+        Assert.Null(replicas.Spec.UpdateStrategy); // the default: a rolling update, one pod at a time
         Assert.True(replicas.Spec.MinReadySeconds > 0);
         if (plan is null)
         {

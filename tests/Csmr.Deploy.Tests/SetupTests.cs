@@ -101,6 +101,84 @@ public sealed class SetupTests
             X509CertificateLoader.LoadCertificate(Convert.FromBase64String((string)kubernetes.Find("secrets", secret)!["data"]![file]!));
     }
 
+    [Theory]
+    [InlineData("v32")]
+    [InlineData("v35")]
+    public async Task Authority_OutlivesARollbackAndTheRelease_SoCallersStillTrustIt(string version)
+    {
+        await using var kubernetes = await FakeKubernetes.StartAsync();
+        string[] install = ["install", "csmr", HelmTool.Chart, "--set=tls.rest=true,tls.betweenServers=false"];
+        await kubernetes.HelmAsync(version, install);
+        var trusted = ReadAuthority();
+        await kubernetes.HelmAsync(version, "upgrade", "csmr", HelmTool.Chart, "--set=tls.secret=own");
+        await kubernetes.HelmAsync(version, "rollback", "csmr", "1");
+        await kubernetes.HelmAsync(version, "uninstall", "csmr");
+        await kubernetes.HelmAsync(version, install);
+        Assert.Equal(trusted, ReadAuthority());
+
+        string ReadAuthority() => (string)kubernetes.Find("secrets", "csmr-rest-tls")!["data"]!["ca.crt"]!;
+    }
+
+    [Fact]
+    public async Task RestCertificate_WithItsOwnDays_IsRenewedByEachUpgrade()
+    {
+        await using var kubernetes = await FakeKubernetes.StartAsync();
+        var serials = new HashSet<string>();
+        foreach (var (given, days) in new[] { (0, 3650), (825, 825), (825, 825), (0, 3650) })
+        {
+            await kubernetes.HelmAsync("v35", "upgrade", "--install", "csmr", HelmTool.Chart, $"--set=tls.rest=true,tls.restDays={given}");
+            using X509Certificate2 rest = Read("csmr-rest-tls"), silo = Read("csmr-silo-tls");
+            Assert.Equal((days, 3650), (CountDays(rest), CountDays(silo)));
+            Assert.True(serials.Add(rest.SerialNumber));
+        }
+
+        static int CountDays(X509Certificate2 certificate) => (int)Math.Round((certificate.NotAfter - certificate.NotBefore).TotalDays);
+        X509Certificate2 Read(string secret) =>
+            X509CertificateLoader.LoadCertificate(Convert.FromBase64String((string)kubernetes.Find("secrets", secret)!["data"]!["tls.crt"]!));
+    }
+
+    [Theory]
+    [InlineData("tls.issuer=internal", true, "true")]
+    [InlineData("tls.issuer=internal,networkPolicy.enabled=false", false, "false")]
+    [InlineData("tls.issuer=", false, "false")]
+    [InlineData("tls.issuer=internal,networkPolicy.enabled=false,tls.betweenServers=true", true, null)]
+    public async Task Template_ThatGuessesTlsBetweenServers_StoresItsGuessInAnImmutableObject(string values, bool hasTls, string? stored)
+    {
+        var chart = await RenderedChart.OfAsync("minimal", $"--set=membership.kind=seeds,{values}");
+        var guard = chart.Of<V1ConfigMap>().SingleOrDefault(static map => map.Name() == "csmr-tls-auto");
+
+        Assert.Equal(hasTls, chart.Replicas.Spec.Template.Spec.Containers[0].Args.Contains("--silo-tls=/etc/csmr-silo-tls"));
+        Assert.Equal(stored, guard?.Data["tls.betweenServers"]);
+        Assert.True(guard is null || (guard.Immutable == true && guard.GetAnnotation("argocd.argoproj.io/sync-wave") == "-1"));
+    }
+
+    [Fact]
+    public async Task Objects_ThatHelmKeeps_AreKeptByArgoCdToo()
+    {
+        var chart = await RenderedChart.OfAsync("minimal", "--set=membership.kind=seeds,manifest.withoutHooks=true");
+        var kept = chart.Objects.Where(static one => one.GetAnnotation("helm.sh/resource-policy") == "keep").ToArray();
+
+        Assert.Contains(kept, static one => one.Name() == "csmr-backups");
+        Assert.All(kept, static one => Assert.Equal("Prune=false,Delete=false", one.GetAnnotation("argocd.argoproj.io/sync-options")));
+    }
+
+    [Theory]
+    [InlineData("writer", "csmr-backup 169.254.170.23/32 80, csmr-backup fd00:ec2::23/128 80")]
+    [InlineData("", "")]
+    public async Task BackupPod_WithAServiceAccount_MayFetchItsKeys(string account, string expected)
+    {
+        var chart = await RenderedChart.OfAsync("no-database", $"--set=backup.s3.secret=,backup.s3.serviceAccount={account}");
+        var allowed = from policy in chart.Of<V1NetworkPolicy>()
+                      from rule in policy.Spec.Egress ?? []
+                      from peer in rule.To ?? []
+                      where peer.IpBlock is not null
+                      select $"{policy.Name()} {peer.IpBlock.Cidr} {rule.Ports.Single().Port.Value}";
+
+        Assert.Equal(expected, string.Join(", ", allowed));
+        Assert.Equal(
+            account.Length > 0, chart.Named<V1NetworkPolicy>("csmr-backup").Spec.Egress.Any(static rule => rule.Ports[0].Port.Value == "443"));
+    }
+
     [Fact]
     public async Task Pods_TakeLabelsAndASecurityContext()
     {

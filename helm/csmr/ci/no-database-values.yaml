@@ -1,6 +1,6 @@
 # Everything that a new installation gets, said in full: for Argo CD and 'helm template', which cannot see the cluster.
 membership: {kind: seeds}
-tls: {issuer: internal, issuerKind: ClusterIssuer, rest: true}
+tls: {betweenServers: true, issuer: internal, issuerKind: ClusterIssuer, rest: true}
 backup:
   to: s3://backups/csmr
   restoreFrom: latest

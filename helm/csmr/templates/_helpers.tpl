@@ -444,3 +444,9 @@ readinessProbe:
 - name: tmp
   emptyDir: {sizeLimit: 64Mi}
 {{- end -}}
+
+{{/* Argo CD prunes an object that leaves the output, also if Helm would keep it. */}}
+{{- define "csmr.keptByArgo" -}}
+argocd.argoproj.io/sync-options: Prune=false,Delete=false
+argocd.argoproj.io/compare-options: IgnoreExtraneous
+{{- end -}}

@@ -55,6 +55,8 @@ The result is kept in the root object, because each lookup asks Kubernetes.
 {{- $_ = set $setup "hasZoneLabel" (and $needsZone $hasLabel) -}}
 {{- $_ = set $setup "readsZone" (and $needsZone (not $hasLabel)) -}}
 {{- $_ = set $setup "siloSecret" (ternary (printf "%s-silo-%s" $name $suffix) .Values.tls.siloSecret $makesSilo) -}}
+{{- $isAuto := eq "auto" (include "csmr.unlessAuto" (list .Values.tls.betweenServers "auto")) -}}
+{{- $_ = set $setup "guessesTls" (and $isAuto $isNew (not $canLook) (not .Values.tls.siloSecret)) -}}
 {{- $_ = set $setup "restSecret" (ternary (printf "%s-rest-%s" $name $suffix) .Values.tls.secret $makesRest) -}}
 {{- $_ = set . "setup" (toJson $setup) -}}
 {{- end -}}

@@ -29,6 +29,7 @@ metadata:
   annotations:
     # The backups outlive the release. A new release of this name takes the claim over.
     helm.sh/resource-policy: keep
+    {{- include "csmr.keptByArgo" . | nindent 4 }}
 spec:
   accessModes: [ReadWriteOnce]
   {{- with $backup.storageClass }}

@@ -44,8 +44,12 @@ spec:
   usages: [digital signature, key encipherment, server auth, client auth]
   issuerRef: {name: {{ $.Values.tls.issuer | quote }}, kind: {{ $.Values.tls.issuerKind | default "Issuer" }}}
 {{- end }}
-{{- else if $wanted }}
+{{- $wanted = dict }}
+{{- end }}
 {{- $name := printf "%s-authority" (include "csmr.fullname" .) -}}
+{{- /* Helm before 4.2 does not roll back to an object that exists and is not in the newest revision. So a kept authority stays in it. */ -}}
+{{- $marks := dig "metadata" "annotations" dict (lookup "v1" "Secret" .Release.Namespace $name) -}}
+{{- if or $wanted (and (hasKey $marks "csmr/hosts") (eq (get $marks "meta.helm.sh/release-name") .Release.Name)) }}
 {{- $days := 3650 -}}
 {{- $authority := "" -}}
 {{- with lookup "v1" "Secret" .Release.Namespace $name }}
@@ -55,18 +59,19 @@ spec:
 {{- end }}
 ---
 # No pod mounts it.
-{{ include "csmr.certificateSecret" (dict "root" . "name" $name "pair" $authority "authority" $authority "hosts" "") }}
+{{ include "csmr.certificateSecret" (dict "root" . "name" $name "pair" $authority "authority" $authority "hosts" "" "isKept" true) }}
 {{- range $secret, $hosts := $wanted }}
 {{- $known := lookup "v1" "Secret" $.Release.Namespace $secret -}}
 {{- $fits := and (eq (dig "data" "ca.crt" "" $known) (b64enc $authority.Cert)) (eq (dig "metadata" "annotations" "csmr/hosts" "" $known) (join "," $hosts)) -}}
 {{- $pair := "" -}}
-{{- if $fits }}
+{{- $ownDays := ternary (int $.Values.tls.restDays) 0 (eq $secret $setup.restSecret) -}}
+{{- if and $fits (not $ownDays) (not (dig "metadata" "annotations" "csmr/days" "" $known)) }}
 {{- $pair = buildCustomCert (index $known.data "tls.crt") (index $known.data "tls.key") -}}
 {{- else }}
-{{- $pair = genSignedCert "csmr" list $hosts $days $authority -}}
+{{- $pair = genSignedCert "csmr" list $hosts ($ownDays | default $days) $authority -}}
 {{- end }}
 ---
-{{ include "csmr.certificateSecret" (dict "root" $ "name" $secret "pair" $pair "authority" $authority "hosts" (join "," $hosts)) }}
+{{ include "csmr.certificateSecret" (dict "root" $ "name" $secret "pair" $pair "authority" $authority "hosts" (join "," $hosts) "days" $ownDays) }}
 {{- end }}
 {{- end }}
 {{- define "csmr.certificateSecret" -}}
@@ -79,6 +84,13 @@ metadata:
     {{- include "csmr.labels" .root | nindent 4 }}
   annotations:
     csmr/hosts: {{ .hosts | quote }}
+    {{- with .days }}
+    csmr/days: {{ . | quote }}
+    {{- end }}
+    {{- if .isKept }}
+    # Callers trust this authority, so it outlives the release. A new release of this name takes it over.
+    helm.sh/resource-policy: keep
+    {{- end }}
 type: kubernetes.io/tls
 data:
   tls.crt: {{ b64enc .pair.Cert }}

@@ -12,6 +12,8 @@ metadata:
     helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-weight: "-5"
     helm.sh/hook-delete-policy: before-hook-creation
+    {{- else }}
+    {{- include "csmr.keptByArgo" . | nindent 4 }}
     {{- end }}
     # Pods that still run with it find it after an upgrade.
     helm.sh/resource-policy: keep

@@ -77,6 +77,15 @@ spec:
     {{- if and (eq $component "backup") (or (($.Values.backup).to) (hasPrefix "s3://" (($.Values.backup).restoreFrom | default ""))) }}
     {{- $url := urlParse ((($.Values.backup).s3).endpoint | default "https://s3") }}
     {{- include "csmr.anyAddress" (list (regexFind ":[0-9]+$" $url.host | trimPrefix ":" | default (ternary 80 443 (eq $url.scheme "http")))) | nindent 4 }}
+    {{- if (($.Values.backup).s3).serviceAccount }}
+    # The keys of the service account: from STS for a web identity, or from the agent of EKS Pod Identity.
+    {{- include "csmr.anyAddress" (list 443) | nindent 4 }}
+    - to:
+        - ipBlock: {cidr: 169.254.170.23/32}
+        - ipBlock: {cidr: "fd00:ec2::23/128"}
+      ports:
+        - {protocol: TCP, port: 80}
+    {{- end }}
     {{- end }}
     {{- with $.Values.traces.otlp }}
     - ports:

@@ -63,10 +63,8 @@ spec:
   replicas: {{ int64 .Values.replica.count }}
   # All at once at the start: a group is formed when all its members are there. One after the other in an update, each when the one before
   # takes part in all its groups again, and has for a while.
+  # That is the default updateStrategy. Kubernetes may drop its field maxUnavailable, and Argo CD would then never be in sync.
   podManagementPolicy: Parallel
-  updateStrategy:
-    type: RollingUpdate
-    rollingUpdate: {maxUnavailable: 1}
   minReadySeconds: {{ int64 (.Values.replica.minReadySeconds | default 10) }}
   revisionHistoryLimit: 5
   # Volumes outlive pods, scaling down and the release: a replica whose volume is gone does not vote.
