@@ -6,14 +6,18 @@ ARG SDK=mcr.microsoft.com/dotnet/sdk:10.0
 # The variant "extra" has the time zones that schedules need.
 ARG RUNTIME=mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled-extra
 
-FROM ${SDK} AS build
+# The SDK runs on the processor of the builder, also for an image with another --platform.
+FROM --platform=${BUILDPLATFORM:-linux} ${SDK} AS build
 WORKDIR /source
 COPY . .
 # For the image of a release:  --build-arg VERSION_SUFFIX=
 ARG VERSION_SUFFIX=dev
-RUN dotnet publish src/Csmr.Server -c Release -o /out/app -p:VersionSuffix=${VERSION_SUFFIX} -p:DebugType=none -p:GenerateDocumentationFile=false \
+ARG TARGETARCH
+RUN processor=$(echo "${TARGETARCH}" | sed s/amd64/x64/) \
+ && export DefaultAppHostRuntimeIdentifier=${processor:+linux-$processor} \
+ && dotnet publish src/Csmr.Server -c Release -o /out/app -p:VersionSuffix=${VERSION_SUFFIX} -p:DebugType=none -p:GenerateDocumentationFile=false \
  && dotnet publish src/Csmr.Cli -c Release -o /out/app -p:VersionSuffix=${VERSION_SUFFIX} -p:DebugType=none -p:GenerateDocumentationFile=false \
- && scripts/compile-ahead /out/app \
+ && scripts/compile-ahead --for "$processor" /out/app \
  && mkdir -p /out/data && ln -s /var/lib/csmr /out/app/data
 
 FROM ${RUNTIME}
