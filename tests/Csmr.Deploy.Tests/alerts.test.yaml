@@ -248,6 +248,20 @@ tests:
           - exp_labels: {severity: critical, namespace: shop, group: hall, silo: n1}
             exp_annotations: {summary: 'The replica of group hall at n1 hangs in a call.'}
 
+  - name: a call waits for a failover in one group, and for a lost group in another
+    interval: 1m
+    input_series:
+      - series: 'csmr_replica_stuck_seconds{namespace="shop", group="stock", silo="n1", operation="checkpoint", waits_for="hall"}'
+        values: '4 stale'
+      - series: 'csmr_replica_stuck_seconds{namespace="shop", group="orders", silo="n1", operation="orders.add", waits_for="cache"}'
+        values: '4+60x5'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: CsmrCallStuck
+        exp_alerts:
+          - exp_labels: {severity: critical, namespace: shop, group: orders, operation: orders.add, waits_for: cache}
+            exp_annotations: {summary: 'A call (orders.add) holds keys of group orders, and waits for group cache.'}
+
   - name: a wrong replica is replaced in one group, and stays in another
     interval: 1m
     input_series:

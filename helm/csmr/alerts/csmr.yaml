@@ -26,6 +26,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The replica of group {{ $labels.group }} at {{ $labels.silo }} hangs in a call.'
+      - alert: CsmrCallStuck
+        expr: max by (namespace, job, group, operation, waits_for) (csmr_replica_stuck_seconds) > 30
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: 'A call ({{ $labels.operation }}) holds keys of group {{ $labels.group }}, and waits for group {{ $labels.waits_for }}.'
       - alert: CsmrReplicaGone
         expr: max by (namespace, job, silo, group) (last_over_time(csmr_replica_participating[1h])) unless max by (namespace, job, silo, group) (csmr_replica_participating) unless on (namespace, job, group) (count by (namespace, job, group) (csmr_replica_participating) >= count by (namespace, job, group) (csmr_replica_participating offset 1h))
         for: 10m

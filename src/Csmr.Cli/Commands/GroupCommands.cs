@@ -163,12 +163,22 @@ internal static class GroupCommands
         foreach (var group in all.Groups)
         {
             screen.Print($"{group.Group}  {string.Join("  ", group.Replicas.Select(Brief))}{DescribeLanes(group, "  ")}");
-            PrintHangs(screen, group);
+            if (group.Lost == true)
+            {
+                screen.Print($"{group.Group}: {group.Trouble}");
+            }
+
+            PrintCalls(screen, group);
         }
     }
 
-    private static void PrintHangs(Screen screen, GroupAnswer group)
+    private static void PrintCalls(Screen screen, GroupAnswer group)
     {
+        if (group.Stuck is { } call)
+        {
+            screen.Print($"{group.Group}: {call.DescribeWait()}");
+        }
+
         foreach (var replica in group.Replicas.Where(static replica => replica.Hang is not null))
         {
             screen.Print($"{group.Group}: {replica.Hang}");
@@ -205,6 +215,6 @@ internal static class GroupCommands
             screen.Print($"{Brief(replica)}{lanes}{place}{(replica.Stopped is { Length: > 0 } stopped ? $", stopped: {stopped}" : "")}");
         }
 
-        PrintHangs(screen, group);
+        PrintCalls(screen, group);
     }
 }

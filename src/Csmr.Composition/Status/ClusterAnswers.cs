@@ -70,6 +70,12 @@ public sealed record GroupAnswer : GroupSummary
     [Description("The reason why no leader answers commands, and the remedy. Present only in that case."), JsonPropertyOrder(1)]
     public string? Trouble { get; init; }
 
+    [Description("True if the group has lost most of its disks, and needs a reset. Present only in that case."), JsonPropertyOrder(1)]
+    public bool? Lost { get; init; }
+
+    [Description("The oldest atomic call that holds keys, if it has waited for another group for seconds."), JsonPropertyOrder(1)]
+    public PendingCall? Stuck { get; init; }
+
     [Description("The number of its configuration; 0 for the initial one."), JsonPropertyOrder(1)]
     public long Configuration { get; init; }
 
@@ -106,7 +112,23 @@ public sealed record PendingAnswer(
 public sealed record PendingCall(
     [property: Description("Its request id.")] string RequestId,
     [property: Description("`proposed` (another group has not answered yet), `ordered`, or `executed` (in this group).")] string State,
-    [property: Description("All groups of the call.")] IReadOnlyList<string> Groups);
+    [property: Description("All groups of the call.")] IReadOnlyList<string> Groups)
+{
+    [Description("The operations of its steps.")]
+    public string? Operation { get; init; }
+
+    [Description("Its age in this group, in milliseconds.")]
+    public long? AgeMs { get; init; }
+
+    [Description("The group whose message this call needs, or a call in front of it does.")]
+    public string? WaitsFor { get; init; }
+
+    [Description("That message: `proposal`, `turn`, `vote` or `result`; `reset` while that group is being reset.")]
+    public string? Lacks { get; init; }
+
+    /// <summary>Says in a sentence what it waits for.</summary>
+    public string DescribeWait() => $"Call {RequestId} ({Operation}) has waited {AgeMs / 1000} s for group '{WaitsFor}', and holds its keys.";
+}
 
 [Description("A replica.")]
 public sealed record ReplicaAnswer(

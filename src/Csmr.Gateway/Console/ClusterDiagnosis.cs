@@ -112,7 +112,7 @@ internal sealed record DiagnosedGroup(GroupStatus Status, GroupProblem Problem, 
 }
 
 /// <summary>The state of the cluster in one word, with what it is about. The page makes a sentence of it.</summary>
-/// <param name="Code"><c>group-hangs</c>, <c>no-leader</c>, <c>stopped</c>, <c>replica-hangs</c>,
+/// <param name="Code"><c>group-hangs</c>, <c>lost</c>, <c>no-leader</c>, <c>call-stuck</c>, <c>stopped</c>, <c>replica-hangs</c>,
 /// <c>node-down</c>, <c>replica-down</c>, <c>behind</c>, <c>starting</c> or <c>well</c>.</param>
 internal sealed record ClusterDiagnosis(string Code)
 {
@@ -161,16 +161,23 @@ internal sealed record ClusterDiagnosis(string Code)
             return NameHang("group-hangs", first, groups);
         }
 
-        if (groups is [{ Problem: GroupProblem.NoLeader } worst, ..])
+        var stuck = Array.FindAll(groups, static group => ClusterAnswers.FindStuck(group.Status) is not null);
+        var wait = stuck is [{ Status: var waiting }, ..] ? $"{waiting.Id}: {ClusterAnswers.FindStuck(waiting)!.DescribeWait()}" : null;
+        if (groups.Where(static group => group.Problem == GroupProblem.NoLeader).MaxBy(static group => group.Status.IsLost) is { } worst)
         {
-            return new ClusterDiagnosis("no-leader")
+            return new ClusterDiagnosis(worst.Status.IsLost ? "lost" : "no-leader")
             {
                 Groups = groups,
                 Group = worst.Status.Id.Name,
                 Nodes = silent,
-                Detail = worst.Status.Trouble,
+                Detail = wait is null ? worst.Status.Trouble : $"{worst.Status.Trouble} {wait}",
                 Count = groups.Count(static group => group.Problem == GroupProblem.NoLeader),
             };
+        }
+
+        if (wait is not null)
+        {
+            return new ClusterDiagnosis("call-stuck") { Groups = groups, Group = stuck[0].Status.Id.Name, Detail = wait };
         }
 
         if (Find(ReplicaState.Stopped) is { } stopped)

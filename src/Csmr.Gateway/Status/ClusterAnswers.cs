@@ -29,6 +29,8 @@ internal static class ClusterAnswers
         return Summarize<GroupAnswer>(plan.Group(group.Id)!, group) with
         {
             Trouble = group.Trouble,
+            Lost = group.IsLost ? true : null,
+            Stuck = FindStuck(group),
             Configuration = group.Configuration,
             GroupTimeMs = group.TimeMs > 0 ? group.TimeMs : null,
             Pending = pending is null ? null : Of(pending),
@@ -40,6 +42,8 @@ internal static class ClusterAnswers
     public static MovedKeys Of(MovedEntry keys, bool showsBorders) => showsBorders
         ? new(keys.Home, keys.From, keys.To, keys.Group, keys.Moves)
         : new(keys.Home, keys.From.Length == 0 ? "" : HiddenKey, keys.To is null ? null : HiddenKey, keys.Group, keys.Moves);
+
+    public static PendingCall? FindStuck(GroupStatus group) => group.FindLeader()?.Stuck is { } call ? Of(call) : null;
 
     private static T Summarize<T>(GroupPlan group, GroupStatus? status)
         where T : GroupSummary, new() => new()
@@ -60,7 +64,15 @@ internal static class ClusterAnswers
     private static PendingAnswer Of(PendingStatus pending) => new(
         pending.Count,
         pending.OldestAgeMs,
-        [.. pending.Calls.Select(static call => new PendingCall(call.RequestId, call.State, call.Groups))]);
+        [.. pending.Calls.Select(Of)]);
+
+    private static PendingCall Of(PendingEntry call) => new(call.RequestId, call.State, call.Groups)
+    {
+        Operation = call.Operation,
+        AgeMs = call.Operation is null ? null : call.AgeMs,
+        WaitsFor = call.WaitsFor,
+        Lacks = call.Lacks,
+    };
 
     private static ReplicaAnswer Of(ReplicaEntry replica) => new(
         replica.Id.ToString(),

@@ -115,6 +115,7 @@ internal sealed class ClusterView(
         return new GroupStatus(group.Id, leader?.Node, replicas, newest?.Configuration ?? 0)
         {
             Trouble = leader is null ? GroupTrouble.Of(group, asked) : null,
+            IsLost = GroupExistence.IsLost(group, asked),
         };
 
         // A node may have the disk of a replica that does not belong to the group any more.

@@ -40,6 +40,12 @@ internal static class GroupExistence
     /// <summary>Whether a node without a running replica knows that the group was formed.</summary>
     public static bool KnowsGroup(ReplicaStatus? status) => status is { WasFormed: true } or { Role: "outcast" or "removed" or "stopped" };
 
-    public static string DescribeLoss(GroupId group) =>
-        $"The group is lost. Bring its disks back, or let it begin empty: csmr reset-group {group}.";
+    public static string DescribeLoss(GroupId group, IReadOnlyList<(string Node, ReplicaStatus? Status)> asked)
+    {
+        var nodes = string.Join(", ", asked.Where(static answer => answer.Status?.Role == "outcast").Select(static answer => answer.Node));
+        return nodes.Length == 0 && asked.Any(static answer => answer.Status?.LastReset > 0)
+            ? $"The reset of the group is not finished. If it has broken off, run it again: csmr reset-group {group}."
+            : $"The group is lost, because its data are gone{(nodes.Length > 0 ? $" on {nodes}" : "")}. "
+                + $"Bring the disks back, or let it begin empty: csmr reset-group {group}.";
+    }
 }

@@ -21,6 +21,22 @@ public sealed class ClusterCommandTests
     }
 
     [Fact]
+    public async Task Groups_NamesTheLostGroup_AndTheCallThatWaitsForIt()
+    {
+        const string Groups = """
+            {"groups": [
+              {"group": "cache", "lost": true, "trouble": "The group is lost.", "replicas": []},
+              {"group": "orders", "replicas": [],
+               "stuck": {"requestId": "ab-1", "operation": "orders.add", "ageMs": 4200, "waitsFor": "cache"}}
+            ]}
+            """;
+        var (_, output, _, _) = await GatewayDouble.RunAsync("", [("200 OK", Groups)], "groups");
+
+        Assert.Contains("cache: The group is lost.\n", output, StringComparison.Ordinal);
+        Assert.Contains("orders: Call ab-1 (orders.add) has waited 4 s for group 'cache'", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task VerifyEmpty_OfAMisspeltNode_IsRefused()
     {
         var (code, _, error, _) = await GatewayDouble.RunAsync("", [Cluster], "verify-empty", "m3");

@@ -30,6 +30,11 @@ function diagnose({ state, nodes, groupCount }) {
       return [state.count === 1 ? `${state.group} has no leader` : `${count(state.count)} of ${some(groupCount, 'group')} have no leader`,
         `Reads and writes that need ${them} fail.${state.count < groupCount ? ' The other groups serve.' : ''} `
           + `${state.detail ? `${state.group}: ${state.detail}` : ''}`, 'bad'];
+    case 'lost':
+      return [`${state.group} has lost its data`,
+        `Reads and writes that need it fail.${state.count === 1 && groupCount > 1 ? ' The other groups serve.' : ''} ${state.detail}`, 'bad'];
+    case 'call-stuck':
+      return [`A call is stuck in ${state.group}`, `${state.detail} Calls on these keys fail. Other keys are not affected.`, 'bad'];
     case 'group-hangs':
       return [`A method hangs in ${state.group}`,
         `${state.detail} Reads and writes that need the group fail. The log of ${node} says what to do.`, 'bad'];
