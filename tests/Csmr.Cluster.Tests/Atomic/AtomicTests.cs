@@ -76,12 +76,14 @@ public sealed class AtomicTests
             Nodes = ["n1", "n2", "n3", "n4", "n5"],
             Groups = [.. store.Groups.Select(group => group.Id.Name == "events" ? Plans.OnNodes(store, "n1", "n4", "n5").Group(group.Id)! : group)],
         };
-        await using var cluster = await SiloCluster.StartForFailoverAsync(plan);
+        var lost = new LostCalls { DeafGroup = "events" };
+        await using var cluster = await SiloCluster.StartForFailoverAsync(plan, lost.Use);
+        var open = await cluster.CallAsync("record-atomic", """{"key": "a", "value": 1}""", key: "open", timeoutMs: 2_000);
         await cluster.StopSiloAsync("n4");
         await cluster.StopSiloAsync("n5");
         await Until.TrueAsync(async () => (await cluster.View.GetGroupAsync(new GroupId("events")))?.Leader is null, "events has no leader");
+        lost.DeafGroup = null;
 
-        var open = await cluster.CallAsync("record-atomic", """{"key": "a", "value": 1}""", key: "open", timeoutMs: 2_000);
         Assert.Equal((CallStatus.OutcomeUnknown, Certainty.Unknown), (open.Status, open.Certainty));
         Assert.Equal(1, await PendingAsync(cluster, "kv"));
         await using (var rest = await RestHost.OverAsync(cluster))

@@ -1,0 +1,99 @@
+using System.Net;
+using Csmr.Client;
+using Csmr.Cluster.Tests.Gateway;
+using Csmr.Grains.Checkpoints;
+using Csmr.Grains.Groups;
+using Csmr.Grains.Silos;
+using Csmr.Grains.Upkeep;
+
+namespace Csmr.Cluster.Tests.Troubles;
+
+/// <summary>A group that has lost its data waits for an operator, who resets it (M12).</summary>
+public sealed class LostGroupTests
+{
+    private static readonly GroupId[] Cache = [TroubledShop.Cache];
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false, Traits = ["Long", "silos"])]
+    public async Task Reset_FreesTheKeysInDoubt_AndLeavesMovedKeysWhereTheyAre(bool keeps)
+    {
+        var lost = new LostCalls();
+        await using var cluster = await SiloCluster.StartForFailoverAsync(TroubledShop.Plan, lost.Use);
+        await cluster.DoAsync("both", new { key = "z" });
+        await cluster.DoAsync("cache.put", new { key = "gone", value = 1 });
+        await cluster.MoveAsync("m", TroubledShop.Spare);
+        Assert.Contains("is not lost", await RefuseAsync(cluster, Cache), StringComparison.Ordinal);
+
+        lost.DeafGroup = "cache";
+        var open = await cluster.TryAsync("both", new { key = "a" }, timeoutMs: 1_000);
+        await cluster.WipeAsync("n2");
+        lost.DeafGroup = null;
+        await UntilLostAsync(cluster, TroubledShop.Cache);
+        var refused = await cluster.TryAsync("cache.get", new { key = "gone" }, timeoutMs: 500);
+        Assert.Equal(CallStatus.Unavailable, refused.Status);
+        Assert.EndsWith("csmr reset-group cache.", refused.Message, StringComparison.Ordinal);
+        await cluster.DoAsync("shop.put", new { key = "b", value = 1 });
+
+        Assert.Contains($"{open.RequestId} (orders.add, cache.add)", await RefuseAsync(cluster, Cache), StringComparison.Ordinal);
+        var ended = Assert.Single((await cluster.Get<IClusterUpkeep>().ResetAsync(Cache, keeps)).Calls, static call => call.InDoubt);
+        Assert.Equal((open.RequestId, keeps), (ended.RequestId, ended.Kept));
+        Assert.Equal(keeps ? "2" : "1", await cluster.DoAsync("both", new { key = "a" }));
+        Assert.Equal("1", await cluster.DoAsync("cache.get", new { key = "z" }));
+        Assert.Null((await cluster.CheckpointAsync()).Error);
+
+        await cluster.StopSiloAsync("n2");
+        await cluster.StartSiloAsync("n2");
+        await cluster.MoveAsync("m", TroubledShop.Cache);
+        Assert.Equal("2", await cluster.DoAsync("cache.count", new { }));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [Trait("Long", "silos")]
+    public async Task Reset_OfAllGroupsWithoutAMajority_CanBeRepeated_AndARestoreFollows(int lanes)
+    {
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store(lanes: lanes));
+        GroupId[] all = [.. cluster.Plan.Groups.Select(static group => group.Id)];
+        await cluster.DoAsync("record-atomic", new { key = "a", value = 1 });
+        var checkpoint = await cluster.CheckpointAsync();
+        await cluster.WipeAsync("n2");
+        await cluster.WipeAsync("n3");
+        await Task.WhenAll(all.Select(group => UntilLostAsync(cluster, group)));
+        Assert.EndsWith("csmr reset-group events kv", await RefuseAsync(cluster, all[..1]), StringComparison.Ordinal);
+        await RequireBadRequestsFailAsync(cluster);
+
+        // A first reset breaks off before its last step.
+        var replicas = Array.ConvertAll(Plans.Nodes, node => cluster.Get<IGrainFactory>().GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, all[1])));
+        Assert.All(await Task.WhenAll(replicas.Select(static replica => replica.EmptyAsync(1))), Assert.Null);
+        await Task.WhenAll(replicas.Select(static replica => replica.FormAnewAsync(1)));
+        await Until.TrueAsync(
+            async () => (await cluster.View.GetGroupAsync(all[1]))!.Replicas.Any(static one => one.Status is { AwaitsReset: true }),
+            "the new group has a leader");
+        Assert.Equal(CallStatus.Unavailable, (await cluster.TryAsync("put", new { key = "b", value = 1 }, timeoutMs: 500)).Status);
+
+        await cluster.Get<IClusterUpkeep>().ResetAsync(all, keepsInDoubt: null);
+        Assert.Equal("null", await cluster.DoAsync("get", new { key = "a" }));
+        Assert.Null((await cluster.EndAsync(cluster.Get<ICheckpoints>().Restore(checkpoint.Checkpoint!, null, null))).Error);
+        Assert.Equal("1", await cluster.DoAsync("get", new { key = "a" }));
+        await cluster.UntilEqualAsync("kv", 3);
+    }
+
+    private static async Task RequireBadRequestsFailAsync(SiloCluster cluster)
+    {
+        await using var rest = await RestHost.OverAsync(cluster);
+        foreach (var body in new[] { "", """{"groups": "kv"}""", """{"groups": ["kw"]}""", """{"groups": ["kv"], "inDoubt": "yes"}""" })
+        {
+            using var content = new StringContent(body, null, "application/json");
+            using var answer = await rest.Http.PostAsync(new Uri("/v1/cluster/reset-groups", UriKind.Relative), content);
+            Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+        }
+    }
+
+    private static Task UntilLostAsync(SiloCluster cluster, GroupId group) =>
+        Until.TrueAsync(() => cluster.Get<GroupClient>()[group].Leaders.IsLost, $"{group} is lost");
+
+    private static async Task<string> RefuseAsync(SiloCluster cluster, GroupId[] groups) =>
+        (await Assert.ThrowsAsync<JobRefusedException>(() => cluster.Get<IClusterUpkeep>().ResetAsync(groups, keepsInDoubt: null))).Message;
+}
