@@ -190,4 +190,7 @@ public static class Levels
 
     /// <summary>An operator can give up a group that has lost its data. The others end the calls that wait for it.</summary>
     public const int ResetsGroups = 9;
+
+    /// <summary>A group stores which of its replicas may be wrong. These pass nothing on.</summary>
+    public const int LogsVerdicts = 9;
 }

@@ -204,6 +204,9 @@ internal static class CallReplies
             "expired",
             "The request is older than its results are kept, or wants them kept for longer than is allowed."),
         NotExecutedReason.Blocked => Unavailable(DescribeBlock(result)),
+        NotExecutedReason.Undecided => Unavailable(
+            $"The replicas of group '{group}' differ, and it is not known which one is right. "
+            + $"It takes no call together with other groups until an operator decides: csmr verify {group}."),
         _ => NoLeader(group, result.Trouble),
     };
 

@@ -51,6 +51,9 @@ internal enum NotExecutedReason : byte
 
     /// <summary>The request would have to wait for <see cref="GroupResult.WaitsFor"/>.</summary>
     Blocked,
+
+    /// <summary>The group's replicas differ, and the request could bring a wrong value to another place.</summary>
+    Undecided,
 }
 
 /// <summary>What a caller learns of one request to one group.</summary>

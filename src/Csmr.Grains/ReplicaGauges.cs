@@ -84,6 +84,6 @@ internal static class ReplicaGauges
 
     private sealed record Look(ReplicaStatus? Status, bool IsAbsent, long Lag)
     {
-        public long Differing => Status?.Verification is { Differs: true } ? 1 : 0;
+        public long Differing => Status is { Verification.Differs: true } or { Suspicion.Suspects.Count: > 0 } ? 1 : 0;
     }
 }

@@ -191,7 +191,8 @@ internal static class GroupCommands
 
     private static string Brief(ReplicaAnswer replica) => $"{replica.Replica}@{replica.Node} "
         + (replica.Reachable ? $"{(replica.Witness ? "witness, " : "")}{replica.Role}" : "not reachable")
-        + (replica.Hang is null ? "" : ", hangs");
+        + (replica.Hang is null ? "" : ", hangs")
+        + (replica.Verdict is null ? "" : $", {replica.Verdict}");
 
     private static void PrintReplicas(Screen screen, GroupAnswer group)
     {

@@ -16,22 +16,28 @@ internal static class VerifyCommand
         var url = GatewayAddress.Option();
         var repair = new Option<bool>("--repair") { Description = "Replace a wrong replica, even if the manifest says 'repair: false'." };
         var noRepair = new Option<bool>("--no-repair") { Description = "Only report a wrong replica." };
+        var trust = TypedArguments.RequireName(
+            new Option<string?>("--trust") { Description = "The replica or node that is right, if the group cannot tell." });
         var command = new Command(
             "verify", "Compares the states of the replicas, and replaces a wrong one. The exit code is 1 unless all are equal at the end.")
         {
-            group, repair, noRepair, url,
+            group, repair, noRepair, trust, url,
         };
         command.SetAction((result, cancellation) =>
         {
             var (isYes, isNo) = (result.GetValue(repair), result.GetValue(noRepair));
-            return isYes && isNo
-                ? Task.FromResult(screen.Refuse("--repair and --no-repair exclude each other"))
-                : RunAsync(screen, result.GetRequiredValue(url), result.GetValue(group), isYes || isNo ? isYes : null, cancellation);
+            var (only, right, repairs) = (result.GetValue(group), result.GetValue(trust), isYes || isNo ? isYes : (bool?)null);
+
+            // A gateway of an earlier release refuses the member 'trust'.
+            object body = right is null ? new { repair = repairs } : new { repair = repairs, trust = right };
+            return isYes && isNo ? Task.FromResult(screen.Refuse("--repair and --no-repair exclude each other"))
+                : right is not null && only is null ? Task.FromResult(screen.Refuse("--trust needs a group: csmr verify GROUP --trust r1"))
+                : RunAsync(screen, result.GetRequiredValue(url), only, body, cancellation);
         });
         return command;
     }
 
-    private static async Task<int> RunAsync(Screen screen, string url, string? only, bool? repair, CancellationToken cancellation)
+    private static async Task<int> RunAsync(Screen screen, string url, string? only, object body, CancellationToken cancellation)
     {
         var (answer, cluster) = await Gateway.AskAsync<ClusterAnswer>(screen, url, GatewayRequest.Get("/v1/cluster"), cancellation);
         if (cluster is null)
@@ -42,7 +48,7 @@ internal static class VerifyCommand
         var worst = ExitCode.Good;
         foreach (var group in only is null ? cluster.Groups.Select(static one => one.Group) : [TypedArguments.NormaliseName(only)])
         {
-            var request = GatewayRequest.Post($"/v1/groups/{Uri.EscapeDataString(group)}/verify", new { repair }) with { Limit = Limit };
+            var request = GatewayRequest.Post($"/v1/groups/{Uri.EscapeDataString(group)}/verify", body) with { Limit = Limit };
             (answer, var found) = await Gateway.AskAsync<VerifyAnswer>(screen, url, request, cancellation);
             if (found is not null)
             {

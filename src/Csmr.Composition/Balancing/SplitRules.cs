@@ -24,8 +24,9 @@ internal sealed class SplitRules(BalanceView view, List<string> obstacles)
         return Choose(hot.OrderByDescending(static group => group.Load), SplitHot);
     }
 
-    private static SplitStep? Choose(IEnumerable<GroupView> groups, Func<GroupView, SplitStep?> split) =>
-        groups.Select(split).FirstOrDefault(static step => step is not null);
+    private SplitStep? Choose(IEnumerable<GroupView> groups, Func<GroupView, SplitStep?> split) => groups
+        .Select(group => !group.Differs ? split(group) : Block(group, $"no split while its replicas differ. See: csmr verify {group.Id}"))
+        .FirstOrDefault(static step => step is not null);
 
     private static bool Divides(KeyPart? part) => part?.Share is >= ShareMin and <= 1 - ShareMin;
 

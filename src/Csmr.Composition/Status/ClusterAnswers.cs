@@ -149,4 +149,7 @@ public sealed record ReplicaAnswer(
 {
     [Description("A sentence that names the call in which the replica hangs. It has the key if the caller may administer checkpoints.")]
     public string? Hang { get; init; }
+
+    [Description("`wrong` if a verification has outvoted the replica; `doubted` if the replicas differ, and none is known as right.")]
+    public string? Verdict { get; init; }
 }

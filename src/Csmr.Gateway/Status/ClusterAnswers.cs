@@ -2,6 +2,7 @@ using Csmr.Composition.Plans;
 using Csmr.Composition.Status;
 using Csmr.Grains.Replicas;
 using Csmr.Grains.Routing;
+using Csmr.Replication.Verifying;
 
 namespace Csmr.Gateway.Status;
 
@@ -35,7 +36,11 @@ internal static class ClusterAnswers
             GroupTimeMs = group.TimeMs > 0 ? group.TimeMs : null,
             Pending = pending is null ? null : Of(pending),
             Moved = pending is { Moved.Count: > 0 } ? [.. pending.Moved.Select(keys => Of(keys, showsBorders))] : null,
-            Replicas = [.. group.Replicas.Select(replica => Of(replica) with { Hang = replica.Status?.Hang?.Describe(showsKeys) })],
+            Replicas = [.. group.Replicas.Select(replica => Of(replica) with
+            {
+                Hang = replica.Status?.Hang?.Describe(showsKeys),
+                Verdict = group.Suspicion.GetTrust(replica.Id) switch { Trust.Wrong => "wrong", Trust.Doubted => "doubted", _ => null },
+            })],
         };
     }
 

@@ -39,10 +39,14 @@ internal static class UpkeepRoutes
     private static async Task VerifyAsync(HttpContext context, GroupId group, IClusterUpkeep upkeep)
     {
         var body = await JsonBody.ReadAsync(
-            context, [("repair", JsonValueKind.True)], static json => new { Repair = json.Member("repair")?.GetBoolean() });
+            context,
+            [("repair", JsonValueKind.True), ("trust", JsonValueKind.String)],
+            static json => new { Repair = json.Member("repair")?.GetBoolean(), Trust = json.Member("trust")?.GetString() });
         if (body is not null)
         {
-            await AnswerAsync(context, () => upkeep.VerifyAsync(group, body.Repair));
+            await AnswerAsync(context, () => body.Trust is null
+                ? upkeep.VerifyAsync(group, body.Repair)
+                : upkeep.OverruleAsync(group, RequestedNames.Of(body.Trust), body.Repair));
         }
     }
 

@@ -37,7 +37,7 @@ internal sealed class AtomicSender(GroupClient groups, TimeProvider clock)
     /// <returns>The result of a group that has none in time; else null.</returns>
     public async ValueTask<GroupResult?> AwaitLeadersAsync(IReadOnlyList<GroupId> needed, Deadline deadline, CancellationToken gone)
     {
-        while (FindWithoutLeader(needed) is { } group)
+        while (Find(needed, static leaders => leaders.Known is null) is { } group)
         {
             if (deadline.IsOver || gone.IsCancellationRequested || group.IsClosed)
             {
@@ -50,6 +50,10 @@ internal sealed class AtomicSender(GroupClient groups, TimeProvider clock)
 
         return null;
     }
+
+    /// <summary>K6: finds the refusal of a group that sends no messages, because its leader may be wrong.</summary>
+    public GroupResult? FindUndecided(IReadOnlyList<GroupId> needed) =>
+        Find(needed, static leaders => leaders.Suspicion.IsLeaderDoubted) is { } found ? KnownSuspicion.Refuse(found.Group.Id) : null;
 
     /// <summary>M9: asks the groups of a read whether they have given it up. The result of such a group is replaced.</summary>
     public async ValueTask<GroupResult[]> ConfirmAsync(Command command, GroupResult[] results, Deadline deadline, CancellationToken gone)
@@ -71,11 +75,11 @@ internal sealed class AtomicSender(GroupClient groups, TimeProvider clock)
 
     private static GroupResult At(GroupId group, in GroupResult result) => result with { Location = KeyLocation.ForUnmoved(group) };
 
-    private GroupConnection? FindWithoutLeader(IReadOnlyList<GroupId> needed)
+    private GroupConnection? Find(IReadOnlyList<GroupId> needed, Func<LeaderFinder, bool> isSo)
     {
         for (var i = 0; i < needed.Count; i++)
         {
-            if (groups.Find(needed[i]) is { Leaders.Known: null } group)
+            if (groups.Find(needed[i]) is { } group && isSo(group.Leaders))
             {
                 return group;
             }
@@ -102,7 +106,8 @@ internal sealed class AtomicSender(GroupClient groups, TimeProvider clock)
         }
 
         var ended = await groups.Previous.FindResultAsync(call, request.Keys, request.Command)
-            ?? await AwaitLeadersAsync(request.Groups, call.Deadline, call.Abandoned);
+            ?? await AwaitLeadersAsync(request.Groups, call.Deadline, call.Abandoned)
+            ?? (request.Groups.Count > 1 ? FindUndecided(request.Groups) : null);
         if (ended is { } result)
         {
             return [.. request.Groups.Select(_ => result)];

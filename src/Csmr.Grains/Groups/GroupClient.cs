@@ -78,6 +78,11 @@ internal sealed class GroupClient : IGroups, IDisposable
             var result = GroupResult.OfUnknownGroup;
             if (_groups.TryGetValue(step.Group, out var group))
             {
+                if (group.Leaders.Suspicion.IsLeaderDoubted && !mayHaveRun && MayLeave(call.Plan, step.Group))
+                {
+                    return KnownSuspicion.Refuse(step.Group);
+                }
+
                 var packed = step.Pack();
                 if (isOrdered && step.Location.Epoch > 0 && call.Identity.IsRepeatable
                     && await Previous.FindResultAsync(call, [FindKey(step)], call.Identity.ToCommand(step.Index, packed)) is { } earlier)
@@ -186,6 +191,10 @@ internal sealed class GroupClient : IGroups, IDisposable
         _end = new(default);
         Sweep();
     }
+
+    // K6: in a call with independent steps, this gateway carries the results from one group to the next.
+    private static bool MayLeave(OperationPlan plan, GroupId group) =>
+        plan.Steps.Count > 1 && plan.Steps.Any(step => step.HasMovableKeys || step.Router.Groups.Any(other => other != group));
 
     private static PlannedKey FindKey(in StepCall step) =>
         new(step.Location.OriginalGroup, PartitionFunction.GetKeyText(step.Invocation[step.Invocation.Operation.KeyParameters[0]]));

@@ -55,6 +55,8 @@ internal sealed class LeaderFinder
 
     public KnownHangs Hangs { get; }
 
+    public KnownSuspicion Suspicion { get; } = new();
+
     /// <summary>The leader, if one is known.</summary>
     public KnownLeader? Known => _known;
 
@@ -288,6 +290,7 @@ internal sealed class LeaderFinder
         if (status is { Replica: >= 0 })
         {
             Hangs.Note(status);
+            Suspicion.Note(status);
             var version = _group.Machine.Definition.VersionAt(Math.Max(status.Level, Levels.First), Math.Max(status.MachineVersion, MachineDefinition.FirstVersion));
             lock (_lock)
             {

@@ -103,6 +103,15 @@ internal sealed class CutStore(TimeProvider clock)
         }
     }
 
+    /// <summary>Drops the cuts of a replica that is removed, because its state may have been wrong.</summary>
+    public void Forget(GroupId group)
+    {
+        lock (_lock)
+        {
+            _cuts.RemoveAll(stored => stored.Group == group);
+        }
+    }
+
     private StoredCut? Find(GroupId group, string id) => _cuts.Find(stored => stored.Group == group && stored.Cut.Id == id);
 
     private sealed class StoredCut(GroupId group, StateCut cut, long usedAt)

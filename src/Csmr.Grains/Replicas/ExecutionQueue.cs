@@ -2,6 +2,7 @@ using Csmr.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
+using Csmr.Replication.Verifying;
 
 namespace Csmr.Grains.Replicas;
 
@@ -39,6 +40,11 @@ internal sealed class ExecutionQueue(
 
     /// <summary>Called if the replica lacks a build, and no snapshot is queued that could bring it forward.</summary>
     public Action DropState { get; init; } = static () => { };
+
+    /// <summary>Tells whether the replica's answers are wrong. Then their callers must ask another replica.</summary>
+    public Func<bool> IsWrong { get; set; } = static () => false;
+
+    public Suspicion Suspicion { get; private set; } = Suspicion.None;
 
     public long AppliedUpTo { get; private set; }
 
@@ -213,9 +219,11 @@ internal sealed class ExecutionQueue(
             (Build, MissingBuild) = (result.Build, result.MissingBuild);
             (TimeMs, Oldest, LastReset) = (result.TimeMs, result.Oldest, result.LastReset);
             (AppliedUpTo, KeptBytes, DueAtMs, _hasWaitingWriters) = (result.AppliedUpTo, result.KeptBytes, result.DueAtMs, result.HasWaitingWriters);
+            Suspicion = result.Suspicion ?? Suspicion;
             foreach (var (token, replies) in result.Answers)
             {
-                pending.Complete(token, GroupReply.Answered(replies, result.TimeMs, result.HasManyResults));
+                var reply = IsWrong() ? GroupReply.LeadershipLost : GroupReply.Answered(replies, result.TimeMs, result.HasManyResults);
+                pending.Complete(token, reply);
             }
 
             if (MissingBuild is not null)

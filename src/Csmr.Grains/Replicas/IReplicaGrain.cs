@@ -4,6 +4,7 @@ using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
+using Csmr.Replication.Verifying;
 
 namespace Csmr.Grains.Replicas;
 
@@ -140,6 +141,10 @@ internal sealed class ExecutionResult
     /// <inheritdoc cref="ReplicatedMachine.LastReset"/>
     [field: NonSerialized]
     public long LastReset { get; set; }
+
+    /// <summary>Null if the replica has no state.</summary>
+    [field: NonSerialized]
+    public Suspicion? Suspicion { get; set; }
 
     /// <summary>The code that executes the next entry, and whether the group has named it.</summary>
     [field: NonSerialized]

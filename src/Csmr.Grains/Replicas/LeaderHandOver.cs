@@ -7,6 +7,31 @@ namespace Csmr.Grains.Replicas;
 internal sealed class LeaderHandOver(
     ReplicaPace pace, PendingReplies pending, LocalReplicas local, Action<Action<ILogNode>> step, TimeProvider clock)
 {
+    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(2);
+
+    /// <summary>A node that has executed so little does not serve, stands for no election, and takes no leadership over (L3).</summary>
+    public static readonly Slot FarBehind = new(int.MinValue);
+
+    private Task _handingOver = Task.CompletedTask;
+
+    public static bool Leads(ILogNode node) =>
+        node.Status.Role == NodeRole.Leader || node.Lanes.Any(static lane => lane.Role == NodeRole.Leader);
+
+    /// <summary>Lets a replica only vote. Call it at each tick.</summary>
+    public void StayBack(ILogNode node, bool hasSuccessor)
+    {
+        node.Executed(FarBehind);
+        if (!Leads(node))
+        {
+            // With lanes, this tells the other replicas to offer no lane to this one.
+            node.HandOver();
+        }
+        else if (_handingOver.IsCompleted && hasSuccessor)
+        {
+            _handingOver = RunAsync(successor: null, Limit);
+        }
+    }
+
     /// <summary>Tries until the replica does not lead any more, or the time is over.</summary>
     /// <param name="successor">The next leader; null for any.</param>
     /// <returns>False if it certainly goes on leading.</returns>
@@ -35,8 +60,7 @@ internal sealed class LeaderHandOver(
         var isLeading = false;
         step(node =>
         {
-            isLeading = node.Status.Role == NodeRole.Leader
-                || (successor is null && node.Lanes.Any(static lane => lane.Role == NodeRole.Leader));
+            isLeading = successor is null ? Leads(node) : node.Status.Role == NodeRole.Leader;
             if (isLeading)
             {
                 node.HandOver(successor);

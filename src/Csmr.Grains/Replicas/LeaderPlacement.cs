@@ -32,8 +32,8 @@ internal sealed class LeaderPlacement(
     /// <summary>False if the balancer spreads the leaders. Then this only knows the pinned one.</summary>
     public bool Gathers { get; init; } = true;
 
-    /// <summary>Whether the replica on a node hangs. It would not take the leadership.</summary>
-    public Func<string, bool> HangsAt { get; init; } = static _ => false;
+    /// <summary>Whether the replica on a node hangs, or is wrong. It would not take the leadership.</summary>
+    public Func<string, bool> CannotLead { get; init; } = static _ => false;
 
     public bool IsPinned => _leader is not null && string.Equals(_leader, _pinned, StringComparison.Ordinal);
 
@@ -73,7 +73,7 @@ internal sealed class LeaderPlacement(
         var (before, preferred) = (_preferred, _preferred = leaders.FindPreferredLeader(_nodes));
         if (preferred is not null && string.Equals(preferred, before, StringComparison.Ordinal)
             && node.Configuration.Members.FirstOrDefault(member => MayLead(member) && string.Equals(member.Node, preferred, StringComparison.Ordinal)) is { } member
-            && member.Id != node.Options.Self && peers.GetSilence(member.Id) <= SilenceMax && !Differs && !HangsAt(preferred))
+            && member.Id != node.Options.Self && peers.GetSilence(member.Id) <= SilenceMax && !Differs && !CannotLead(preferred))
         {
             // A leader that waits for its turn stays awake, so it asks again at once.
             var mayMove = leaders.TryStartMove(clock);

@@ -12,7 +12,8 @@ namespace Csmr.Grains.Replicas;
 /// <param name="groups">The connections to the other groups.</param>
 /// <param name="propose">Proposes to this group's own log.</param>
 /// <param name="clock">The time.</param>
-internal sealed class OutboxSender(IReplicaGrain executor, GroupClient groups, Action<byte[]> propose, TimeProvider clock)
+internal sealed class OutboxSender(
+    IReplicaGrain executor, GroupClient groups, TrustGuard trust, Action<byte[]> propose, TimeProvider clock)
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(20);
 
@@ -32,7 +33,7 @@ internal sealed class OutboxSender(IReplicaGrain executor, GroupClient groups, A
     /// <param name="isLeading">Whether this replica leads and serves.</param>
     public void Tick(bool isLeading)
     {
-        _isLeading = isLeading;
+        _isLeading = isLeading && trust.IsTrusted;
         foreach (var outbox in _outboxes.Values)
         {
             Start(outbox);
@@ -96,7 +97,7 @@ internal sealed class OutboxSender(IReplicaGrain executor, GroupClient groups, A
             while (_isLeading && outbox.Received < outbox.Newest)
             {
                 var batch = await executor.PackOutgoingAsync(outbox.To.Name, outbox.Received);
-                if (await other.DeliverAsync(batch) is { } received && received > outbox.Received)
+                if (trust.IsTrusted && await other.DeliverAsync(batch) is { } received && received > outbox.Received)
                 {
                     outbox.Received = received;
                 }

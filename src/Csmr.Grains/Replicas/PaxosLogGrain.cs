@@ -126,7 +126,9 @@ internal sealed class PaxosLogGrain(
     public Task<ChangeReply> ChangeAsync(MemberChange change) =>
         Running?.ChangeAsync(change) ?? Task.FromResult(new ChangeReply(ChangeOutcome.NotLeader));
 
-    public Task<CutPart> ReadCutAsync(string id, long part) => LongWork.RunAsync(() => local.Cuts.Read(_group.Id, id, part));
+    public Task<CutPart> ReadCutAsync(string id, long part) => _replica is { Trust.IsTrusted: true }
+        ? LongWork.RunAsync(() => local.Cuts.Read(_group.Id, id, part))
+        : Task.FromResult(new CutPart(IsKnown: false, null));
 
     public Task<string?> DigestCutAsync(string id) => LongWork.RunAsync(() => local.Cuts.Digest(_group.Id, id));
 

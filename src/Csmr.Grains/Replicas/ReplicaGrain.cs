@@ -120,7 +120,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         result.AppliedUpTo = _machine.AppliedUpTo.Number;
         (result.TimeMs, result.DueAtMs) = (_machine.TimeMs, _machine.FindDueTime());
         result.Oldest = (_machine.FindOldestPendingMs(), _machine.FindOldestWaitMs());
-        result.LastReset = _machine.LastReset;
+        (result.LastReset, result.Suspicion) = (_machine.LastReset, _machine.Suspicion);
         result.HasManyResults = _machine.HasManyResults;
         result.KeptBytes = _machine.KeptBytes;
         result.HasWaitingWriters = _watches.HasWaitingWriters;

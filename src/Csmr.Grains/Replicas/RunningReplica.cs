@@ -19,7 +19,6 @@ namespace Csmr.Grains.Replicas;
 /// </summary>
 internal sealed class RunningReplica
 {
-    private static readonly TimeSpan HandOverLimit = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PlacementLimit = TimeSpan.FromMilliseconds(200);
 
     // A witness never calls it.
@@ -60,7 +59,6 @@ internal sealed class RunningReplica
         _laneLog = group.Lanes > 1 ? new LaneLog(group.Id, group.Lanes, local) : null;
         node.Executed(IsWitness ? new Slot(long.MaxValue) : Slot.None);
         _pending = new PendingReplies(group.Id.Name, clock);
-        _outboxes = new OutboxSender(executor, groups, batch => _ = ProposeNowAsync(batch), clock);
         _execution = new ExecutionQueue(executor, _pending, OnExecuted, fail, clock)
         {
             ReadTimeMs = () => node.GetTimeMs(Now()),
@@ -76,11 +74,14 @@ internal sealed class RunningReplica
         _peers = new PeerLinks(node, group.Id, local.Silo, silos, grains, clock);
         _pace = new ReplicaPace(node, ticks, local.Idle, _peers, Now);
         _handOver = new LeaderHandOver(_pace, _pending, local, Step, clock);
+        Trust = new TrustGuard(node, _execution, groups[group.Id].Leaders, _handOver, clock);
+        _execution.IsWrong = () => Trust.IsWrong;
+        _outboxes = new OutboxSender(executor, groups, Trust, batch => _ = ProposeNowAsync(batch), clock);
         Hangs = new HangWatch(group.Id, node, _execution, _handOver, local, grains, clock);
         _reads = new ReadGuard(() => Hangs.LongCalls, clock);
         _snapshots = new SnapshotScheduler(
             node, group, local, IsWitness ? null : executor, () => _execution.AppliedUpTo, Step, clock) { Hangs = Hangs };
-        _transfer = new SnapshotTransfer(group, local, _peers, Step, _snapshots.Request);
+        _transfer = new SnapshotTransfer(group, local, _peers, Step, _snapshots.Request) { MaySend = Trust.MaySend };
         _runner = new EffectRunner(node, group.Id, local.GetJournal(group), _peers, _execution, _transfer, _pending, fail);
 
         // A heartbeat may be late by two ticks.
@@ -90,7 +91,7 @@ internal sealed class RunningReplica
             group.Id, node, local.Leaders, local.Verifications, _peers, next => _ = _handOver.RunAsync(next, PlacementLimit), clock)
         {
             Gathers = !local.SpreadsLeaders,
-            HangsAt = Hangs.HangsAt,
+            CannotLead = CannotLead,
         };
         _members = new MemberChanges(node, group, _peers, grains, _pending, Step, Now);
         _levelRaiser = new LevelRaiser(node, group, levels, _pending, Step, Now, () => _execution.Build.Code?.Type.Definition.Version);
@@ -108,6 +109,8 @@ internal sealed class RunningReplica
     public HangWatch Hangs { get; }
 
     public ReplicaWaits Waits { get; }
+
+    public TrustGuard Trust { get; }
 
     public bool IsStopped { get; private set; }
 
@@ -131,8 +134,10 @@ internal sealed class RunningReplica
 
     private bool IsWitness => Node.Options.IsWitness;
 
+    private bool OnlyVotes => Hangs.Own is not null || Trust.IsWrong;
+
     private bool AnswersFromState =>
-        !IsStopped && !IsWitness && !_local.IsStopping && _execution.MissingBuild is null && Hangs.Own is null && !AwaitsReset;
+        !IsStopped && !IsWitness && !_local.IsStopping && _execution.MissingBuild is null && !OnlyVotes && !AwaitsReset;
 
     // M12: until the last step of its reset, the group knows neither its channels nor which of its keys were moved.
     private bool AwaitsReset => _execution.LastReset < _reset;
@@ -140,7 +145,7 @@ internal sealed class RunningReplica
     // Work that counts ticks, or that must not wait for a beat.
     private bool HasWork =>
         _pending.Bytes > 0 || _execution.HasWork || _snapshots.HasWork || _members.HasWork || (_isServing && HasLeaderWork)
-        || Hangs.LongCalls.Length > 0;
+        || Hangs.LongCalls.Length > 0 || Trust.IsWrong;
 
     private bool HasLeaderWork => _outboxes.HasWork || _stuck.HasWork || _placement.WantsMove || _levelRaiser.IsBehind
         || _switcher is { HasWork: true } || Node.TimeMs + (2_000L * _local.Options.BeatSeconds) >= _execution.DueAtMs;
@@ -148,7 +153,8 @@ internal sealed class RunningReplica
     public void Wake() => _pace.Wake();
 
     public Task<GroupReply> ProposeAsync(byte[] batch) =>
-        _execution.KeptBytes >= _local.Options.KeptBytesMax && !ReplicatedMachine.IsChannelBatch(batch)
+        Trust.Refuses(batch) ? Task.FromResult(GroupReply.Overloaded)
+        : _execution.KeptBytes >= _local.Options.KeptBytesMax && !ReplicatedMachine.IsChannelBatch(batch)
             ? AdmissionControl.ProposeAsync(
                 batch, Waits.AwaitAsync, ProposeNowAsync, TimeSpan.FromMilliseconds(_local.Options.RepetitionPatienceMs), _clock)
             : ProposeNowAsync(batch);
@@ -217,8 +223,8 @@ internal sealed class RunningReplica
     public Task<bool> HandOverAsync(string? to)
     {
         var successor = Node.Configuration.Members.FirstOrDefault(one => one is { IsWitness: false, IsLearner: false } && one.Node == to);
-        var isPossible = to is null || (successor is not null && !Hangs.HangsAt(to));
-        return isPossible ? _handOver.RunAsync(successor?.Id, HandOverLimit) : Task.FromResult(false);
+        var isPossible = to is null || (successor is not null && !CannotLead(to));
+        return isPossible ? _handOver.RunAsync(successor?.Id, LeaderHandOver.Limit) : Task.FromResult(false);
     }
 
     public void PinLeader(string leader)
@@ -286,6 +292,7 @@ internal sealed class RunningReplica
         Code = _switcher?.Describe(),
         IsServing = Node.Status.IsServing && !AwaitsReset,
         AwaitsReset = Node.Status.IsServing && AwaitsReset,
+        PackedSuspicion = Trust.Packed,
         Stuck = _stuck.Stuck,
         Hang = Hangs.Own,
         LongCalls = Hangs.LongCalls,
@@ -301,6 +308,7 @@ internal sealed class RunningReplica
     private void TickParts(ILogNode node)
     {
         Hangs.Tick();
+        Trust.Tick();
         if (node.Status.IsServing != _isServing)
         {
             _isServing = node.Status.IsServing;
@@ -332,7 +340,7 @@ internal sealed class RunningReplica
 
     private Task<GroupReply> SubmitAsync(byte[] batch, Action<ILogNode, long, byte[], HostTime> step)
     {
-        var isOut = IsStopped || Hangs.Own is not null || (AwaitsReset && !GroupNotice.IsOne(batch));
+        var isOut = IsStopped || OnlyVotes || (AwaitsReset && !GroupNotice.IsOne(batch));
         if (isOut || _pending.Bytes + batch.Length > _local.Options.OpenBytesMax)
         {
             return Task.FromResult(isOut ? GroupReply.NotLeader(null) : GroupReply.Overloaded);
@@ -371,9 +379,11 @@ internal sealed class RunningReplica
 
     private void OnExecuted(IReadOnlyList<(GroupId To, long Oldest, long Newest)> outgoing)
     {
-        Node.Executed(new Slot(_execution.AppliedUpTo));
+        Node.Executed(Trust.Executed);
         _outboxes.Update(outgoing);
     }
+
+    private bool CannotLead(string? node) => Hangs.HangsAt(node) || Trust.IsWrongAt(node);
 
     private HostTime Now() => new(_clock.GetUtcNow().ToUnixTimeMilliseconds(), (long)_clock.GetElapsedTime(0).TotalMilliseconds);
 }

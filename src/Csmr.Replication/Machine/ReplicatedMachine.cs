@@ -87,6 +87,8 @@ public sealed class ReplicatedMachine
     /// <inheritdoc cref="StateProof"/>
     public StateProof Proof { get; private set; } = new(isProven: true);
 
+    public Suspicion Suspicion { get; private set; } = Suspicion.None;
+
     /// <summary>The number of commands that met a defect of the state machine.</summary>
     public long Faults => _executor.Faults;
 
@@ -134,7 +136,7 @@ public sealed class ReplicatedMachine
     /// <summary>The locations of keys that were moved from or to this group, with their original groups.</summary>
     public IEnumerable<(GroupId OriginalGroup, KeyRangeLocation Range)> KeyRanges => _executor.Locations.All;
 
-    /// <summary>Whether a proposal of an entry holds messages of another group, or a notice about it (else it holds commands).</summary>
+    /// <summary>Whether a proposal of an entry holds messages of another group, or a notice (else it holds commands).</summary>
     public static bool IsChannelBatch(ReadOnlyMemory<byte> proposal) => Channels.IsBatch(proposal) || GroupNotice.IsOne(proposal);
 
     /// <summary>Applies the next chosen entry.</summary>
@@ -294,6 +296,7 @@ public sealed class ReplicatedMachine
         var writer = new WireWriter(1024);
         _multicast.Snapshot(writer, Level);
         var head = new ViewHead(AppliedUpTo, TimeMs, _configuration.Packed) { Level = Level, Build = Build, Identity = _executor.Identity };
+        head = head with { Suspicion = Suspicion };
         return new MachineView(
             head, _sessions.Capture(Level), writer, _executor.CaptureStaged(), _executor.Locations.Capture(), _executor.Capture());
     }
@@ -318,7 +321,7 @@ public sealed class ReplicatedMachine
         _sessions.Restore(ref reader, Level);
         _multicast.Restore(ref reader, Level);
         _executor.Restore(snapshot, ref reader, head.HasKeyLocations);
-        (AppliedUpTo, TimeMs, _executor.Identity) = (head.Slot, head.TimeMs, head.Identity);
+        (AppliedUpTo, TimeMs, _executor.Identity, Suspicion) = (head.Slot, head.TimeMs, head.Identity, head.Suspicion);
         Writes.Restart(AppliedUpTo, TimeMs);
         Proof = new StateProof(isProven: false);
     }
@@ -365,9 +368,15 @@ public sealed class ReplicatedMachine
 
     private void TakeNotice(ReadOnlyMemory<byte> proposal)
     {
-        if (ReceivedBatches.UnpackNotice(proposal) is { } notice)
+        switch (ReceivedBatches.UnpackNotice(proposal))
         {
-            _multicast.Take(notice, _writer);
+            case Suspicion found:
+                Suspicion = Suspicion.Apply(found, AppliedUpTo);
+                _writer.VarUInt((ulong)AppliedUpTo.Number);
+                break;
+            case { } notice:
+                _multicast.Take(notice, _writer);
+                break;
         }
     }
 

@@ -1,4 +1,5 @@
 using Csmr.Replication.Paxos;
+using Csmr.Replication.Verifying;
 
 namespace Csmr.Replication.Machine;
 
@@ -22,6 +23,8 @@ public readonly record struct ViewHead(Slot Slot, long TimeMs, ReadOnlyMemory<by
 
     /// <inheritdoc cref="StateTransfer.Identity"/>
     public string? Identity { get; init; }
+
+    public Suspicion Suspicion { get; init; } = Suspicion.None;
 
     /// <summary>The size of a head, at most.</summary>
     public const int BytesMax = 64 << 10;
@@ -49,6 +52,7 @@ public readonly record struct ViewHead(Slot Slot, long TimeMs, ReadOnlyMemory<by
         head = head with { Level = level, HasKeyLocations = format is ReplicatedMachine.MovedKeysSnapshotFormat or ReplicatedMachine.MovedKeysSnapshotFormat + AboveFirstLevel };
         head = head with { Build = level >= Levels.NamesBuilds && reader.String() is { Length: > 0 } build ? build : null };
         head = head with { Identity = level >= Levels.KeepsIdentity && reader.String() is { Length: > 0 } identity ? identity : null };
+        head = head with { Suspicion = level >= Levels.LogsVerdicts ? Suspicion.Read(ref reader) : Suspicion.None };
         SnapshotRules.Require(head.TimeMs >= 0, "the time of a snapshot is before all time");
         return head;
     }
@@ -67,6 +71,11 @@ public readonly record struct ViewHead(Slot Slot, long TimeMs, ReadOnlyMemory<by
         if (Level >= Levels.KeepsIdentity)
         {
             writer.String(Identity ?? "");
+        }
+
+        if (Level >= Levels.LogsVerdicts)
+        {
+            Suspicion.WriteFields(writer);
         }
     }
 }

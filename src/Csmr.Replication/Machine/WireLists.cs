@@ -1,4 +1,4 @@
-namespace Csmr.Replication.Multicast.Resets;
+namespace Csmr.Replication.Machine;
 
 internal static class WireLists
 {

@@ -1,8 +1,9 @@
 using Csmr.Replication.Multicast.Resets;
+using Csmr.Replication.Verifying;
 
 namespace Csmr.Replication.Multicast;
 
-/// <summary>A proposal that tells a group about the trouble of other groups. From <see cref="Levels.GivesCallsUp"/> on.</summary>
+/// <summary>A proposal that tells a group about trouble, and is no command. From <see cref="Levels.GivesCallsUp"/> on.</summary>
 public abstract record GroupNotice
 {
     // Batches of commands have format 1, and those of channels 2.
@@ -12,6 +13,7 @@ public abstract record GroupNotice
     {
         Overdue = 1,
         Reset = 2,
+        Suspicion = 3,
     }
 
     /// <summary>Packs it as a proposal.</summary>
@@ -34,6 +36,7 @@ public abstract record GroupNotice
         {
             Kind.Overdue => new CallsOverdue(reader.VarInt()),
             Kind.Reset => ResetNotice.Read(ref reader),
+            Kind.Suspicion => Suspicion.Read(ref reader),
             var kind => throw new WireFormatException($"unknown kind of notice {(byte)kind}"),
         };
         reader.End();

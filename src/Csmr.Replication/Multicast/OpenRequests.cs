@@ -113,7 +113,8 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
     public void Close(OrderedOperation operation)
     {
         _open.Remove(operation.Command.Id);
-        var command = operation.Command with { ExpiresAtMs = Math.Max(operation.Command.ExpiresAtMs, entry.TimeMs + KeptAfterReleaseMs) };
+        var expiresAtMs = Math.Max(operation.Command.ExpiresAtMs, entry.TimeMs + KeptAfterReleaseMs);
+        var command = operation.Command with { ExpiresAtMs = expiresAtMs };
         if (operation is Composite { GivenUpFor: { } waitsFor } composite)
         {
             // M9: a read must not be confirmed later. A write has left no trace, so its client may retry it with the same key.

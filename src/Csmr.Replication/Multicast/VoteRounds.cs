@@ -87,9 +87,9 @@ internal sealed class VoteRounds(
 
     public void DropWithClosedGroups()
     {
-        foreach (var (key, round) in _rounds.Where(pair => pair.Value.Destinations.Any(channels.IsClosed)))
+        foreach (var (key, open) in _rounds.Where(pair => pair.Value.Destinations.Any(channels.IsClosed)))
         {
-            clock.AdvanceTo(round.LargestClock);
+            clock.AdvanceTo(open.LargestClock);
             _rounds.Remove(key);
         }
     }

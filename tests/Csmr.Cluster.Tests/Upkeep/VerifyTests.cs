@@ -1,11 +1,9 @@
-using System.Collections.Concurrent;
 using Csmr.Cli;
 using Csmr.Client;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Silos;
-using Csmr.Grains.Upkeep;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Csmr.Cluster.Tests.Upkeep;
@@ -15,13 +13,13 @@ public sealed class VerifyTests
 {
     private static readonly GroupId Events = new("events");
 
-    private readonly ConcurrentQueue<(string Node, string Group, IStateMachine Machine)> _machines = [];
+    private readonly WatchedMachines _machines = new();
     private readonly Plan _plan = Plans.Store();
 
     [Fact]
     public async Task WrongReplica_IsReplacedOnDemand_ButOnlyOnceInADay()
     {
-        await using var cluster = await StartAsync(_plan);
+        await using var cluster = await _machines.StartAsync(_plan);
         await using var rest = await RestHost.OverAsync(cluster);
         await rest.RequireAsync(ExitCode.Good, @"^events at slot \d+: 3 replicas are equal.\nkv at slot \d+: 3 replicas are equal.\n$",
             "verify");
@@ -32,7 +30,7 @@ public sealed class VerifyTests
         await rest.RequireAsync(ExitCode.Good, leader, "move-leader", "events", "--node", leader);
 
         // The wrong state gets into a snapshot, which the next replica on that node must not find.
-        Corrupt(wrong, "events", "append", Value.OfJson("0"u8.ToArray()));
+        _machines.Corrupt(wrong, "events", "append", Value.OfJson("0"u8.ToArray()));
         var load = AppendLoad.Start(cluster, workers: 4);
         await Until.TrueAsync(
             async () => (await cluster.View.GetGroupAsync(Events))!.Replicas.Single(one => one.Node == wrong).Status?.SnapshotSlot > 0,
@@ -47,13 +45,13 @@ public sealed class VerifyTests
         await load.CheckAsync();
         await cluster.UntilEqualAsync("events", 3);
 
-        Corrupt(wrong, "events", "append", Value.OfJson("0"u8.ToArray()));
+        _machines.Corrupt(wrong, "events", "append", Value.OfJson("0"u8.ToArray()));
         await rest.RequireAsync(ExitCode.Good, wrong, "move-leader", "events", "--node", wrong);
         await rest.RequireAsync(ExitCode.Bad, $"r3@{wrong} differs .* replaced less than 24 hours ago", "verify", "events");
         await Until.TrueAsync(async () => await cluster.LeaderAsync("events") != wrong, "a right replica leads");
 
-        Corrupt("n1", "kv", "put", Value.Of("a"), Value.OfJson("1"u8.ToArray()));
-        Corrupt("n2", "kv", "put", Value.Of("a"), Value.OfJson("2"u8.ToArray()));
+        _machines.Corrupt("n1", "kv", "put", Value.Of("a"), Value.OfJson("1"u8.ToArray()));
+        _machines.Corrupt("n2", "kv", "put", Value.Of("a"), Value.OfJson("2"u8.ToArray()));
         await rest.RequireAsync(ExitCode.Bad, "the replicas differ: r0@n1 against r1@n2 against r2@n3. Too few", "verify", "kv");
         await rest.RequireAsync(ExitCode.Bad, "no group 'kw'; did you mean 'kv'", "verify", "kw");
     }
@@ -62,7 +60,8 @@ public sealed class VerifyTests
     [Trait("Long", "silos")]
     public async Task WrongReplica_ThatIsNotRepaired_GetsNoLeadershipWhenLeadersGather()
     {
-        await using var cluster = await StartAsync(_plan with { Groups = [.. _plan.Groups, _plan.Groups[0] with { Id = new("more") }] });
+        await using var cluster =
+            await _machines.StartAsync(_plan with { Groups = [.. _plan.Groups, _plan.Groups[0] with { Id = new("more") }] });
         await using var rest = await RestHost.OverAsync(cluster);
         foreach (var group in (string[])["events", "more"])
         {
@@ -71,7 +70,7 @@ public sealed class VerifyTests
         }
 
         await ElectAsync(cluster, "kv", "n1");
-        Corrupt("n1", "events", "append", Value.OfJson("0"u8.ToArray()));
+        _machines.Corrupt("n1", "events", "append", Value.OfJson("0"u8.ToArray()));
         await rest.RequireAsync(ExitCode.Bad, "r0@n1 differs", "verify", "events", "--no-repair");
 
         // N1 leads most groups, or is the first of those that lead one. When 'more' has gone there, 'events' has made as many checks.
@@ -86,11 +85,11 @@ public sealed class VerifyTests
     [Trait("Long", "silos")]
     public async Task WrongReplica_WhoseServerStops_StaysASuspect_UntilAllAreEqual()
     {
-        await using var cluster = await StartAsync(_plan);
+        await using var cluster = await _machines.StartAsync(_plan);
         await using var rest = await RestHost.OverAsync(cluster);
         await cluster.UntilEveryReplicaFollowsAsync("events");
         await rest.RequireAsync(ExitCode.Good, "n1", "move-leader", "events", "--node", "n1");
-        Corrupt("n3", "events", "append", Value.OfJson("0"u8.ToArray()));
+        _machines.Corrupt("n3", "events", "append", Value.OfJson("0"u8.ToArray()));
         await rest.RequireAsync(ExitCode.Bad, "r2@n3 differs", "verify", "events", "--no-repair");
 
         await cluster.StopSiloAsync("n3");
@@ -108,8 +107,9 @@ public sealed class VerifyTests
     [Fact]
     public async Task WrongLeader_IsReplacedWithoutACommand()
     {
-        await using var cluster = await StartAsync(_plan with { Verify = new VerifySettings { Period = TimeSpan.FromSeconds(1) } });
-        Corrupt(await cluster.LeaderAsync("kv"), "kv", "put", Value.Of("a"), Value.OfJson("8"u8.ToArray()));
+        await using var cluster =
+            await _machines.StartAsync(_plan with { Verify = new VerifySettings { Period = TimeSpan.FromSeconds(1) } });
+        _machines.Corrupt(await cluster.LeaderAsync("kv"), "kv", "put", Value.Of("a"), Value.OfJson("8"u8.ToArray()));
 
         await Until.TrueAsync(
             async () => await cluster.View.GetGroupAsync(new GroupId("kv")) is { Differs: false, Replicas: [_, _, { Id.Ordinal: 3 }] },
@@ -134,36 +134,4 @@ public sealed class VerifyTests
             return leader == node;
         },
         $"{node} leads {group}");
-
-    private Task<SiloCluster> StartAsync(Plan plan) => SiloCluster.StartAdjustedAsync(
-        plan,
-        silo => silo with
-        {
-            SnapshotJournalBytes = 64 << 10,
-            Plan = plan with { Groups = [.. plan.Groups.Select(group => group with { Machine = new Watched(this, silo.Name, group) })] },
-        },
-        static silo => silo.Services.Configure<UpkeepOptions>(static options => options.Period = TimeSpan.FromMilliseconds(100)));
-
-    // No call is under way, so the replica does not use its machine now.
-    private void Corrupt(string node, string group, string operation, params Value[] arguments)
-    {
-        var definition = _plan.Group(new GroupId(group))!.Machine.Definition.Find(operation)!;
-        var invocation = new Invocation(definition, [.. arguments, .. new Value[definition.Parameters.Count - arguments.Length]]);
-        foreach (var (_, _, machine) in _machines.Where(made => made.Node == node && made.Group == group))
-        {
-            Assert.True(machine.Apply(invocation, new ApplyContext(new Slot(1), 1, SessionId.None)).IsDone);
-        }
-    }
-
-    private sealed class Watched(VerifyTests test, string node, GroupPlan group) : IStateMachineType
-    {
-        public MachineDefinition Definition => group.Machine.Definition;
-
-        public IStateMachine Create(MachineSettings settings)
-        {
-            var machine = group.Machine.Create(settings);
-            test._machines.Enqueue((node, group.Id.Name, machine));
-            return machine;
-        }
-    }
 }

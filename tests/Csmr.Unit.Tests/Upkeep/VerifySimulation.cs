@@ -24,6 +24,7 @@ internal sealed class VerifySimulation
     private readonly Queue<RepairStep> _steps = [];
     private GroupConfiguration _group;
     private IReadOnlyList<ReplicaId> _suspects = [];
+    private Suspicion _logged = Suspicion.None;
     private TimeSpan _now;
 
     public VerifySimulation(ulong seed)
@@ -66,7 +67,7 @@ internal sealed class VerifySimulation
                     replica.IsWrong = true;
                     break;
                 case < 20:
-                    replica.Copy(Draw());
+                    Copy(replica, Draw());
                     break;
                 case < 22:
                     _steps.Clear();
@@ -109,6 +110,34 @@ internal sealed class VerifySimulation
         }
     }
 
+    private void Copy(Replica target, Replica source)
+    {
+        var id = _replicas.First(one => one.Value == source).Key;
+        if (target == source || source.Machine.Suspicion.GetTrust(id) == Trust.Whole)
+        {
+            Assert.False(target != source && source.IsKnownWrong, $"K6: {id} is known to be wrong, and gives its state away");
+            target.Copy(source);
+        }
+    }
+
+    /// <summary>The notice of the verification before it comes once more, too late.</summary>
+    private void LogVerdict(Verdict verdict)
+    {
+        var (earlier, found) = (_logged, _logged.After(verdict, new Slot(_log.Count)));
+        var entry = new Entry(1, [found.Pack(), earlier.Pack()]);
+        _log.Add((entry, entry));
+        _logged = found;
+        var compared = verdict.Compared.Select(digest => (Id: digest.Replica, State: _replicas[digest.Replica])).ToArray();
+        var hasRight = Array.Exists(compared, one => !one.State.IsWrong && earlier.GetTrust(one.Id) != Trust.Wrong);
+        var hasNewWrong = Array.Exists(compared, one => one.State.IsWrong && earlier.GetTrust(one.Id) != Trust.Wrong);
+        foreach (var (id, replica) in compared)
+        {
+            Execute(replica, int.MaxValue);
+            replica.IsKnownWrong |= replica.IsWrong && hasRight;
+            Assert.False(!hasNewWrong && found.GetTrust(id) > earlier.GetTrust(id), $"K6: {id} loses its trust without a new difference");
+        }
+    }
+
     private void Put() => Append(PackPut("1"u8.ToArray()), PackPut("2"u8.ToArray()));
 
     private byte[] PackPut(byte[] value) => TransferOperations.Pack("put", Value.Of($"k{_log.Count}"), Value.OfJson(value));
@@ -147,6 +176,7 @@ internal sealed class VerifySimulation
 
         var verdict = Verdict.Of([.. _replicas.Keys], new Slot(_log.Count), digests, _suspects);
         RequireSuspects(verdict);
+        LogVerdict(verdict);
         proofs.FindAll(_ => verdict.Kind == VerdictKind.Equal).ForEach(static proof => proof.Prove());
         Assert.All(verdict.Wrong, id => Assert.True(_replicas[id].IsWrong, $"K1: {id} is right and outvoted"));
         var plan = RepairPlan.Of(verdict, _group,
@@ -199,7 +229,7 @@ internal sealed class VerifySimulation
         _group = _group.With(step.Node, isWitness: false);
         if (_random.Chance(800))
         {
-            added.Copy(source);
+            Copy(added, source);
         }
 
         Assert.InRange(_group.Members.Count, 1, _size);
@@ -215,6 +245,9 @@ internal sealed class VerifySimulation
         /// <summary>Whether it has been wrong since a verification that compared it and found a difference.</summary>
         public bool HasDiffered { get; set; }
 
+        /// <summary>Whether it has been wrong since a verification that compared it with a right one.</summary>
+        public bool IsKnownWrong { get; set; }
+
         public ReplicaDigest? Last { get; set; }
 
         public void Apply(Entry entry) => Machine.Apply(Machine.AppliedUpTo.Next, entry, replies: null);
@@ -227,7 +260,7 @@ internal sealed class VerifySimulation
                 var snapshot = new ArrayBufferWriter<byte>();
                 source.Machine.Capture().Write(snapshot);
                 Machine.Restore(snapshot.WrittenMemory);
-                (IsWrong, HasDiffered) = (source.IsWrong, HasDiffered && source.IsWrong);
+                (IsWrong, HasDiffered, IsKnownWrong) = (source.IsWrong, HasDiffered && source.IsWrong, IsKnownWrong && source.IsWrong);
             }
         }
     }

@@ -3,7 +3,7 @@ using Csmr.Replication.Verifying;
 
 namespace Csmr.Unit.Tests.Upkeep;
 
-/// <summary>The rules K1 to K3, and K5.</summary>
+/// <summary>The rules K1 to K3, K5 and K6.</summary>
 public sealed class VerifyTests
 {
     [Fact]
@@ -49,6 +49,19 @@ public sealed class VerifyTests
         suspects,
         string.Join(' ', verifications.Split(' ').Aggregate<string, IReadOnlyList<ReplicaId>>(
             [], static (earlier, states) => Judge(states, earlier).Suspects)));
+
+    [Theory]
+    [InlineData("aab", 2, VerdictKind.Outvoted, "r0 r1")]
+    [InlineData("aab", 0, VerdictKind.Outvoted, "r2")]
+    [InlineData("AAB", 2, VerdictKind.Outvoted, "r2")]
+    [InlineData("ab-", 2, VerdictKind.Undecided, "")]
+    [InlineData("aaa", 1, VerdictKind.Equal, "")]
+    public void Operator_OverrulesOnlyAnUndecidedVerdict(string states, int right, VerdictKind kind, string wrong)
+    {
+        var verdict = Judge(states, []).Overrule(new ReplicaId(right));
+
+        Assert.Equal((kind, wrong), (verdict.Kind, string.Join(' ', verdict.Wrong)));
+    }
 
     [Fact]
     public void Repair_WhileAnEarlierSuspectIsSilent_ChangesNothing()

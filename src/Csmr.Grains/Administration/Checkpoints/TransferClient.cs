@@ -69,9 +69,10 @@ internal sealed class TransferClient(GroupClient groups, TimeProvider clock)
         var call = new MulticastCall(destinations, program.ToBytes());
         var body = (asked is null ? call : call with { Request = MulticastCall.GetRequestFingerprint(call.Pack()) }).Pack();
         var command = new Command(id, ExpiresAtMs: 0, AcknowledgedBelow: asked is null ? 0 : id.Sequence, IsCallerSession: false, body, IsComposite: true);
-        if (await groups.Atomic.AwaitLeadersAsync(destinations, Deadline.After(RetryRule.JobBlockLimit, clock), default) is { } missing)
+        var missing = await groups.Atomic.AwaitLeadersAsync(destinations, Deadline.After(RetryRule.JobBlockLimit, clock), default);
+        if ((missing ?? groups.Atomic.FindUndecided(destinations)) is { } obstacle)
         {
-            throw new NotDoneException(Describe(missing));
+            throw new NotDoneException(Describe(obstacle));
         }
 
         var isCut = program.Steps.All(static step => step.Operation == TransferOperations.Cut);
@@ -131,6 +132,7 @@ internal sealed class TransferClient(GroupClient groups, TimeProvider clock)
         { Outcome: { } outcome } => outcome.Message,
         { Reason: NotExecutedReason.IdReused } => JobList.KeyIsUsed,
         { Reason: NotExecutedReason.Blocked } => $"it waits for group {result.WaitsFor}. {result.Trouble ?? "See csmr groups"}",
+        { Reason: NotExecutedReason.Undecided } => $"its replicas differ. Say which one is right: csmr verify {result.Location.Group}",
         { Reason: NotExecutedReason.Overloaded } => "too much is waiting there; try again",
         { Reason: not (NotExecutedReason.None or NotExecutedReason.Unavailable) } => $"it has not executed the request ({result.Reason})",
         { Trouble: { Length: > 0 } trouble } => $"no leader was reached. {trouble}",

@@ -75,6 +75,12 @@ internal sealed class BalanceActions(
 
     private async Task<string?> SplitAsync(SplitStep step, CancellationToken stopping)
     {
+        // K6: in the spare group, all replicas would agree on a wrong value.
+        if (await verifier.VerifyAsync(step.Group.Plan, repairs: false) is { Result: VerifyAnswer.Different } found)
+        {
+            return found.Detail.TrimEnd('.');
+        }
+
         var job = moves.Move(step.Keys.Home, step.Keys.From, step.Keys.To, step.Into.Id);
         while (job.State == JobState.Running)
         {

@@ -19,8 +19,10 @@ internal sealed class ClusterUpkeep(
     public static JobRefusedException NotEnabled() => new(
         JobRefusal.Conflict, $"this needs level {Levels.VerifiesReplicas}. Finish the upgrade first: csmr upgrade finish");
 
-    public Task<VerifyAnswer> VerifyAsync(GroupId group, bool? repairs) =>
-        verifier.VerifyAsync(plan.Group(group)!, repairs ?? plan.Verify?.Repairs ?? true);
+    public Task<VerifyAnswer> VerifyAsync(GroupId group, bool? repairs) => OverruleAsync(group, right: null, repairs);
+
+    public Task<VerifyAnswer> OverruleAsync(GroupId group, string? right, bool? repairs) =>
+        verifier.VerifyAsync(plan.Group(group)!, repairs ?? plan.Verify?.Repairs ?? true, right);
 
     public Task<ResetAnswer> ResetAsync(IReadOnlyList<GroupId> lost, bool? keepsInDoubt) =>
         resetter.ResetAsync([.. lost.Distinct()], keepsInDoubt);

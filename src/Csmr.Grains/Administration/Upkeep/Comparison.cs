@@ -38,7 +38,8 @@ internal sealed record Comparison(IReadOnlyList<Member> Executing, Slot Slot, Ve
                 $"no digest from {Name(Executing.Select(static member => member.Id).Except(answered))}. The others do not differ."
                 + earlier,
             VerdictKind.Undecided => $"the replicas differ: {string.Join(" against ", alike.Select(Name))}. "
-                + "Too few of them are proven to say which is right, so nothing is changed. See docs/operate/verify.md.",
+                + "Too few of them are proven to say which is right, so none is replaced. "
+                + "Name the right one with --trust (docs/operate/verify.md).",
             _ => $"{Name(Verdict.Wrong)} {(Verdict.Wrong.Count == 1 ? "differs" : "differ")} from {Name(answered.Except(Verdict.Wrong))}."
                 + (!repairs ? " Nothing is changed, because repair is off."
                     : Repair.Begun.Count > 0 ? ""

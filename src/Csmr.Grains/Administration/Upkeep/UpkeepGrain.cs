@@ -49,6 +49,10 @@ internal interface IUpkeepGrain : IGrainWithStringKey
     [Alias("ForgetMoves"), ResponseTimeout("00:00:05")]
     Task ForgetMovesAsync();
 
+    /// <summary>Has the silo ask a group's leader for a new verdict. Called only from <see cref="Levels.LogsVerdicts"/> on.</summary>
+    [Alias("CheckLeader"), ResponseTimeout("00:00:03")]
+    Task CheckLeaderAsync(string group);
+
     /// <summary>Asks the balancer of this silo.</summary>
     /// <returns>A <see cref="BalanceAnswer"/> as JSON.</returns>
     [Alias("DescribeBalance"), ResponseTimeout("00:00:30")]
@@ -129,6 +133,9 @@ internal sealed class UpkeepGrain(Plan plan, IOptions<UpkeepOptions> options) : 
         ServiceProvider.GetRequiredService<DrainedNodes>().Set(nodes);
         return Task.CompletedTask;
     }
+
+    public Task CheckLeaderAsync(string group) =>
+        ServiceProvider.GetRequiredService<GroupClient>().Find(new GroupId(group))?.Leaders.CheckAsync() ?? Task.CompletedTask;
 
     public Task ForgetMovesAsync()
     {

@@ -1,4 +1,5 @@
 using Csmr.Calls;
+using Csmr.Composition.Findings;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Status;
 using Csmr.Grains.Administration.Checkpoints;
@@ -14,9 +15,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Csmr.Grains.Administration.Upkeep;
 
-/// <summary>Compares the states of a group's replicas at one slot, and replaces those that are outvoted (K1 to K5).</summary>
+/// <summary>Compares the states of a group's replicas at one slot, and replaces those that are outvoted (K1 to K6).</summary>
 internal sealed partial class Verifier(
-    GroupClient groups, ClusterView view, IClusterAdmin admin, IGrainFactory grains, TimeProvider clock, ILogger<Verifier> logger)
+    GroupClient groups, ClusterView view, IClusterAdmin admin, SiloMap silos, IGrainFactory grains, TimeProvider clock,
+    ILogger<Verifier> logger)
 {
     private static readonly TimeSpan ChangeLimit = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan CopyLimit = TimeSpan.FromMinutes(5);
@@ -25,17 +27,18 @@ internal sealed partial class Verifier(
     private readonly TransferClient _calls = new(groups, clock);
 
     /// <summary>Verifies a group.</summary>
+    /// <param name="right">The replica, or its node, that an operator declares right if the verdict is undecided.</param>
     /// <exception cref="JobRefusedException">The group has no leader, or an older level.</exception>
-    public async Task<VerifyAnswer> VerifyAsync(GroupPlan group, bool repairs)
+    public async Task<VerifyAnswer> VerifyAsync(GroupPlan group, bool repairs, string? right = null)
     {
-        var found = await CompareAsync(group, repairs);
+        var found = await CompareAsync(group, repairs, right);
         if (found.Verdict.Kind.IsDifference())
         {
             UpkeepMeter.Differences.Add(group.Id.Name);
             LogDifference(group.Id.Name, found.Slot.Number, found.Describe(repairs));
         }
 
-        if (repairs && found.Verdict.Kind == VerdictKind.Outvoted)
+        if (found.Verdict.Kind == VerdictKind.Outvoted)
         {
             await ReplaceWrongLeaderAsync(group, found);
         }
@@ -50,22 +53,25 @@ internal sealed partial class Verifier(
         return found.ToAnswer(group.Id, result, $"{found.Describe(repairs)} {news}");
     }
 
-    private async Task<Comparison> CompareAsync(GroupPlan group, bool repairs)
+    private async Task<Comparison> CompareAsync(GroupPlan group, bool repairs, string? right = null)
     {
         var status = await WaitForLeaderAsync(group);
         var (configuration, name, id) = (GetMembers(group, status), group.Id.Name, new GatewaySession().Id);
         var nodes = configuration.Members.Select(static member => member.Node).ToArray();
+        Member[] executing = [.. configuration.Members.Where(static member => member is { IsWitness: false, IsLearner: false })];
+        var trusted = right is null ? null : FindMember(executing, right);
         var notes = await Task.WhenAll(nodes.Select(node => grains.TryAskAsync(node, silo => silo.ExpectAsync(name, id.ToString()))));
         var slot = await EnterAsync(group.Id, id);
 
-        Member[] executing = [.. configuration.Members.Where(static member => member is { IsWitness: false, IsLearner: false })];
         var digests = await Task.WhenAll(executing.Select(async member =>
             notes[Array.IndexOf(nodes, member.Node)] is not null
             && await grains.TryAskAsync(member.Node, silo => silo.GetDigestAsync(name, id.ToString())) is { } digest
                 ? new ReplicaDigest(member.Id, new Slot(digest.Slot), digest.Hash, digest.IsProven)
                 : null));
         var earlier = status.Suspects.Select(static suspect => new ReplicaId(suspect));
-        var verdict = Verdict.Of([.. executing.Select(static member => member.Id)], slot, digests.OfType<ReplicaDigest>(), earlier);
+        var verdict = Verdict.Of([.. executing.Select(static member => member.Id)], slot, digests.OfType<ReplicaDigest>(), earlier)
+            .Overrule(trusted?.Id);
+        await LogAsync(status, status.Suspicion.After(verdict, slot));
 
         PastRepair[] past =
             [.. notes.SelectMany(static known => known ?? []).DistinctBy(static note => note.Wrong).Select(static note => note.ToRepair())];
@@ -74,6 +80,35 @@ internal sealed partial class Verifier(
         await grains.TellAsync(nodes, silo =>
             silo.ConcludeAsync(name, id.ToString(), (int)verdict.Kind, [.. repair.Begun.Select(RepairNote.Of)], suspects));
         return new Comparison(executing, slot, verdict, repair);
+    }
+
+    private static Member FindMember(Member[] executing, string name) =>
+        Array.Find(executing, member => name == member.Node || name == $"{member.Id}" || name == $"{member.Id}@{member.Node}")
+        ?? throw new JobRefusedException(
+            JobRefusal.Invalid,
+            $"'{Suggestion.Shown(name)}' has no state of this group. Name one of "
+            + string.Join(", ", executing.Select(static member => $"{member.Id}@{member.Node}")));
+
+    // K6. A wrong leader does not answer the entry that names it, so the next leader gets it again.
+    private async Task LogAsync(GroupStatus group, Suspicion found)
+    {
+        if (group.FindLeader()!.Level < Levels.LogsVerdicts || found.Suspects.SequenceEqual(group.Suspicion.Suspects))
+        {
+            return;
+        }
+
+        var end = Deadline.After(ChangeLimit, clock);
+        while (await groups[group.Id].DeliverAsync(found.Pack()) is null)
+        {
+            if (end.IsOver)
+            {
+                throw new JobRefusedException(JobRefusal.Unreachable, $"group '{group.Id}' has not stored the verdict. Verify again");
+            }
+
+            await Task.Delay(Pause, clock, groups.Stopping);
+        }
+
+        await grains.TellAsync(silos.Active.Keys, silo => silo.CheckLeaderAsync(group.Id.Name));
     }
 
     private async Task<GroupStatus> WaitForLeaderAsync(GroupPlan group)
@@ -113,7 +148,7 @@ internal sealed partial class Verifier(
         }
     }
 
-    // K4. A wrong replica stays in the group if it was repaired a short time ago (K3), but it need not answer calls.
+    // K4. Below the level with verdicts in the log, a wrong leader does not hand over by itself.
     private async Task ReplaceWrongLeaderAsync(GroupPlan group, Comparison found)
     {
         if ((await view.AskAsync(group)).Leader is not { } leader || found.FindSuccessor(leader) is not { } successor)

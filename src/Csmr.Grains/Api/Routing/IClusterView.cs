@@ -1,4 +1,5 @@
 using Csmr.Grains.Replicas;
+using Csmr.Replication.Verifying;
 
 namespace Csmr.Grains.Routing;
 
@@ -75,8 +76,13 @@ public sealed record GroupStatus(GroupId Id, string? Leader, IReadOnlyList<Repli
         .OrderByDescending(static status => status.IsServing).ThenByDescending(static status => status.TimeMs).FirstOrDefault()?.TimeMs ?? 0;
 
     /// <summary>The replicas that may be wrong, by the newest verification that a replica knows.</summary>
-    public IReadOnlyList<int> Suspects =>
-        Replicas.Select(static replica => replica.Status?.Verification).MinBy(static last => last?.Age)?.Suspects ?? [];
+    public IReadOnlyList<int> Suspects => Suspicion is { VerifiedAt.Number: > 0 } logged
+        ? [.. logged.Suspects.Select(static suspect => suspect.Replica.Ordinal)]
+        : Replicas.Select(static replica => replica.Status?.Verification).MinBy(static last => last?.Age)?.Suspects ?? [];
+
+    /// <summary>The newest verdict in the group's log that a replica knows.</summary>
+    public Suspicion Suspicion => Replicas.Select(static replica => replica.Status?.Suspicion).OfType<Suspicion>()
+        .MaxBy(static known => known.VerifiedAt.Number) ?? Suspicion.None;
 
     /// <summary>Whether a replica may be wrong.</summary>
     public bool Differs => Suspects.Count > 0;
@@ -255,6 +261,15 @@ public sealed record ReplicaStatus
     /// <summary>Whether it leads, but does not serve before the reset of its group is finished.</summary>
     [Id(43)]
     internal bool AwaitsReset { get; init; }
+
+    /// <summary>Its <see cref="Suspicion"/>; null if the group's replicas have never differed.</summary>
+    [Id(44)]
+    internal byte[]? PackedSuspicion { get; init; }
+
+    /// <summary>What it may pass on, by the verdicts that it knows.</summary>
+    public Trust Trust => Suspicion.GetTrust(new ReplicaId(Replica));
+
+    internal Suspicion Suspicion => PackedSuspicion is null ? Suspicion.None : Suspicion.Unpack(PackedSuspicion);
 
     /// <summary>Whether it knows that a replica of its group hangs.</summary>
     internal bool KnowsHang => LongCalls is { } calls && Array.Exists(calls, static call => call.IsHanging);

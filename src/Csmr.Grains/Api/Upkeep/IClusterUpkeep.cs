@@ -11,6 +11,10 @@ public interface IClusterUpkeep
     /// <param name="repairs">Whether a wrong replica is replaced; null for the manifest's setting, or else yes.</param>
     Task<VerifyAnswer> VerifyAsync(GroupId group, bool? repairs);
 
+    /// <summary>Compares the replicas of a group. If it cannot tell which are wrong, those are that differ from a given one.</summary>
+    /// <param name="right">A replica such as <c>r1</c>, or its node.</param>
+    Task<VerifyAnswer> OverruleAsync(GroupId group, string right, bool? repairs) => throw new NotSupportedException();
+
     /// <summary>Lets lost groups begin empty, and ends the calls that wait for them (<c>docs/operate/failures.md</c>).</summary>
     /// <param name="keepsInDoubt">What becomes of calls that only the lost groups could decide; null to be refused if there are any.</param>
     Task<ResetAnswer> ResetAsync(IReadOnlyList<GroupId> lost, bool? keepsInDoubt) => throw new NotSupportedException();

@@ -12,15 +12,9 @@ internal sealed class HangWatch(
     GroupId group, ILogNode node, ExecutionQueue execution, LeaderHandOver handOver, LocalReplicas local, IGrainFactory grains,
     TimeProvider clock)
 {
-    private static readonly TimeSpan HandOverLimit = TimeSpan.FromSeconds(2);
-
-    // A node that has executed so little does not serve, does not stand for election, and takes no leadership over (L3).
-    private static readonly Slot FarBehind = new(int.MinValue);
-
     private readonly RunningCalls? _running = local.Running.GetValueOrDefault(group);
     private readonly CallAges _ages = new(local.Silo, local.Options.HangLimit, clock);
     private readonly LongCallNotices _notices = new(group, local.Silo, grains, clock);
-    private Task _handingOver = Task.CompletedTask;
     private Slot _chosenAtHang;
 
     /// <summary>The call in which this replica hangs; null if it does not.</summary>
@@ -30,9 +24,7 @@ internal sealed class HangWatch(
     public LongCall[] LongCalls => _notices.All;
 
     /// <summary>Whether this replica hangs, and another one serves.</summary>
-    public bool IsReplaced => Own is not null && !Leads && _notices.Statuses.Any(static status => status.IsServing);
-
-    private bool Leads => node.Status.Role == NodeRole.Leader || node.Lanes.Any(static lane => lane.Role == NodeRole.Leader);
+    public bool IsReplaced => Own is not null && !LeaderHandOver.Leads(node) && _notices.Statuses.Any(static status => status.IsServing);
 
     /// <inheritdoc cref="LongCallNotices.Note"/>
     public void Note(string from, LongCall[] calls) => _notices.Note(from, calls);
@@ -69,21 +61,7 @@ internal sealed class HangWatch(
             execution.AbandonCallers();
         }
 
-        StayBack();
-    }
-
-    private void StayBack()
-    {
-        node.Executed(FarBehind);
-        if (!Leads)
-        {
-            // With lanes, this tells the other replicas to offer no lane to this one.
-            node.HandOver();
-        }
-        else if (_handingOver.IsCompleted && _notices.Statuses.Any(CanTakeOver))
-        {
-            _handingOver = handOver.RunAsync(successor: null, HandOverLimit);
-        }
+        handOver.StayBack(node, hasSuccessor: _notices.Statuses.Any(CanTakeOver));
     }
 
     // A call in the log hangs at each replica. Then none has executed that far, and the leader stays.

@@ -50,6 +50,7 @@ internal sealed class ReplicaRemoval(
     {
         await WriteRecordAsync();
         await ClearSnapshotsAsync();
+        local.Cuts.Forget(group.Id);
         local.Verifications.ForgetLast(group.Id);
     }
 

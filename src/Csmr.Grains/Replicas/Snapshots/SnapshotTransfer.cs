@@ -24,6 +24,9 @@ internal sealed class SnapshotTransfer(
     private IIncomingSnapshot? _incoming;
     private Slot _incomingSlot;
 
+    /// <inheritdoc cref="TrustGuard.MaySend"/>
+    public Func<Slot, bool> MaySend { get; init; } = static _ => true;
+
     /// <summary>Completes when no received part is being written.</summary>
     public Task Writing => _writing;
 
@@ -62,7 +65,7 @@ internal sealed class SnapshotTransfer(
         try
         {
             var part = await LongWork.RunAsync(() => Read(_store, group.Id, read.Ask));
-            peers.Send(new Envelope(read.To, part));
+            peers.Send(new Envelope(read.To, MaySend(part.Slot) ? part : new SnapshotPart(Slot.None, 0, 0, default)));
             if (part.Slot == Slot.None)
             {
                 request(read.Ask.AtLeast);

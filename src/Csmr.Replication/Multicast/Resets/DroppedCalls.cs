@@ -1,3 +1,5 @@
+using Csmr.Replication.Machine;
+
 namespace Csmr.Replication.Multicast.Resets;
 
 /// <summary>A try of a call that was voided, given up or rolled back.</summary>
@@ -59,6 +61,6 @@ internal sealed class DroppedCalls(OpenRequests requests)
             _byGroup[name] = new Queue<DroppedCall>(calls);
         }
 
-        Machine.SnapshotRules.Require(groups.Select(static group => group.Name).SequenceEqual(_byGroup.Keys), "groups are not in order");
+        SnapshotRules.Require(groups.Select(static group => group.Name).SequenceEqual(_byGroup.Keys), "groups are not in order");
     }
 }

@@ -1,4 +1,5 @@
 using Csmr.Replication.Keys;
+using Csmr.Replication.Machine;
 using Csmr.Replication.Ports;
 
 namespace Csmr.Replication.Multicast.Resets;

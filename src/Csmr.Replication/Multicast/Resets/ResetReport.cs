@@ -1,4 +1,5 @@
 using Csmr.Replication.Keys;
+using Csmr.Replication.Machine;
 
 namespace Csmr.Replication.Multicast.Resets;
 
