@@ -42,21 +42,29 @@ internal sealed class SeedClient(SeedSettings settings, IReadOnlyList<SeedLink> 
     public async Task<bool> ExecuteAsync(MembersCommand command, CancellationToken cancellationToken) =>
         (await CallAsync(command, cancellationToken)).IsDone;
 
-    /// <summary>Asks each seed once, the last leader first.</summary>
+    /// <summary>Asks each seed once, the last leader first. If the leader does not answer, its followers pass the request on.</summary>
     /// <returns>The leader's answer; null if there is none.</returns>
     /// <exception cref="StartException">The seeds no longer have the table that this server knows.</exception>
     public async Task<TableAnswer?> TryAsync(MembersCommand? command, CancellationToken cancellationToken)
     {
         var first = Volatile.Read(ref _leader);
+        var replies = new SeedMessage?[links.Count];
         foreach (var place in Enumerable.Range(first, links.Count).Select(turn => turn % links.Count))
         {
-            var known = Volatile.Read(ref _newest);
-            var reply = await links[place].AskAsync(new TableRequest(known?.Table ?? 0, command), cancellationToken);
-            _refusals[links[place]] = reply as NotLeading;
-            if (reply is TableAnswer answer)
+            replies[place] = await AskAsync(place, relayTo: null, command, cancellationToken);
+            _refusals[links[place]] = replies[place] as NotLeading;
+            if (replies[place] is TableAnswer answer)
             {
-                await RequireSameTableAsync(known, answer);
-                Note(place, answer);
+                return answer;
+            }
+        }
+
+        var silent = links.Where((_, place) => replies[place] is null).Select(static link => link.Seed.Name).ToArray();
+        foreach (var (place, reply) in replies.Index())
+        {
+            if (reply is NotLeading { Leader: var leader } && leader != settings.Name && silent.Contains(leader)
+                && await AskAsync(place, leader, command, cancellationToken) is TableAnswer answer)
+            {
                 return answer;
             }
         }
@@ -76,6 +84,20 @@ internal sealed class SeedClient(SeedSettings settings, IReadOnlyList<SeedLink> 
     }));
 
     public void Dispose() => _givenUp.Dispose();
+
+    private async Task<SeedMessage?> AskAsync(int place, string? relayTo, MembersCommand? command, CancellationToken cancellationToken)
+    {
+        var known = Volatile.Read(ref _newest);
+        var request = new TableRequest(known?.Table ?? 0, command);
+        var reply = await links[place].AskAsync(relayTo is null ? request : new RelayRequest(relayTo, request), cancellationToken);
+        if (reply is TableAnswer answer)
+        {
+            await RequireSameTableAsync(known, answer);
+            Note(place, answer);
+        }
+
+        return reply;
+    }
 
     private async Task<TableAnswer> CallAsync(MembersCommand? command, CancellationToken cancellationToken)
     {

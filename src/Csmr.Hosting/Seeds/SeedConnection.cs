@@ -23,6 +23,7 @@ internal sealed class SeedConnection(ConnectionContext context)
     private readonly Channel<byte[]> _outgoing = Channel.CreateBounded<byte[]>(QueuedFramesMax);
     private readonly ConcurrentDictionary<long, TaskCompletionSource<SeedMessage?>> _asked = new();
     private long _lastNumber;
+    private SeedGreeting? _other;
 
     /// <summary>Exchanges the first frames.</summary>
     /// <returns>The other side's greeting; null if it has closed the connection.</returns>
@@ -31,7 +32,7 @@ internal sealed class SeedConnection(ConnectionContext context)
     {
         using var limit = new CancellationTokenSource(GreetingLimit);
         await context.Transport.Output.WriteAsync(Pack(own.Write), limit.Token);
-        return await ReadAsync(GreetingBytesMax, limit.Token) is { } frame ? SeedGreeting.Read(frame) : null;
+        return _other = await ReadAsync(GreetingBytesMax, limit.Token) is { } frame ? SeedGreeting.Read(frame) : null;
     }
 
     /// <summary>Queues a message. Returns false if it was dropped.</summary>
@@ -41,9 +42,14 @@ internal sealed class SeedConnection(ConnectionContext context)
         SeedCodec.Write(message, writer);
     }));
 
-    /// <summary>Sends a request. The answer is null if the connection has ended.</summary>
+    /// <summary>Sends a request. The answer is null if the connection has ended, or the other side does not know the request.</summary>
     public async Task<SeedMessage?> AskAsync(SeedMessage request, CancellationToken cancellationToken)
     {
+        if (request is RelayRequest && _other?.NewestProtocol < SeedGreeting.RelayProtocol)
+        {
+            return null;
+        }
+
         var number = Interlocked.Increment(ref _lastNumber);
         var answer = _asked[number] = new TaskCompletionSource<SeedMessage?>(TaskCreationOptions.RunContinuationsAsynchronously);
         try

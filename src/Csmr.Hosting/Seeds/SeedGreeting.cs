@@ -7,12 +7,15 @@ namespace Csmr.Hosting.Seeds;
 internal sealed record SeedGreeting(string Cluster, string Name, string Seeds)
 {
     /// <summary>The version of the frames, messages and commands that this program knows.</summary>
-    public const int Protocol = 1;
+    public const int Protocol = 2;
+
+    /// <summary>The first version in which a seed passes a request to the leader.</summary>
+    public const int RelayProtocol = 2;
 
     private const string Mark = "csmr-seeds";
 
     /// <summary>The oldest protocol that the sender understands.</summary>
-    public long OldestProtocol { get; init; } = Protocol;
+    public long OldestProtocol { get; init; } = 1;
 
     /// <summary>The newest protocol that the sender understands. A connection uses the newest one that both sides understand.</summary>
     public long NewestProtocol { get; init; } = Protocol;

@@ -8,7 +8,8 @@ namespace Csmr.Hosting.Seeds;
 /// <summary>This server's way to one seed. It opens a connection when it needs one, and resolves the host each time. Thread-safe.</summary>
 internal sealed class SeedLink(Seed seed, SeedSettings settings, SeedTransport transport) : IAsyncDisposable
 {
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(2);
+
     private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(3);
 
     private readonly Lock _lock = new();

@@ -14,6 +14,7 @@ public static class SeedCodec
         TableRequest = 4,
         TableAnswer = 5,
         NotLeading = 6,
+        Relay = 7,
     }
 
     /// <summary>Packs a message.</summary>
@@ -41,9 +42,12 @@ public static class SeedCodec
                 break;
             case TableRequest request:
                 writer.Byte((byte)Kind.TableRequest);
-                writer.UInt64(request.Table);
-                writer.Bool(request.Command is not null);
-                request.Command?.Write(writer);
+                WriteRequest(request, writer);
+                break;
+            case RelayRequest relay:
+                writer.Byte((byte)Kind.Relay);
+                writer.String(relay.Leader);
+                WriteRequest(relay.Request, writer);
                 break;
             case TableAnswer answer:
                 writer.Byte((byte)Kind.TableAnswer);
@@ -74,12 +78,23 @@ public static class SeedCodec
         {
             IsSiloStopping = reader.Bool(),
         },
-        Kind.TableRequest => new TableRequest(reader.UInt64(), reader.Bool() ? MembersCommand.Read(ref reader) : null),
+        Kind.TableRequest => ReadRequest(ref reader),
+        Kind.Relay => new RelayRequest(reader.String(), ReadRequest(ref reader)),
         Kind.TableAnswer =>
             new TableAnswer(reader.UInt64(), reader.Number(), reader.Bool(), MemberRow.ReadAll(ref reader), ReadTexts(ref reader)),
         Kind.NotLeading => new NotLeading(ReadStage(ref reader), reader.String()),
         var kind => throw new WireFormatException($"unknown kind {kind} of a seed's message"),
     };
+
+    private static void WriteRequest(TableRequest request, WireWriter writer)
+    {
+        writer.UInt64(request.Table);
+        writer.Bool(request.Command is not null);
+        request.Command?.Write(writer);
+    }
+
+    private static TableRequest ReadRequest(ref WireReader reader) =>
+        new(reader.UInt64(), reader.Bool() ? MembersCommand.Read(ref reader) : null);
 
     private static void WriteReport(SeedReport report, WireWriter writer)
     {

@@ -59,6 +59,11 @@ public sealed record ReplicaReport(
 /// <param name="Command">The command; null for a read.</param>
 public sealed record TableRequest(ulong Table, MembersCommand? Command) : SeedMessage;
 
+/// <summary>Asks a seed to pass a request to the leader, and to return its answer. It needs protocol 2.</summary>
+/// <param name="Leader">The name of the leader.</param>
+/// <param name="Request">The request.</param>
+public sealed record RelayRequest(string Leader, TableRequest Request) : SeedMessage;
+
 /// <summary>The leader's answer.</summary>
 /// <param name="Table">The id of its table.</param>
 /// <param name="Version">The table's version.</param>
