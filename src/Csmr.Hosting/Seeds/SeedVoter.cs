@@ -252,6 +252,9 @@ internal sealed class SeedVoter : ISeedHost, IAsyncDisposable
             case TableRequest request:
                 _node.Serve(request, answer => connection.Send(number, answer));
                 break;
+            case RelayRequest relay:
+                _ = SeedRelay.PassAsync(relay, _links, answer => connection.Send(number, answer));
+                break;
             default:
                 break;
         }

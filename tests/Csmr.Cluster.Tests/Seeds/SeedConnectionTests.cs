@@ -103,6 +103,24 @@ public sealed class SeedConnectionTests
         }
     }
 
+    /// <summary>Each seed is out of reach once, so the leader is too.</summary>
+    [Fact]
+    public async Task Server_ThatDoesNotReachOneSeed_ReadsAndWritesThroughTheOthers()
+    {
+        await using var cluster = new SeedCluster(static name => name) { Change = static settings => CutFrom("", settings) };
+        await cluster.StartAsync(SeedCluster.Seeds);
+        foreach (var seed in SeedCluster.Seeds)
+        {
+            await cluster.StartAsync($"without-{seed}", settings => CutFrom(seed, settings));
+            await cluster.JoinAsync($"without-{seed}");
+        }
+
+        Assert.Equal(3, (await cluster.ReadAsync("n1")).Members.Count);
+
+        static SeedSettings CutFrom(string seed, SeedSettings settings) =>
+            settings with { Resolve = (host, _) => Task.FromResult<IPAddress[]>(host == seed ? [] : [IPAddress.Loopback]) };
+    }
+
     [Fact]
     public async Task Seed_ServesALaterReleaseThatKnowsItsProtocol_AndSurvivesWrongBytes()
     {
@@ -115,7 +133,7 @@ public sealed class SeedConnectionTests
         });
         Assert.Equal(2, await CountFramesAsync([.. Frame(later.Write), .. request]));
         Assert.Equal(1, await CountFramesAsync([.. Frame((later with { OldestProtocol = later.NewestProtocol }).Write), .. request]));
-        await cluster.UntilLoggedAsync("later understands the protocols 2 to 2 of seeds, and n1 1 to 1");
+        await cluster.UntilLoggedAsync("later understands the protocols 3 to 3 of seeds, and n1 1 to 2");
 
         Assert.InRange(await CountFramesAsync([.. "GET / HTTP/1.1\r\n\r\n"u8]), 0, 1);
         Assert.InRange(await CountFramesAsync([.. Frame(later.Write), .. Frame(static writer => writer.Raw([1, 99]))]), 0, 1);
