@@ -21,7 +21,7 @@ public sealed class MembershipTuning
     /// <summary>Milliseconds between two unconditional reads of the membership table.</summary>
     public int TableRefreshMs { get; set; } = 5_000;
 
-    /// <summary>Milliseconds between two signs of life in the table.</summary>
+    /// <summary>Milliseconds between two signs of life that Orleans writes. With seeds or PostgreSQL, the server writes its own.</summary>
     public int IAmAliveMs { get; set; } = 5_000;
 
     /// <summary>Sets the options of Orleans.</summary>

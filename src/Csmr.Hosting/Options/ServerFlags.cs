@@ -103,7 +103,7 @@ internal static class ServerFlags
             new("body-kib", "KIB", "1024", "The largest body of a request: 1 to 16,384 KiB"),
             new("drain-seconds", "SECONDS", "0", "The time for which a `replica` or `gateway` goes on after SIGTERM, at most: 0 to 3,600"),
             new("dead-after-seconds", "SECONDS", "8; 50 for `--role all`",
-                "The time without an answer after which this server votes that another one is dead: 5 to 3,600. Raise it on all "
+                "The time without a sign of life after which this server votes that another one is dead: 5 to 3,600. Raise it on all "
                 + "servers if overloaded ones are declared dead. Elections of leaders do not wait for it"),
         ]),
         ("Security", [

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Csmr.Grains.Hosting.Liveness;
 using Csmr.Hosting.Options;
 using Csmr.Hosting.Silos;
 using Microsoft.Extensions.DependencyInjection;
@@ -80,6 +81,7 @@ internal static class PostgresMembership
             options.Invariant = "Npgsql";
             options.ConnectionString = connectionString;
         });
+        silo.UseSignsOfLife();
         silo.Services.AddSingleton(_ => NpgsqlDataSource.Create(connectionString));
         silo.Services.AddHostedService<MembershipRepair>();
         silo.Services.AddSingleton<ILocalSiloDetails>(services => ActivatorUtilities.CreateInstance<SiloIdentity>(services, lastGeneration));

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Csmr.Grains;
+using Csmr.Grains.Hosting.Liveness;
 using Csmr.Hosting.Options;
 using Csmr.Hosting.Silos;
 using Csmr.Replication.Ports;
@@ -78,6 +79,7 @@ internal sealed class SeedMembership : ILifecycleParticipant<ISiloLifecycle>, IA
     public void Use(ISiloBuilder silo)
     {
         silo.Services.AddSingleton<IMembershipTable>(Table);
+        silo.UseSignsOfLife();
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(this);
         silo.Services.AddSingleton<ILocalSiloDetails>(
             services => ActivatorUtilities.CreateInstance<SiloIdentity>(services, _lastGeneration));
