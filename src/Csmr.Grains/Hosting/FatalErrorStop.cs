@@ -21,8 +21,9 @@ internal sealed partial class FatalErrorStop(IHostApplicationLifetime lifetime, 
     public void OnFatalException(object? sender = null, string? context = null, Exception? exception = null)
     {
         var cause = context?.Split('\n')[0] ?? exception?.Message ?? "unknown";
-        LogFatal(self.Name, cause);
-        reason.Note(cause.Contains("I am dead", StringComparison.Ordinal) ? "the other servers have declared it dead, because it did not answer them in time. Start it again" : cause.TrimEnd('.'));
+        reason.IsDead |= cause.Contains("I am dead", StringComparison.Ordinal);
+        reason.Note(reason.IsDead ? "the other servers have declared it dead, because it did not answer them in time. Start it again" : cause.TrimEnd('.'));
+        LogFatal(self.Name, reason.Text!);
         lifetime.StopApplication();
     }
 

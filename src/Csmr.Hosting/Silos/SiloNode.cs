@@ -44,6 +44,7 @@ internal sealed partial class SiloNode : IAsyncDisposable
         _storage = new NodeStorage(Settings);
         _checkpoints = settings.CheckpointDirectory is { } kept ? CheckpointStore.Open(kept) : null;
         Host = Build();
+        StopReason = Host.Services.GetRequiredService<StopReason>();
         try
         {
             if (settings.Directory is not null)
@@ -68,6 +69,9 @@ internal sealed partial class SiloNode : IAsyncDisposable
 
     /// <summary>The silo's host.</summary>
     public IHost Host { get; }
+
+    /// <summary>Why the silo has stopped by itself.</summary>
+    public StopReason StopReason { get; }
 
     /// <inheritdoc cref="NodeStorage.Failed"/>
     public Task<Exception> Failed => _storage.Failed;

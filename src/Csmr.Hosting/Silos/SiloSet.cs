@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using Csmr.Gateway.Hosting;
-using Csmr.Grains.Hosting;
 using Csmr.Hosting.Options;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -11,6 +10,9 @@ namespace Csmr.Hosting.Silos;
 /// <summary>The silos of this process.</summary>
 internal sealed partial class SiloSet : IAsyncDisposable
 {
+    // The other silos do not answer a dead one, so an orderly stop would only wait for its time-outs.
+    private static readonly TimeSpan DeadStopLimit = TimeSpan.FromSeconds(2);
+
     private readonly IReadOnlyList<SiloSettings> _settings;
     private readonly List<SiloNode> _nodes = [];
     private volatile bool _hasStarted;
@@ -46,6 +48,9 @@ internal sealed partial class SiloSet : IAsyncDisposable
 
     /// <summary>The services of the silo that serves REST, or of the first silo if none does.</summary>
     public IServiceProvider Services => (_nodes.Find(static node => node.Settings.Urls is not null) ?? _nodes[0]).Host.Services;
+
+    /// <summary>Whether a silo has begun to stop.</summary>
+    public bool IsStopping => _nodes.Exists(HasBegunToStop);
 
     /// <summary>Starts all silos.</summary>
     /// <param name="cancellationToken">Cancels the start.</param>
@@ -119,15 +124,33 @@ internal sealed partial class SiloSet : IAsyncDisposable
         _nodes.ForEach(static node => node.CheckData());
         foreach (var node in _nodes)
         {
-            await node.StartAsync(cancellationToken);
+            // Orleans reports a silo that has stopped itself as a cancelled start, and some stages do not end at all.
+            var (start, stopping) = (node.StartAsync(cancellationToken), WaitForStoppingAsync(node));
+            await Task.WhenAny(start, stopping);
+            if (node.StopReason.Text is not null)
+            {
+                throw new StartException(StartException.Trouble, ExplainStop(node));
+            }
+
+            try
+            {
+                await start;
+            }
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && HasBegunToStop(node))
+            {
+                throw new StartException(StartException.Trouble, ExplainStop(node));
+            }
         }
     }
+
+    private static bool HasBegunToStop(SiloNode node) =>
+        node.Host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested;
 
     private static string ExplainStop(SiloNode node)
     {
         var (silo, services) = (node.Settings, node.Host.Services);
         var self = services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
-        var reason = services.GetRequiredService<StopReason>().Text is { } known ? $": {known}" : ". The lines above contain the reason";
+        var reason = node.StopReason.Text is { } known ? $": {known}" : ". The lines above contain the reason";
 
         // If several containers or machines advertise the same address, each new silo replaces the one before.
         var isReplaced = services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Keys.Any(other => other.IsSuccessorOf(self));
@@ -200,9 +223,14 @@ internal sealed partial class SiloSet : IAsyncDisposable
 
     private async Task StopAsync(SiloNode node)
     {
+        var isDead = node.StopReason.IsDead;
         try
         {
-            await node.DisposeAsync().AsTask().WaitAsync(StopLimit, CannotSignOff);
+            await node.DisposeAsync().AsTask().WaitAsync(isDead ? DeadStopLimit : StopLimit, CannotSignOff);
+        }
+        catch (Exception) when (isDead)
+        {
+            // The last line of the process must name its death. Acknowledged writes are on the disk.
         }
         catch (OperationCanceledException) when (CannotSignOff.IsCancellationRequested)
         {

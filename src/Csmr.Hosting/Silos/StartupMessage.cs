@@ -36,6 +36,11 @@ internal static class StartupMessage
         var watch = Stopwatch.StartNew();
         while (!view.IsReady && options.Role != ServerRole.Replica && watch.Elapsed < Patience && !stop.IsCancellationRequested)
         {
+            if (silos.IsStopping)
+            {
+                return;
+            }
+
             await Task.Delay(Pause, CancellationToken.None);
         }
 
