@@ -27,11 +27,15 @@ internal static class HealthRoutes
             state.IsDraining ? AnswerAsync(context, "This server is stopping.", [])
             : view.AwaitedRestore is { } reason ? AnswerAsync(context, reason, [])
             : context.Request.Query["groups"] == "all" ? AnswerGroupsAsync(context, view)
+            : context.Request.Query["groups"] == "any" ? AnswerCallersAsync(context, view)
             : state.FindStoppedReplicas().ToArray() is { Length: > 0 } stopped ? AnswerStoppedAsync(context, stopped)
             : view.LocalReplicas is { } replicas ? AnswerReplicaAsync(context, replicas)
-            : view.TakesCalls ? JsonAnswer.WriteAsync(context, Ready)
-            : AnswerNotReadyAsync(context, view, isReadyWithLeaders: false));
+            : AnswerCallersAsync(context, view));
     }
+
+    // The question of a load balancer. One group in trouble must not take a server away from the callers of the others.
+    private static Task AnswerCallersAsync(HttpContext context, IClusterView view) =>
+        view.TakesCalls ? JsonAnswer.WriteAsync(context, Ready) : AnswerNotReadyAsync(context, view, isReadyWithLeaders: false);
 
     // The question of a client's health check: whether every group has a leader.
     private static Task AnswerGroupsAsync(HttpContext context, IClusterView view) =>

@@ -145,7 +145,8 @@ internal sealed class ClusterView(
 /// <param name="local">The replicas of this silo, if it has some.</param>
 internal sealed class ClusterWatch(
     GroupClient groups, ClusterView view, ClusterUpgrade upgrade, ClusterEvents events, IClusterMembershipService membership,
-    IEnumerable<LocalReplicas> local, IGrainFactory grains, IOptions<GatewayOptions> options, TimeProvider clock) : BackgroundService
+    IEnumerable<LocalReplicas> local, IGrainFactory grains, IOptions<GatewayOptions> options, IOptions<NameCheckOptions> disk,
+    TimeProvider clock) : BackgroundService
 {
     // Until all groups have a leader, check more often, because the operator or a test waits for the start.
     private static readonly TimeSpan EagerPeriod = TimeSpan.FromMilliseconds(50);
@@ -156,7 +157,7 @@ internal sealed class ClusterWatch(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         view.ExpectCalls();
-        var replicas = local.FirstOrDefault() is { } found ? new ReplicaWatch(found, groups, grains, clock) : null;
+        var replicas = local.FirstOrDefault() is { } found ? new ReplicaWatch(found, groups, grains, clock, disk.Value.HasEmptyDisk) : null;
         view.LocalReplicas = replicas?.Unknown;
         var checks = new LeaderChecks([.. groups.All.Select(static group => group.Leaders)]);
         var period = options.Value.WatchPeriod;

@@ -12,12 +12,16 @@ namespace Csmr.Grains.Administration;
 /// </summary>
 /// <param name="groups">Knows their leaders.</param>
 /// <param name="clock">Tells how old the answer of a leader is.</param>
-internal sealed class ReplicaWatch(LocalReplicas local, GroupClient groups, IGrainFactory grains, TimeProvider clock)
+/// <param name="hasEmptyDisk">Whether the silo has started without data.</param>
+internal sealed class ReplicaWatch(LocalReplicas local, GroupClient groups, IGrainFactory grains, TimeProvider clock, bool hasEmptyDisk)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<GroupId, ChosenBefore> _chosen = local.Groups.ToDictionary(static group => group.Id, _ => new ChosenBefore(clock));
     private readonly Dictionary<GroupId, SteadyReadiness> _steady = local.Groups.ToDictionary(static group => group.Id, _ => new SteadyReadiness(clock));
+    private readonly Dictionary<GroupId, RolloutGuard> _guards =
+        local.Groups.ToDictionary(static group => group.Id, group => new RolloutGuard(local.Silo, group, hasEmptyDisk));
+
     private readonly Dictionary<GroupId, ServiceWatch?> _services =
         local.Groups.ToDictionary(static group => group.Id, group => ServiceWatch.For(local.Silo, group, grains, clock));
 
@@ -29,9 +33,12 @@ internal sealed class ReplicaWatch(LocalReplicas local, GroupClient groups, IGra
         var looks = await Task.WhenAll(local.Groups.Select(async group =>
         {
             var chosen = _chosen[group.Id].Note(groups[group.Id].Leaders.Known?.ChosenUpTo);
-            var status = local.Idle.Find(group.Id) ?? (await LeaderFinder.AskAsync(
-                grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(local.Silo, group.Id)), Patience, clock)).Status;
-            var reason = ExplainAbsence(status, chosen, group.Durability);
+            var status = local.Idle.Find(group.Id) ?? (await AskAsync(local.Silo, group.Id)).Status;
+            var guard = _guards[group.Id];
+            var peers = guard.NeedsPeers(status, chosen)
+                ? await Task.WhenAll(local.Nodes.Where(node => node != local.Silo).Select(node => AskAsync(node, group.Id)))
+                : [];
+            var reason = guard.Explain(status, chosen, peers);
             ReplicaGauges.Note(local.Silo, group.Id.Name, status, chosen, isAbsent: reason is not null);
             _services[group.Id]?.Note(status);
             return (group.Id, Reason: _steady[group.Id].Note(reason is null, MayBeLapse(status, chosen)) ? null : reason);
@@ -66,6 +73,12 @@ internal sealed class ReplicaWatch(LocalReplicas local, GroupClient groups, IGra
     /// <summary>Whether a replica that does not take part may only be slow to answer, or between two leaders. One that lacks data is not.</summary>
     internal static bool MayBeLapse(ReplicaStatus? status, long? chosenUpTo) =>
         status is null or { Role: "leader" or "candidate" or "pre-candidate" } || (status.Role == "follower" && chosenUpTo is null);
+
+    private async Task<PeerAnswer> AskAsync(string node, GroupId group)
+    {
+        var (status, isRefused) = await LeaderFinder.AskAsync(grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, group)), Patience, clock);
+        return new PeerAnswer(node, status, IsSilent: status is null && !isRefused);
+    }
 }
 
 /// <summary>

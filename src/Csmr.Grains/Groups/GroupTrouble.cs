@@ -25,7 +25,14 @@ internal static class GroupTrouble
         return named + (isCause ? "No other replica can lead. The server's log says what to do." : Explain(group, asked));
     }
 
-    private static bool Executes(ReplicaStatus? status) =>
+    /// <summary>Whether a replica is a voter that runs.</summary>
+    public static bool Votes(ReplicaStatus? status) => status?.Role is "follower" or "leader" or "candidate" or "pre-candidate";
+
+    /// <summary>Whether a replica votes, and nothing keeps it from executing its log.</summary>
+    public static bool CanLead(ReplicaStatus? status) => Votes(status) && Executes(status) && status is { Hang: null, Code: null or { Missing: null } };
+
+    /// <summary>Whether a replica is neither a witness nor a learner.</summary>
+    public static bool Executes(ReplicaStatus? status) =>
         status is not null && status.Members.Any(member => member.Id == status.Replica && member is { IsWitness: false, IsLearner: false });
 
     private static string Explain(GroupPlan group, IReadOnlyList<(string Node, ReplicaStatus? Status)> asked)
@@ -61,9 +68,17 @@ internal static class GroupTrouble
         var quorum = (voters.Length / 2) + 1;
         var missing = states.Where(static replica => replica.State is not null).ToArray();
         return voters.Length - missing.Length >= quorum
-            ? "A majority of its replicas is there: they elect a leader."
+            ? ExplainBuild(asked) ?? "A majority of its replicas is there: they elect a leader."
             : $"{quorum} of its {voters.Length} replicas must be there, and {voters.Length - missing.Length} {(voters.Length - missing.Length == 1 ? "is" : "are")}: "
                 + string.Join(", ", missing.Select(static replica => $"{replica.Node} {replica.State}")) + ".";
+    }
+
+    private static string? ExplainBuild(IReadOnlyList<(string Node, ReplicaStatus? Status)> asked)
+    {
+        var lacking = asked.Where(static answer => Votes(answer.Status) && answer.Status!.Code?.Missing is not null)
+            .GroupBy(static answer => answer.Status!.Code!.Missing, static answer => answer.Node, StringComparer.Ordinal).FirstOrDefault();
+        return lacking is null || asked.Any(static answer => CanLead(answer.Status)) ? null
+            : $"No replica can lead, because build {lacking.Key} is missing on {Join([.. lacking])}. Start {lacking.First()} once with that build.";
     }
 
     /// <summary>Why a member does not vote; null if it does.</summary>

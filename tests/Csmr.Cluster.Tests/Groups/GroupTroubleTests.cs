@@ -25,6 +25,19 @@ public sealed class GroupTroubleTests
         Assert.True(reason is null ? trouble is null : trouble?.Contains(reason, StringComparison.Ordinal) == true, trouble);
     }
 
+    [Theory]
+    [InlineData(3, "build b1 is missing on n1, n2 and n3. Start n1 once with that build.")]
+    [InlineData(2, "elect a leader")]
+    public void Group_WhoseReplicasAllLackABuild_NamesItAndTheCure(int lacking, string reason)
+    {
+        var group = Plans.Store().Groups[0];
+        var asked = Enumerable.Range(0, 3).Select(id => ($"n{id + 1}", (ReplicaStatus?)(StatusOf(group, "follower", id) with
+        {
+            Code = new BuildStatus("b2", Named: null) { Missing = id < lacking ? "b1" : null },
+        })));
+        Assert.Contains(reason, GroupTrouble.Of(group, [.. asked]), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Group_WhoseLeaderReplaysItsLog_SaysHowFarItIs() => Assert.Contains(
         "n2 replays its log: slot 512 of 1,011",
