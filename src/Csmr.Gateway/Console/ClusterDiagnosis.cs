@@ -10,7 +10,7 @@ internal enum ReplicaState
     /// <summary>It takes part.</summary>
     Well = 0,
 
-    /// <summary>It has much less of the log than its leader.</summary>
+    /// <summary>It has much less of the log than its leader, or lacks the build that executes it.</summary>
     Behind = 1,
 
     /// <summary>It starts, or joins its group.</summary>
@@ -104,7 +104,7 @@ internal sealed record DiagnosedGroup(GroupStatus Status, GroupProblem Problem, 
             status.Stopped is not null || status.Role is "stopped" or "outcast" ? ReplicaState.Stopped
                 : status.Hang is not null ? ReplicaState.Hanging
                 : status.Role is "starting" or "forming" or "learner" ? ReplicaState.Starting
-                : lag > LagMin ? ReplicaState.Behind
+                : lag > LagMin || status.Code?.Missing is not null ? ReplicaState.Behind
                 : ReplicaState.Well,
             Math.Max(0, lag),
             votes);
@@ -113,7 +113,7 @@ internal sealed record DiagnosedGroup(GroupStatus Status, GroupProblem Problem, 
 
 /// <summary>The state of the cluster in one word, with what it is about. The page makes a sentence of it.</summary>
 /// <param name="Code"><c>group-hangs</c>, <c>lost</c>, <c>no-leader</c>, <c>call-stuck</c>, <c>stopped</c>, <c>replica-hangs</c>,
-/// <c>node-down</c>, <c>replica-down</c>, <c>behind</c>, <c>starting</c> or <c>well</c>.</param>
+/// <c>lacks-build</c>, <c>node-down</c>, <c>replica-down</c>, <c>behind</c>, <c>starting</c> or <c>well</c>.</param>
 internal sealed record ClusterDiagnosis(string Code)
 {
     /// <summary>The groups, the worst first.</summary>
@@ -190,6 +190,11 @@ internal sealed record ClusterDiagnosis(string Code)
             return NameHang("replica-hangs", hanging, groups);
         }
 
+        if (Array.Find(groups, static group => group.Replicas.Any(LacksBuild)) is { } lacking)
+        {
+            return NameBuild(lacking, groups);
+        }
+
         return silent.Length > 0 ? new ClusterDiagnosis("node-down") { Groups = groups, Nodes = silent, Count = silent.Length }
             : Find(ReplicaState.Down) is { } down ? Create("replica-down", down)
             : Find(ReplicaState.Behind) is { } behind ? Create("behind", behind) with { Lag = behind.Replica.Lag }
@@ -205,6 +210,22 @@ internal sealed record ClusterDiagnosis(string Code)
             Group = about.Group,
             Nodes = [about.Replica.Entry.Node],
             Count = replicas.Count(one => one.Replica.State == about.Replica.State),
+        };
+    }
+
+    private static bool LacksBuild(DiagnosedReplica replica) => replica.Entry.Status?.Code?.Missing is not null;
+
+    private static ClusterDiagnosis NameBuild(DiagnosedGroup group, DiagnosedGroup[] groups)
+    {
+        var lacking = group.Replicas.Where(LacksBuild).Select(static replica => replica.Entry).ToArray();
+        return new ClusterDiagnosis("lacks-build")
+        {
+            Groups = groups,
+            Group = group.Status.Id.Name,
+            Nodes = [.. lacking.Select(static replica => replica.Node)],
+            Detail = $"Start {lacking[0].Node} once with build {lacking[0].Status!.Code!.Missing}, "
+                + "or finish the rollout and keep the disks of the other servers.",
+            Count = lacking.Length,
         };
     }
 

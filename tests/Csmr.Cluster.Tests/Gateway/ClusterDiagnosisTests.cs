@@ -14,6 +14,7 @@ public sealed class ClusterDiagnosisTests
     [InlineData("L F - / F L -", "node-down", "n3", 2)]
     [InlineData("L F - / F L F", "replica-down", "n3", 1)]
     [InlineData("L F B / F L F", "behind", "n3", 0)]
+    [InlineData("L F M / F L F", "lacks-build", "n3", 0)]
     [InlineData("L F S / F L F", "stopped", "n3", 1)]
     [InlineData("L F J / F L F", "starting", "n3", 0)]
     [InlineData("F - - / F L F", "no-leader", null, 0)]
@@ -54,6 +55,7 @@ public sealed class ClusterDiagnosisTests
         Role = replica switch { "L" => "leader", "S" => "stopped", "J" => "learner", _ => "follower" },
         IsServing = replica == "L",
         Stopped = replica == "S" ? "the disk is full" : null,
+        Code = replica == "M" ? new BuildStatus("b2", Named: null) { Missing = "b1" } : null,
         ChosenUpTo = Slots,
         AppliedUpTo = replica switch { "B" => Slots - 5_000, "W" => 0, _ => Slots },
     };

@@ -41,6 +41,8 @@ function diagnose({ state, nodes, groupCount }) {
     case 'replica-hangs':
       return [`A method of ${state.group} hangs on ${list(state.nodes)}`,
         `${state.detail} All groups still serve. Mend the method, and restart the server on ${node}.`, 'warn'];
+    case 'lacks-build':
+      return [`The build of ${state.group} is missing on ${list(state.nodes)}`, `All groups still serve. ${state.detail}`, 'warn'];
     case 'stopped':
       return [`The replica of ${state.group} on ${node} has stopped`, `${state.detail ?? 'Its log says why.'} Restart the server on ${node}.${risk}`, 'warn'];
     case 'node-down':
