@@ -75,12 +75,12 @@ internal sealed class ClusterView(
     /// <param name="isServing">For each group whether it has a serving leader that this silo reaches.</param>
     /// <param name="isAnswering">Whether any replica of any group answers. Without a leader it still reads, and only this gateway can tell callers that their writes are not done.</param>
     /// <param name="isRaising">Whether the groups of a new cluster are still being raised.</param>
-    /// <param name="hanging">The number of groups without a leader in which a replica hangs. The start does not wait for them.</param>
-    internal void Note(bool[] isServing, bool isAnswering, bool isRaising = false, int hanging = 0)
+    /// <param name="hopeless">The groups without a leader that are lost, or in which a replica hangs. The start does not wait for them.</param>
+    internal void Note(bool[] isServing, bool isAnswering, bool isRaising = false, int hopeless = 0)
     {
         IsReady = !isRaising && Array.TrueForAll(isServing, static serves => serves);
-        var lacksOnlyHanging = hanging > 0 && isServing.Count(static serves => !serves) == hanging;
-        if (IsReady || lacksOnlyHanging || clock.GetElapsedTime(_startedAt) > StartPatience)
+        var lacksOnlyHopeless = hopeless > 0 && isServing.Count(static serves => !serves) == hopeless;
+        if (IsReady || lacksOnlyHopeless || clock.GetElapsedTime(_startedAt) > StartPatience)
         {
             start.End();
         }
@@ -168,7 +168,8 @@ internal sealed class ClusterWatch(
             var isRaising = !view.HasStarted && !isServing.Contains(false) && await upgrade.IsNewAndBehindAsync();
             var hanging = groups.All.Where(static group => group.Leaders.Hangs.Calls.Length > 0).ToArray();
             view.Hangs = [.. hanging.SelectMany(static group => group.Leaders.Hangs.Calls, static (group, call) => (group.Group.Id, call))];
-            view.Note(isServing, checks.TakeIsAnswered(), isRaising, hanging.Count(static group => group.Leaders.Known is null));
+            var hopeless = groups.All.Count(group => group.Leaders.Known is null && (hanging.Contains(group) || group.Leaders.IsLost));
+            view.Note(isServing, checks.TakeIsAnswered(), isRaising, hopeless);
             foreach (var group in groups.All)
             {
                 events.NoteLeader(group.Group.Id.Name, group.Leaders.Known?.Node);

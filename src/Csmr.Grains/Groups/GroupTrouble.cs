@@ -1,6 +1,7 @@
 using System.Globalization;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Routing;
+using Csmr.Replication.Verifying;
 
 namespace Csmr.Grains.Groups;
 
@@ -18,6 +19,11 @@ internal static class GroupTrouble
             return null;
         }
 
+        if (GroupExistence.IsLost(group, asked))
+        {
+            return GroupExistence.DescribeLoss(group.Id, asked);
+        }
+
         var hangs = asked.Select(static answer => answer.Status?.Hang).OfType<LongCall>();
         var named = string.Concat(hangs.Select(static hang => $"{hang.Describe(showsKey: false)} "));
         var executing = asked.Select(static answer => answer.Status).Where(Executes);
@@ -29,7 +35,7 @@ internal static class GroupTrouble
     public static bool Votes(ReplicaStatus? status) => status?.Role is "follower" or "leader" or "candidate" or "pre-candidate";
 
     /// <summary>Whether a replica votes, and nothing keeps it from executing its log.</summary>
-    public static bool CanLead(ReplicaStatus? status) => Votes(status) && Executes(status) && status is { Hang: null, Code: null or { Missing: null } };
+    public static bool CanLead(ReplicaStatus? status) => Votes(status) && Executes(status) && status is { Hang: null, Trust: not Trust.Wrong, Code: null or { Missing: null } };
 
     /// <summary>Whether a replica is neither a witness nor a learner.</summary>
     public static bool Executes(ReplicaStatus? status) =>
@@ -48,7 +54,7 @@ internal static class GroupTrouble
             .Select(static answer => answer.Status)
             .Where(static status => status is { Members.Count: > 0, Role: not "forming" })
             .MaxBy(static status => status!.Configuration)?.Members;
-        return members is null && asked.Any(static answer => answer.Status is { Role: "forming" }) ? ExplainNew(asked)
+        return members is null && asked.Any(static answer => answer.Status is { Role: "forming" }) && !asked.Any(WasFormed) ? ExplainNew(asked)
             : ExplainFormed(members ?? [.. group.Replicas.Select(static replica => new MemberEntry(replica.Id.Ordinal, replica.Node, replica.IsWitness, IsLearner: false))], asked);
     }
 
@@ -68,7 +74,7 @@ internal static class GroupTrouble
         var quorum = (voters.Length / 2) + 1;
         var missing = states.Where(static replica => replica.State is not null).ToArray();
         return voters.Length - missing.Length >= quorum
-            ? ExplainBuild(asked) ?? "A majority of its replicas is there: they elect a leader."
+            ? ExplainBuild(asked) ?? ExplainVerdict(asked) ?? "A majority of its replicas is there: they elect a leader."
             : $"{quorum} of its {voters.Length} replicas must be there, and {voters.Length - missing.Length} {(voters.Length - missing.Length == 1 ? "is" : "are")}: "
                 + string.Join(", ", missing.Select(static replica => $"{replica.Node} {replica.State}")) + ".";
     }
@@ -81,6 +87,11 @@ internal static class GroupTrouble
             : $"No replica can lead, because build {lacking.Key} is missing on {Join([.. lacking])}. Start {lacking.First()} once with that build.";
     }
 
+    private static string? ExplainVerdict(IReadOnlyList<(string Node, ReplicaStatus? Status)> asked) =>
+        asked.Any(static answer => answer.Status?.Trust == Trust.Wrong) && !asked.Any(static answer => CanLead(answer.Status))
+            ? "A verification has found its running replicas wrong, so they do not lead. Start the server of a right one."
+            : null;
+
     /// <summary>Why a member does not vote; null if it does.</summary>
     private static string? ExplainAbsence(ReplicaStatus? status, MemberEntry member) => status switch
     {
@@ -91,6 +102,8 @@ internal static class GroupTrouble
         { Role: "stopped" } => "has stopped",
         _ => "has no replica",
     };
+
+    private static bool WasFormed((string Node, ReplicaStatus? Status) answer) => answer.Status is { WasFormed: true };
 
     private static string Join(string[] nodes) => nodes.Length == 1 ? nodes[0] : $"{string.Join(", ", nodes[..^1])} and {nodes[^1]}";
 }

@@ -24,15 +24,15 @@ internal static class PendingStatuses
 
     public static string NameRequest(RequestId id) => $"{id.Session}-{id.Sequence}";
 
-    /// <summary>Names the steps of a call, as in <c>accounts.take, audit.append</c>.</summary>
-    public static string NameSteps(ReadOnlyMemory<byte> program) =>
-        string.Join(", ", CompositeProgram.Read(program).Steps.Select(NameStep).Distinct(StringComparer.Ordinal));
+    /// <summary>Names the steps of a call with their groups, as in <c>accounts.take, audit.append</c>.</summary>
+    public static string NameSteps(ReadOnlyMemory<byte> program, IReadOnlyList<GroupId> groups) => string.Join(
+        ", ", CompositeProgram.Read(program).Steps.Select(step => NameStep(step, groups[step.Group])).Distinct(StringComparer.Ordinal));
 
-    private static string NameStep(ProgramStep step) => step.Operation switch
+    private static string NameStep(ProgramStep step, GroupId group) => step.Operation switch
     {
         TransferOperations.Cut => "checkpoint",
         TransferOperations.Ready or TransferOperations.Commit => "restore",
-        var name => TransferOperations.IsMove(name) ? "move of keys" : $"{step.Service}.{name}",
+        var name => TransferOperations.IsMove(name) ? "move of keys" : $"{group}.{name}",
     };
 
     private static PendingEntry Of(PendingComposite call, long nowMs) => new()
@@ -40,7 +40,7 @@ internal static class PendingStatuses
         RequestId = NameRequest(call.Id),
         Groups = [.. call.Destinations.Select(static group => group.Name)],
         State = call.IsExecuted ? "executed" : call.IsFinal ? "ordered" : "proposed",
-        Operation = NameSteps(call.Program),
+        Operation = NameSteps(call.Program, call.Destinations),
         AgeMs = nowMs - call.SinceMs,
         WaitsFor = call.WaitsFor?.Group.Name,
         Lacks = call.WaitsFor?.Kind,

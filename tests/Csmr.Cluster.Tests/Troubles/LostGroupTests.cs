@@ -29,10 +29,14 @@ public sealed class LostGroupTests
         var open = await cluster.TryAsync("both", new { key = "a" }, timeoutMs: 1_000);
         await cluster.WipeAsync("n2");
         lost.DeafGroup = null;
-        await UntilLostAsync(cluster, TroubledShop.Cache);
-        var refused = await cluster.TryAsync("cache.get", new { key = "gone" }, timeoutMs: 500);
-        Assert.Equal(CallStatus.Unavailable, refused.Status);
-        Assert.EndsWith("csmr reset-group cache.", refused.Message, StringComparison.Ordinal);
+        await Until.TrueAsync(
+            async () =>
+            {
+                var refused = await cluster.TryAsync("cache.get", new { key = "gone" }, timeoutMs: 500);
+                Assert.Equal(CallStatus.Unavailable, refused.Status);
+                return refused.Message.EndsWith("csmr reset-group cache.", StringComparison.Ordinal);
+            },
+            "all nodes have told the gateway that they have no data of the group");
         await cluster.DoAsync("shop.put", new { key = "b", value = 1 });
 
         Assert.Contains($"{open.RequestId} (orders.add, cache.add)", await RefuseAsync(cluster, Cache), StringComparison.Ordinal);

@@ -51,7 +51,7 @@ internal sealed partial class GroupResetter(
 
     private static ResetCall Describe(ResetDecision call, bool keepsInDoubt) => new(
         PendingStatuses.NameRequest(call.Id),
-        PendingStatuses.NameSteps(call.Call.Program),
+        PendingStatuses.NameSteps(call.Call.Program, call.Call.Destinations),
         Kept: call.IsKept(keepsInDoubt),
         InDoubt: call.Fate == CallFate.InDoubt);
 
