@@ -24,6 +24,7 @@ public sealed class TroubleSimulation
     private readonly int _keys;
     private readonly bool _hasMoves;
     private readonly bool _isOld;
+    private bool _hasOnlyAtomicReads;
     private long _clocks;
 
     private TroubleSimulation(ulong seed, Probes probes)
@@ -60,7 +61,12 @@ public sealed class TroubleSimulation
     private void Run()
     {
         _groups.IsWild = _random.Chance(350);
-        Tick(_groups.IsWild ? 80 : _random.Below(20) + 3, callsPerMille: 600);
+
+        // A read is given up at one group and reaches another one late. Only writes of single groups can come between that.
+        _hasOnlyAtomicReads = _groups.IsWild && _random.Chance(300);
+        _groups.Apart = _hasOnlyAtomicReads ? [.. GroupNumbers] : [];
+        Tick(_groups.IsWild ? 80 : _random.Below(20) + 3, callsPerMille: _hasOnlyAtomicReads ? 1000 : 600);
+        (_groups.Apart, _hasOnlyAtomicReads) = ([], false);
         if (_isOld || _random.Chance(400))
         {
             // An operator may act before any call is overdue.
@@ -174,6 +180,7 @@ public sealed class TroubleSimulation
 
         var request = _random.Below(20) switch
         {
+            not 1 when _hasOnlyAtomicReads => _requests.Single(name, id, history.BeganAt),
             0 => _requests.Cut(name, id, history.BeganAt),
             < 4 => MakeWideRead(history, id),
             < 12 => _requests.Single(name, id, history.BeganAt),

@@ -42,7 +42,7 @@ internal sealed class TroubledGroups
 
     public HashSet<int> Down { get; } = [];
 
-    /// <summary>Two groups that get no messages of each other.</summary>
+    /// <summary>Groups that get no messages of each other.</summary>
     public int[] Apart { get; set; } = [];
 
     /// <summary>Whether leaders call everything overdue now and then, and some messages are very late. That must be safe too.</summary>

@@ -28,9 +28,10 @@ internal sealed record OpenCall(KeptCall Known, MulticastCall Call, CallProgress
     {
         var groups = composite.Call.Destinations;
         Timestamp[] proposed = [.. composite.Round?.ListProposed() ?? [composite.Timestamp]];
-        var results = composite.Results.Values.Where(settled => lost.Contains(groups[composite.Run.GetGroup(settled.Step)]));
+        var results = composite.Results.Values.Where(settled => lost.Contains(groups[composite.Run.GetGroup(settled.Step)]))
+            .Select(static settled => (settled.Step, settled.Result));
         return new OpenCall(
-            new KeptCall(CallKey.Of(composite), proposed.Max(), [.. results.Select(static settled => (settled.Step, settled.Result))]),
+            new KeptCall(CallKey.Of(composite), proposed.Max(), [.. results], [groups[composite.Self]]),
             composite.Call,
             FindProgress(composite, lost),
             proposed.Min().Clock,

@@ -16,7 +16,11 @@ public sealed class ResetDecision
     private ResetDecision(OpenCall[] parts, CallFate fate)
     {
         var known = parts.Select(static part => part.Known).ToArray();
-        Known = new KeptCall(known[0].Key, known.Max(static one => one.Final), [.. known.SelectMany(static one => one.Results)]);
+        Known = new KeptCall(
+            known[0].Key,
+            known.Max(static one => one.Final),
+            [.. known.SelectMany(static one => one.Results)],
+            [.. known.SelectMany(static one => one.Holders)]);
         (Call, Fate) = (parts[0].Call, fate);
     }
 

@@ -67,12 +67,15 @@ internal readonly record struct CallKey(RequestId Id, ulong Content)
 /// <summary>What a survivor needs to finish a call without the lost groups.</summary>
 /// <param name="Final">The largest known proposal.</param>
 /// <param name="Results">The known results of the lost groups' steps.</param>
-internal sealed record KeptCall(CallKey Key, Timestamp Final, IReadOnlyList<(int Step, StepResult Result)> Results)
+/// <param name="Holders">The survivors that still have the call. No further message comes from any other group.</param>
+internal sealed record KeptCall(
+    CallKey Key, Timestamp Final, IReadOnlyList<(int Step, StepResult Result)> Results, IReadOnlyList<GroupId> Holders)
 {
     public static KeptCall Read(ref WireReader reader) => new(
         CallKey.Read(ref reader),
         Timestamp.Read(ref reader),
-        reader.List(static (ref source) => ((int)source.Number(), StepResult.Read(ref source))));
+        reader.List(static (ref source) => ((int)source.Number(), StepResult.Read(ref source))),
+        reader.Groups());
 
     public void Write(WireWriter writer)
     {
@@ -83,5 +86,6 @@ internal sealed record KeptCall(CallKey Key, Timestamp Final, IReadOnlyList<(int
             writer.VarUInt((uint)settled.Step);
             settled.Result.Write(writer);
         });
+        writer.Groups(Holders);
     }
 }

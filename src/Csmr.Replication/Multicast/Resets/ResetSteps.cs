@@ -87,18 +87,18 @@ internal sealed class ResetSteps(
         order.RunReady();
     }
 
-    /// <summary>Supplies what the lost groups have not sent. Then the call ends like any other.</summary>
+    /// <summary>Supplies the messages that will not come any more. Then the call ends like any other.</summary>
     private void Keep(Composite composite, KeptCall call)
     {
         rounds.ProposeForClosedGroups(composite, call.Final);
         var (run, results) = (composite.Run, call.Results.ToLookup(static settled => settled.Step, static settled => settled.Result));
-        foreach (var group in Enumerable.Range(0, composite.Cleared.Length).Where(IsLost))
+        foreach (var group in Enumerable.Range(0, composite.Cleared.Length).Where(IsGone))
         {
             composite.Cleared[group] = true;
             composite.Votes[group] ??= composite.HasFirstPhase(group) ? true : null;
         }
 
-        foreach (var step in Enumerable.Range(0, run.StepCount).Where(step => IsLost(run.GetGroup(step))))
+        foreach (var step in Enumerable.Range(0, run.StepCount).Where(step => IsGone(run.GetGroup(step))))
         {
             if (run.IsNeededBy(step, composite.Self) && !composite.Results.ContainsKey(step))
             {
@@ -109,6 +109,6 @@ internal sealed class ResetSteps(
         (composite.IsFrozen, composite.IsKept, composite.IsOverdue) = (false, true, false);
         order.OnChanged(composite);
 
-        bool IsLost(int group) => channels.IsClosed(composite.Call.Destinations[group]);
+        bool IsGone(int group) => !call.Holders.Contains(composite.Call.Destinations[group]);
     }
 }
