@@ -16,7 +16,7 @@ internal static class UpkeepRoutes
 {
     public static void Map(IEndpointRouteBuilder routes, Plan plan, IClusterUpkeep upkeep)
     {
-        routes.MapRead("/v1/cluster/balance", context => AnswerAsync(context, () => GetBalanceAsync(context, upkeep)))
+        routes.MapRead("/v1/cluster/balance", context => AnswerBalanceAsync(context, upkeep))
             .RequireAdministration(AdministrationArea.Status, or: AdministrationArea.Members);
         var changes = routes.MapGroup("/v1").RequireAdministration(AdministrationArea.Members);
         changes.MapPost("/groups/{group}/verify", context =>
@@ -30,11 +30,11 @@ internal static class UpkeepRoutes
         });
     }
 
-    private static async Task<BalanceAnswer> GetBalanceAsync(HttpContext context, IClusterUpkeep upkeep)
+    private static Task AnswerBalanceAsync(HttpContext context, IClusterUpkeep upkeep) => AnswerAsync(context, async () =>
     {
         var balance = await upkeep.GetBalanceAsync();
         return context.MaySeeBorders() ? balance : BalanceReport.HideKeys(balance);
-    }
+    });
 
     private static async Task VerifyAsync(HttpContext context, GroupId group, IClusterUpkeep upkeep)
     {

@@ -63,15 +63,7 @@ internal sealed class S3Folder(S3Access access, string bucket, string prefix) : 
 
             if (upload is null)
             {
-                var whole = new PutObjectRequest
-                {
-                    BucketName = bucket,
-                    Key = key,
-                    MD5Digest = TryHash(part),
-                    InputStream = Rewind(part),
-                    UseChunkEncoding = false,
-                };
-                await SendAsync("write", (s3, token) => s3.PutObjectAsync(whole, token), cancellationToken);
+                await WriteWholeAsync(key, part, cancellationToken);
                 return;
             }
 
@@ -167,6 +159,19 @@ internal sealed class S3Folder(S3Access access, string bucket, string prefix) : 
         {
             return null;
         }
+    }
+
+    private async Task WriteWholeAsync(string key, MemoryStream part, CancellationToken cancellationToken)
+    {
+        var whole = new PutObjectRequest
+        {
+            BucketName = bucket,
+            Key = key,
+            MD5Digest = TryHash(part),
+            InputStream = Rewind(part),
+            UseChunkEncoding = false,
+        };
+        await SendAsync("write", (s3, token) => s3.PutObjectAsync(whole, token), cancellationToken);
     }
 
     /// <summary>Lists the uploads of killed servers. One page is enough, because each backup removes those before it.</summary>
