@@ -167,7 +167,7 @@ public sealed class ProgressTests(ITestOutputHelper output)
     {
         var (status, job) = await PostAsync(path, body);
         Assert.True(status == HttpStatusCode.Accepted, job.GetRawText());
-        var address = $"/v1/jobs/{job.GetProperty("id").GetString()}";
+        var address = $"/v1/jobs/{job.GetProperty("job").GetString()}";
         await UntilAsync(async () =>
             (job = await Http.GetFromJsonAsync<JsonElement>(address, Cancellation)).GetProperty("state").GetString() != "running");
         return job.TryGetProperty("error", out var error) ? error.GetString() : null;

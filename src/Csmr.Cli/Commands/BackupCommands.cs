@@ -40,6 +40,11 @@ internal static class BackupCommands
             screen.Print($"{backup.Backup}  {backup.VerifiedAt}  {backup.Bytes} bytes{owner}");
         }
 
+        if (all.ListedAt is { } listedAt)
+        {
+            screen.Tell($"csmr: the folder is slow, so this is its list of {listedAt}");
+        }
+
         if (all.Failure is { } failure)
         {
             screen.Tell($"csmr: the last try has failed: {failure}");
