@@ -134,7 +134,8 @@ public sealed class SetupTests
 
         static int CountDays(X509Certificate2 certificate) => (int)Math.Round((certificate.NotAfter - certificate.NotBefore).TotalDays);
         X509Certificate2 Read(string secret) =>
-            X509CertificateLoader.LoadCertificate(Convert.FromBase64String((string)kubernetes.Find("secrets", secret)!["data"]!["tls.crt"]!));
+            X509CertificateLoader.LoadCertificate(
+                Convert.FromBase64String((string)kubernetes.Find("secrets", secret)!["data"]!["tls.crt"]!));
     }
 
     [Theory]
@@ -176,7 +177,8 @@ public sealed class SetupTests
 
         Assert.Equal(expected, string.Join(", ", allowed));
         Assert.Equal(
-            account.Length > 0, chart.Named<V1NetworkPolicy>("csmr-backup").Spec.Egress.Any(static rule => rule.Ports[0].Port.Value == "443"));
+            account.Length > 0, chart.Named<V1NetworkPolicy>("csmr-backup")
+                .Spec.Egress.Any(static rule => rule.Ports[0].Port.Value == "443"));
     }
 
     [Fact]

@@ -33,7 +33,8 @@ public sealed class LivenessTests(ITestOutputHelper output)
         await RequireAllStayAsync(cluster);
         await paused.StopAsync();
         await UntilAsync(cluster, async () => (await ReadStatusesAsync(cluster))["n3"] == "Dead");
-        Assert.Equal(["n3"], (await ReadStatusesAsync(cluster)).Where(static silo => silo.Value != "Active").Select(static silo => silo.Key));
+        Assert.Equal(
+            ["n3"], (await ReadStatusesAsync(cluster)).Where(static silo => silo.Value != "Active").Select(static silo => silo.Key));
         await cluster["n1"].Process!.Http.CallAsync("put", new { key = "a", value = 1 });
 
         cluster["n3"].Continue();

@@ -162,7 +162,7 @@ public sealed class ProgressTests(ITestOutputHelper output)
         return answer.Body.EnumerateObject().First().Value.GetInt32();
     }
 
-    /// <returns>The job's error; null if it is done.</returns>
+    /// <summary>Runs a job, and returns its error; null if it is done.</summary>
     private async Task<string?> RunJobAsync(string path, object body)
     {
         var (status, job) = await PostAsync(path, body);
@@ -189,7 +189,8 @@ public sealed class ProgressTests(ITestOutputHelper output)
 
     private async Task<string> RunCsmrAsync(params string[] arguments)
     {
-        await using var csmr = OwnedProcess.Start(ServerProcess.Command("Csmr.Cli", "csmr.dll", [.. arguments, "--url", $"{Http.BaseAddress}"]));
+        var command = ServerProcess.Command("Csmr.Cli", "csmr.dll", [.. arguments, "--url", $"{Http.BaseAddress}"]);
+        await using var csmr = OwnedProcess.Start(command);
         await csmr.WaitForExitAsync(5 * Limit);
         output.WriteLine(csmr.Output);
         return csmr.Output;

@@ -56,7 +56,8 @@ public sealed class ReplayTests(ITestOutputHelper output)
             Assert.Fail(engine switch
             {
                 "timed" => Shrinker.ShrinkTimed(outcome),
-                "multicast" or "groups" or "moving" or "released" or SeedSimulation.Engine or TroubleSimulation.Engine => outcome.ToString(),
+                "multicast" or "groups" or "moving" or "released" or SeedSimulation.Engine or TroubleSimulation.Engine =>
+                    outcome.ToString(),
                 _ => Shrinker.ShrinkWalk(outcome),
             });
         }

@@ -27,7 +27,7 @@ internal static class ResetCommand
             var request = GatewayRequest.Post("/v1/cluster/reset-groups", new { groups, inDoubt = result.GetValue(choice) });
             return confirmation.RunAsync(
                 result,
-                $"This deletes all that is left of {string.Join(", ", groups)} at {gateway}. It also finishes an upgrade that is under way.",
+                $"This deletes all that is left of {string.Join(", ", groups)} at {gateway}. It also finishes a running upgrade.",
                 () => Gateway.ShowAsync<ResetAnswer>(screen, gateway, request with { Limit = Limit }, isJson: false, Print, cancellation),
                 cancellation);
         });

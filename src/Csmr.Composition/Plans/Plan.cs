@@ -267,10 +267,11 @@ public sealed record OperationPlan
     public bool IsSpread => Spread is not null && Steps.Count > 1;
 
     /// <summary>
-    /// Leaves spare groups out of an operation on all keys of a store. That is safe: a group refuses the call if it has given keys to
-    /// one of them (P4).
+    /// Leaves spare groups out of a read of all keys of a store. That is safe: a group refuses the call if it has given keys to
+    /// one of them (P4). A write stays whole, because each retry must be the same request.
     /// </summary>
-    public OperationPlan WithoutSpares(Func<GroupId, bool> isLeftOut) => Spread?.LeaveOut(this, isLeftOut) ?? this;
+    public OperationPlan WithoutSpares(Func<GroupId, bool> isLeftOut) =>
+        Access == OperationAccess.Read && Spread is { } spread ? spread.LeaveOut(this, isLeftOut) : this;
 
     /// <summary>Not null for an unchanged operation of a store that a partition can offer too.</summary>
     internal Compiling.SpreadOperation? Spread { get; init; }

@@ -127,7 +127,8 @@ public sealed record PendingCall(
     public string? Lacks { get; init; }
 
     /// <summary>Says in a sentence what it waits for.</summary>
-    public string DescribeWait() => $"Call {RequestId} ({Operation}) has waited {AgeMs / 1000} s for group '{WaitsFor}', and holds its keys.";
+    public string DescribeWait() =>
+        $"Call {RequestId} ({Operation}) has waited {AgeMs / 1000} s for group '{WaitsFor}', and holds its keys.";
 }
 
 [Description("A replica.")]

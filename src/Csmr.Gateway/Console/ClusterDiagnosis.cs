@@ -156,28 +156,9 @@ internal sealed record ClusterDiagnosis(string Code)
         var silent = replicas.GroupBy(static one => one.Replica.Entry.Node, StringComparer.Ordinal)
             .Where(static node => node.All(static one => one.Replica.State == ReplicaState.Down))
             .Select(static node => node.Key).Order(StringComparer.Ordinal).ToArray();
-        if (groups is [{ Problem: GroupProblem.NoLeader } first, ..] && first.Replicas.Any(Hangs))
+        if (FindFailingCalls(groups, silent) is { } failing)
         {
-            return NameHang("group-hangs", first, groups);
-        }
-
-        var stuck = Array.FindAll(groups, static group => ClusterAnswers.FindStuck(group.Status) is not null);
-        var wait = stuck is [{ Status: var waiting }, ..] ? $"{waiting.Id}: {ClusterAnswers.FindStuck(waiting)!.DescribeWait()}" : null;
-        if (groups.Where(static group => group.Problem == GroupProblem.NoLeader).MaxBy(static group => group.Status.IsLost) is { } worst)
-        {
-            return new ClusterDiagnosis(worst.Status.IsLost ? "lost" : "no-leader")
-            {
-                Groups = groups,
-                Group = worst.Status.Id.Name,
-                Nodes = silent,
-                Detail = wait is null ? worst.Status.Trouble : $"{worst.Status.Trouble} {wait}",
-                Count = groups.Count(static group => group.Problem == GroupProblem.NoLeader),
-            };
-        }
-
-        if (wait is not null)
-        {
-            return new ClusterDiagnosis("call-stuck") { Groups = groups, Group = stuck[0].Status.Id.Name, Detail = wait };
+            return failing;
         }
 
         if (Find(ReplicaState.Stopped) is { } stopped)
@@ -211,6 +192,31 @@ internal sealed record ClusterDiagnosis(string Code)
             Nodes = [about.Replica.Entry.Node],
             Count = replicas.Count(one => one.Replica.State == about.Replica.State),
         };
+    }
+
+    /// <summary>Finds a problem that makes calls fail; null if there is none.</summary>
+    private static ClusterDiagnosis? FindFailingCalls(DiagnosedGroup[] groups, string[] silent)
+    {
+        if (groups is [{ Problem: GroupProblem.NoLeader } first, ..] && first.Replicas.Any(Hangs))
+        {
+            return NameHang("group-hangs", first, groups);
+        }
+
+        var stuck = Array.FindAll(groups, static group => ClusterAnswers.FindStuck(group.Status) is not null);
+        var wait = stuck is [{ Status: var waiting }, ..] ? $"{waiting.Id}: {ClusterAnswers.FindStuck(waiting)!.DescribeWait()}" : null;
+        if (groups.Where(static group => group.Problem == GroupProblem.NoLeader).MaxBy(static group => group.Status.IsLost) is { } worst)
+        {
+            return new ClusterDiagnosis(worst.Status.IsLost ? "lost" : "no-leader")
+            {
+                Groups = groups,
+                Group = worst.Status.Id.Name,
+                Nodes = silent,
+                Detail = wait is null ? worst.Status.Trouble : $"{worst.Status.Trouble} {wait}",
+                Count = groups.Count(static group => group.Problem == GroupProblem.NoLeader),
+            };
+        }
+
+        return wait is null ? null : new ClusterDiagnosis("call-stuck") { Groups = groups, Group = stuck[0].Status.Id.Name, Detail = wait };
     }
 
     private static bool LacksBuild(DiagnosedReplica replica) => replica.Entry.Status?.Code?.Missing is not null;

@@ -75,7 +75,7 @@ internal sealed class ClusterView(
     /// <param name="isServing">For each group whether it has a serving leader that this silo reaches.</param>
     /// <param name="isAnswering">Whether any replica of any group answers. Without a leader it still reads, and only this gateway can tell callers that their writes are not done.</param>
     /// <param name="isRaising">Whether the groups of a new cluster are still being raised.</param>
-    /// <param name="hopeless">The groups without a leader that are lost, or in which a replica hangs. The start does not wait for them.</param>
+    /// <param name="hopeless">The number of groups without a leader that are lost or hang. The start does not wait for them.</param>
     internal void Note(bool[] isServing, bool isAnswering, bool isRaising = false, int hopeless = 0)
     {
         IsReady = !isRaising && Array.TrueForAll(isServing, static serves => serves);

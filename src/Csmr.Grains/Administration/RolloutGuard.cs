@@ -56,7 +56,8 @@ internal sealed class RolloutGuard(string node, GroupPlan group, bool hasEmptyDi
 
     private static bool IsAbsent(ReplicaStatus? status) => status?.Role is "none" or "removed" or "forming";
 
-    private static bool HasData(PeerAnswer peer) => GroupTrouble.Votes(peer.Status) || peer.Status?.Role is "learner" or "starting" or "stopped";
+    private static bool HasData(PeerAnswer peer) =>
+        GroupTrouble.Votes(peer.Status) || peer.Status?.Role is "learner" or "starting" or "stopped";
 
     // A rollout of a new build must get past one such replica, because the group switches only when all servers run that build.
     private static string? ExplainBuild(ReplicaStatus own, string build, IReadOnlyList<PeerAnswer> peers)

@@ -91,6 +91,12 @@ internal sealed class AtomicSender(GroupClient groups, TimeProvider clock)
     private async Task<GroupResult> ConfirmAsync(GroupResult result, byte[] question, Deadline deadline, CancellationToken gone)
     {
         var asked = await groups.AskAsync(result.Location.Group, question, deadline, gone);
+        while (RetryRule.PauseAfter(RequestKind.Call, asked.Reason, mayBeTaken: true, default) is { } pause && !deadline.IsOver)
+        {
+            await Task.Delay(pause, clock, gone);
+            asked = await groups.AskAsync(result.Location.Group, question, deadline, gone);
+        }
+
         var kept = asked.Outcome is { } outcome ? RequestStatusQuery.ReadAnswer(outcome, out _) : null;
         var failure = kept is { } reply ? GroupResult.Of(reply) : new GroupResult(GroupResultKind.Unknown) { Trouble = asked.Trouble };
         return RequestStatusQuery.Confirms(kept) ? result : At(result.Location.Group, groups.ExplainBlock(failure));

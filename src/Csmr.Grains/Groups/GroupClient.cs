@@ -78,7 +78,7 @@ internal sealed class GroupClient : IGroups, IDisposable
             var result = GroupResult.OfUnknownGroup;
             if (_groups.TryGetValue(step.Group, out var group))
             {
-                if (group.Leaders.Suspicion.IsLeaderDoubted && !mayHaveRun && MayLeave(call.Plan, step.Group))
+                if (group.Leaders.Suspicion.IsLeaderDoubted && !mayHaveRun && MayLeave(call.Plan, step))
                 {
                     return KnownSuspicion.Refuse(step.Group);
                 }
@@ -128,12 +128,7 @@ internal sealed class GroupClient : IGroups, IDisposable
                 continue;
             }
 
-            var tried = step.Location;
-            step = step with { Location = KeyLocation.Find(_locations, tried.OriginalGroup, step.Invocation.Operation, step.Invocation.Arguments) };
-            if (step.Location == tried)
-            {
-                await Task.Delay(RetryRule.MovePause, _clock, call.Abandoned);
-            }
+            step = await FollowKeyAsync(step, call.Abandoned);
         }
     }
 
@@ -193,11 +188,22 @@ internal sealed class GroupClient : IGroups, IDisposable
     }
 
     // K6: in a call with independent steps, this gateway carries the results from one group to the next.
-    private static bool MayLeave(OperationPlan plan, GroupId group) =>
-        plan.Steps.Count > 1 && plan.Steps.Any(step => step.HasMovableKeys || step.Router.Groups.Any(other => other != group));
+    private static bool MayLeave(OperationPlan plan, StepCall step) =>
+        plan.Steps.Skip(step.Index + 1).Any(later => later.HasMovableKeys || later.Router.Groups.Any(other => other != step.Group));
 
     private static PlannedKey FindKey(in StepCall step) =>
         new(step.Location.OriginalGroup, PartitionFunction.GetKeyText(step.Invocation[step.Invocation.Operation.KeyParameters[0]]));
+
+    private async ValueTask<StepCall> FollowKeyAsync(StepCall step, CancellationToken abandoned)
+    {
+        var found = KeyLocation.Find(_locations, step.Location.OriginalGroup, step.Invocation.Operation, step.Invocation.Arguments);
+        if (found == step.Location)
+        {
+            await Task.Delay(RetryRule.MovePause, _clock, abandoned);
+        }
+
+        return step with { Location = found };
+    }
 
     private void WakeSweep() => _sweep.IsAwake = true;
 

@@ -12,8 +12,7 @@ internal static class GroupExistence
         && asked.All(static answer => answer.Status is null or { Role: "forming" or "none", WasFormed: false });
 
     /// <summary>Whether the group cannot serve without a reset, unless its disks come back.</summary>
-    /// <param name="withStopped">Whether a replica that has stopped counts as lost too.</param>
-    public static bool IsLost(GroupPlan group, IReadOnlyList<(string Node, ReplicaStatus? Status)> asked, bool withStopped = false)
+    public static bool IsLost(GroupPlan group, IReadOnlyList<(string Node, ReplicaStatus? Status)> asked)
     {
         var statuses = asked.Select(static answer => answer.Status).ToArray();
         if (group.Durability == Durability.Memory || Array.Exists(statuses, static status => status is { IsServing: true }))
@@ -28,10 +27,9 @@ internal static class GroupExistence
         }
 
         var voters = newest.Members.Where(static member => !member.IsLearner).ToArray();
-        var left = voters.Where(member => !asked.Any(one => one.Node == member.Node && one.Status?.Role != "forming" && IsGone(one.Status)));
+        var gone = asked.Where(static one => one.Status?.Role != "forming" && IsGone(one.Status)).Select(static one => one.Node);
+        var left = voters.Select(static member => member.Node).Except(gone);
         return left.Count() <= voters.Length / 2 || Array.Exists(statuses, static status => status is { AwaitsReset: true });
-
-        bool IsGone(ReplicaStatus? status) => HasNoData(status) || (withStopped && status?.Role == "stopped");
     }
 
     /// <summary>Whether a node has answered, and has no data of the group.</summary>
@@ -48,4 +46,8 @@ internal static class GroupExistence
             : $"The group is lost, because its data are gone{(nodes.Length > 0 ? $" on {nodes}" : "")}. "
                 + $"Bring the disks back, or let it begin empty: csmr reset-group {group}.";
     }
+
+    // With an earlier release, a lost group has begun empty. It stops when another group acknowledges messages that it has not sent.
+    private static bool IsGone(ReplicaStatus? status) =>
+        HasNoData(status) || status?.Stopped?.Contains("M1 is broken: upTo <= Trimmed", StringComparison.Ordinal) == true;
 }

@@ -35,7 +35,8 @@ internal static class GroupTrouble
     public static bool Votes(ReplicaStatus? status) => status?.Role is "follower" or "leader" or "candidate" or "pre-candidate";
 
     /// <summary>Whether a replica votes, and nothing keeps it from executing its log.</summary>
-    public static bool CanLead(ReplicaStatus? status) => Votes(status) && Executes(status) && status is { Hang: null, Trust: not Trust.Wrong, Code: null or { Missing: null } };
+    public static bool CanLead(ReplicaStatus? status) =>
+        Votes(status) && Executes(status) && status is { Hang: null, Trust: not Trust.Wrong, Code: null or { Missing: null } };
 
     /// <summary>Whether a replica is neither a witness nor a learner.</summary>
     public static bool Executes(ReplicaStatus? status) =>
@@ -54,7 +55,8 @@ internal static class GroupTrouble
             .Select(static answer => answer.Status)
             .Where(static status => status is { Members.Count: > 0, Role: not "forming" })
             .MaxBy(static status => status!.Configuration)?.Members;
-        return members is null && asked.Any(static answer => answer.Status is { Role: "forming" }) && !asked.Any(WasFormed) ? ExplainNew(asked)
+        return members is null && asked.Any(static answer => answer.Status is { Role: "forming" }) && !asked.Any(WasFormed)
+            ? ExplainNew(asked)
             : ExplainFormed(members ?? [.. group.Replicas.Select(static replica => new MemberEntry(replica.Id.Ordinal, replica.Node, replica.IsWitness, IsLearner: false))], asked);
     }
 
@@ -84,7 +86,8 @@ internal static class GroupTrouble
         var lacking = asked.Where(static answer => Votes(answer.Status) && answer.Status!.Code?.Missing is not null)
             .GroupBy(static answer => answer.Status!.Code!.Missing, static answer => answer.Node, StringComparer.Ordinal).FirstOrDefault();
         return lacking is null || asked.Any(static answer => CanLead(answer.Status)) ? null
-            : $"No replica can lead, because build {lacking.Key} is missing on {Join([.. lacking])}. Start {lacking.First()} once with that build.";
+            : $"No replica can lead, because build {lacking.Key} is missing on {Join([.. lacking])}. "
+                + $"Start {lacking.First()} once with that build.";
     }
 
     private static string? ExplainVerdict(IReadOnlyList<(string Node, ReplicaStatus? Status)> asked) =>

@@ -82,6 +82,8 @@ internal sealed class LeaderFinder
     /// <summary>Whether this silo has known a leader since its start.</summary>
     public bool HasServed => _known is not null || _losses > 0;
 
+    public bool WasFormed => HasServed || Array.Exists(_candidates, static one => one.Status is { WasFormed: true });
+
     public bool IsNew => !HasServed && GroupExistence.IsNew(Answers);
 
     public bool IsLost => _known is null && GroupExistence.IsLost(_group, Answers);

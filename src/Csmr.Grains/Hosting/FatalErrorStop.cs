@@ -22,7 +22,8 @@ internal sealed partial class FatalErrorStop(IHostApplicationLifetime lifetime, 
     {
         var cause = context?.Split('\n')[0] ?? exception?.Message ?? "unknown";
         reason.IsDead |= cause.Contains("I am dead", StringComparison.Ordinal);
-        reason.Note(reason.IsDead ? "the other servers have declared it dead, because it did not answer them in time. Start it again" : cause.TrimEnd('.'));
+        reason.Note(reason.IsDead
+            ? "the other servers have declared it dead, because it did not answer them in time. Start it again" : cause.TrimEnd('.'));
         LogFatal(self.Name, reason.Text!);
         lifetime.StopApplication();
     }

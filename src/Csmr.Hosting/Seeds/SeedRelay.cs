@@ -2,7 +2,7 @@ using Csmr.Replication.Seeds;
 
 namespace Csmr.Hosting.Seeds;
 
-/// <summary>Passes a request to the leader, for a server that does not reach it. The leader passes nothing on, so there is no loop.</summary>
+/// <summary>Passes a request to the leader, for a server that does not reach it. The leader passes nothing on.</summary>
 internal static class SeedRelay
 {
     // Shorter than the asking server's limit, because that server closes a connection without an answer.

@@ -8,6 +8,7 @@ namespace Csmr.Hosting.Silos;
 /// <summary>The file <c>formed.json</c> in a silo's data directory, with its <see cref="FormedGroups"/>.</summary>
 internal static class FormedGroupsFile
 {
+    /// <summary>Reads the file, if there is one.</summary>
     /// <exception cref="StartException">The file is damaged.</exception>
     public static FormedGroups Open(string directory)
     {

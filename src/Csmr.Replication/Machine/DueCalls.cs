@@ -24,14 +24,16 @@ internal readonly struct DueCalls(GroupId self, IStateMachine own, KeyLocations 
     }
 
     /// <summary>Packs the updates that are due, at most <paramref name="countMax"/> of each machine.</summary>
-    public byte[][] Pack(long nowMs, int countMax)
+    /// <param name="isBlocked">Tells which ones must wait. They would take the place of all later ones.</param>
+    public byte[][] Pack(long nowMs, int countMax, Predicate<byte[]> isBlocked)
     {
         var (packed, calls) = (new List<byte[]>(), this);
         foreach (var (originalGroup, machine) in own is ITimedStateMachine ? locations.Received.Prepend((self, own)) : [])
         {
             packed.AddRange(Ask(
                 (ITimedStateMachine)machine,
-                timed => timed.FindDue(nowMs).Take(countMax).Select(due => calls.Pack(due, originalGroup)).ToArray(),
+                timed => timed.FindDue(nowMs).Select(due => calls.Pack(due, originalGroup))
+                    .Where(due => !isBlocked(due)).Take(countMax).ToArray(),
                 otherwise: []));
         }
 

@@ -236,8 +236,8 @@ public sealed class ReplicatedMachine
     /// <inheritdoc cref="DueCalls.FindTime"/>
     public long FindDueTime() => _executor.Due.FindTime();
 
-    /// <inheritdoc cref="DueCalls.Pack(long, int)"/>
-    public byte[][] PackDue(long nowMs, int countMax) => _executor.Due.Pack(nowMs, countMax);
+    /// <inheritdoc cref="DueCalls.Pack(long, int, Predicate{byte[]})"/>
+    public byte[][] PackDue(long nowMs, int countMax) => _executor.Due.Pack(nowMs, countMax, _multicast.IsBlocked);
 
     /// <inheritdoc cref="StuckCalls.FindOldestMs"/>
     public long? FindOldestWaitMs() => Level >= Levels.GivesCallsUp ? _multicast.FindOldestWaitMs() : null;

@@ -67,7 +67,8 @@ internal sealed class AtomicMulticast : IOrderedActions
 
     bool IOrderedActions.WaitsForExposure => _sessions.Level >= Levels.GivesCallsUp;
 
-    private bool IsFull => _order.All.Count >= _sessions.Limits.PendingMax || PendingBytes >= _sessions.Limits.PendingBytesMax;
+    // What waits for a missing group takes no room from other calls. It does not grow (M8).
+    private bool IsFull => IsFullWithout(default) && IsFullWithout(_stuck.Measure());
 
     public void BeginEntry(Slot slot, long timeMs)
     {
@@ -133,6 +134,9 @@ internal sealed class AtomicMulticast : IOrderedActions
 
     /// <summary>Whether a read conflicts with an operation in the order.</summary>
     public bool MustBeOrdered(ReadOnlyMemory<byte> invocation) => !IsIdle && _order.Conflicts(_executor.GetFootprint(invocation));
+
+    /// <summary>Whether a command would be refused, because it conflicts with a stuck operation.</summary>
+    public bool IsBlocked(byte[] invocation) => _stuck.HasStuck && _stuck.FindRejection(_executor.GetFootprint(invocation)) is not null;
 
     public void Snapshot(WireWriter writer, int level)
     {
@@ -230,6 +234,9 @@ internal sealed class AtomicMulticast : IOrderedActions
 
     // Copies the invocation, so that a kept command does not hold the whole log entry in memory.
     private static Command Detach(in Command command) => command with { Invocation = command.Invocation.ToArray() };
+
+    private bool IsFullWithout((int Count, long Bytes) part) =>
+        _order.All.Count - part.Count >= _sessions.Limits.PendingMax || PendingBytes - part.Bytes >= _sessions.Limits.PendingBytesMax;
 
     private CommandReply ExecuteNow(in Command command)
     {

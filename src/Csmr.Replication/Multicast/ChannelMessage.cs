@@ -52,27 +52,7 @@ internal abstract record ChannelMessage(RequestId Id)
 
                 break;
             case Voided voided:
-                writer.Byte((byte)(voided.Request == voided.Content ? Kind.Voided : Kind.VoidedPlaced));
-                Id.Write(writer);
-                writer.VarUInt((uint)voided.Destinations.Count);
-                foreach (var group in voided.Destinations)
-                {
-                    writer.String(group.Name);
-                }
-
-                writer.UInt64(voided.Content);
-                writer.Byte((byte)voided.Reason);
-                writer.VarUInt((ulong)voided.RemainingMs);
-                if (voided.Request != voided.Content)
-                {
-                    writer.UInt64(voided.Request);
-                }
-
-                if (voided.Reason == CommandReplyKind.Blocked)
-                {
-                    writer.String(voided.WaitsFor.Name);
-                }
-
+                WriteVoided(voided, writer);
                 break;
             case GivenUp givenUp:
                 writer.Byte((byte)Kind.GivenUp);
@@ -132,6 +112,30 @@ internal abstract record ChannelMessage(RequestId Id)
         : proposed.IsFree ? Kind.ProposedFree
         : proposed.IsFirm ? Kind.ProposedFirm
         : Kind.Proposed;
+
+    private static void WriteVoided(Voided voided, WireWriter writer)
+    {
+        writer.Byte((byte)(voided.Request == voided.Content ? Kind.Voided : Kind.VoidedPlaced));
+        voided.Id.Write(writer);
+        writer.VarUInt((uint)voided.Destinations.Count);
+        foreach (var group in voided.Destinations)
+        {
+            writer.String(group.Name);
+        }
+
+        writer.UInt64(voided.Content);
+        writer.Byte((byte)voided.Reason);
+        writer.VarUInt((ulong)voided.RemainingMs);
+        if (voided.Request != voided.Content)
+        {
+            writer.UInt64(voided.Request);
+        }
+
+        if (voided.Reason == CommandReplyKind.Blocked)
+        {
+            writer.String(voided.WaitsFor.Name);
+        }
+    }
 
     private static Voided ReadVoided(ref WireReader reader, bool isPlaced)
     {

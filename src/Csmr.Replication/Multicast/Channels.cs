@@ -14,6 +14,10 @@ internal sealed class Channels(GroupId self)
 
     public long OutboxBytes { get; private set; }
 
+    /// <summary>The part of <see cref="OutboxBytes"/> that waits for silent groups.</summary>
+    public long SilentBytes =>
+        _peers.Values.Where(static channel => channel.IsSilent).Sum(static channel => channel.Outbox.Sum(static one => one.LongLength));
+
     public bool HasClosed => _peers.Values.Any(static channel => channel.IsClosed);
 
     /// <summary>Whether a proposal holds messages of a channel (else it holds commands).</summary>
@@ -47,8 +51,8 @@ internal sealed class Channels(GroupId self)
         }
     }
 
-    public IEnumerable<(GroupId Peer, long Sent, long Received)> ListNumbers() =>
-        _peers.Select(static peer => (new GroupId(peer.Key), peer.Value.Trimmed + peer.Value.Outbox.Count, peer.Value.Received));
+    public IEnumerable<ChannelNumbers> ListNumbers() => _peers.Select(static peer =>
+        new ChannelNumbers(new GroupId(peer.Key), peer.Value.Trimmed + peer.Value.Outbox.Count, peer.Value.Trimmed, peer.Value.Received));
 
     /// <summary>A group is late. It is silent only if it lacks messages, because then its acknowledgement will end the silence.</summary>
     public void NoteLate(GroupId group)
@@ -269,3 +273,6 @@ internal sealed class Channels(GroupId self)
         }
     }
 }
+
+/// <summary>The numbers of the last messages to and from a group.</summary>
+internal readonly record struct ChannelNumbers(GroupId Peer, long Sent, long Acknowledged, long Received);

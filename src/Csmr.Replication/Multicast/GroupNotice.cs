@@ -28,6 +28,7 @@ public abstract record GroupNotice
     /// <summary>Whether a proposal is a notice.</summary>
     public static bool IsOne(ReadOnlyMemory<byte> proposal) => proposal.Span is [FormatVersion, ..];
 
+    /// <summary>Reads the output of <see cref="Pack"/>.</summary>
     /// <exception cref="WireFormatException">The bytes are no notice.</exception>
     internal static GroupNotice Read(ReadOnlyMemory<byte> proposal)
     {

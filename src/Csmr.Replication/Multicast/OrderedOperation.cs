@@ -136,7 +136,7 @@ internal sealed class Composite : OrderedOperation
     /// <summary>Its round, until its timestamp is final.</summary>
     public VoteRound? Round { get; set; }
 
-    /// <summary>The groups whose proposals are no promise, a bit for each position. Each may give up until it clears the operation.</summary>
+    /// <summary>The groups whose proposals are no promise, a bit for each position. They promise when they clear it.</summary>
     public ulong Unpromised { get; set; }
 
     /// <summary>Whether the leader has found that it waits too long.</summary>

@@ -14,7 +14,7 @@ public sealed class OverdueTimer(int limitTicks)
     private int _ticks;
 
     /// <summary>Returns the notice that the leader must propose; null if there is none.</summary>
-    /// <param name="oldestMs">See <see cref="Machine.ReplicatedMachine.FindOldestWaitMs"/>; null also if this replica does not lead.</param>
+    /// <param name="oldestMs">See <see cref="Machine.ReplicatedMachine.FindOldestWaitMs"/>; null also at a follower.</param>
     /// <param name="timeMs">The time of the last executed entry.</param>
     public CallsOverdue? Tick(long? oldestMs, long timeMs)
     {

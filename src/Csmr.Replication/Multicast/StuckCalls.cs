@@ -13,7 +13,7 @@ internal sealed class StuckCalls(
     // Only saves searches. It is true at first, because a snapshot may have stuck operations.
     private bool _mayHaveStuck = true;
 
-    private bool HasStuck => _mayHaveStuck = _mayHaveStuck && order.All.Any(static one => one is Composite { IsStuck: true });
+    public bool HasStuck => _mayHaveStuck = _mayHaveStuck && order.All.Any(static one => one is Composite { IsStuck: true });
 
     /// <summary>Finds the arrival of the oldest composite operation that may become overdue; null if there is none.</summary>
     public long? FindOldestMs()
@@ -27,6 +27,13 @@ internal sealed class StuckCalls(
         }
 
         return null;
+    }
+
+    /// <summary>Measures the overdue operations, and the messages to silent groups.</summary>
+    public (int Count, long Bytes) Measure()
+    {
+        var overdue = order.All.OfType<Composite>().Where(static one => one.IsOverdue).ToArray();
+        return (overdue.Length, overdue.Sum(static one => one.Bytes + one.ImageBytes) + channels.SilentBytes);
     }
 
     /// <summary>All composite operations that have arrived until a time are overdue.</summary>

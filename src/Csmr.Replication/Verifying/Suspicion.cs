@@ -42,15 +42,16 @@ public sealed record Suspicion(Slot VerifiedAt, IReadOnlyList<(ReplicaId Replica
     }
 
     /// <summary>Returns what the log must say after a verification.</summary>
-    public Suspicion After(Verdict verdict, Slot slot)
+    /// <param name="members">The replicas with a state. One that gave no digest may have copied any of the others.</param>
+    public Suspicion After(Verdict verdict, Slot slot, IEnumerable<ReplicaId> members)
     {
         // After a restart no replica is proven, so a known difference looks undecided. The others stay trusted while they agree.
-        var others = verdict.Compared.Where(digest => GetTrust(digest.Replica) != Trust.Wrong).ToArray();
+        var others = verdict.Compared.Where(digest => GetTrust(digest.Replica) != Trust.Wrong);
         var differ = verdict.Kind == VerdictKind.Undecided && others.DistinctBy(static digest => digest.Hash).Count() > 1;
-        return new Suspicion(slot, [.. verdict.Suspects.Order().Select(replica => (replica, Judge(replica)))]);
+        return new Suspicion(slot, [.. verdict.Suspects.Union(differ ? members : []).Order().Select(replica => (replica, Judge(replica)))]);
 
         Trust Judge(ReplicaId replica) => verdict.Wrong.Contains(replica) ? Trust.Wrong
-            : differ && Array.Exists(others, digest => digest.Replica == replica) ? Trust.Doubted
+            : differ && GetTrust(replica) != Trust.Wrong ? Trust.Doubted
             : GetTrust(replica);
     }
 

@@ -59,15 +59,16 @@ public sealed record Verdict(
         return new Verdict(VerdictKind.Outvoted, compared, [.. wrong], [.. suspects.Except(answered), .. wrong]);
     }
 
-    /// <summary>An operator says which replica is right. That counts only if the verdict is undecided, and has its digest.</summary>
+    /// <summary>An operator says which replica is right. That counts only if no replica is outvoted, and it gave a digest.</summary>
     public Verdict Overrule(ReplicaId? right)
     {
-        if (Kind != VerdictKind.Undecided || Compared.FirstOrDefault(digest => digest.Replica == right) is not { Hash: var hash })
+        if (Kind == VerdictKind.Outvoted || Compared.FirstOrDefault(digest => digest.Replica == right) is not { Hash: var hash })
         {
             return this;
         }
 
         var agrees = Compared.ToLookup(digest => digest.Hash == hash, static digest => digest.Replica);
-        return new Verdict(VerdictKind.Outvoted, Compared, [.. agrees[false]], [.. Suspects.Except(agrees[true])]);
+        var kind = Kind == VerdictKind.Undecided ? VerdictKind.Outvoted : Kind;
+        return new Verdict(kind, Compared, [.. agrees[false]], [.. Suspects.Except(agrees[true])]);
     }
 }

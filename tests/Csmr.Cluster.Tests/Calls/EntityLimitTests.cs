@@ -53,7 +53,8 @@ public sealed class EntityLimitTests
             [("fill", 0, "entity.too-long"), ("sum", -1, "entity.too-deep"), ("open", int.MaxValue, "entity.too-much-memory")];
         foreach (var (operation, n, code) in bad)
         {
-            Assert.Equal(code, (await Assert.ThrowsAnyAsync<CsmrException>(() => client.InvokeAsync(operation, new { key = "k", n }))).Code);
+            Assert.Equal(
+                code, (await Assert.ThrowsAnyAsync<CsmrException>(() => client.InvokeAsync(operation, new { key = "k", n }))).Code);
         }
 
         Assert.Equal(seats, (await client.InvokeAsync("fill", new { key = "k", n = 1 })).ResultAs<int>());

@@ -24,7 +24,8 @@ public sealed class RolloutGuardTests
 
     [Fact]
     public void Rollout_OntoAnyDisksAndBuilds_KeepsAWorkingReplica_AndEndsAfterTheNamedCure() =>
-        Assert.Contains(FurtherSeeds.Run(Enumerable.Range(1, 300), static seed => new Rollout(seed, blindAt: null).Run()), static cures => cures > 0);
+        Assert.Contains(
+            FurtherSeeds.Run(Enumerable.Range(1, 300), static seed => new Rollout(seed, blindAt: null).Run()), static cures => cures > 0);
 
     /// <summary>The planted defects: at one stage, readiness looks only at the log.</summary>
     [Theory]
@@ -34,7 +35,8 @@ public sealed class RolloutGuardTests
     [InlineData(nameof(Stage.Done))]
     public void Readiness_ThatLooksOnlyAtTheLog_IsCaught(string stage) => Assert.Contains(
         "G11",
-        Assert.Throws<SeedException>(() => FurtherSeeds.Run(Enumerable.Range(1, 300), seed => new Rollout(seed, Enum.Parse<Stage>(stage)).Run())).Message,
+        Assert.Throws<SeedException>(
+            () => FurtherSeeds.Run(Enumerable.Range(1, 300), seed => new Rollout(seed, Enum.Parse<Stage>(stage)).Run())).Message,
         StringComparison.Ordinal);
 
     [Theory]
@@ -154,10 +156,12 @@ public sealed class RolloutGuardTests
             {
                 Role = server.Stage == Stage.Learner ? "learner" : "follower",
                 Replica = server.Id,
-                Members = [.. _servers.Where(static one => one.Stage != Stage.Removed).Select(static one => Member(one.Id, one.Stage == Stage.Learner))],
+                Members = [.. _servers.Where(static one => one.Stage != Stage.Removed)
+                    .Select(static one => Member(one.Id, one.Stage == Stage.Learner))],
                 ChosenUpTo = Slots,
                 AppliedUpTo = Works(server) ? Slots : 0,
-                Code = new BuildStatus(server.Running, Named: null) { Missing = server.Stage == Stage.Done && !Works(server) ? _named : null },
+                Code = new BuildStatus(server.Running, Named: null)
+                    { Missing = server.Stage == Stage.Done && !Works(server) ? _named : null },
             },
         };
     }

@@ -69,7 +69,8 @@ public sealed class LostGroupTests
         await RequireBadRequestsFailAsync(cluster);
 
         // A first reset breaks off before its last step.
-        var replicas = Array.ConvertAll(Plans.Nodes, node => cluster.Get<IGrainFactory>().GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, all[1])));
+        var replicas = Array.ConvertAll(
+            Plans.Nodes, node => cluster.Get<IGrainFactory>().GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, all[1])));
         Assert.All(await Task.WhenAll(replicas.Select(static replica => replica.EmptyAsync(1))), Assert.Null);
         await Task.WhenAll(replicas.Select(static replica => replica.FormAnewAsync(1)));
         await Until.TrueAsync(

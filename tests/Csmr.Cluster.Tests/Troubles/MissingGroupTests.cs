@@ -105,7 +105,8 @@ public sealed class MissingGroupTests
         await Until.TrueAsync(() => cluster.Get<GroupClient>()[new GroupId($"store.spare{spares}")].Leaders.IsNew, "the spare is new");
         Assert.Equal("1", await cluster.DoAsync("count", new { }));
         Assert.Contains("\"a\"", await cluster.DoAsync("range", new { }), StringComparison.Ordinal);
-        Assert.Equal("1", await cluster.DoAsync("delete-all", new { prefix = "a" }));
+        var write = await cluster.TryAsync("delete-all", new { prefix = "a" }, timeoutMs: 500);
+        Assert.Contains($"'store.spare{spares}'", write.Message, StringComparison.Ordinal);
 
         static Plan MakePlan(int spares) => SamplePlan.OfText($$"""
             apiVersion: csmr/v3
@@ -121,7 +122,7 @@ public sealed class MissingGroupTests
     private static async Task RequireStatusNamesAsync(SiloCluster cluster, string requestId)
     {
         await Until.TrueAsync(
-            async () => (await cluster.View.GetGroupAsync(new GroupId("orders")))!.FindLeader()?.Stuck is not null, "the status has the call");
+            async () => (await cluster.View.GetGroupAsync(new GroupId("orders")))!.FindLeader()?.Stuck is not null, "a call is stuck");
         await using var rest = await RestHost.OverAsync(cluster);
         var groups = await rest.Http.GetFromJsonAsync<JsonElement>("/v1/groups", Cancellation);
         var stuck = groups.GetProperty("groups").EnumerateArray().Last().GetProperty("stuck");

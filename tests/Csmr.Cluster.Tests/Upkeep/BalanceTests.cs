@@ -143,7 +143,8 @@ public sealed class BalanceTests
         var paths = host.Endpoints.OfType<RouteEndpoint>()
             .Select(static route => route.RoutePattern.RawText!.Replace("{group}", "store.0", StringComparison.Ordinal));
         var found = new List<string>();
-        foreach (var path in paths.Where(static path => path.StartsWith("/v1/", StringComparison.Ordinal)).Distinct().Order(StringComparer.Ordinal))
+        foreach (var path in paths.Where(static path => path.StartsWith("/v1/", StringComparison.Ordinal))
+            .Distinct().Order(StringComparer.Ordinal))
         {
             using var answer = await host.Http.GetAsync(path, TestContext.Current.CancellationToken);
             var text = await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);

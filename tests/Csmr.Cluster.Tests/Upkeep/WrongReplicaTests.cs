@@ -76,7 +76,8 @@ public sealed class WrongReplicaTests
         // A new replica asks the member behind the leader first for a snapshot.
         await rest.RequireAsync(ExitCode.Good, "r3", "add-replica", "purses", "--node", "n4");
         await Until.TrueAsync(
-            async () => await GetReplica(cluster, "n4").StatusAsync(withDigest: false) is { Role: "follower", SnapshotSlot: > 0 }, "r3 votes");
+            async () => await GetReplica(cluster, "n4").StatusAsync(withDigest: false) is { Role: "follower", SnapshotSlot: > 0 },
+            "r3 votes");
         await rest.RequireAsync(ExitCode.Bad, "r1@n2 differs from r0@n1 and r2@n3 and r3@n4", "verify", "purses", "--no-repair");
     }
 

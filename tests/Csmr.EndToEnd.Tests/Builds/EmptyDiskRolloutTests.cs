@@ -58,7 +58,8 @@ public sealed class EmptyDiskRolloutTests(ITestOutputHelper output)
         await UntilAsync(async () => await cluster.LeaderOfAsync("ledgers", Cancellation) == cluster["n2"]);
         Assert.Equal("[2,1,2]", (await gateway.Http.CallAsync("book", new { key = "k" })).GetProperty("result").GetRawText());
 
-        async Task UntilAsync(Func<Task<bool>> condition) => Assert.True(await Wait.SparinglyAsync(Limit, condition, Cancellation), cluster.Tails());
+        async Task UntilAsync(Func<Task<bool>> condition) =>
+            Assert.True(await Wait.SparinglyAsync(Limit, condition, Cancellation), cluster.Tails());
 
         Task UntilSaysAsync(ServerProcess server, string path, string text) => UntilAsync(async () =>
         {

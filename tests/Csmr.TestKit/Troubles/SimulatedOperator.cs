@@ -4,7 +4,7 @@ using Csmr.TestKit.Simulation;
 
 namespace Csmr.TestKit.Troubles;
 
-/// <summary>Resets the groups that are down, while calls go on. The command breaks off now and then, and its proposals are doubled.</summary>
+/// <summary>Resets the groups that are down, while calls go on. The command may break off, and its proposals come twice.</summary>
 /// <param name="tick">Lets the cluster go on for a tick.</param>
 internal sealed class SimulatedOperator(TroubledGroups groups, SimulationRandom random, Probes probes, Action tick)
 {
@@ -18,47 +18,54 @@ internal sealed class SimulatedOperator(TroubledGroups groups, SimulationRandom 
     /// <summary>The calls that the operator has rolled back, although their clients may have heard that they are done.</summary>
     public HashSet<RequestId> Overruled { get; } = [];
 
-    /// <summary>Completes at once, because the simulation has one thread.</summary>
-    public async Task RunAsync()
+    public void Run()
     {
         try
         {
-            await ResetAsync(proposals: random.Chance(400) ? random.Below(20) : int.MaxValue);
+            Reset(proposals: random.Chance(400) ? random.Below(20) : int.MaxValue);
         }
         catch (TimeoutException)
         {
-            await ResetAsync(int.MaxValue);
+            Reset(int.MaxValue);
         }
     }
 
-    private async Task ResetAsync(int proposals)
+    private void Reset(int proposals)
     {
         _proposalsLeft = proposals;
         GroupId[] lost = [.. groups.Down.Select(ListRequests.IdOf)];
-        var reset = new GroupReset(lost, [.. groups.All.Select(static group => group.Id).Except(lost)], AskAsync, PauseAsync);
-        await reset.LookAsync(_number);
+        var reset = new GroupReset(lost, [.. groups.All.Select(static group => group.Id).Except(lost)]);
+        Answer(reset, reset.Look(_number, serving: []));
         _number = reset.Number;
-        await reset.CloseAsync();
+        Answer(reset, reset.Close());
         foreach (var call in reset.Calls.Where(static call => call.Fate != CallFate.Undone))
         {
             probes.Hit(call.Fate == CallFate.Kept ? Probe.ResetKeptCall : Probe.ResetMetDoubt);
-            Overruled.UnionWith(call.Fate == CallFate.InDoubt && !_keepsInDoubt ? [call.Id] : []);
+            Overruled.UnionWith(call.IsKept(_keepsInDoubt) ? [] : [call.Id]);
         }
 
-        await reset.EndCallsAsync(_keepsInDoubt);
+        Answer(reset, reset.EndCalls(_keepsInDoubt));
         groups.Down.ToList().ForEach(groups.Replace);
-        await reset.BeginAsync();
+        Answer(reset, reset.Begin());
     }
 
-    private async Task<byte[]> AskAsync(GroupId id, byte[] proposal)
+    private void Answer(GroupReset reset, IEnumerable<ResetQuestion> questions)
     {
-        var group = groups.IndexOf(id);
+        foreach (var question in questions)
+        {
+            PauseIf(question.IsRepeated);
+            question.Groups.ToList().ForEach(group => reset.Take(group, Propose(groups.IndexOf(group), question.Proposal)));
+        }
+    }
+
+    private byte[] Propose(int group, byte[] proposal)
+    {
         if (--_proposalsLeft < 0)
         {
             throw new TimeoutException();
         }
 
-        await (random.Chance(300) ? PauseAsync() : Task.CompletedTask);
+        PauseIf(random.Chance(300));
         if (random.Chance(200))
         {
             groups.Send(group, () => groups.Apply(group, proposal));
@@ -67,9 +74,16 @@ internal sealed class SimulatedOperator(TroubledGroups groups, SimulationRandom 
         return groups.Apply(group, proposal);
     }
 
-    private Task PauseAsync()
+    private void PauseIf(bool pauses)
     {
-        tick();
-        return groups.Now - _begunAt < TicksMax ? Task.CompletedTask : throw new ViolationException("M12", "the reset does not end");
+        if (groups.Now - _begunAt > TicksMax)
+        {
+            throw new ViolationException("M12", "the reset does not end");
+        }
+
+        if (pauses)
+        {
+            tick();
+        }
     }
 }

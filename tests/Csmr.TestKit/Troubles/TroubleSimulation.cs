@@ -119,7 +119,7 @@ public sealed class TroubleSimulation
     private void Reset()
     {
         var person = new SimulatedOperator(_groups, _random, _probes, () => Tick(1, callsPerMille: 200));
-        person.RunAsync().GetAwaiter().GetResult();
+        person.Run();
         _calls.ForEach(call => call.Forget(_groups.Down, person.Overruled.Contains(call.Request.Id)));
 
         // A late command would be executed in the new group, and the history has forgotten its items there.

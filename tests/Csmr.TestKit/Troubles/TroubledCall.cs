@@ -75,7 +75,8 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
     public void Abandon()
     {
         IsOver = true;
-        request.History.IsRefused = IsRefused && !_hasLostTry && _replies.Values.All(static reply => reply.Kind == CommandReplyKind.Blocked);
+        var isBlocked = IsRefused && _replies.Values.All(static reply => reply.Kind == CommandReplyKind.Blocked);
+        request.History.IsRefused = isBlocked && !_hasLostTry;
     }
 
     /// <summary>Groups are lost with their lists, so the history must not speak of those. The client stops, if it needs them.</summary>

@@ -21,9 +21,11 @@ public sealed class SameResultTests(WrittenEntities<SameResultTests> entities) :
     }
 
     [Theory]
-    [InlineData("{ var pool = ArrayPool<int>.Create(); var all = pool.Rent(16); all[0] = n; pool.Return(all); return pool.Rent(16)[0]; }", "3")]
+    [InlineData(
+        "{ var pool = ArrayPool<int>.Create(); var all = pool.Rent(16); all[0] = n; pool.Return(all); return pool.Rent(16)[0]; }", "3")]
     [InlineData("=> Enumerable.Range(0, 5000).TryGetNonEnumeratedCount(out n) ? n : -1;", "5000")]
-    [InlineData("{ var usual = Trace.Listeners[0]; Trace.Listeners.Clear(); Debug.Assert(n == 0); return Trace.Listeners.Add(usual); }", "0")]
+    [InlineData(
+        "{ var usual = Trace.Listeners[0]; Trace.Listeners.Clear(); Debug.Assert(n == 0); return Trace.Listeners.Add(usual); }", "0")]
     public void Entry_OfAnEarlierLevel_HasTheResultOfDotNet(string body, string json) => Assert.All(entities.Of(body), type =>
     {
         var machine = new MachineUnderTest(type);

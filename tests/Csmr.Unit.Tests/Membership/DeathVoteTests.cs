@@ -129,7 +129,8 @@ public sealed class DeathVoteTests
                 foreach (var server in _servers.FindAll(server => server.AwayUntilMs <= _nowMs))
                 {
                     Step(server);
-                    if (_servers.Find(other => other != server && server.Signs.MayVote(other.Name, other.Sign, other.IsJoining, _nowMs)) is { } dead)
+                    if (_servers.Find(other => other != server
+                        && server.Signs.MayVote(other.Name, other.Sign, other.IsJoining, _nowMs)) is { } dead)
                     {
                         Assert.True(dead == victim, $"Y5: {server.Name} declares {dead.Name} dead at {_nowMs} ms");
                         _servers.Remove(dead);

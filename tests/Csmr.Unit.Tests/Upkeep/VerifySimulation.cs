@@ -123,7 +123,7 @@ internal sealed class VerifySimulation
     /// <summary>The notice of the verification before it comes once more, too late.</summary>
     private void LogVerdict(Verdict verdict)
     {
-        var (earlier, found) = (_logged, _logged.After(verdict, new Slot(_log.Count)));
+        var (earlier, found) = (_logged, _logged.After(verdict, new Slot(_log.Count), _replicas.Keys));
         var entry = new Entry(1, [found.Pack(), earlier.Pack()]);
         _log.Add((entry, entry));
         _logged = found;

@@ -64,6 +64,17 @@ public sealed class VerifyTests
     }
 
     [Fact]
+    public void SilentReplica_IsDoubtedWithTheOthers_AndStaysSoWhenAnOperatorTrustsOne()
+    {
+        ReplicaId[] all = [new(0), new(1), new(2)];
+        var doubted = Suspicion.None.After(Judge("ab-", []), new Slot(7), all);
+        var decided = doubted.After(Judge("a--", all).Overrule(all[0]), new Slot(8), all);
+
+        Assert.Equal([Trust.Doubted, Trust.Doubted, Trust.Doubted], all.Select(doubted.GetTrust));
+        Assert.Equal([Trust.Whole, Trust.Doubted, Trust.Doubted], all.Select(decided.GetTrust));
+    }
+
+    [Fact]
     public void Repair_WhileAnEarlierSuspectIsSilent_ChangesNothing()
     {
         var five = GroupConfiguration.Initial([.. Enumerable.Range(0, 5).Select(static i => new Member(new ReplicaId(i), Node: $"n{i}"))]);

@@ -32,7 +32,8 @@ function diagnose({ state, nodes, groupCount }) {
           + `${state.detail ? `${state.group}: ${state.detail}` : ''}`, 'bad'];
     case 'lost':
       return [`${state.group} has lost its data`,
-        `Reads and writes that need it fail.${state.count === 1 && groupCount > 1 ? ' The other groups serve.' : ''} ${state.detail}`, 'bad'];
+        `Reads and writes that need it fail.${state.count === 1 && groupCount > 1 ? ' The other groups serve.' : ''} `
+          + state.detail, 'bad'];
     case 'call-stuck':
       return [`A call is stuck in ${state.group}`, `${state.detail} Calls on these keys fail. Other keys are not affected.`, 'bad'];
     case 'group-hangs':

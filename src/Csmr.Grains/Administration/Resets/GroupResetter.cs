@@ -20,7 +20,7 @@ internal sealed partial class GroupResetter(
 {
     private const int NamedMax = 20;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan StepLimit = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
@@ -32,14 +32,14 @@ internal sealed partial class GroupResetter(
         try
         {
             await TellNodesAsync(lost, (node, replica) => EmptyAsync(node, replica, reset.Number));
-            await reset.CloseAsync();
+            await AnswerAsync(reset, reset.Close());
             RequireChoice(reset, keepsInDoubt);
             ResetCall[] calls = [.. reset.Calls.Select(call => Describe(call, keepsInDoubt == true))];
             Array.ForEach(calls, call => LogCall(call.RequestId, call.Operation, call.Kept ? "keeps" : "rolls back"));
-            await reset.EndCallsAsync(keepsInDoubt == true);
+            await AnswerAsync(reset, reset.EndCalls(keepsInDoubt == true));
             await Task.WhenAll(silos.Active.Keys.Select(silo => grains.GetUpkeep(silo).ForgetMovesAsync()));
             await TellNodesAsync(lost, (_, replica) => replica.FormAnewAsync(reset.Number));
-            await reset.BeginAsync();
+            await AnswerAsync(reset, reset.Begin());
             LogReset(string.Join(", ", lost));
             return new ResetAnswer([.. lost.Select(static group => group.Name)], calls);
         }
@@ -61,10 +61,11 @@ internal sealed partial class GroupResetter(
         if (keepsInDoubt is null && open.Length > 0)
         {
             var named = string.Join("; ", open.Take(NamedMax).Select(static call => $"{call.RequestId} ({call.Operation})"));
+            var more = open.Length > NamedMax ? $"; {open.Length} in all" : "";
             throw new JobRefusedException(
                 JobRefusal.Conflict,
-                $"only the lost group knew whether these calls are done: {named}{(open.Length > NamedMax ? $"; {open.Length} in all" : "")}. "
-                + "Their clients may have heard so. To keep their steps in the other groups, add '--in-doubt keep'; else '--in-doubt undo'");
+                $"only the lost group knew whether these calls are done: {named}{more}. Their clients may have heard so. "
+                + "To keep their steps in the other groups, add '--in-doubt keep'; else '--in-doubt undo'");
         }
     }
 
@@ -81,20 +82,31 @@ internal sealed partial class GroupResetter(
     {
         ResetGuard.CheckNames(plan, lost);
         var answers = await Task.WhenAll(plan.Groups.Where(static group => group.Durability != Durability.Memory).Select(AskNodesAsync));
-        ResetGuard.CheckCluster(answers, lost);
+        var serving = ResetGuard.CheckCluster(answers, lost);
         if (await upgrade.AgreeAllAsync(Levels.ResetsGroups) is [var obstacle, ..])
         {
             throw new JobRefusedException(JobRefusal.Conflict, $"a reset needs level {Levels.ResetsGroups}. {obstacle}");
         }
 
-        var end = Deadline.After(Limit, clock);
-        var reset = new GroupReset(
-            lost,
-            [.. answers.Select(static answer => answer.Group.Id).Except(lost)],
-            (group, proposal) => ProposeAsync(group, proposal, end),
-            () => PauseAsync(end, "the other groups do not reach each other"));
-        await reset.LookAsync(answers.SelectMany(static answer => answer.Asked).Max(static asked => asked.Status!.LastReset));
+        var reset = new GroupReset(lost, [.. answers.Select(static answer => answer.Group.Id).Except(lost)]);
+        var lastNumber = answers.SelectMany(static answer => answer.Asked).Max(static asked => asked.Status!.LastReset);
+        await AnswerAsync(reset, reset.Look(lastNumber, serving));
+        serving.ForEach(group => ResetGuard.RequireLost(group, reset.HasForgotten(group)));
         return reset;
+    }
+
+    private async Task AnswerAsync(GroupReset reset, IEnumerable<ResetQuestion> questions)
+    {
+        var end = Deadline.After(StepLimit, clock);
+        foreach (var question in questions)
+        {
+            await (question.IsRepeated ? PauseAsync(end, "the other groups do not reach each other") : Task.CompletedTask);
+            var replies = await Task.WhenAll(question.Groups.Select(group => ProposeAsync(group, question.Proposal, end)));
+            foreach (var (group, reply) in question.Groups.Zip(replies))
+            {
+                reset.Take(group, reply);
+            }
+        }
     }
 
     private async Task<(GroupPlan Group, (string Node, ReplicaStatus? Status)[] Asked)> AskNodesAsync(GroupPlan group) =>

@@ -3,6 +3,7 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Routing;
+using Csmr.Replication.Verifying;
 
 namespace Csmr.Grains.Administration.Resets;
 
@@ -21,8 +22,9 @@ internal static class ResetGuard
         }
     }
 
-    /// <param name="answers">For each group with disks, the answers of all nodes.</param>
-    public static void CheckCluster(
+    /// <summary>Checks the answers of all nodes, for each group with disks.</summary>
+    /// <returns>The named groups that serve. Their channels must still prove the loss.</returns>
+    public static List<GroupId> CheckCluster(
         IReadOnlyList<(GroupPlan Group, (string Node, ReplicaStatus? Status)[] Asked)> answers, IReadOnlyList<GroupId> lost)
     {
         var all = answers.SelectMany(static group => group.Asked).ToArray();
@@ -30,23 +32,29 @@ internal static class ResetGuard
         Require(
             silent is null, JobRefusal.Unreachable,
             $"{silent} does not answer, and may have the data. Start it. If its disk is lost, start it with an empty data directory");
-        foreach (var (group, asked) in answers)
+        var serving = new List<GroupId>();
+        foreach (var (group, asked) in answers.Where(one => lost.Contains(one.Group.Id) && !GroupExistence.IsLost(one.Group, one.Asked)))
         {
-            var isLost = GroupExistence.IsLost(group, asked, withStopped: true);
-            if (lost.Contains(group.Id))
-            {
-                // With an earlier release, a lost group has begun empty by itself. It may serve, but no other group hears it.
-                var isUnheard = GroupTrouble.Of(group, asked) is null
-                    && all.Any(one => one.Status!.Stuck is { Lacks: "proposal" } call && call.WaitsFor == group.Id.Name);
-                Require(isLost || isUnheard, JobRefusal.Conflict, $"group '{group.Id}' is not lost: most of its replicas have their data");
-                continue;
-            }
+            // With an earlier release, a lost group has begun empty by itself. It may serve, but no other group hears it.
+            var isUnheard = all.Any(one => one.Status!.Stuck?.WaitsFor == group.Id.Name);
+            RequireLost(group.Id, isUnheard && GroupTrouble.Of(group, asked) is null);
+            serving.Add(group.Id);
+        }
 
+        foreach (var (group, asked) in answers.Where(one => !lost.Contains(one.Group.Id)))
+        {
             var (trouble, together) = (GroupTrouble.Of(group, asked), string.Join(' ', lost.Append(group.Id)));
+            var (isLost, isDoubted) = (GroupExistence.IsLost(group, asked), asked.Any(static one => one.Status!.Trust == Trust.Doubted));
             Require(!isLost, JobRefusal.Conflict, $"group '{group.Id}' is lost too. Reset them together: csmr reset-group {together}");
             Require(trouble is null, JobRefusal.Unreachable, $"all other groups must serve, and '{group.Id}' does not. {trouble}");
+            Require(!isDoubted, JobRefusal.Conflict, $"the replicas of '{group.Id}' differ. Decide that first: csmr verify {group.Id}");
         }
+
+        return serving;
     }
+
+    public static void RequireLost(GroupId group, bool isLost) =>
+        Require(isLost, JobRefusal.Conflict, $"group '{group}' is not lost: most of its replicas have their data");
 
     private static void Require(bool holds, JobRefusal kind, string reason)
     {

@@ -71,7 +71,8 @@ internal sealed partial class Verifier(
         var earlier = status.Suspects.Select(static suspect => new ReplicaId(suspect));
         var verdict = Verdict.Of([.. executing.Select(static member => member.Id)], slot, digests.OfType<ReplicaDigest>(), earlier)
             .Overrule(trusted?.Id);
-        await LogAsync(status, status.Suspicion.After(verdict, slot));
+        var withState = configuration.Members.Where(static member => !member.IsWitness).Select(static member => member.Id);
+        await LogAsync(status, status.Suspicion.After(verdict, slot, withState));
 
         PastRepair[] past =
             [.. notes.SelectMany(static known => known ?? []).DistinctBy(static note => note.Wrong).Select(static note => note.ToRepair())];

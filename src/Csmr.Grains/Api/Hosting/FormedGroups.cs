@@ -15,6 +15,7 @@ public sealed class FormedGroups(IReadOnlyDictionary<string, long> stored, Actio
 
     internal long GetLastReset(GroupId group) => _resets.GetValueOrDefault(group.Name);
 
+    /// <summary>Remembers groups.</summary>
     /// <exception cref="IOException">They could not be stored, and are not added.</exception>
     internal void Add(IEnumerable<GroupId> groups, long reset = 0)
     {

@@ -16,7 +16,7 @@ public interface IClusterUpkeep
     Task<VerifyAnswer> OverruleAsync(GroupId group, string right, bool? repairs) => throw new NotSupportedException();
 
     /// <summary>Lets lost groups begin empty, and ends the calls that wait for them (<c>docs/operate/failures.md</c>).</summary>
-    /// <param name="keepsInDoubt">What becomes of calls that only the lost groups could decide; null to be refused if there are any.</param>
+    /// <param name="keepsInDoubt">What becomes of calls that only the lost groups could decide; null to stop if there are any.</param>
     Task<ResetAnswer> ResetAsync(IReadOnlyList<GroupId> lost, bool? keepsInDoubt) => throw new NotSupportedException();
 
     /// <summary>Tells what the balancer has done and will do (<c>docs/operate/balance.md</c>).</summary>

@@ -75,5 +75,6 @@ internal sealed class GuardedTable(IMembershipTable table, SignsOfLife signs, IL
         DeleteMembershipTableEntriesAsync(clusterId, CancellationToken.None);
 
     private bool MayVote(MembershipEntry row) =>
-        signs.MayVote(row.SiloAddress.ToParsableString(), row.IAmAliveTime.Ticks, _joining.Contains(row.SiloAddress), clock.GetMonotonicMs());
+        signs.MayVote(
+            row.SiloAddress.ToParsableString(), row.IAmAliveTime.Ticks, _joining.Contains(row.SiloAddress), clock.GetMonotonicMs());
 }

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Csmr.Grains.Replicas.Membership;
 
-/// <summary>Adds each group with disks to this silo's <see cref="Hosting.FormedGroups"/>, as soon as it has had a leader.</summary>
+/// <summary>Adds each group with disks to this silo's <see cref="Hosting.FormedGroups"/>, when any node has seen it serve.</summary>
 internal sealed partial class FormedWatch(LocalReplicas local, GroupClient groups, TimeProvider clock, ILogger<FormedWatch> logger)
     : BackgroundService
 {
@@ -17,7 +17,7 @@ internal sealed partial class FormedWatch(LocalReplicas local, GroupClient group
         var unknown = local.Groups.Where(group => group.Durability != Durability.Memory && !local.Formed.Contains(group.Id));
         while (unknown.Select(static group => group.Id).ToArray() is { Length: > 0 } left)
         {
-            var formed = Array.FindAll(left, group => groups[group].Leaders.HasServed);
+            var formed = Array.FindAll(left, group => groups[group].Leaders.WasFormed);
             await Task.Delay(formed.Length == 0 || TryAdd(formed) ? Pause : PauseAfterFailure, clock, stoppingToken);
         }
     }

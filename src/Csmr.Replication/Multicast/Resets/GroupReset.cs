@@ -2,89 +2,101 @@ using Csmr.Replication.Keys;
 
 namespace Csmr.Replication.Multicast.Resets;
 
+/// <summary>A proposal that the host puts into the logs of some groups. It gives the replies to <see cref="GroupReset.Take"/>.</summary>
+/// <param name="IsRepeated">Whether the reset waits for something. Then the host pauses first.</param>
+public sealed record ResetQuestion(IReadOnlyList<GroupId> Groups, byte[] Proposal, bool IsRepeated = false);
+
 /// <summary>
 /// Gives lost groups up: all survivors end their calls with them alike, and empty groups take their place (M12,
-/// <c>docs/inside/multicast.md</c>). If it breaks off, a new instance begins again. Call the methods in their order.
+/// <c>docs/inside/multicast.md</c>). The host calls the methods in their order, and answers each question before it takes the next one.
+/// If it breaks off, a new instance begins again.
 /// </summary>
-/// <param name="ask">Puts a proposal into the log of a group, and returns the reply.</param>
-/// <param name="pause">Waits between two questions. It throws if the time is over.</param>
-public sealed class GroupReset(
-    IReadOnlyList<GroupId> lost, IReadOnlyList<GroupId> survivors, Func<GroupId, byte[], Task<byte[]>> ask, Func<Task> pause)
+public sealed class GroupReset(IReadOnlyList<GroupId> lost, IReadOnlyList<GroupId> survivors)
 {
-    private Dictionary<GroupId, ResetReport> _reports = [];
+    private readonly Dictionary<GroupId, ResetReport> _reports = [];
+    private readonly Dictionary<GroupId, ResetReport> _ofLost = [];
 
     /// <summary>The number of this reset.</summary>
     public long Number { get; private set; }
 
-    /// <summary>The open calls with the lost groups, by the last reports.</summary>
+    /// <summary>The open calls with the lost groups.</summary>
     public IReadOnlyList<ResetDecision> Calls { get; private set; } = [];
+
+    public void Take(GroupId group, byte[] reply) => (lost.Contains(group) ? _ofLost : _reports)[group] = ResetReport.Read(reply);
 
     /// <summary>Finds the open calls and the number of this reset. It changes nothing.</summary>
     /// <param name="lastNumber">The largest number of a reset that any server knows.</param>
-    public async Task LookAsync(long lastNumber)
+    /// <param name="serving">The groups that are said to be lost, although they serve.</param>
+    public IEnumerable<ResetQuestion> Look(long lastNumber, IReadOnlyList<GroupId> serving)
     {
-        await TellAsync(Make(ResetStep.Look));
+        yield return Ask(ResetStep.Look);
+        yield return Ask(ResetStep.Look) with { Groups = serving };
         Number = _reports.Values.Select(static report => report.Number).Append(lastNumber).Max() + 1;
         Calls = ResetDecision.Of(_reports);
     }
 
-    /// <summary>Freezes the open calls. Afterwards <see cref="Calls"/> does not change any more.</summary>
-    public async Task CloseAsync()
+    /// <summary>Whether a serving group has begun empty, as with an earlier release: it has forgotten messages.</summary>
+    public bool HasForgotten(GroupId group) => _reports.Any(survivor =>
     {
-        await TellAsync(Make(ResetStep.Close));
-        await AwaitMessagesAsync();
+        var (before, own) = (survivor.Value.FindChannel(group), _ofLost[group].FindChannel(survivor.Key));
+        return before.Acknowledged > own.Received || before.Received > own.Sent;
+    });
+
+    /// <summary>Freezes the open calls. Afterwards <see cref="Calls"/> does not change any more.</summary>
+    public IEnumerable<ResetQuestion> Close()
+    {
+        foreach (var question in AwaitMessages().Prepend(Ask(ResetStep.Close)))
+        {
+            yield return question;
+        }
+
         Calls = ResetDecision.Of(_reports);
     }
 
     /// <summary>Ends the open calls, which frees their keys, and prepares the channels to the new groups.</summary>
-    public async Task EndCallsAsync(bool keepsInDoubt)
+    public IEnumerable<ResetQuestion> EndCalls(bool keepsInDoubt)
     {
-        var kept = Calls.Where(call => call.IsKept(keepsInDoubt));
-        await TellAsync(Make(ResetStep.End) with { Kept = [.. kept.Select(static call => call.Known)] });
-        await LookUntilAsync(() => _reports.Values.All(static report => report.Calls.Count == 0));
-        await AwaitMessagesAsync();
-        await TellAsync(Make(ResetStep.Open));
+        var kept = Calls.Where(call => call.IsKept(keepsInDoubt)).Select(static call => call.Known);
+        yield return new ResetQuestion(survivors, new ResetNotice(ResetStep.End, Number, lost) { Kept = [.. kept] }.Pack());
+        while (_reports.Values.Any(static report => report.Calls.Count > 0))
+        {
+            yield return AskAgain();
+        }
+
+        foreach (var question in AwaitMessages().Append(Ask(ResetStep.Open)))
+        {
+            yield return question;
+        }
     }
 
     /// <summary>Lets the new groups serve. They must have taken no other proposal.</summary>
-    public async Task BeginAsync()
+    public IEnumerable<ResetQuestion> Begin()
     {
         MovedKeys[] told = [.. _reports.Values.SelectMany(static report => report.Moved)];
         foreach (var group in lost)
         {
             // Other groups send callers here for keys that this group had, even if it has passed them on.
-            var concerned = told.Where(keys => keys.Range.Group == group).Select(static keys => keys.OriginalGroup).Append(group).ToHashSet();
+            var originals = told.Where(keys => keys.Range.Group == group).Select(static keys => keys.OriginalGroup).ToHashSet();
             var notice = new ResetNotice(ResetStep.Begin, Number, [.. survivors, .. lost.Where(other => other != group)])
             {
-                Moved = [.. told.Where(keys => concerned.Contains(keys.OriginalGroup))],
+                Moved = [.. told.Where(keys => keys.OriginalGroup == group || originals.Contains(keys.OriginalGroup))],
             };
-            await ask(group, notice.Pack());
+            yield return new ResetQuestion([group], notice.Pack());
         }
     }
 
-    private ResetNotice Make(ResetStep step) => new(step, Number, lost);
+    private ResetQuestion Ask(ResetStep step) => new(survivors, new ResetNotice(step, Number, lost).Pack());
 
-    private async Task TellAsync(ResetNotice notice)
-    {
-        var packed = notice.Pack();
-        var replies = await Task.WhenAll(survivors.Select(group => ask(group, packed)));
-        _reports = survivors.Zip(replies).ToDictionary(static reply => reply.First, static reply => ResetReport.Read(reply.Second));
-    }
+    private ResetQuestion AskAgain() => Ask(ResetStep.Look) with { IsRepeated = true };
 
     /// <summary>Waits until the survivors have all messages that they have sent each other so far.</summary>
-    private Task AwaitMessagesAsync()
+    private IEnumerable<ResetQuestion> AwaitMessages()
     {
-        var before = _reports;
-        return LookUntilAsync(() => before.All(sender => sender.Value.Channels.All(channel =>
-            !_reports.TryGetValue(channel.Peer, out var receiver) || receiver.FindChannel(sender.Key).Received >= channel.Sent)));
-    }
-
-    private async Task LookUntilAsync(Func<bool> isSo)
-    {
-        while (!isSo())
+        var before = _reports.ToArray();
+        while (!before.All(sender => sender.Value.Channels.All(channel =>
+            !_reports.TryGetValue(channel.Peer, out var receiver) || receiver.FindChannel(sender.Key).Received >= channel.Sent)))
         {
-            await pause();
-            await TellAsync(Make(ResetStep.Look));
+            yield return AskAgain();
         }
     }
 }

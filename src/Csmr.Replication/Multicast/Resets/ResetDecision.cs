@@ -38,7 +38,8 @@ public sealed class ResetDecision
     /// <summary>M12: decides each open call by the reports of all survivors, after they have each other's messages.</summary>
     internal static ResetDecision[] Of(IReadOnlyDictionary<GroupId, ResetReport> reports)
     {
-        var dropped = reports.Values.SelectMany(static report => report.Dropped).ToLookup(static call => call.Key, static call => call.Clock);
+        var dropped = reports.Values.SelectMany(static report => report.Dropped)
+            .ToLookup(static call => call.Key, static call => call.Clock);
         return [.. reports.Values.SelectMany(static report => report.Calls).GroupBy(static part => part.Known.Key).Select(Decide)];
 
         ResetDecision Decide(IGrouping<CallKey, OpenCall> parts)
@@ -68,7 +69,8 @@ public sealed class ResetDecision
 
         // M7: without a final answer, the client needs tentative ones of all groups, with one clock.
         var mayBeDone = hasEndedSomewhere
-            || Array.TrueForAll(parts, static part => part.Progress == CallProgress.Tentative && part.LowestClock == part.Known.Final.Clock);
+            || Array.TrueForAll(parts, static part =>
+                part.Progress == CallProgress.Tentative && part.LowestClock == part.Known.Final.Clock);
         return mayBeDone && Array.Exists(parts, static part => part.Writes) ? CallFate.InDoubt : CallFate.Undone;
     }
 }

@@ -9,7 +9,7 @@ namespace Csmr.Replication.Multicast.Resets;
 /// <param name="Dropped">The last calls with the lost groups that have come to nothing here.</param>
 internal sealed record ResetReport(
     long Number,
-    IReadOnlyList<(GroupId Peer, long Sent, long Received)> Channels,
+    IReadOnlyList<ChannelNumbers> Channels,
     IReadOnlyList<OpenCall> Calls,
     IReadOnlyList<DroppedCall> Dropped,
     IReadOnlyList<MovedKeys> Moved)
@@ -19,13 +19,14 @@ internal sealed record ResetReport(
         var reader = new WireReader(bytes);
         return new ResetReport(
             reader.Number(),
-            reader.List(static (ref source) => (new GroupId(source.String()), source.Number(), source.Number())),
+            reader.List(static (ref source) =>
+                new ChannelNumbers(new GroupId(source.String()), source.Number(), source.Number(), source.Number())),
             reader.List(OpenCall.Read),
             reader.List(DroppedCall.Read),
             ResetNotice.ReadMoved(ref reader));
     }
 
-    public (GroupId Peer, long Sent, long Received) FindChannel(GroupId peer) => Channels.FirstOrDefault(channel => channel.Peer == peer);
+    public ChannelNumbers FindChannel(GroupId peer) => Channels.FirstOrDefault(channel => channel.Peer == peer);
 
     public void Write(WireWriter writer)
     {
@@ -34,6 +35,7 @@ internal sealed record ResetReport(
         {
             writer.String(channel.Peer.Name);
             writer.VarUInt((ulong)channel.Sent);
+            writer.VarUInt((ulong)channel.Acknowledged);
             writer.VarUInt((ulong)channel.Received);
         });
         writer.List(Calls, call => call.Write(writer));
