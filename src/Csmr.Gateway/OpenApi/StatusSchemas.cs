@@ -60,13 +60,19 @@ internal sealed class StatusSchemas : ISchemaFilter
             else if (members[name] is OpenApiSchema member)
             {
                 member.Type = writesNull ? member.Type | JsonSchemaType.Null : member.Type & ~JsonSchemaType.Null;
-                if (member.Items is OpenApiSchemaReference { Reference.Id: { } id } && !Named.Any(type => NameOf(type) == id))
-                {
-                    member.Items = context.SchemaRepository.Schemas.TryGetValue(id, out var item) ? item : member.Items;
-                }
+                member.Items = member.Items is { } items ? DescribeInPlace(items, context) : null;
+            }
+            else
+            {
+                members[name] = DescribeInPlace(members[name], context);
             }
         }
     }
+
+    private static IOpenApiSchema DescribeInPlace(IOpenApiSchema schema, SchemaFilterContext context) =>
+        schema is OpenApiSchemaReference { Reference.Id: { } id } && !Named.Any(type => NameOf(type) == id)
+            ? context.SchemaRepository.Schemas.GetValueOrDefault(id, schema)
+            : schema;
 
     private static string NameOf(Type type) => type.Name.Replace("Answer", "", StringComparison.Ordinal);
 }
