@@ -33,7 +33,11 @@ public sealed record OverviewGroup(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Problem,
     long LastSlot,
     long StateBytes,
-    IEnumerable<OverviewReplica> Replicas);
+    IEnumerable<OverviewReplica> Replicas)
+{
+    /// <summary>True if the group needs a reset; else null.</summary>
+    public bool? Lost { get; init; }
+}
 
 public sealed record OverviewReplica(string Replica, string Node, string State, long Lag, bool Votes)
 {

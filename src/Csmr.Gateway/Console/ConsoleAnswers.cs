@@ -143,7 +143,10 @@ internal static class ConsoleAnswers
             replica.Entry.Id.ToString(), replica.Entry.Node, Text(replica, group.Status.Leader), replica.Lag, replica.Votes)
         {
             Lanes = planned.Lanes > 1 ? FindLanes(group.Status.FindLaneLeaders(planned.Lanes), replica.Entry.Node) : null,
-        }));
+        }))
+    {
+        Lost = group.Status.IsLost ? true : null,
+    };
 
     private static int[]? FindLanes(string[] leaders, string node) =>
         leaders.Contains(node) ? [.. Enumerable.Range(1, leaders.Length).Where(lane => leaders[lane - 1] == node)] : null;

@@ -45,7 +45,8 @@ internal sealed class SharedStatus(IClusterView view, TimeProvider clock)
         var diagnosis = ClusterDiagnosis.Of(status);
 
         // If a node is down, most of the time is spent on waiting for it.
-        var isWaiting = diagnosis.Code == "no-leader" || diagnosis.Groups.Any(static group => group.Replicas.Any(static replica => replica.State == ReplicaState.Down));
+        var isWaiting = diagnosis.Code is "no-leader" or "lost"
+            || diagnosis.Groups.Any(static group => group.Replicas.Any(static replica => replica.State == ReplicaState.Down));
         var cost = isWaiting ? TimeSpan.Zero : clock.GetElapsedTime(begun) * RestFactor;
         _validFor = cost > AgeMin ? cost : AgeMin;
         return (diagnosis, status.Silo);

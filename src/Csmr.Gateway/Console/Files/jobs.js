@@ -20,8 +20,10 @@ export function size(bytes) {
 export function describeJob({ kind, state, checkpoint, keys }) {
   const is = kind === 'move' ? 'are' : 'is';
   const verb = { running: `${is} being`, done: is, failed: kind === 'move' ? 'could not all be' : 'could not be' }[state] ?? 'may or may not be';
+  const noun = kind === 'backup' ? 'Backup' : 'Checkpoint';
+  const done = { create: 'made', backup: 'made', verify: 'checked', restore: 'restored' }[kind] ?? kind;
   return kind === 'move' ? `Keys ${verb} moved${keys ? `: ${visible(keys)}` : ''}`
-    : `${checkpoint ? `Checkpoint ${checkpoint}` : 'A checkpoint'} ${verb} ${{ create: 'made', verify: 'checked', restore: 'restored' }[kind] ?? kind}`;
+    : `${checkpoint ? `${noun} ${checkpoint}` : `A ${noun.toLowerCase()}`} ${verb} ${done}`;
 }
 
 /** Tells that a job has begun, and later how it ended, on whichever page is open then. @returns {Promise<void>} completes at its end */

@@ -219,7 +219,8 @@ class Overview extends Part {
     const text = dead > 0 && some(dead, 'dead job');
     const note = !text ? nothing : this.me.stores.some(store => store.name === group.service)
       ? html`<a class="warn" href=${makeAddress(['data', group.service])}>${text}</a>` : html`<span class="warn">${text}</span>`;
-    return html`<th scope="row"><b>${group.group}</b> <small>${group.problem === 'no-leader' ? 'no leader' : group.machine} ${note}</small></th>`;
+    const text = group.lost ? 'lost' : group.problem === 'no-leader' ? 'no leader' : group.machine;
+    return html`<th scope="row"><b>${group.group}</b> <small>${text} ${note}</small></th>`;
   }
 
   #heads() {
