@@ -53,7 +53,8 @@ internal static class ParseErrors
         {
             foreach (var error in result.Errors)
             {
-                screen.Tell(error.Message);
+                // The library lists the allowed values on lines of their own.
+                screen.Tell(error.Message.Replace("\n\t", " ", StringComparison.Ordinal));
             }
         }
 
