@@ -30,7 +30,7 @@ internal static class ReplicaGauges
         Gauge("csmr.replica.hanging", "{replica}", "1 while the replica hangs in a call of its state machine, else 0",
             static look => look.Status?.Hang is null ? 0 : 1);
         Meter.CreateObservableGauge("csmr.replica.stuck", MeasureStuck, "s",
-            "At a leader: how long the oldest atomic call has waited for another group; no value unless it has waited for 3 s");
+            "At a leader: how long the oldest atomic call has waited for another group; 0 unless it has waited for 3 s");
         Gauge("csmr.replica.journal", "By", "Journal that the replica still needs", static look => look.Status?.JournalBytes ?? 0);
     }
 
@@ -67,12 +67,10 @@ internal static class ReplicaGauges
     {
         foreach (var ((silo, group), look) in Looks)
         {
-            if (look.Status?.Stuck is { } call)
-            {
-                KeyValuePair<string, object?>[] tags =
-                    [new("silo", silo), new("group", group), new("operation", call.Operation), new("waits_for", call.WaitsFor)];
-                yield return new Measurement<long>(call.AgeMs / 1000, tags);
-            }
+            var call = look.Status?.Stuck;
+            KeyValuePair<string, object?>[] tags =
+                [new("silo", silo), new("group", group), new("operation", call?.Operation ?? ""), new("waits_for", call?.WaitsFor ?? "")];
+            yield return new Measurement<long>(call?.AgeMs / 1000 ?? 0, tags);
         }
     }
 

@@ -41,9 +41,9 @@ public sealed partial class AlertTests
     [GeneratedRegex(@"^\| `(?<alert>Csmr[A-Za-z]+)` \| `(?<expr>[^`]+)` \| (?<for>[0-9a-z]*) ?\|", RegexOptions.ExplicitCapture)]
     private static partial Regex Row();
 
-    [GeneratedRegex(@"\$labels\.(?<label>[a-z]+)", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"\$labels\.(?<label>[a-z_]+)", RegexOptions.ExplicitCapture)]
     private static partial Regex Label();
 
-    [GeneratedRegex(@"by \((?<labels>[a-z, ]+)\)", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"by \((?<labels>[a-z_, ]+)\)", RegexOptions.ExplicitCapture)]
     private static partial Regex By();
 }

@@ -31,7 +31,7 @@ internal sealed class StuckWatch(IReplicaGrain executor, ExecutionQueue executio
 
         if (isLeading && nowMs - execution.Oldest.PendingMs > options.OverdueMs)
         {
-            Look(nowMs);
+            Check(nowMs);
         }
         else
         {
@@ -39,7 +39,7 @@ internal sealed class StuckWatch(IReplicaGrain executor, ExecutionQueue executio
         }
     }
 
-    private void Look(long nowMs)
+    private void Check(long nowMs)
     {
         if (_look is { IsCompleted: true })
         {
