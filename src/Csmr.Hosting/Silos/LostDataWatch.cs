@@ -46,7 +46,7 @@ internal sealed partial class LostDataWatch(IClusterView view, SiloSettings silo
         : isRepaired ? "The balancer replaces these replicas"
         : "If --data named another directory before, start the server with that one. If the disk was lost, replace the replicas (csmr remove-replica, csmr add-replica)";
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Silo} does not take part in {Groups}: these groups exist already, but {Directory} has no data of them. {Hint}. "
-        + "'csmr groups' tells whether a whole group is lost.")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Silo} does not take part in {Groups}: these groups exist already, "
+        + "but {Directory} has no data of them. {Hint}. 'csmr groups' tells whether a whole group is lost.")]
     private partial void LogLostData(string silo, string groups, string directory, string hint);
 }

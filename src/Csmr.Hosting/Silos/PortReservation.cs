@@ -64,7 +64,7 @@ internal static class PortReservation
         : IPAddress.Any;
 
     /// <summary>Reserves a free port for a silo of this process.</summary>
-    /// <returns>The reservation. While the socket is bound, the system gives the port to no other process, but on Linux a silo can still listen on it.</returns>
+    /// <returns>The reservation. The system gives the port to no other process, but on Linux a silo can still listen on it.</returns>
     public static Socket Hold() => Hold(IPAddress.Loopback);
 
     /// <inheritdoc cref="Hold()"/>
@@ -78,8 +78,9 @@ internal static class PortReservation
     }
 
     /// <summary>
-    /// Reserves a given port on Linux if it is free. Two processes that start at the same time could both find the port free and then share it. A Unix socket with a name, but without a
-    /// file, prevents that: only one process at a time can have it, and its name is valid in the same network namespace as the port.
+    /// Reserves a given port on Linux if it is free. Two processes that start at the same time could both find the port free and then
+    /// share it. A Unix socket with a name, but without a file, prevents that: only one process at a time can have it, and its name is
+    /// valid in the same network namespace as the port.
     /// </summary>
     /// <param name="advertised">The address that other silos connect to.</param>
     /// <param name="port">The port.</param>

@@ -69,6 +69,7 @@ public sealed class EarlyRefusalTests : IDisposable
     [InlineData(null, 0)]
     public async Task Call_WithAnIdempotencyKey_AsksThePreviousGroupOfAMovedKeyFirst(string? key, int questions)
     {
+        await _gateway.FindLeadersAsync();
         var store = new GroupId("store");
         var range = new KeyRangeLocation("", null, 1, new GroupId("spare"), [new PreviousGroup(store, long.MaxValue / 2)]);
         _gateway.Locations.Learn(new CommandReply(CommandReplyKind.Moved, default, null) { Moved = new MovedKeys(store, range) });

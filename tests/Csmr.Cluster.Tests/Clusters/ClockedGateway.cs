@@ -51,6 +51,15 @@ internal sealed class ClockedGateway : IDisposable
         return _runner.InvokeAsync(request with { TimeoutMs = timeoutMs, WaitWhile = waitWhile }).AsTask().WaitAsync(Until.Limit);
     }
 
+    /// <summary>A new gateway makes its first atomic request anew when the leaders have told their levels.</summary>
+    public async Task FindLeadersAsync()
+    {
+        foreach (var group in _groups.All)
+        {
+            await group.Leaders.FindAsync(Until.Limit);
+        }
+    }
+
     /// <summary>Makes the gateway believe that 1,000 commands wait for a group, which answers one in a second.</summary>
     public void Overload(string group)
     {

@@ -17,7 +17,15 @@ public sealed class RetryRuleTests
 
     [Fact]
     public void PauseAfter_AJob_WaitsForRoom() => Assert.Equal(
-        [NotExecutedReason.Overloaded, NotExecutedReason.Full, NotExecutedReason.KeysMoving, NotExecutedReason.KeysMoved], RepeatedOf(RequestKind.Job, mayBeTaken: false));
+        [
+            NotExecutedReason.Overloaded, NotExecutedReason.Full, NotExecutedReason.KeysMoving, NotExecutedReason.KeysMoved,
+            NotExecutedReason.Blocked,
+        ],
+        RepeatedOf(RequestKind.Job, mayBeTaken: false));
+
+    [Fact]
+    public void PauseAfter_AJobThatStaysBlocked_Ends() =>
+        Assert.Null(RetryRule.PauseAfter(RequestKind.Job, NotExecutedReason.Blocked, mayBeTaken: true, RetryRule.JobBlockLimit));
 
     /// <summary>A group keeps calls away from keys while a job asks for them.</summary>
     [Fact]

@@ -5,7 +5,7 @@ using Csmr.TestKit.Simulation;
 
 namespace Csmr.Cluster.Tests.Members;
 
-/// <summary>The rule G11, in a model of one group. The rollout goes on at the first moment at which the restarted server is ready.</summary>
+/// <summary>The rule G11, in a model of one group. The rollout goes on as soon as the restarted server is ready.</summary>
 public sealed class RolloutGuardTests
 {
     private const long Slots = 10;

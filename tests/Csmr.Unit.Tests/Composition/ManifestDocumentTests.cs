@@ -65,7 +65,7 @@ public sealed partial class ManifestDocumentTests
 
         Assert.NotEmpty(named);
         Assert.All(named, static test => Assert.Contains(
-            Directory.GetFiles(Repository.At("tests", "Csmr.Cluster.Tests"), $"{test.Groups["class"].Value}.cs", SearchOption.AllDirectories),
+            Directory.GetFiles(Repository.At("tests"), $"{test.Groups["class"].Value}.cs", SearchOption.AllDirectories),
             file => File.ReadAllText(file).Contains($" {test.Groups["method"].Value}()", StringComparison.Ordinal)));
     }
 
