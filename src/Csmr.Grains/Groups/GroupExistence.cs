@@ -6,6 +6,9 @@ namespace Csmr.Grains.Groups;
 /// <summary>Tells by the answers of all nodes whether a group is new, or has lost its data. A node without an answer has null.</summary>
 internal static class GroupExistence
 {
+    /// <summary>Why a replica on a disk that has come back too late does not run.</summary>
+    public const string MissedReset = "its data are from before a reset of the group. Use the newer data directory, or an empty one";
+
     /// <summary>Whether the group was never formed, as far as the running nodes know.</summary>
     public static bool IsNew(IReadOnlyList<(string Node, ReplicaStatus? Status)> asked) =>
         asked.Any(static answer => answer.Status?.Role == "forming")
@@ -40,6 +43,12 @@ internal static class GroupExistence
 
     public static string DescribeLoss(GroupId group, IReadOnlyList<(string Node, ReplicaStatus? Status)> asked)
     {
+        if (asked.FirstOrDefault(static answer => answer.Status?.Stopped == MissedReset).Node is { } late)
+        {
+            return $"The data on {late} are from before a reset of the group. "
+                + $"Start it with its newer data directory, or let the group begin empty: csmr reset-group {group}.";
+        }
+
         var nodes = string.Join(", ", asked.Where(static answer => answer.Status?.Role == "outcast").Select(static answer => answer.Node));
         return nodes.Length == 0 && asked.Any(static answer => answer.Status?.LastReset > 0)
             ? $"The reset of the group is not finished. If it has broken off, run it again: csmr reset-group {group}."
@@ -49,5 +58,6 @@ internal static class GroupExistence
 
     // With an earlier release, a lost group has begun empty. It stops when another group acknowledges messages that it has not sent.
     private static bool IsGone(ReplicaStatus? status) =>
-        HasNoData(status) || status?.Stopped?.Contains("M1 is broken: upTo <= Trimmed", StringComparison.Ordinal) == true;
+        HasNoData(status) || status?.Stopped == MissedReset
+        || status?.Stopped?.Contains("M1 is broken: upTo <= Trimmed", StringComparison.Ordinal) == true;
 }

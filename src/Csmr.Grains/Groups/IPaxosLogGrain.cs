@@ -97,9 +97,10 @@ internal interface IPaxosLogGrain : IGrainWithStringKey
     /// <param name="id">Its id, which no replica had before.</param>
     /// <param name="isWitness">Whether it is to be a witness.</param>
     /// <param name="ticket">The configuration that it begins with; see <see cref="Replication.Paxos.JoinTicket"/>.</param>
+    /// <param name="lastReset">The number of the group's last reset; 0 for none, and from an older program.</param>
     /// <returns>Why it cannot; null if the replica is there, durably.</returns>
     [Alias("Join"), ResponseTimeout("00:00:10")]
-    Task<string?> JoinAsync(int id, bool isWitness, [Immutable] byte[] ticket);
+    Task<string?> JoinAsync(int id, bool isWitness, [Immutable] byte[] ticket, long lastReset);
 
     /// <summary>Deletes all data of the group at this node, for a reset. Called only from <see cref="Levels.ResetsGroups"/> on.</summary>
     /// <returns>Why it cannot; null if the data are gone.</returns>

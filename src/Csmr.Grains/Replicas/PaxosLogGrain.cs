@@ -138,7 +138,7 @@ internal sealed class PaxosLogGrain(
         return Task.CompletedTask;
     }
 
-    public async Task<string?> JoinAsync(int id, bool isWitness, byte[] ticket)
+    public async Task<string?> JoinAsync(int id, bool isWitness, byte[] ticket, long lastReset)
     {
         // A silo that has just started reads its journal first, or asks the others whether the group exists.
         var end = Deadline.After(RemovalLimit, clock);
@@ -164,7 +164,16 @@ internal sealed class PaxosLogGrain(
         }
 
         _formation.Join();
-        await GuardAsync(async () => await RunAsync(new ReplicaId(id), isWitness, await MakeRoomAsync(), JoinTicket.Read(ticket)));
+        await GuardAsync(async () =>
+        {
+            var records = await MakeRoomAsync();
+            if (lastReset > 0)
+            {
+                local.Formed.Add([_group.Id], lastReset);
+            }
+
+            await RunAsync(new ReplicaId(id), isWitness, records, JoinTicket.Read(ticket));
+        });
         await clock.PollWhileAsync(() => Running?.Node.Status.Role is NodeRole.Forming, FirstWriteLimit);
         return Running is { Node.Status.Role: not NodeRole.Forming } ? null
             : $"node {local.Silo} could not write: {_stopped ?? "its disk is slow; try again"}";
@@ -198,7 +207,10 @@ internal sealed class PaxosLogGrain(
         await local.Admitted;
         if (PaxosNode.ReadOwner(records) is { } owner)
         {
-            await RunAsync(owner.Id, owner.IsWitness, records, ticket: null);
+            if (!StopIfReset())
+            {
+                await RunAsync(owner.Id, owner.IsWitness, records, ticket: null);
+            }
         }
         else if (records is [{ Kind: JournalRecordKind.Removed }])
         {
@@ -243,7 +255,7 @@ internal sealed class PaxosLogGrain(
 
     private void Tick()
     {
-        if (Running is { } replica)
+        if (Running is { } replica && !StopIfReset())
         {
             replica.Tick();
             _removal.Watch(replica, _free ??= () => _ = GuardAsync(FreeAsync));
@@ -252,6 +264,18 @@ internal sealed class PaxosLogGrain(
         {
             _ = GuardAsync(_removal.RenewAsync);
         }
+    }
+
+    // M12: a lost disk may come back after the reset. A slow server may tell that when the replica runs already.
+    private bool StopIfReset()
+    {
+        var hasMissed = local.Formed.HasMissedReset(_group.Id);
+        if (hasMissed)
+        {
+            Fail(new InvalidDataException(GroupExistence.MissedReset));
+        }
+
+        return hasMissed;
     }
 
     private async Task FreeAsync()

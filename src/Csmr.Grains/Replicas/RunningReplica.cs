@@ -93,7 +93,7 @@ internal sealed class RunningReplica
             Gathers = !local.SpreadsLeaders,
             CannotLead = CannotLead,
         };
-        _members = new MemberChanges(node, group, _peers, grains, _pending, Step, Now);
+        _members = new MemberChanges(node, group, _peers, grains, _pending, Step, Now, _reset);
         _levelRaiser = new LevelRaiser(node, group, levels, _pending, Step, Now, () => _execution.Build.Code?.Type.Definition.Version);
         if (!IsWitness && local.FindBuilds(group) is { } builds)
         {

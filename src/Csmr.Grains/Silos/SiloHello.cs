@@ -76,6 +76,10 @@ internal sealed record SiloHello(
     [Id(15)]
     public Dictionary<string, string>? Settings { get; init; }
 
+    /// <summary>The number of the last reset of each group that has had one.</summary>
+    [Id(16)]
+    public Dictionary<string, long>? Resets { get; init; }
+
     /// <summary>Describes this silo.</summary>
     /// <param name="plan">The plan.</param>
     /// <param name="version">The levels at which this program can work.</param>

@@ -3,6 +3,8 @@ using Csmr.Client;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Groups;
+using Csmr.Grains.Replicas.Membership;
+using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
 using Csmr.Grains.Upkeep;
 
@@ -83,6 +85,49 @@ public sealed class LostGroupTests
         Assert.Null((await cluster.EndAsync(cluster.Get<ICheckpoints>().Restore(checkpoint.Checkpoint!, null, null))).Error);
         Assert.Equal("1", await cluster.DoAsync("get", new { key = "a" }));
         await cluster.UntilEqualAsync("kv", 3);
+
+        // A replica that joins later has not missed the reset.
+        await cluster.WipeAsync("n3");
+        var gone = cluster.Plan.Groups[1].Replicas.Single(static replica => replica.Node == "n3").Id.Ordinal;
+        await ChangeAsync(cluster, all[1], new MemberChange(Node: null, IsWitness: false, gone), members: 2);
+        await ChangeAsync(cluster, all[1], new MemberChange("n3", IsWitness: false, Removed: null), members: 3);
+        await cluster.StopSiloAsync("n3");
+        await cluster.StartSiloAsync("n3");
+        await cluster.UntilEqualAsync("kv", 3);
+    }
+
+    [Fact]
+    [Trait("Long", "silos")]
+    public async Task Disk_ThatComesBackAfterTheReset_DoesNotServe()
+    {
+        await using var cluster = await SiloCluster.StartForFailoverAsync(TroubledShop.Plan);
+        await cluster.DoAsync("both", new { key = "a" });
+        await cluster.WipeAsync("n2", keptAs: "old");
+        await UntilLostAsync(cluster, TroubledShop.Cache);
+        await cluster.Get<IClusterUpkeep>().ResetAsync(Cache, keepsInDoubt: true);
+        await cluster.DoAsync("cache.put", new { key = "a", value = 7 });
+
+        await SwapDiskAsync(keptAs: "new", taken: "old");
+        await UntilLostAsync(cluster, TroubledShop.Cache);
+        var refused = await cluster.TryAsync("cache.put", new { key = "a", value = 8 }, timeoutMs: 500);
+        Assert.Equal(CallStatus.Unavailable, refused.Status);
+        Assert.Contains("The data on n2 are from before a reset", refused.Message, StringComparison.Ordinal);
+
+        await SwapDiskAsync(keptAs: "old", taken: "new");
+        Assert.Equal("7", await cluster.DoAsync("cache.get", new { key = "a" }));
+
+        await SwapDiskAsync(keptAs: "new", taken: "old");
+        await UntilLostAsync(cluster, TroubledShop.Cache);
+        await cluster.Get<IClusterUpkeep>().ResetAsync(Cache, keepsInDoubt: null);
+        Assert.Equal("2", await cluster.DoAsync("both", new { key = "a" }));
+
+        async Task SwapDiskAsync(string keptAs, string taken)
+        {
+            await cluster.StopSiloAsync("n2");
+            Directory.Move(cluster.DirectoryOf("n2"), cluster.DirectoryOf(keptAs));
+            Directory.Move(cluster.DirectoryOf(taken), cluster.DirectoryOf("n2"));
+            await cluster.StartSiloAsync("n2");
+        }
     }
 
     private static async Task RequireBadRequestsFailAsync(SiloCluster cluster)
@@ -95,6 +140,12 @@ public sealed class LostGroupTests
             Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
         }
     }
+
+    // A leader that has just begun takes no change.
+    private static Task ChangeAsync(SiloCluster cluster, GroupId group, MemberChange change, int members) => Until.TrueAsync(
+        async () => (await cluster.View.GetGroupAsync(group))!.FindLeader()?.Members.Count == members
+            || (await cluster.Get<IClusterAdmin>().ChangeAsync(group, change)).Outcome == ChangeOutcome.Done,
+        $"{group} has {members} members");
 
     private static Task UntilLostAsync(SiloCluster cluster, GroupId group) =>
         Until.TrueAsync(() => cluster.Get<GroupClient>()[group].Leaders.IsLost, $"{group} is lost");

@@ -56,12 +56,12 @@ internal static class TroubledShop
         Assert.Null((await cluster.EndAsync(cluster.Get<IKeyMoves>().Move(Cache, from, null, into))).Error);
 
     /// <summary>Starts a node again with an empty disk, after the others have seen all groups.</summary>
-    public static async Task WipeAsync(this SiloCluster cluster, string node)
+    public static async Task WipeAsync(this SiloCluster cluster, string node, string? keptAs = null)
     {
         var formed = cluster.ServicesOf("n1").GetRequiredService<Grains.Replicas.LocalReplicas>().Formed;
         await Until.TrueAsync(() => cluster.Plan.Groups.All(group => formed.Contains(group.Id)), "n1 has seen all groups");
         await cluster.StopSiloAsync(node);
-        Directory.Delete(cluster.DirectoryOf(node), recursive: true);
+        Directory.Move(cluster.DirectoryOf(node), cluster.DirectoryOf(keptAs ?? Path.GetRandomFileName()));
         await cluster.StartSiloAsync(node);
     }
 

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace Csmr.Grains.Hosting;
 
 /// <summary>
@@ -9,11 +11,26 @@ namespace Csmr.Grains.Hosting;
 public sealed class FormedGroups(IReadOnlyDictionary<string, long> stored, Action<IReadOnlyDictionary<string, long>> save)
 {
     private readonly Lock _lock = new();
+    private readonly ConcurrentDictionary<string, long> _elsewhere = new(StringComparer.Ordinal);
     private volatile IReadOnlyDictionary<string, long> _resets = stored;
 
     internal bool Contains(GroupId group) => _resets.ContainsKey(group.Name);
 
     internal long GetLastReset(GroupId group) => _resets.GetValueOrDefault(group.Name);
+
+    /// <summary>Whether the group was reset without this disk. Its data here must not be used any more.</summary>
+    internal bool HasMissedReset(GroupId group) => _elsewhere.TryGetValue(group.Name, out var reset) && reset > GetLastReset(group);
+
+    internal Dictionary<string, long> ListResets() => _resets.Where(static group => group.Value > 0).ToDictionary(StringComparer.Ordinal);
+
+    /// <summary>Notes the resets that another server lists.</summary>
+    internal void NoteResets(Dictionary<string, long> resets)
+    {
+        foreach (var (group, reset) in resets)
+        {
+            _elsewhere.AddOrUpdate(group, reset, (_, known) => Math.Max(known, reset));
+        }
+    }
 
     /// <summary>Remembers groups.</summary>
     /// <exception cref="IOException">They could not be stored, and are not added.</exception>

@@ -1,4 +1,5 @@
 using Csmr.Composition.Plans;
+using Csmr.Grains.Replicas;
 using Csmr.Grains.Silos;
 using Csmr.Replication.Ports;
 using Microsoft.Extensions.Hosting;
@@ -27,7 +28,8 @@ internal sealed partial class Handshake(
     IOptions<GatewayOptions> options,
     IHostApplicationLifetime lifetime,
     TimeProvider clock,
-    ILogger<Handshake> logger) : ILifecycleParticipant<ISiloLifecycle>
+    ILogger<Handshake> logger,
+    LocalReplicas? local = null) : ILifecycleParticipant<ISiloLifecycle>
 {
     private static readonly TimeSpan AttemptPause = TimeSpan.FromMilliseconds(500);
 
@@ -78,6 +80,7 @@ internal sealed partial class Handshake(
             try
             {
                 var hello = await silo.HelloAsync();
+                local?.Formed.NoteResets(hello.Resets ?? []);
                 var reason = SiloHello.Create(plan, version, level).FindConflict(hello, name);
                 if (reason is null && hello.Agreed is { } agreed)
                 {

@@ -36,6 +36,7 @@ internal sealed partial class SiloGrain(
         {
             FinishesInSeconds = services.GetService<UpgradeCountdown>()?.SecondsLeft,
             HasNoData = services.GetService<IOptions<NameCheckOptions>>()?.Value.HasEmptyDisk == true && services.GetService<LocalReplicas>() is { HasJoinedGroup: false },
+            Resets = services.GetService<LocalReplicas>()?.Formed.ListResets(),
             Disk = disk?.Disk,
             Marks = disk?.Past.TakeLast(MarksMax).Select(static mark => mark.ToString()).ToArray(),
             Disks = disk?.Others.ToDictionary(StringComparer.Ordinal),

@@ -16,9 +16,10 @@ namespace Csmr.Grains.Replicas.Membership;
 /// <param name="pending">The replies that are still to be sent.</param>
 /// <param name="step">Runs a step of the node and performs its effects.</param>
 /// <param name="now">Reads the clocks.</param>
+/// <param name="lastReset">The number of the group's last reset, which a new replica stores.</param>
 internal sealed class MemberChanges(
     ILogNode node, GroupPlan group, PeerLinks peers, IGrainFactory grains, PendingReplies pending, Action<Action<ILogNode>> step,
-    Func<HostTime> now)
+    Func<HostTime> now, long lastReset)
 {
     /// <summary>More than a reachable voter may miss: so the node knows about a voter that has gone just before the request.</summary>
     private const int HeartbeatsWaited = 5;
@@ -133,7 +134,7 @@ internal sealed class MemberChanges(
         try
         {
             var grain = grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(change.Node!, group.Id));
-            return await grain.JoinAsync(id, change.IsWitness, node.Ticket!.Pack());
+            return await grain.JoinAsync(id, change.IsWitness, node.Ticket!.Pack(), lastReset);
         }
         catch (Exception cause)
         {
