@@ -219,8 +219,8 @@ class Overview extends Part {
     const text = dead > 0 && some(dead, 'dead job');
     const note = !text ? nothing : this.me.stores.some(store => store.name === group.service)
       ? html`<a class="warn" href=${makeAddress(['data', group.service])}>${text}</a>` : html`<span class="warn">${text}</span>`;
-    const text = group.lost ? 'lost' : group.problem === 'no-leader' ? 'no leader' : group.machine;
-    return html`<th scope="row"><b>${group.group}</b> <small>${text} ${note}</small></th>`;
+    const label = group.lost ? 'lost' : group.problem === 'no-leader' ? 'no leader' : group.machine;
+    return html`<th scope="row"><b>${group.group}</b> <small>${label} ${note}</small></th>`;
   }
 
   #heads() {
