@@ -8,8 +8,13 @@ namespace Csmr.UserCode.Counting;
 /// that <see cref="CountedCall"/> adds calls these methods.
 /// </summary>
 [DebuggerNonUserCode]
-public static partial class SameResults
+public static class SameResults
 {
+#pragma warning disable SYSLIB1045, MA0110 // Planted defects compile this project without source generators.
+    private static readonly Regex TextsAndOffsets =
+        new("""'(?:\\.|[^'\\])*'?|"(?:\\.|[^"\\])*"?|\\.|%z|z+""", RegexOptions.Singleline, Regex.InfiniteMatchTimeout);
+#pragma warning restore SYSLIB1045, MA0110
+
     /// <summary>A rented array has what its last user has left.</summary>
     public static void Clear(Array rented, Meter meter)
     {
@@ -49,14 +54,11 @@ public static partial class SameResults
     // A single letter names a standard format.
     private static string? WriteOffsets(string? format) => format is not { Length: > 1 } || !format.Contains('z')
         ? format
-        : TextsAndOffsets().Replace(format, static part => part.Value.TrimStart('%') switch
+        : TextsAndOffsets.Replace(format, static part => part.Value.TrimStart('%') switch
         {
             "z" => "'+0'",
             "zz" => "'+00'",
             ['z', ..] => "'+00:00'",
             _ => part.Value,
         });
-
-    [GeneratedRegex("""'(?:\\.|[^'\\])*'?|"(?:\\.|[^"\\])*"?|\\.|%z|z+""", RegexOptions.Singleline, Timeout.Infinite)]
-    private static partial Regex TextsAndOffsets();
 }

@@ -60,6 +60,7 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
                 .SelectMany(static operation => operation.Refusals).Select(static refusal => refusal.Code).Except(TooLargeToReach)
                 .Select(static code => $"Refused {code}"),
             .. Enum.GetNames<CommandReplyKind>().Except([nameof(CommandReplyKind.SendAgain), nameof(CommandReplyKind.Tentative)])
+                .Where(kind => kind != nameof(CommandReplyKind.Blocked) || release.Level >= Levels.GivesCallsUp)
                 .Select(static kind => $"reply {kind}"),
             "cut", "restored", "moved", "members changed", "damaged", "Refused keys-moved", "Refused restore.not-staged", "Refused restore.bad-state", "Refused step.overflow", "Fault bad-invocation",
             .. release.Level > Levels.First ? OfLevel7 : [],
