@@ -22,4 +22,9 @@ public sealed class TroubleTests(ITestOutputHelper output)
             static probes => seed => TroubleSimulation.Run(seed, probes));
         Closing.Check(campaign, runs, Required, runsForProbes: 300, static failure => failure.ToString(), output);
     }
+
+    [Theory]
+    [InlineData(7000575)]
+    [InlineData(7002853)]
+    public void Reset_NamesTheGroup_ThatHasEndedAnOldCall(uint seed) => Assert.Null(TroubleSimulation.Run(seed, new Probes()).Violation);
 }

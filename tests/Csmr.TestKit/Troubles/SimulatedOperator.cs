@@ -18,6 +18,9 @@ internal sealed class SimulatedOperator(TroubledGroups groups, SimulationRandom 
     /// <summary>The calls that the operator has rolled back, although their clients may have heard that they are done.</summary>
     public HashSet<RequestId> Overruled { get; } = [];
 
+    /// <summary>The calls in doubt that a survivor has ended. A real operator looks at its data; this one guesses.</summary>
+    public HashSet<RequestId> Guessed { get; } = [];
+
     public void Run()
     {
         try
@@ -42,6 +45,7 @@ internal sealed class SimulatedOperator(TroubledGroups groups, SimulationRandom 
         {
             probes.Hit(call.Fate == CallFate.Kept ? Probe.ResetKeptCall : Probe.ResetMetDoubt);
             Overruled.UnionWith(call.IsKept(_keepsInDoubt) ? [] : [call.Id]);
+            Guessed.UnionWith(call is { Fate: CallFate.InDoubt, EndedIn.Count: > 0 } ? [call.Id] : []);
         }
 
         Answer(reset, reset.EndCalls(_keepsInDoubt));

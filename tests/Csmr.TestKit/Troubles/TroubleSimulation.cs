@@ -121,6 +121,7 @@ public sealed class TroubleSimulation
         var person = new SimulatedOperator(_groups, _random, _probes, () => Tick(1, callsPerMille: 200));
         person.Run();
         _calls.ForEach(call => call.Forget(_groups.Down, person.Overruled.Contains(call.Request.Id)));
+        _calls.FindAll(call => call.IsOld && person.Guessed.Contains(call.Request.Id)).ForEach(static call => call.AllowParts());
 
         // A late command would be executed in the new group, and the history has forgotten its items there.
         Tick(TroubledGroups.LimitTicks, callsPerMille: 0);

@@ -92,6 +92,17 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
         bool IsLost(string key) => lost.Any(group => key.StartsWith($"g{group}.", StringComparison.Ordinal));
     }
 
+    /// <summary>Below level 9 no group remembers how it has ended a call. After a wrong guess, each step is done at most once.</summary>
+    public void AllowParts()
+    {
+        var appends = request.History.Appends;
+        request.History.IsRefused = false;
+        for (var i = 0; i < appends.Count; i++)
+        {
+            appends[i] = appends[i] with { IsConditional = true };
+        }
+    }
+
     private void Ask(int group, Func<CommandReply> ask, Action<CommandReply> take)
     {
         var number = _tries;

@@ -55,12 +55,19 @@ internal sealed partial class GroupResetter(
         Kept: call.IsKept(keepsInDoubt),
         InDoubt: call.Fate == CallFate.InDoubt);
 
+    private static string DescribeDoubt(ResetDecision decision)
+    {
+        var call = Describe(decision, keepsInDoubt: false);
+        var hint = decision.EndedIn is [var group, ..] ? $", which group '{group}' has ended: choose what its data show" : "";
+        return $"{call.RequestId} ({call.Operation}){hint}";
+    }
+
     private static void RequireChoice(GroupReset reset, bool? keepsInDoubt)
     {
-        var open = reset.Calls.Select(static call => Describe(call, keepsInDoubt: false)).Where(static call => call.InDoubt).ToArray();
+        var open = reset.Calls.Where(static call => call.Fate == CallFate.InDoubt).ToArray();
         if (keepsInDoubt is null && open.Length > 0)
         {
-            var named = string.Join("; ", open.Take(NamedMax).Select(static call => $"{call.RequestId} ({call.Operation})"));
+            var named = string.Join("; ", open.Take(NamedMax).Select(DescribeDoubt));
             var more = open.Length > NamedMax ? $"; {open.Length} in all" : "";
             throw new JobRefusedException(
                 JobRefusal.Conflict,

@@ -30,6 +30,9 @@ public sealed class ResetDecision
 
     public CallFate Fate { get; }
 
+    /// <summary>The survivors that do not have the call. If it is in doubt, only their data show how they have ended it.</summary>
+    public IReadOnlyList<GroupId> EndedIn { get; private init; } = [];
+
     internal KeptCall Known { get; }
 
     /// <summary>Whether the other groups finish the call, given the operator's choice.</summary>
@@ -45,8 +48,9 @@ public sealed class ResetDecision
         ResetDecision Decide(IGrouping<CallKey, OpenCall> parts)
         {
             var isDropped = dropped[parts.Key].Any(clock => clock >= parts.Min(static part => part.LowestClock));
-            var hasEndedSomewhere = parts.Count() < parts.First().Call.Destinations.Count(reports.ContainsKey);
-            return new ResetDecision([.. parts], FindFate([.. parts], isDropped, hasEndedSomewhere));
+            var holders = parts.SelectMany(static part => part.Known.Holders);
+            GroupId[] endedIn = [.. parts.First().Call.Destinations.Where(reports.ContainsKey).Except(holders)];
+            return new ResetDecision([.. parts], FindFate([.. parts], isDropped, endedIn.Length > 0)) { EndedIn = endedIn };
         }
     }
 
