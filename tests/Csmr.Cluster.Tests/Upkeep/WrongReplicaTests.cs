@@ -51,7 +51,8 @@ public sealed class WrongReplicaTests
     [InlineData(3, Traits = ["Long", "silos"])]
     public async Task OutvotedLeader_GivesNoAnswerNoMessageAndNoCopy_AlsoAfterARestart(int lanes)
     {
-        await using var cluster = await StartAsync(lanes);
+        // A follower that lags while the leader moves must need no snapshot: a copied state cannot outvote another one.
+        await using var cluster = await StartAsync(lanes, retainedBytes: 16 << 10);
         await using var rest = await RestHost.OverAsync(cluster);
         await rest.RequireAsync(ExitCode.Good, "n2", "move-leader", "purses", "--node", "n2");
         Corrupt("n2", "1007"u8);
@@ -84,7 +85,7 @@ public sealed class WrongReplicaTests
     [Fact]
     public async Task UndecidedGroup_AnswersOnlyItsOwnCalls_UntilAnOperatorNamesTheRightReplica()
     {
-        await using var cluster = await StartAsync(lanes: 1);
+        await using var cluster = await StartAsync(lanes: 1, retainedBytes: 0);
         await using var rest = await RestHost.OverAsync(cluster);
         Corrupt("n1", "1007"u8);
         Corrupt("n2", "2007"u8);
@@ -118,10 +119,10 @@ public sealed class WrongReplicaTests
         },
         "all replicas have snapshots");
 
-    private async Task<SiloCluster> StartAsync(int lanes)
+    private async Task<SiloCluster> StartAsync(int lanes, int retainedBytes)
     {
         var plan = SamplePlan.OfText(Manifest.Replace("LANES", $"{lanes}", StringComparison.Ordinal));
-        var cluster = await _machines.StartAsync(plan, static options => options.RetainedLogBytes = 0);
+        var cluster = await _machines.StartAsync(plan, options => options.RetainedLogBytes = retainedBytes);
         await cluster.DoAsync("bank.put", new { key = "zoe", value = 7 });
         await cluster.UntilEqualAsync("purses", 3);
         return cluster;
