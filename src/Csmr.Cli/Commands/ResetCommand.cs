@@ -15,7 +15,8 @@ internal static class ResetCommand
         {
             Description = "What the other groups do with calls that only a lost group could decide. By default, the command lists them.",
         };
-        var (confirmation, url) = (new Confirmation(screen), GatewayAddress.Option());
+        var confirmation = new Confirmation(screen);
+        var url = GatewayAddress.Option();
         var command = new Command("reset-group", "Lets a group that has lost its data begin empty, and frees all that waits for it.")
         {
             names, choice.AcceptOnlyFromAmong("keep", "undo"), confirmation.Yes, url,

@@ -26,7 +26,9 @@ internal static class VerifyCommand
         command.SetAction((result, cancellation) =>
         {
             var (isYes, isNo) = (result.GetValue(repair), result.GetValue(noRepair));
-            var (only, right, repairs) = (result.GetValue(group), result.GetValue(trust), isYes || isNo ? isYes : (bool?)null);
+            var only = result.GetValue(group);
+            var right = result.GetValue(trust);
+            var repairs = isYes || isNo ? isYes : (bool?)null;
 
             // A gateway of an earlier release refuses the member 'trust'.
             object body = right is null ? new { repair = repairs } : new { repair = repairs, trust = right };

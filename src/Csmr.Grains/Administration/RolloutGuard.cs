@@ -87,7 +87,8 @@ internal sealed class RolloutGuard(string node, GroupPlan group, bool hasEmptyDi
         }
 
         // A replacement removes the lost replica first. An odd number of voters is a whole group, also if the manifest wants a larger one.
-        var (isMember, voters) = (members.Any(member => member.Node == node), members.Count(static member => !member.IsLearner));
+        var isMember = members.Any(member => member.Node == node);
+        var voters = members.Count(static member => !member.IsLearner);
         _hadReplica |= isMember;
         _mayBeMissed = isMember || (_hadReplica && voters % 2 == 0 && voters < group.Replicas.Count);
         return isMember ? "looks for its group"

@@ -24,7 +24,8 @@ internal sealed class KnownSuspicion
     {
         if (status.IsServing)
         {
-            (_last, _isLeaderDoubted) = (status.Suspicion, status.Trust == Trust.Doubted);
+            _last = status.Suspicion;
+            _isLeaderDoubted = status.Trust == Trust.Doubted;
         }
         else if (status.Suspicion is var told && told.VerifiedAt > _last.VerifiedAt)
         {

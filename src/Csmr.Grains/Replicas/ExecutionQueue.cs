@@ -217,7 +217,9 @@ internal sealed class ExecutionQueue(
             var result = await replica.ExecuteAsync(work);
             span?.Stop();
             (Build, MissingBuild) = (result.Build, result.MissingBuild);
-            (TimeMs, Oldest, LastReset) = (result.TimeMs, result.Oldest, result.LastReset);
+            TimeMs = result.TimeMs;
+            Oldest = result.Oldest;
+            LastReset = result.LastReset;
             (AppliedUpTo, KeptBytes, DueAtMs, _hasWaitingWriters) = (result.AppliedUpTo, result.KeptBytes, result.DueAtMs, result.HasWaitingWriters);
             Suspicion = result.Suspicion ?? Suspicion;
             foreach (var (token, replies) in result.Answers)

@@ -189,7 +189,8 @@ internal sealed class PaxosLogGrain(
         local.Formed.Add([_group.Id], reset);
         _formation.Join();
         await (_replica?.DiscardAsync() ?? Task.CompletedTask);
-        (_replica, _stopped) = (null, null);
+        _replica = null;
+        _stopped = null;
         await GuardAsync(_removal.ClearAsync);
         _formation.Leave();
         _tick ??= ticker.AddTurns(Tick);

@@ -35,7 +35,9 @@ internal sealed class StuckWatch(IReplicaGrain executor, ExecutionQueue executio
         }
         else
         {
-            (Stuck, _look, _ticks) = (null, null, 0);
+            Stuck = null;
+            _look = null;
+            _ticks = 0;
         }
     }
 
@@ -44,7 +46,8 @@ internal sealed class StuckWatch(IReplicaGrain executor, ExecutionQueue executio
         if (_look is { IsCompleted: true })
         {
             var oldest = _look is { IsCompletedSuccessfully: true, Result.Calls: [var first, ..] } ? first : null;
-            (Stuck, _look) = (oldest?.AgeMs > options.OverdueMs ? oldest : null, null);
+            Stuck = oldest?.AgeMs > options.OverdueMs ? oldest : null;
+            _look = null;
         }
 
         if (_look is null && ++_ticks % LookTicks == 0)

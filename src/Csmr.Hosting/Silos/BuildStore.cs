@@ -255,7 +255,8 @@ internal sealed class BuildStore
             {
                 try
                 {
-                    (_kept, _awaitsSnapshot) = (_kept.Release(), false);
+                    _kept = _kept.Release();
+                    _awaitsSnapshot = false;
                     store._groups[group.Id.Name].Find(Build.Find(group.Machine)!).ToList().ForEach(static code => code.IsRefused = false);
                     store.Set(group.Id, _kept, store._groups[group.Id.Name].Code);
                     store.Save();

@@ -125,7 +125,8 @@ internal sealed partial class SiloSet : IAsyncDisposable
         foreach (var node in _nodes)
         {
             // Orleans reports a silo that has stopped itself as a cancelled start, and some stages do not end at all.
-            var (start, stopping) = (node.StartAsync(cancellationToken), WaitForStoppingAsync(node));
+            var start = node.StartAsync(cancellationToken);
+            var stopping = WaitForStoppingAsync(node);
             await Task.WhenAny(start, stopping);
             if (node.StopReason.Text is not null)
             {

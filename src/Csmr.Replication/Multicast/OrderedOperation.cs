@@ -267,7 +267,10 @@ internal sealed class Composite : OrderedOperation
 
         if (level >= Levels.GivesCallsUp)
         {
-            (Unpromised, IsOverdue, IsFrozen, IsKept) = (reader.VarUInt(), reader.Bool(), reader.Bool(), reader.Bool());
+            Unpromised = reader.VarUInt();
+            IsOverdue = reader.Bool();
+            IsFrozen = reader.Bool();
+            IsKept = reader.Bool();
             GivenUpFor = reader.String() is { Length: > 0 } name ? new GroupId(name) : null;
         }
     }

@@ -35,7 +35,8 @@ internal sealed class OwedMessages(ExecutionOrder order, Channels channels)
             return ListWithoutProposal(composite).Select(static group => new OwedMessage(group, "proposal"));
         }
 
-        var (run, groups) = (composite.Run, Enumerable.Range(0, composite.Cleared.Length));
+        var run = composite.Run;
+        var groups = Enumerable.Range(0, composite.Cleared.Length);
         var steps = Enumerable.Range(0, run.StepCount)
             .Where(step => !composite.Results.ContainsKey(step) && run.IsNeededBy(step, composite.Self));
         var voters = groups.Where(group => run.IsUndoable && composite.Votes[group] is null && composite.HasFirstPhase(group));

@@ -228,7 +228,9 @@ internal sealed class VoteRounds(
         {
             var final = round.Final;
             clock.AdvanceTo(final);
-            (composite.Round, composite.IsOverdue, composite.Unpromised) = (null, false, round.FindUnpromised(final));
+            composite.Round = null;
+            composite.IsOverdue = false;
+            composite.Unpromised = round.FindUnpromised(final);
             round.TakeCleared(composite.Cleared, final);
             tentative.Settle(round, composite, final);
             order.Finalize(composite, final);

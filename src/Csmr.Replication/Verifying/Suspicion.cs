@@ -83,7 +83,8 @@ public sealed record Suspicion(Slot VerifiedAt, IReadOnlyList<(ReplicaId Replica
 
     private static (ReplicaId, Trust) ReadSuspect(ref WireReader reader)
     {
-        var (id, trust) = (reader.Number(), (Trust)reader.Byte());
+        var id = reader.Number();
+        var trust = (Trust)reader.Byte();
         SnapshotRules.Require(id <= int.MaxValue && trust <= Trust.Wrong, "a suspect is no replica");
         return (new ReplicaId((int)id), trust);
     }

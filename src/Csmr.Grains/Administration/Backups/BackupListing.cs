@@ -18,13 +18,15 @@ internal sealed class BackupListing(TimeProvider clock)
 
     public async Task<IReadOnlyList<StoredBackup>> ReadAsync(IBackupStore store, CancellationToken cancellationToken)
     {
-        var (since, at) = (clock.GetTimestamp(), clock.GetUtcNow());
+        var since = clock.GetTimestamp();
+        var at = clock.GetUtcNow();
         var backups = await store.ListAsync(cancellationToken);
         lock (_lock)
         {
             if (since >= _knownSince)
             {
-                (_known, _knownSince) = (new ListedBackups(backups, at), since);
+                _known = new ListedBackups(backups, at);
+                _knownSince = since;
             }
         }
 

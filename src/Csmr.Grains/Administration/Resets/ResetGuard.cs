@@ -43,8 +43,10 @@ internal static class ResetGuard
 
         foreach (var (group, asked) in answers.Where(one => !lost.Contains(one.Group.Id)))
         {
-            var (trouble, together) = (GroupTrouble.Of(group, asked), string.Join(' ', lost.Append(group.Id)));
-            var (isLost, isDoubted) = (GroupExistence.IsLost(group, asked), asked.Any(static one => one.Status!.Trust == Trust.Doubted));
+            var trouble = GroupTrouble.Of(group, asked);
+            var together = string.Join(' ', lost.Append(group.Id));
+            var isLost = GroupExistence.IsLost(group, asked);
+            var isDoubted = asked.Any(static one => one.Status!.Trust == Trust.Doubted);
             Require(!isLost, JobRefusal.Conflict, $"group '{group.Id}' is lost too. Reset them together: csmr reset-group {together}");
             Require(trouble is null, JobRefusal.Unreachable, $"all other groups must serve, and '{group.Id}' does not. {trouble}");
             Require(!isDoubted, JobRefusal.Conflict, $"the replicas of '{group.Id}' differ. Decide that first: csmr verify {group.Id}");

@@ -76,7 +76,8 @@ internal sealed class ClusterUpgrade(
     /// <returns>The obstacles; none if all have agreed.</returns>
     internal async Task<string[]> AgreeAllAsync(int level)
     {
-        var (silos, wanted) = (await AskAsync(), new Agreement(level, []));
+        var silos = await AskAsync();
+        var wanted = new Agreement(level, []);
         string[] obstacles = [.. silos.SelectMany(silo => ObstaclesAt(silo, wanted))];
         return obstacles.Length > 0 ? obstacles
             : [.. (await Task.WhenAll(silos.Select(silo => AgreeAsync(silo.Name, wanted)))).OfType<string>()];

@@ -23,7 +23,8 @@ internal sealed class JoiningLifecycle(IServiceProvider services, ILocalSiloDeta
         public async Task OnStart(CancellationToken cancellationToken = default)
         {
             using var done = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            var (reach, token) = (services.GetRequiredService<ReachCheck>(), done.Token);
+            var reach = services.GetRequiredService<ReachCheck>();
+            var token = done.Token;
             Task[] waits = [orleans.OnStart(token), Task.Run(() => reach.WaitForJoinAsync(token), CancellationToken.None)];
             var first = await Task.WhenAny(waits);
             await done.CancelAsync();

@@ -27,7 +27,8 @@ internal sealed partial class ReachCheck(
     public async Task CheckAsync(CancellationToken cancellationToken)
     {
         var asked = Others.Where(member => HasReplicas(member) && IsFresh(member)).ToArray();
-        var (unreached, wasWithheld) = (await FindUnreachedAsync(asked, cancellationToken), signs.IsWithheld);
+        var unreached = await FindUnreachedAsync(asked, cancellationToken);
+        var wasWithheld = signs.IsWithheld;
         signs.NoteReach(asked.Length - unreached.Length, unreached.Length, clock.GetMonotonicMs());
 
         // A server that has just died has a fresh sign for one check.
@@ -38,7 +39,8 @@ internal sealed partial class ReachCheck(
             LogUnreached(self.Name, lasting);
         }
 
-        (_unreached, _logged) = (names, lasting);
+        _unreached = names;
+        _logged = lasting;
         if (signs.IsWithheld && !wasWithheld)
         {
             LogCutOff(self.Name);
@@ -59,7 +61,8 @@ internal sealed partial class ReachCheck(
 
             // A silo that reaches no other one may have a wrong address or certificate.
             var unreached = await FindUnreachedAsync(others, cancellationToken);
-            var (replicas, missed) = (others.Count(HasReplicas), unreached.Count(HasReplicas));
+            var replicas = others.Count(HasReplicas);
+            var missed = unreached.Count(HasReplicas);
             if (!SignsOfLife.IsCutOff(replicas - missed, missed) && (unreached.Length < others.Length || replicas == 0))
             {
                 return;

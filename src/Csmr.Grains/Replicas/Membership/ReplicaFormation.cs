@@ -63,7 +63,8 @@ internal sealed class ReplicaFormation(
             return Task.CompletedTask;
         }
 
-        (_presence, _isFormed) = (Presence.Present, false);
+        _presence = Presence.Present;
+        _isFormed = false;
         return start(replica);
     }
 

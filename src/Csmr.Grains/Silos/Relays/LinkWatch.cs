@@ -32,7 +32,8 @@ internal sealed partial class LinkWatch(
 
     private async Task LookAsync()
     {
-        var (active, self) = (silos.Active, silos.Self);
+        var active = silos.Active;
+        var self = silos.Self;
         var pings = active.Keys.Where(name => name != self).ToDictionary(static name => name, name => PingAsync(name, behind: null));
         await AwaitAsync(Task.WhenAll(pings.Values));
         var byAnswer = pings.ToLookup(static ping => IsAnswered(ping.Value), static ping => ping.Key);

@@ -38,7 +38,8 @@ public sealed class GroupReset(IReadOnlyList<GroupId> lost, IReadOnlyList<GroupI
     /// <summary>Whether a serving group has begun empty, as with an earlier release: it has forgotten messages.</summary>
     public bool HasForgotten(GroupId group) => _reports.Any(survivor =>
     {
-        var (before, own) = (survivor.Value.FindChannel(group), _ofLost[group].FindChannel(survivor.Key));
+        var before = survivor.Value.FindChannel(group);
+        var own = _ofLost[group].FindChannel(survivor.Key);
         return before.Acknowledged > own.Received || before.Received > own.Sent;
     });
 

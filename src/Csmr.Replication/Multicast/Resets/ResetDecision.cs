@@ -21,7 +21,8 @@ public sealed class ResetDecision
             known.Max(static one => one.Final),
             [.. known.SelectMany(static one => one.Results)],
             [.. known.SelectMany(static one => one.Holders)]);
-        (Call, Fate) = (parts[0].Call, fate);
+        Call = parts[0].Call;
+        Fate = fate;
     }
 
     public RequestId Id => Known.Key.Id;

@@ -91,7 +91,8 @@ internal sealed class ResetSteps(
     private void Keep(Composite composite, KeptCall call)
     {
         rounds.ProposeForClosedGroups(composite, call.Final);
-        var (run, results) = (composite.Run, call.Results.ToLookup(static settled => settled.Step, static settled => settled.Result));
+        var run = composite.Run;
+        var results = call.Results.ToLookup(static settled => settled.Step, static settled => settled.Result);
         foreach (var group in Enumerable.Range(0, composite.Cleared.Length).Where(IsGone))
         {
             composite.Cleared[group] = true;
@@ -106,7 +107,9 @@ internal sealed class ResetSteps(
             }
         }
 
-        (composite.IsFrozen, composite.IsKept, composite.IsOverdue) = (false, true, false);
+        composite.IsFrozen = false;
+        composite.IsKept = true;
+        composite.IsOverdue = false;
         order.OnChanged(composite);
 
         bool IsGone(int group) => !call.Holders.Contains(composite.Call.Destinations[group]);
