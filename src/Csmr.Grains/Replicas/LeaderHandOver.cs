@@ -18,8 +18,7 @@ internal sealed class LeaderHandOver(
         node.Status.Role == NodeRole.Leader || node.Lanes.Any(static lane => lane.Role == NodeRole.Leader);
 
     /// <summary>Lets a replica only vote. Call it at each tick.</summary>
-    /// <param name="successor">The next leader of the group; null for any.</param>
-    public void StayBack(ILogNode node, bool hasSuccessor, ReplicaId? successor = null)
+    public void StayBack(ILogNode node, bool hasSuccessor)
     {
         node.Executed(FarBehind);
         if (!Leads(node))
@@ -29,7 +28,7 @@ internal sealed class LeaderHandOver(
         }
         else if (_handingOver.IsCompleted && hasSuccessor)
         {
-            _handingOver = RunAsync(node.Status.Role == NodeRole.Leader ? successor : null, Limit);
+            _handingOver = RunAsync(successor: null, Limit);
         }
     }
 

@@ -47,6 +47,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
             if (work.Restore > Slot.None)
             {
                 Use(await LongWork.RunAsync(() => Load(work.Restore)));
+                local.Verifications.NoteRestore(_group.Id);
                 _waiters.Restore(_machine, result.Answers);
                 _watches.Restore(_machine, result.Answers);
             }

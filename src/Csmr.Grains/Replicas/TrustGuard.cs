@@ -54,14 +54,7 @@ internal sealed class TrustGuard(ILogNode node, ExecutionQueue execution, Leader
 
         if (_wasWrong)
         {
-            handOver.StayBack(node, hasSuccessor: true, FindOnlySuccessor());
+            handOver.StayBack(node, hasSuccessor: true);
         }
-    }
-
-    // Another wrong replica may take over before it knows the verdict. It may have dropped entries that the right one still lacks.
-    private ReplicaId? FindOnlySuccessor()
-    {
-        var executing = node.Configuration.Members.Where(static member => member is { IsWitness: false, IsLearner: false });
-        return executing.Where(member => Newest.GetTrust(member.Id) != Trust.Wrong).ToArray() is [var only] ? only.Id : null;
     }
 }

@@ -8,7 +8,11 @@ namespace Csmr.Grains.Replicas;
 /// <summary>The digest of a state, with its size.</summary>
 [GenerateSerializer, Immutable, Alias("csmr.StateDigest")]
 internal sealed record StateDigest(
-    [property: Id(0)] long Slot, [property: Id(1)] string Hash, [property: Id(2)] bool IsProven, [property: Id(3)] long Bytes);
+    [property: Id(0)] long Slot, [property: Id(1)] string Hash, [property: Id(2)] bool IsProven, [property: Id(3)] long Bytes)
+{
+    /// <summary>The replica has loaded a snapshot, so it may never execute the verification.</summary>
+    public static StateDigest Skipped { get; } = new(0, "", IsProven: false, 0);
+}
 
 /// <summary>
 /// The part of this silo in verifications. A verifier announces each one before it enters the log, so a replica that replays its log
@@ -65,6 +69,18 @@ internal sealed class VerificationStore(TimeProvider clock)
         {
             // A user's machine may throw anything. It fails at each snapshot too, and the log says why.
             expected.Digest.SetResult(Task.FromResult<StateDigest?>(null));
+        }
+    }
+
+    /// <summary>A replica has loaded a snapshot. The verifier need not wait for it, and can begin again.</summary>
+    public void NoteRestore(GroupId group)
+    {
+        lock (_lock)
+        {
+            foreach (var (_, expected) in _expected.Where(one => one.Key.Group == group))
+            {
+                expected.Digest.TrySetResult(Task.FromResult<StateDigest?>(StateDigest.Skipped));
+            }
         }
     }
 

@@ -11,6 +11,9 @@ internal sealed class WatchedMachines
 {
     private readonly ConcurrentQueue<(string Node, GroupPlan Group, IStateMachine Machine)> _machines = [];
 
+    /// <summary>Runs around each call of a grain. It may lose the call.</summary>
+    public OutgoingGrainCallFilterDelegate Filter { get; set; } = static call => call.Invoke();
+
     public Task<SiloCluster> StartAsync(Plan plan, Action<ReplicaOptions>? configure = null) => SiloCluster.StartAdjustedAsync(
         plan,
         silo => silo with
@@ -18,7 +21,8 @@ internal sealed class WatchedMachines
             SnapshotJournalBytes = 64 << 10,
             Plan = plan with { Groups = [.. plan.Groups.Select(group => group with { Machine = new Watched(this, silo.Name, group) })] },
         },
-        silo => silo.Services.Configure<ReplicaOptions>(options => configure?.Invoke(options))
+        silo => silo.AddOutgoingGrainCallFilter(call => Filter(call)).Services
+            .Configure<ReplicaOptions>(options => configure?.Invoke(options))
             .Configure<UpkeepOptions>(static options => options.Period = TimeSpan.FromMilliseconds(100)));
 
     // No call is under way, so the replica does not use its machine now.

@@ -3,6 +3,7 @@ using Csmr.Client;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Cluster.Tests.Troubles;
 using Csmr.Grains.Administration.Checkpoints;
+using Csmr.Grains.Administration.Upkeep;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Silos;
 using Csmr.Replication.Machine;
@@ -45,6 +46,7 @@ public sealed class WrongReplicaTests
     private static readonly object Zoe = new { key = "zoe" };
 
     private readonly WatchedMachines _machines = new();
+    private volatile bool _isThirdDeaf;
 
     [Theory]
     [InlineData(1)]
@@ -56,7 +58,7 @@ public sealed class WrongReplicaTests
         await using var rest = await RestHost.OverAsync(cluster);
         await rest.RequireAsync(ExitCode.Good, "n2", "move-leader", "purses", "--node", "n2");
         Corrupt("n2", "1007"u8);
-        await SnapshotAllAsync(cluster);
+        await SnapshotAsync(cluster, replicas: 3);
         await rest.RequireAsync(ExitCode.Bad, "r1@n2 differs", "verify", "purses", "--no-repair");
         Assert.Equal("7", await cluster.DoAsync("copy", Zoe));
 
@@ -108,16 +110,65 @@ public sealed class WrongReplicaTests
         Assert.Equal("7", await cluster.DoAsync("copy", Zoe));
     }
 
+    [Fact]
+    [Trait("Long", "silos")]
+    public async Task Verify_BeginsAgain_IfAReplicaPassesItsSlotByASnapshot()
+    {
+        await using var cluster = await StartAsync(lanes: 1, retainedBytes: 0);
+        await using var rest = await RestHost.OverAsync(cluster);
+        await rest.RequireAsync(ExitCode.Good, "n1", "move-leader", "purses", "--node", "n1");
+        _isThirdDeaf = true;
+        LeaveThirdBehind(cluster, afterDigests: 2);
+
+        await rest.RequireAsync(ExitCode.Good, "3 replicas are equal", "verify", "purses");
+    }
+
+    [Fact]
+    [Trait("Long", "silos")]
+    public async Task Trust_InAReplicaThatCannotCatchUp_IsRefused_AndTheGroupGoesOn()
+    {
+        await using var cluster = await StartAsync(lanes: 1, retainedBytes: 0);
+        await using var rest = await RestHost.OverAsync(cluster);
+        await rest.RequireAsync(ExitCode.Good, "n1", "move-leader", "purses", "--node", "n1");
+        await cluster.UntilEqualAsync("purses", 3);
+        Corrupt("n1", "1007"u8);
+        Corrupt("n2", "2007"u8);
+        await rest.RequireAsync(ExitCode.Bad, "Name the right one with --trust", "verify", "purses");
+        LeaveThirdBehind(cluster, afterDigests: 3);
+
+        var refused = await rest.RunAsync("verify", "purses", "--trust", "r2");
+
+        Assert.Contains("r2@n3 has not taken over as the leader", refused.Text, StringComparison.Ordinal);
+        await cluster.DoAsync("bank.put", new { key = "ann", value = 1 });
+    }
+
     private static IPaxosLogGrain GetReplica(SiloCluster cluster, string node) =>
         cluster.Get<IGrainFactory>().GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, Purses));
 
-    private static Task SnapshotAllAsync(SiloCluster cluster) => Until.TrueAsync(
+    private static Task SnapshotAsync(SiloCluster cluster, int replicas) => Until.TrueAsync(
         async () =>
         {
             await cluster.DoAsync("bank.put", new { key = "filler", value = new string('x', 20_000) });
-            return (await cluster.View.GetGroupAsync(Purses))!.Replicas.All(static replica => replica.Status?.SnapshotSlot > 20);
+            return (await cluster.View.GetGroupAsync(Purses))!.Replicas.Count(static one => one.Status?.SnapshotSlot > 20) == replicas;
         },
-        "all replicas have snapshots");
+        $"{replicas} replicas have snapshots");
+
+    /// <summary>In the middle of a verification, n3 gets no entries until the others have dropped them.</summary>
+    private void LeaveThirdBehind(SiloCluster cluster, int afterDigests) => _machines.Filter = async call =>
+    {
+        if (_isThirdDeaf && call.MethodName == nameof(IPaxosLogGrain.DeliverAsync) && $"{call.TargetId.Key}" == ReplicaKey.Of("n3", Purses))
+        {
+            throw new TimeoutException();
+        }
+
+        await call.Invoke();
+        if (call.MethodName == nameof(IUpkeepGrain.GetDigestAsync) && Interlocked.Decrement(ref afterDigests) == 0)
+        {
+            _isThirdDeaf = true;
+            await SnapshotAsync(cluster, replicas: 2);
+            _isThirdDeaf = false;
+        }
+    };
 
     private async Task<SiloCluster> StartAsync(int lanes, int retainedBytes)
     {

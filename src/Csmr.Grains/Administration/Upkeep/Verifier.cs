@@ -20,6 +20,8 @@ internal sealed partial class Verifier(
     GroupClient groups, ClusterView view, IClusterAdmin admin, SiloMap silos, IGrainFactory grains, TimeProvider clock,
     ILogger<Verifier> logger)
 {
+    private const int TriesMax = 3;
+
     private static readonly TimeSpan ChangeLimit = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan CopyLimit = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
@@ -53,7 +55,7 @@ internal sealed partial class Verifier(
         return found.ToAnswer(group.Id, result, $"{found.Describe(repairs)} {news}");
     }
 
-    private async Task<Comparison> CompareAsync(GroupPlan group, bool repairs, string? right = null)
+    private async Task<Comparison> CompareAsync(GroupPlan group, bool repairs, string? right = null, int triesLeft = TriesMax)
     {
         var status = await WaitForLeaderAsync(group);
         var (configuration, name, id) = (GetMembers(group, status), group.Id.Name, new GatewaySession().Id);
@@ -68,10 +70,20 @@ internal sealed partial class Verifier(
             && await grains.TryAskAsync(member.Node, silo => silo.GetDigestAsync(name, id.ToString())) is { } digest
                 ? new ReplicaDigest(member.Id, new Slot(digest.Slot), digest.Hash, digest.IsProven)
                 : null));
+        if (triesLeft > 1 && Array.Exists(digests, digest => digest is not null && digest.Slot != slot))
+        {
+            return await CompareAsync(group, repairs, right, triesLeft - 1);
+        }
+
         var earlier = status.Suspects.Select(static suspect => new ReplicaId(suspect));
         var verdict = Verdict.Of([.. executing.Select(static member => member.Id)], slot, digests.OfType<ReplicaDigest>(), earlier)
             .Overrule(trusted?.Id);
         var withState = configuration.Members.Where(static member => !member.IsWitness).Select(static member => member.Id);
+        if (trusted is not null && verdict.Wrong.Count > 0 && !verdict.Suspects.Contains(trusted.Id))
+        {
+            await MoveLeaderAsync(group, trusted);
+        }
+
         await LogAsync(status, status.Suspicion.After(verdict, slot, withState));
 
         PastRepair[] past =
@@ -89,6 +101,24 @@ internal sealed partial class Verifier(
             JobRefusal.Invalid,
             $"'{Suggestion.Shown(name)}' has no state of this group. Name one of "
             + string.Join(", ", executing.Select(static member => $"{member.Id}@{member.Node}")));
+
+    // K6. After the verdict, it may be the only replica that can lead, and none gives it a snapshot. So it must have all entries first.
+    private async Task MoveLeaderAsync(GroupPlan group, Member right)
+    {
+        var end = Deadline.After(ClusterAdmin.Patience, clock);
+        while ((await view.AskAsync(group)).Leader is var leader && leader != right.Node)
+        {
+            if (end.IsOver)
+            {
+                throw new JobRefusedException(
+                    JobRefusal.Unreachable,
+                    $"{right.Id}@{right.Node} has not taken over as the leader, so nothing is changed. See its lag: csmr groups");
+            }
+
+            await (leader is null ? Task.CompletedTask : HandOverAsync(group, leader, right.Node));
+            await Task.Delay(Pause, clock, groups.Stopping);
+        }
+    }
 
     // K6. A wrong leader does not answer the entry that names it, so the next leader gets it again.
     private async Task LogAsync(GroupStatus group, Suspicion found)
@@ -152,18 +182,21 @@ internal sealed partial class Verifier(
     // K4. Below the level with verdicts in the log, a wrong leader does not hand over by itself.
     private async Task ReplaceWrongLeaderAsync(GroupPlan group, Comparison found)
     {
-        if ((await view.AskAsync(group)).Leader is not { } leader || found.FindSuccessor(leader) is not { } successor)
+        if ((await view.AskAsync(group)).Leader is { } leader && found.FindSuccessor(leader) is { } successor)
         {
-            return;
+            await HandOverAsync(group, leader, successor);
         }
+    }
 
+    private async Task HandOverAsync(GroupPlan group, string leader, string successor)
+    {
         try
         {
             await grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(leader, group.Id)).HandOverAsync(successor);
         }
         catch (Exception cause)
         {
-            LogRepair(group.Id.Name, $"the wrong leader {leader} could not hand over to {successor}: {cause.Message}");
+            LogRepair(group.Id.Name, $"the leader {leader} could not hand over to {successor}: {cause.Message}");
         }
     }
 
