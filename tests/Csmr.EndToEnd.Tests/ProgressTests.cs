@@ -3,8 +3,10 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using Csmr.Chaos.Network;
 using Csmr.Chaos.Upgrades;
+using Csmr.EndToEnd.Tests.Builds;
 using Csmr.Harness;
 using Csmr.Harness.Clusters;
+using Csmr.Mutation;
 using Csmr.TestKit.Released;
 
 namespace Csmr.EndToEnd.Tests;
@@ -84,6 +86,46 @@ public sealed class ProgressTests(ITestOutputHelper output)
         await ResetCacheAsync("--in-doubt", "undo");
         Assert.Equal(1, await DoAsync("shop/show", new { key = "open" }));
         Assert.All(cluster.Members, static server => Assert.Equal(0, server.UnaskedExits));
+    }
+
+    [Fact]
+    [Trait("Long", "surroundings")]
+    public async Task Calls_GoOn_WithAWrongReplica_AndBesideAnUndecidedGroup()
+    {
+        const string Pair = "pair: {machine: total, witnesses: 1, placement: {nodes: [n1, n2, n3]}}";
+
+        // This cache adds the number in a variable of its server, so its replicas differ as the test wishes.
+        using var folder = new TemporaryDirectory();
+        var library = folder.Sub("Ledger.dll");
+        SourceAssembly.Write(library, LedgerSource.With(1, summand: """long.Parse(Environment.GetEnvironmentVariable("ADDS") ?? "1")"""));
+        var options = MakeOptions();
+        options.Manifest = _ => $"assemblies: ['{library}']\n" + Manifest
+            .Replace("kv, f: 0, placement: {nodes: [n3]}", "total", StringComparison.Ordinal)
+            .Replace("cache.add, with: {key: $in.key, amount: 1}", "cache.add", StringComparison.Ordinal)
+            .Replace("[shop, store]", "[shop, store, cache, pair]", StringComparison.Ordinal)
+            .Replace("compose:", $"  {Pair}\ncompose:", StringComparison.Ordinal);
+        options.Change("n1", static place => place with { Environment = new Dictionary<string, string> { ["ADDS"] = "1000" } });
+        await using var cluster = _cluster = await ServerCluster.StartAsync(options, Cancellation);
+        await UntilAsync(async () => (await PostAsync("/v1/groups/cache/leader", new { node = "n1" })).Status == HttpStatusCode.OK);
+        Assert.Equal(1000, await DoAsync("cache/add", new { }));
+
+        Assert.Contains("@n1 differs from", await RunCsmrAsync("verify", "cache", "--no-repair"), StringComparison.Ordinal);
+        var checkpoint = RunJobAsync("/v1/checkpoints", new { });
+        await UseHealthyGroupsAsync();
+        await DoAsync("shop/show", new { key = "shown" });
+        Assert.Equal(3, await DoAsync("cache/add", new { }));
+        Assert.Null(await checkpoint);
+
+        await DoAsync("pair/add", new { });
+        Assert.Contains("--trust", await RunCsmrAsync("verify", "pair"), StringComparison.Ordinal);
+        checkpoint = RunJobAsync("/v1/checkpoints", new { });
+        await UseHealthyGroupsAsync();
+        await DoAsync("pair/add", new { });
+        Assert.Contains("group pair", await checkpoint, StringComparison.Ordinal);
+
+        await RunCsmrAsync("verify", "pair", "--trust", "n2", "--no-repair");
+        Assert.Equal(3, await DoAsync("pair/add", new { }));
+        Assert.Null(await RunJobAsync("/v1/checkpoints", new { }));
     }
 
     /// <summary>With release 1.1.0 the group begins empty by itself. It stops at the next checkpoint, which then holds all keys.</summary>

@@ -14,7 +14,7 @@ public sealed class ReplayTests(ITestOutputHelper output)
     [Fact]
     public void Replay_TheSeedOfTheEnvironment_HoldsAllInvariants()
     {
-        Assert.SkipWhen(Settings.Replay is null, "CSMR_SIM_REPLAY names no run (timed:17, walk:17, multicast:17, groups:17, moving:17, released:17)");
+        Assert.SkipWhen(Settings.Replay is null, "CSMR_SIM_REPLAY names no run, such as timed:17 (docs/inside/simulation.md)");
         var parts = Settings.Replay.Split(':');
         Replay(parts[0], ulong.Parse(parts[1], CultureInfo.InvariantCulture));
     }

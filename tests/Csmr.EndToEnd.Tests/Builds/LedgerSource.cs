@@ -17,7 +17,8 @@ internal static class LedgerSource
     /// <summary>Writes the source of a build.</summary>
     /// <param name="amount">What a call adds.</param>
     /// <param name="members">Further members of the entity.</param>
-    public static string With(long amount, string members = "") => $$"""
+    /// <param name="summand">The expression that the state machine adds; null for the amount.</param>
+    public static string With(long amount, string members = "", string? summand = null) => $$"""
         using System;
         using System.Buffers;
         using Csmr;
@@ -50,7 +51,8 @@ internal static class LedgerSource
 
             public IStateMachine Create(MachineSettings settings) => new Total();
 
-            public Outcome Apply(Invocation invocation, in ApplyContext context) => Outcome.Done(Value.Of(_total += {{amount}}));
+            public Outcome Apply(Invocation invocation, in ApplyContext context) =>
+                Outcome.Done(Value.Of(_total += {{summand ?? $"{amount}"}}));
 
             public Footprint FootprintOf(Invocation invocation) => Footprint.Everything;
 

@@ -8,7 +8,7 @@ public sealed class TroubleTests(ITestOutputHelper output)
     private static readonly Probe[] Required =
     [
         Probe.ReadNotConfirmed, Probe.WriteRetried, Probe.MetStuckKey, Probe.AnsweredTentatively, Probe.StateCut, Probe.ResetKeptCall,
-        Probe.ResetMetDoubt,
+        Probe.ResetMetDoubt, Probe.ReplicaSuspected,
     ];
 
     [Theory]
@@ -27,4 +27,12 @@ public sealed class TroubleTests(ITestOutputHelper output)
     [InlineData(7000575)]
     [InlineData(7002853)]
     public void Reset_NamesTheGroup_ThatHasEndedAnOldCall(uint seed) => Assert.Null(TroubleSimulation.Run(seed, new Probes()).Violation);
+
+    [Fact]
+    public void Survivors_Agree_IfTheOperatorKeepsACallThatTheLostGroupHasRefused()
+    {
+        var probes = new Probes();
+        Assert.Null(TroubleSimulation.Run(65399694014801, probes).Violation);
+        Assert.Equal(1, probes[Probe.ResetContradictedAnswer]);
+    }
 }

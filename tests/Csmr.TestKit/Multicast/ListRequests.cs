@@ -26,8 +26,8 @@ internal sealed record ListRequest(ListCall History, RequestId Id, int[] Groups,
     /// <exception cref="ViolationException">The answers of the groups do not fit together.</exception>
     public bool IsRefused(IEnumerable<Outcome> answers)
     {
-        var results = IsUndoable ? answers.SelectMany(MulticastCall.ReadResults).Select(static settled => settled.Result).ToArray() : [];
-        if (!Array.Exists(results, static result => result.Kind == StepResultKind.Undone || result.Outcome is { IsDone: false }))
+        var results = ReadResults(answers);
+        if (!Array.Exists(results, IsRefusal))
         {
             return false;
         }
@@ -37,6 +37,18 @@ internal sealed record ListRequest(ListCall History, RequestId Id, int[] Groups,
             ? true
             : throw new ViolationException("U2", $"{History.Name} is refused in one group, and shows results in another");
     }
+
+    /// <summary>Whether the answers have a refusal beside a kept step. A gateway then answers with the outcome "done".</summary>
+    public bool IsDoneInPart(IEnumerable<Outcome> answers)
+    {
+        var results = ReadResults(answers);
+        return Array.Exists(results, IsRefusal) && Array.Exists(results, static result => result.Outcome is { IsDone: true });
+    }
+
+    private static bool IsRefusal(StepResult result) => result.Kind == StepResultKind.Undone || result.Outcome is { IsDone: false };
+
+    private StepResult[] ReadResults(IEnumerable<Outcome> answers) =>
+        IsUndoable ? [.. answers.SelectMany(MulticastCall.ReadResults).Select(static settled => settled.Result)] : [];
 
     /// <summary>Reads the lists out of a group's answer.</summary>
     /// <param name="group">The group.</param>

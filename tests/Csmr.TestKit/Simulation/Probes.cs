@@ -152,6 +152,12 @@ public enum Probe
 
     /// <summary>A reset has met a call that the operator had to decide.</summary>
     ResetMetDoubt,
+
+    /// <summary>The operator has decided a call otherwise than the lost group had answered it.</summary>
+    ResetContradictedAnswer,
+
+    /// <summary>A verdict has named the leader of a group.</summary>
+    ReplicaSuspected,
 }
 
 /// <summary>How often each probe was reached. Not thread-safe: one for each worker, added up at the end.</summary>

@@ -21,6 +21,9 @@ internal sealed class SimulatedOperator(TroubledGroups groups, SimulationRandom 
     /// <summary>The calls in doubt that a survivor has ended. A real operator looks at its data; this one guesses.</summary>
     public HashSet<RequestId> Guessed { get; } = [];
 
+    /// <summary>Called for each call that the operator decides, before the groups end it.</summary>
+    public required Action<RequestId> Decides { get; init; }
+
     public void Run()
     {
         try
@@ -46,6 +49,10 @@ internal sealed class SimulatedOperator(TroubledGroups groups, SimulationRandom 
             probes.Hit(call.Fate == CallFate.Kept ? Probe.ResetKeptCall : Probe.ResetMetDoubt);
             Overruled.UnionWith(call.IsKept(_keepsInDoubt) ? [] : [call.Id]);
             Guessed.UnionWith(call is { Fate: CallFate.InDoubt, EndedIn.Count: > 0 } ? [call.Id] : []);
+            if (call.Fate == CallFate.InDoubt)
+            {
+                Decides(call.Id);
+            }
         }
 
         Answer(reset, reset.EndCalls(_keepsInDoubt));

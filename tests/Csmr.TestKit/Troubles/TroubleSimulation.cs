@@ -1,13 +1,14 @@
 using Csmr.Replication.Multicast;
+using Csmr.Replication.Verifying;
 using Csmr.TestKit.Multicast;
 using Csmr.TestKit.Simulation;
 
 namespace Csmr.TestKit.Troubles;
 
 /// <summary>
-/// A test of progress. Clients call several groups, beside checkpoints, wide reads and moves. Then a group goes down, or two groups lose
-/// their connection, and it stays so. Each call whose groups and keys are well must be done within a bound. In the end the trouble is
-/// over, or the group is reset, and the whole history must be atomic and strictly serializable.
+/// A test of progress. Clients call several groups, beside checkpoints, wide reads and moves. Then a group goes down, two groups lose
+/// their connection, or a replica is found wrong, and it stays so. Each call whose groups and keys are well must be done within a bound.
+/// In the end the trouble is over, or the group is reset, and the whole history must be atomic and strictly serializable.
 /// </summary>
 public sealed class TroubleSimulation
 {
@@ -97,6 +98,11 @@ public sealed class TroubleSimulation
         {
             _groups.Apart = [one, other];
         }
+        else if (_random.Chance(250))
+        {
+            _probes.Hit(Probe.ReplicaSuspected);
+            _groups.SuspectLeader(one, _random.Chance(700) ? Trust.Doubted : Trust.Wrong);
+        }
         else
         {
             _groups.Down.Add(one);
@@ -110,6 +116,11 @@ public sealed class TroubleSimulation
         }
 
         GroupNumbers.Except(_groups.Down).ToList().ForEach(judge.CheckHolders);
+        if (_groups.IsDoubted(one))
+        {
+            _groups.SuspectLeader(one, _random.Chance(500) ? Trust.Wrong : Trust.Whole);
+        }
+
         if (_groups.Down.Count > 0 && _random.Chance(500))
         {
             Reset();
@@ -118,7 +129,10 @@ public sealed class TroubleSimulation
 
     private void Reset()
     {
-        var person = new SimulatedOperator(_groups, _random, _probes, () => Tick(1, callsPerMille: 200));
+        var person = new SimulatedOperator(_groups, _random, _probes, () => Tick(1, callsPerMille: 200))
+        {
+            Decides = id => _calls.Single(call => call.Request.Id == id).WasInDoubt = true,
+        };
         person.Run();
         _calls.ForEach(call => call.Forget(_groups.Down, person.Overruled.Contains(call.Request.Id)));
         _calls.FindAll(call => call.IsOld && person.Guessed.Contains(call.Request.Id)).ForEach(static call => call.AllowParts());

@@ -32,6 +32,9 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
     /// <summary>Whether it is sent as before <see cref="Levels.GivesCallsUp"/>.</summary>
     public bool IsOld { get; init; }
 
+    /// <summary>Whether an operator has decided it, because only a lost group knew how it ends.</summary>
+    public bool WasInDoubt { get; set; }
+
     public bool IsOver { get; private set; }
 
     /// <summary>Whether all groups have answered the last try, and it is not done.</summary>
@@ -173,6 +176,14 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
 
     private void End(Outcome[] outcomes)
     {
+        // The lost group had answered, and the operator has chosen otherwise. The survivors' lists must still agree.
+        if (WasInDoubt && request.IsDoneInPart(outcomes))
+        {
+            probes.Hit(Probe.ResetContradictedAnswer);
+            IsOver = true;
+            return;
+        }
+
         if (_wasBlocked && Writes && request.IsComposite)
         {
             probes.Hit(Probe.WriteRetried);

@@ -1,12 +1,13 @@
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;
 using Csmr.Replication.Paxos;
+using Csmr.Replication.Verifying;
 using Csmr.TestKit.Multicast;
 using Csmr.TestKit.Simulation;
 
 namespace Csmr.TestKit.Troubles;
 
-/// <summary>Groups whose leaders tick, and the slow ways between them. A group may be down, or apart from another one.</summary>
+/// <summary>Groups whose leaders tick, and the slow ways between them. A group may be down, doubted, or apart from another one.</summary>
 internal sealed class TroubledGroups
 {
     /// <summary>The ticks after which a call is overdue.</summary>
@@ -17,6 +18,7 @@ internal sealed class TroubledGroups
 
     private readonly SimulationRandom _random;
     private readonly OverdueTimer[] _timers;
+    private readonly ReplicaId[] _leaders;
     private readonly PriorityQueue<(int To, Action Arrive), (long At, long Number)> _flights = new();
     private readonly List<byte[]> _replies = [];
 
@@ -29,6 +31,7 @@ internal sealed class TroubledGroups
         (_random, _hasCopies) = (random, random.Chance(80));
         All = [.. Enumerable.Range(0, count).Select(MakeGroup)];
         _timers = Array.ConvertAll(All, static _ => new OverdueTimer(LimitTicks));
+        _leaders = new ReplicaId[count];
     }
 
     public WalkedGroup[] All { get; }
@@ -56,7 +59,15 @@ internal sealed class TroubledGroups
     public int IndexOf(GroupId id) => Array.FindIndex(All, group => group.Id == id);
 
     /// <summary>Whether some groups all run, and reach each other.</summary>
-    public bool AreWell(IReadOnlyCollection<int> groups) => !Down.Overlaps(groups) && groups.Intersect(Apart).Count() < 2;
+    public bool AreWell(IReadOnlyCollection<int> groups) =>
+        !Down.Overlaps(groups) && groups.Intersect(Apart).Count() < 2 && (groups.Count < 2 || !groups.Any(IsDoubted));
+
+    /// <summary>K6: such a group answers its own calls. It sends no messages, and takes none.</summary>
+    public bool IsDoubted(int group) => GetLeaderTrust(group) == Trust.Doubted;
+
+    /// <summary>Puts a verdict about the leader into the log of its group.</summary>
+    public void SuspectLeader(int group, Trust trust) =>
+        Apply(group, new Suspicion(All[group].Machine.AppliedUpTo, [(_leaders[group], trust)]).Pack());
 
     /// <summary>Has something happen at a group after a while, unless the group is down then.</summary>
     public void Send(int to, Action arrive)
@@ -117,8 +128,23 @@ internal sealed class TroubledGroups
         return group;
     }
 
+    private Trust GetLeaderTrust(int group) => All[group].Machine.Suspicion.GetTrust(_leaders[group]);
+
+    // The next leader knows only what the log says.
+    private void FailOver(int group)
+    {
+        _leaders[group] = new ReplicaId(_leaders[group].Ordinal + 1);
+        _timers[group] = new OverdueTimer(LimitTicks);
+        All[group].Known.Clear();
+    }
+
     private void Lead(int from)
     {
+        if (GetLeaderTrust(from) == Trust.Wrong)
+        {
+            FailOver(from);
+        }
+
         var group = All[from];
         var notice = _timers[from].Tick(group.Machine.FindOldestWaitMs(), group.Machine.TimeMs);
         if ((IsWild && _random.Chance(80) ? new CallsOverdue(TimeMs) : notice) is { } overdue)
@@ -132,7 +158,7 @@ internal sealed class TroubledGroups
         {
             var to = IndexOf(id);
             var known = group.Known.GetValueOrDefault(to);
-            if (known >= newest)
+            if (known >= newest && !IsDoubted(from))
             {
                 Apply(from, ReplicatedMachine.PackReceived(id, known));
             }
