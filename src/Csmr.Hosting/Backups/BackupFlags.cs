@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Hosting;
 using Csmr.Hosting.Options;
@@ -13,48 +14,59 @@ internal sealed record BackupFlags
     private const string Latest = "latest";
     private const string Wait = "wait";
 
-    /// <summary>The place below which each cluster has a folder; null for no backups.</summary>
+    [Flag("backup-to", "PLACE", Form = ValueForm.Place, Page = "docs/operate/backups.md")]
+    [Description("A directory or `s3://BUCKET/PREFIX` for backups by schedule")]
     public string? Target { get; init; }
 
+    [Flag("backup-schedule", "CRON")]
+    [Description("The times of backups, in UTC")]
     public string Schedule { get; init; } = "0 * * * *";
 
+    [Flag("backups-kept", "N", Max = 100_000)]
+    [Description("The number of backups that stay, the newest ones. 0: all")]
     public int KeptMax { get; init; } = 48;
 
-    /// <summary>The value of <c>--restore-from</c>; null for none.</summary>
+    [Flag("restore-from", "SOURCE", Form = ValueForm.Place, Page = "docs/operate/backups.md#restore-a-new-cluster")]
+    [Description("The backup that a new cluster restores before it takes calls: `latest` or a name in `--backup-to`, another folder or "
+        + "file, or `wait` if another server restores it")]
     public string? RestoreFrom { get; init; }
+
+    [Flag("s3-endpoint", "URL", Default = "Amazon S3")]
+    [Description("The address of another S3 service")]
+    public string? S3Endpoint { get; init; }
+
+    [Flag("s3-region", "NAME", Default = "`AWS_REGION`; `us-east-1` with `--s3-endpoint`")]
+    [Description("The bucket's region")]
+    public string? S3Region { get; init; }
+
+    [Flag("s3-credentials", "FILE", Form = ValueForm.Path, Default = "the variables of AWS")]
+    [Description("A file with the keys for S3")]
+    public string? S3CredentialsFile { get; init; }
 
     /// <summary>Null if no place is in a bucket.</summary>
     public S3Access? S3 { get; init; }
 
-    /// <summary>Reads the flags.</summary>
+    /// <summary>Checks the flags together, and adds <see cref="S3"/>.</summary>
     /// <exception cref="StartException">A flag is invalid.</exception>
-    public static BackupFlags Read(SettingsReader given)
+    public BackupFlags Complete(SettingsReader given)
     {
-        var usual = new BackupFlags();
-        var flags = new BackupFlags
-        {
-            Target = ReadPlace(given, "backup-to"),
-            Schedule = given.Get("backup-schedule") ?? usual.Schedule,
-            KeptMax = given.Number("backups-kept", 0, 100_000, usual.KeptMax),
-            RestoreFrom = ReadPlace(given, "restore-from"),
-        };
-        if (flags.Target is null && Array.Find(["backup-schedule", "backups-kept"], flag => given.Get(flag) is not null) is { } idle)
+        if (Target is null && Array.Find(["backup-schedule", "backups-kept"], flag => given.Get(flag) is not null) is { } idle)
         {
             throw SettingsReader.Refusal($"{given.DescribeSource(idle)} needs --backup-to with a directory or s3://BUCKET/PREFIX");
         }
 
-        if (flags.Target is not null && CheckSchedule(flags.Schedule) is { } flaw)
+        if (Target is not null && CheckSchedule(Schedule) is { } flaw)
         {
-            throw SettingsReader.Refusal($"{given.DescribeSource("backup-schedule")} '{flags.Schedule}' {flaw}");
+            throw SettingsReader.Refusal($"{given.DescribeSource("backup-schedule")} '{Schedule}' {flaw}");
         }
 
-        if (flags is { Target: null, RestoreFrom: { } name and not Wait } && CheckpointHead.IsId(name))
+        if (this is { Target: null, RestoreFrom: { } name and not Wait } && CheckpointHead.IsId(name))
         {
             throw SettingsReader.Refusal(
                 $"{given.DescribeSource("restore-from")} {name} needs --backup-to. For a directory of this name, write ./{name}");
         }
 
-        return flags with { S3 = S3Access.Read(given, isNeeded: S3Access.IsBucket(flags.Target) || S3Access.IsBucket(flags.RestoreFrom)) };
+        return this with { S3 = S3Access.Read(this, given, isNeeded: S3Access.IsBucket(Target) || S3Access.IsBucket(RestoreFrom)) };
     }
 
     /// <summary>Throws <see cref="StartException"/> if no backup of the plan could succeed.</summary>
@@ -94,14 +106,6 @@ internal sealed record BackupFlags
         cron.Contains("TZ=", StringComparison.Ordinal) ? "has a time zone. Write the times in UTC"
         : CronTimes.CheckExpression(cron)
         ?? (CronDialects.CheckDays(CronLine.Read(cron)) is null ? null : "names both a day and a weekday. Write * for one of them");
-
-    private static string? ReadPlace(SettingsReader given, string flag) => given.Path(flag) switch
-    {
-        // The value is not shown, because an address may contain a password.
-        { } place when place.Contains("://", StringComparison.Ordinal) && !S3Access.IsBucket(place) => throw SettingsReader.Refusal(
-            $"{given.DescribeSource(flag)} must be a path or s3://BUCKET/PREFIX. Give the address of the service as --s3-endpoint"),
-        var place => place,
-    };
 
     // A name must stay one folder.
     private static string GetFolder(string cluster) =>

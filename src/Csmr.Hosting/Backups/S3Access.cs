@@ -15,7 +15,7 @@ internal sealed partial record S3Access(Uri? Endpoint, string Region, string? Cr
 
     /// <summary>Reads the flags; null if they are not needed.</summary>
     /// <exception cref="StartException">A flag is invalid or missing.</exception>
-    public static S3Access? Read(SettingsReader given, bool isNeeded)
+    public static S3Access? Read(BackupFlags flags, SettingsReader given, bool isNeeded)
     {
         if (!isNeeded)
         {
@@ -25,16 +25,16 @@ internal sealed partial record S3Access(Uri? Endpoint, string Region, string? Cr
         }
 
         Uri? endpoint = null;
-        if (given.Get("s3-endpoint") is { } text
+        if (flags.S3Endpoint is { } text
             && !(Uri.TryCreate(text, UriKind.Absolute, out endpoint) && endpoint is { Scheme: "http" or "https", UserInfo: "", Query: "" }))
         {
             throw SettingsReader.Refusal($"{given.DescribeSource("s3-endpoint")} must be https://HOST or http://HOST:PORT, without keys");
         }
 
-        var region = given.Get("s3-region") ?? given.GetForeign("AWS_REGION") ?? given.GetForeign("AWS_DEFAULT_REGION")
+        var region = flags.S3Region ?? given.GetForeign("AWS_REGION") ?? given.GetForeign("AWS_DEFAULT_REGION")
             ?? (endpoint is null ? null : "us-east-1")
             ?? throw SettingsReader.Refusal("s3:// needs --s3-region, or --s3-endpoint for another service");
-        var file = given.Path("s3-credentials");
+        var file = flags.S3CredentialsFile;
         return file is null || File.Exists(file)
             ? new S3Access(endpoint, region, file is null ? null : Path.GetFullPath(file))
             : throw SettingsReader.Refusal(

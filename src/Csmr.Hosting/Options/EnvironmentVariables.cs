@@ -18,8 +18,8 @@ internal static partial class EnvironmentVariables
     // Misspelt forms of the prefix, with two letters exchanged.
     private static readonly string[] Exchanged = ["SCMR_", "CMSR_", "CSRM_"];
 
-    // Settings that protect the server. A longer name, such as CSMR_ACCESS_FILE, is treated as a misspelt form of them.
-    private static readonly string[] Protecting = ["access", "audit", "hosts", "silo-tls", "tls"];
+    private static IEnumerable<string> Protecting =>
+        ServerFlags.All.Where(static flag => flag.Declared.Protects).Select(static flag => flag.Name);
 
     /// <summary>
     /// Whether Kubernetes (or Docker) created a variable for a service. For example, <c>CSMR_GATEWAY_PORT=tcp://10.0.0.1:80</c> belongs to the service <c>csmr-gateway</c>.
@@ -77,7 +77,7 @@ internal static partial class EnvironmentVariables
             ?? (name.EndsWith("_ACCESS", StringComparison.OrdinalIgnoreCase) ? SettingsReader.GetVariable("access") : null);
     }
 
-    private static string KeepLetters(string name) => string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToUpperInvariant();
+    public static string KeepLetters(string name) => string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToUpperInvariant();
 
     [GeneratedRegex("^CSMR_([A-Z0-9_]+_)?(SERVICE_(HOST|PORT(_[A-Z0-9_]+)?)|PORT_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)$", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex LinkName();

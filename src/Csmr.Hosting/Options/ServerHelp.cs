@@ -18,14 +18,15 @@ internal static class ServerHelp
         $"{Indent}Prints the version.",
         "",
         "Every flag can also be set in the environment: --silo-port as CSMR_SILO_PORT, and so on.",
+        "Your own program also reads its configuration: --silo-port as Csmr:Server:SiloPort.",
         "For a port, 0 means a free one. For a limit, 0 means none.",
     ]);
 
     private static IEnumerable<string> Describe(ServerFlag flag)
     {
-        var page = flag.Page is null ? "" : $" See {flag.Page}";
+        var page = flag.Declared.Page is null ? "" : $" See {flag.Declared.Page}";
         return Wrap($"{flag.Meaning}. Default: {flag.Default}.{page}".Replace("`", "", StringComparison.Ordinal))
-            .Prepend($"  --{flag.Name} {flag.Value}");
+            .Prepend($"  --{flag.Name} {flag.Declared.Value}");
     }
 
     private static IEnumerable<string> Wrap(string text)

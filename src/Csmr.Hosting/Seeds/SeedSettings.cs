@@ -14,7 +14,7 @@ internal sealed record SeedSettings(string Cluster, string Name, SeedList List, 
     /// <summary>The address on which a seed listens.</summary>
     public IPAddress Listening { get; init; } = IPAddress.Loopback;
 
-    /// <inheritdoc cref="ServerOptions.SiloTlsDirectory"/>
+    /// <summary>The directory with the certificate and the authority; null for connections without TLS.</summary>
     public string? TlsDirectory { get; init; }
 
     /// <summary>The longest wait for the seeds at the start.</summary>

@@ -71,7 +71,7 @@ internal sealed record SiloSettings
     /// <inheritdoc cref="ReplicaPorts.HasAllNodes"/>
     public bool HasAllNodes { get; init; }
 
-    /// <inheritdoc cref="ServerOptions.ReplacedBuilds"/>
+    /// <summary>The builds whose log entries the running build executes, because they crash or are lost.</summary>
     public IReadOnlyList<string> ReplacedBuilds { get; init; } = [];
 
     /// <summary>The time after which an upgrade is finished automatically, counted from the end of the last process of the old version; null for never.</summary>
@@ -89,7 +89,7 @@ internal sealed record SiloSettings
     /// <summary>The minimum size of a replica's journal, in bytes, before it takes a snapshot.</summary>
     public long SnapshotJournalBytes { get; init; } = (long)ServerOptions.DefaultSnapshotJournalMib << 20;
 
-    /// <inheritdoc cref="ServerOptions.SnapshotJournalPercent"/>
+    /// <summary>The same, in percent of all snapshots of the server. The larger size counts.</summary>
     public int SnapshotJournalPercent { get; init; } = ServerOptions.DefaultSnapshotJournalPercent;
 
     /// <summary>Sets up the silo's log.</summary>

@@ -28,7 +28,8 @@ public sealed class FlagTableTests
 
     private static string Row(ServerFlag flag)
     {
-        var more = flag.Page is null ? "" : $" ([more]({Path.GetRelativePath("docs/operate", flag.Page)}))";
-        return $"| `--{flag.Name} {flag.Value.Replace("|", "\\|", StringComparison.Ordinal)}` | {flag.Default} | {flag.Meaning}{more} |";
+        var more = flag.Declared.Page is not { } page ? "" : $" ([more]({Path.GetRelativePath("docs/operate", page)}))";
+        var value = flag.Declared.Value.Replace("|", "\\|", StringComparison.Ordinal);
+        return $"| `--{flag.Name} {value}` | {flag.Default} | {flag.Meaning}{more} |";
     }
 }
