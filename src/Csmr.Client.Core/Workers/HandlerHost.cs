@@ -11,6 +11,8 @@ namespace Csmr.Client;
 /// </summary>
 internal abstract class HandlerHost : IHostedLifecycleService, IDisposable
 {
+    public const string LogCategory = "Csmr.Client.Workers";
+
     // After the host's time for its shutdown: first for the handlers to end, then for the calls that give their work back.
     private static readonly TimeSpan HandlerGrace = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan StopGrace = HandlerGrace + TimeSpan.FromSeconds(2);
@@ -28,7 +30,7 @@ internal abstract class HandlerHost : IHostedLifecycleService, IDisposable
     {
         (Name, _scopes) = (name, services.GetRequiredService<IServiceScopeFactory>());
         Time = (services.GetCaller() as IClusterCaller)?.Time ?? TimeProvider.System;
-        Log = services.GetService<ILoggerFactory>()?.CreateLogger("Csmr.Client.Workers") ?? NullLogger.Instance;
+        Log = services.GetService<ILoggerFactory>()?.CreateLogger(LogCategory) ?? NullLogger.Instance;
     }
 
     public string Name { get; }

@@ -3,6 +3,9 @@ namespace Csmr.Client;
 /// <summary>Gives a <see cref="Worker"/> its work: the jobs of a queue, or the runs of a schedule.</summary>
 internal interface IWorkSource
 {
+    /// <summary>The word for a piece of its work, in the log.</summary>
+    string Kind { get; }
+
     /// <summary>Makes the calls that must succeed before the worker takes anything.</summary>
     Task PrepareAsync(CancellationToken cancellationToken);
 

@@ -10,6 +10,8 @@ internal sealed class QueueSource<T, THandler>(ServiceCaller caller, string queu
 {
     private readonly JobQueue _jobs = new(caller);
 
+    public string Kind => "job";
+
     // No job has this token. If the worker may not renew leases, it learns that before a job loses an attempt.
     public Task PrepareAsync(CancellationToken cancellationToken) =>
         ((IJobQueue)_jobs).ExtendAsync(

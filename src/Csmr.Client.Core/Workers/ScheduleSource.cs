@@ -9,6 +9,8 @@ internal sealed class ScheduleSource<THandler>(ServiceCaller caller, string name
 {
     private readonly ISchedules _schedules = new Schedules(caller);
 
+    public string Kind => "run";
+
     public Task PrepareAsync(CancellationToken cancellationToken)
     {
         var graceSeconds = options.Grace is { } grace ? BackOff.ToSeconds(grace) : default(long?);

@@ -8,11 +8,13 @@ internal static partial class WorkLog
     [LoggerMessage(1, LogLevel.Debug, "{Name}: {Work} is done.")]
     public static partial void Done(this ILogger log, string name, string work);
 
-    [LoggerMessage(2, LogLevel.Warning, "{Name}: attempt {Attempt} of {Work} failed. If there is a next one, it comes in {Seconds} s.")]
-    public static partial void AttemptFailed(this ILogger log, Exception cause, string name, long attempt, string work, long seconds);
+    [LoggerMessage(
+        2, LogLevel.Warning, "{Name}: {Kind} {Work}, attempt {Attempt} failed. If there is a next one, it comes in {Seconds} s.")]
+    public static partial void AttemptFailed(
+        this ILogger log, Exception cause, string name, string kind, string work, long attempt, long seconds);
 
-    [LoggerMessage(3, LogLevel.Error, "{Name}: {Work} is given up after attempt {Attempt}. {Reason}")]
-    public static partial void GivenUp(this ILogger log, string name, string work, long attempt, string reason);
+    [LoggerMessage(3, LogLevel.Error, "{Name}: {Kind} {Work} is given up after attempt {Attempt}. {Reason}")]
+    public static partial void GivenUp(this ILogger log, string name, string kind, string work, long attempt, string reason);
 
     [LoggerMessage(4, LogLevel.Warning, "{Name}: the lease of {Work} is lost. Another worker may do it again.")]
     public static partial void LeaseLost(this ILogger log, Exception? cause, string name, string work);

@@ -97,10 +97,10 @@ internal sealed class Worker(IServiceProvider services, string name, IWorkSource
         {
             var seconds = BackOff.ToSeconds(options.GetDelay(work.Attempt));
             var reason = $"{failure.GetType().Name}: {failure.Message}";
-            Log.AttemptFailed(failure, Name, work.Attempt, work.Id, seconds);
+            Log.AttemptFailed(failure, Name, source.Kind, work.Id, work.Attempt, seconds);
             if (await lease.RetryAsync(() => work.FailAsync(reason, seconds > 0 ? seconds : null), Aborted).ConfigureAwait(false))
             {
-                Log.GivenUp(Name, work.Id, work.Attempt, reason);
+                Log.GivenUp(Name, source.Kind, work.Id, work.Attempt, reason);
             }
         }
     }

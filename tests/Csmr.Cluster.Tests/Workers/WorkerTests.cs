@@ -41,10 +41,10 @@ public sealed class WorkerTests : ClockedCluster
             Pass(seconds - 2);
             Assert.Equal((1, index + 1), ((await Jobs.GetStatsAsync("mail")).Delayed, _seen.Count));
             await PassUntilAsync(() => _seen.Count == index + 2, "the next attempt begins");
-            Assert.True(application.HasLogged($"attempt {index + 1} of 1 failed. If there is a next one, it comes in {seconds} s."));
+            Assert.True(application.HasLogged($"job 1, attempt {index + 1} failed. If there is a next one, it comes in {seconds} s."));
         }
 
-        await Until.TrueAsync(() => application.HasLogged("Error mail: 1 is given up after attempt 4."), "the job is dead");
+        await Until.TrueAsync(() => application.HasLogged("Error mail: job 1 is given up after attempt 4."), "the job is dead");
         Assert.Equal("IOException: no route 4", Assert.Single(await Jobs.ListDeadAsync("mail")).Reason);
     }
 
