@@ -39,11 +39,17 @@ public sealed partial class CsmrClient : ICsmrCaller, IClosingCaller, IClusterCa
     }
 
     private CsmrClient(IClusterClient cluster, CsmrClientOptions options, ClientHost? host, FirstConnection? first = null)
+        : this(() => cluster, (cluster ?? throw new ArgumentNullException(nameof(cluster))).ServiceProvider, options, host, first)
     {
-        ArgumentNullException.ThrowIfNull(cluster);
+    }
+
+    /// <summary>Creates a client that needs its cluster client only after the first connection.</summary>
+    internal CsmrClient(
+        Func<IClusterClient> cluster, IServiceProvider services, CsmrClientOptions options, ClientHost? host, FirstConnection? first)
+    {
         (Timeout, _closeTimeout, _host) = (options.Timeout, options.CloseTimeout, host);
-        Log = cluster.ServiceProvider.GetService<ILoggerFactory>()?.CreateLogger<CsmrClient>();
-        _transport = new OrleansTransport(key => cluster.GetGrain<IProxyGrain>(key), cluster, host?.Connections) { First = first };
+        Log = services.GetService<ILoggerFactory>()?.CreateLogger<CsmrClient>();
+        _transport = new OrleansTransport(key => cluster().GetGrain<IProxyGrain>(key), cluster, host?.Connections) { First = first };
         Caller = new RetryingCaller(_transport, Timeout, new RetryOptions { TryTimeout = options.TryTimeout }, TimeProvider.System)
         {
             Format = JsonArguments.CreateFormat(options.ConfigureJson),

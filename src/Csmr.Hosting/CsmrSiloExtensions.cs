@@ -1,5 +1,6 @@
 using Csmr.Client;
 using Csmr.Grains.Hosting;
+using Csmr.Hosting.Applications;
 using Csmr.Hosting.Plans;
 using Csmr.Hosting.Silos;
 using Orleans.Configuration;
@@ -59,6 +60,20 @@ public static class CsmrSiloExtensions
         }
 
         ProgramServices.AddCaller(silo.Services);
+        return silo;
+    }
+
+    /// <summary>
+    /// Serves REST, the console and the metrics on a port of their own, so that <c>csmr</c> can manage the cluster. The settings of REST
+    /// and of checkpoints come from the section <c>Csmr:Server</c>, or from <c>CSMR_</c> variables.
+    /// </summary>
+    /// <param name="silo">The builder of a silo that also calls <see cref="AddCsmr"/>.</param>
+    /// <returns>The builder.</returns>
+    /// <exception cref="InvalidOperationException">A setting is wrong. The message says what to do.</exception>
+    public static ISiloBuilder AddCsmrRest(this ISiloBuilder silo)
+    {
+        ArgumentNullException.ThrowIfNull(silo);
+        JoinedRest.Add(silo.Services, ApplicationSettings.Read(silo.Configuration));
         return silo;
     }
 }

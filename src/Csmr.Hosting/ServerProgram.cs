@@ -1,13 +1,9 @@
-using System.Collections;
 using System.Reflection;
 using System.Runtime.InteropServices;
-using Csmr.Composition.Plans;
 using Csmr.Hosting.Options;
 using Csmr.Hosting.Plans;
-using Csmr.Hosting.Seeds;
 using Csmr.Hosting.Silos;
-using Csmr.UserCode.Builds;
-using Csmr.UserCode.Entities;
+using Microsoft.Extensions.Configuration;
 
 namespace Csmr.Hosting;
 
@@ -35,15 +31,23 @@ internal static class ServerProgram
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => HangUp(signal, stop, log, hadTerminal));
         try
         {
-            var options = CommandLine.Read(arguments, Environment.GetEnvironmentVariable);
+            var settings = program is null ? null : ProgramSettings.Read(arguments);
+            var flags = settings?.ServerFlags ?? arguments;
+            var options = CommandLine.Read(flags, Environment.GetEnvironmentVariable, settings?.Configuration);
             if (options.IsHelp || options.IsVersion)
             {
                 await output.WriteLineAsync(options.IsHelp ? ServerHelp.Format() : Version);
                 return 0;
             }
 
-            CheckVariables(arguments, log);
-            await RunAsync(options, program, log, stop.Token);
+            if (settings is not null)
+            {
+                // The configuration may set another format.
+                log = new ServerLog(options.LogFormat, output, errors);
+            }
+
+            ProcessVariables.Check(flags, settings?.Configuration, log.Warnings);
+            await RunAsync(options, program, settings, log, stop.Token);
             return 0;
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -58,72 +62,24 @@ internal static class ServerProgram
         }
     }
 
-    private static void CheckVariables(string[] arguments, ServerLog log)
+    private static async Task RunAsync(
+        ServerOptions options, UserProgram? program, ProgramSettings? settings, ServerLog log, CancellationToken stop)
     {
-        var variables = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
-            .ToDictionary(static variable => (string)variable.Key, static variable => (string?)variable.Value ?? "", StringComparer.Ordinal);
-        if (CommandLine.CheckVariables(arguments, variables) is { Count: > 0 } unknown)
+        var configuration = settings?.Configuration ?? new ConfigurationBuilder().AddEnvironmentVariables().Build();
+        using var export = OtlpExport.Find(configuration, program?.Name ?? Telemetry.ServiceName, options, tracesAll: false);
+        log.Copy = export?.Logs.CreateLogger(ServerLog.Category);
+        await using var server = new ServerRun(options, program, log)
         {
-            log.Warnings.WriteLine($"These environment variables are no settings and have no effect on the server: {string.Join(", ", unknown)}. See --help");
-        }
-    }
-
-    private static async Task RunAsync(ServerOptions options, UserProgram? program, ServerLog log, CancellationToken stop)
-    {
-        var data = options.Role == ServerRole.Gateway ? null : options.DataDirectory;
-        var plan = PlanReader.Read(options.Manifest, log.Warnings, program, data, hasAllNodes: options.Role == ServerRole.All);
-        await WriteBuildsAsync(options, plan, log);
-        var planned = await SiloPlanner.MakeAsync(options, plan, log.Warnings, stop);
-        planned = [.. planned.Select(silo => ProgramServices.AddTo(silo, program, options.LogLevel is null))];
-        if (options.Seeds is null)
-        {
-            await RunSilosAsync(options, planned, seeds: null, log, stop);
-            return;
-        }
-
-        await using var seeds = new SeedMembership(SiloPlanner.MakeSeeds(options, options.Seeds, planned[0], log));
-        await seeds.StartAsync(stop);
-        await RunSilosAsync(options, [planned[0] with { Clustering = seeds.Use }], seeds, log, stop);
-        await seeds.LeaveAsync();
-    }
-
-    private static async Task RunSilosAsync(
-        ServerOptions options, IReadOnlyList<SiloSettings> planned, SeedMembership? seeds, ServerLog log, CancellationToken stop)
-    {
-        var drainLimit = TimeSpan.FromSeconds(options.DrainSeconds);
-        await using var silos = new SiloSet(planned)
-        {
-            DrainLimit = drainLimit,
-            Fail = log.Fail,
-            Failed = seeds?.Failed,
-            CannotSignOff = seeds?.GivenUp ?? CancellationToken.None,
+            GivesExamples = options.LogFormat == LogFormat.Line,
+            Adjust = silo =>
+            {
+                silo = ProgramServices.AddTo(silo, program, settings, isQuiet: options.LogLevel is null);
+                return export?.AddTo(silo) ?? silo;
+            },
         };
-        await silos.StartAsync(stop);
-        await StartupMessage.WriteAsync(options, planned[0].Plan, silos, log.Information, stop);
-        log.Run();
-        using var expiry = new CertificateExpiry(options, log.Warnings.WriteLine, TimeProvider.System);
-        await silos.WaitForStopAsync(stop);
-        await Drain.RunAsync(silos, drainLimit, log.Information);
-        await log.Information.WriteLineAsync("Stopping ...");
-    }
-
-    // Before the replicas start: an earlier build may crash the process, and the operator then needs its id.
-    private static async Task WriteBuildsAsync(ServerOptions options, Plan plan, ServerLog log)
-    {
-        var machines = plan.Groups.Where(static group => group.Build is not null).DistinctBy(static group => group.Machine).ToArray();
-        foreach (var build in machines.GroupBy(static group => group.Build, static group => group.Machine))
-        {
-            var names = string.Join(", ", build.Select(static machine => machine.Definition.Name));
-            var texts = Build.Find(build.First())!.TextOrder is { } order ? $" It compares texts in the order '{order}'." : "";
-            await log.Information.WriteLineAsync($"Build {build.Key} has {names}.{texts}");
-        }
-
-        // Only there do the replicas share a process.
-        var comparer = options.Role == ServerRole.All ? new AnswerComparer(log.Warnings.WriteLine) : null;
-        foreach (var entity in machines.Select(static group => group.Machine).OfType<EntityType>())
-        {
-            entity.Comparer = comparer;
-        }
+        await server.StartAsync(stop);
+        await server.Silos.WaitForStopAsync(stop);
+        await server.DrainAsync();
     }
 
     // The kernel sends this signal when a terminal is closed. People also send it to make a server read its files again.

@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Text.Json;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Yaml;
+using Csmr.UserCode.Builds;
 using Csmr.UserCode.Entities;
 
 namespace Csmr.UserCode;
@@ -39,7 +40,7 @@ public static class ManifestSources
         new(path, read)
         {
             AddAssembly = (catalog, assembly) => MachineAssemblies.Add(catalog, assembly, excuses),
-            FindMissing = static assembly => AssemblyFiles.FindMissing(assembly, Open),
+            FindMissing = static assembly => [.. AssemblyFiles.FindMissing(assembly, Open).Except(Libraries.ListOfAspNetCore())],
             FindMachine = name => MachineAssemblies.Find(program(), name, excuses),
             FindDoubts = static machine => (machine as EntityType)?.Code.DescribeFindings() ?? [],
         };

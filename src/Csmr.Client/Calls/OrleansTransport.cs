@@ -6,7 +6,8 @@ namespace Csmr.Client;
 /// <param name="find">Finds the proxy grain with a key. An application's own cluster client may have none before it is connected.</param>
 /// <param name="references">Creates references with which silos can call this client; null if they cannot.</param>
 /// <param name="connections">Watches the connections; null if the application owns the cluster client.</param>
-internal sealed class OrleansTransport(Func<long, IProxyGrain> find, IGrainFactory? references, ConnectionWatch? connections) : ICallTransport
+internal sealed class OrleansTransport(Func<long, IProxyGrain> find, Func<IGrainFactory>? references, ConnectionWatch? connections)
+    : ICallTransport
 {
     private const string NoConnection = "There is no connection to the cluster.";
 
@@ -166,7 +167,8 @@ internal sealed class OrleansTransport(Func<long, IProxyGrain> find, IGrainFacto
     }
 
     private CallBatcher Create(int key) => LazyInitializer.EnsureInitialized(
-        ref _batchers[key], () => new CallBatcher(find(key), observer => references?.CreateObjectReference<IAnswerObserver>(observer) ?? observer));
+        ref _batchers[key],
+        () => new CallBatcher(find(key), observer => references?.Invoke().CreateObjectReference<IAnswerObserver>(observer) ?? observer));
 
     private sealed class SentCall(OrleansTransport transport, int key) : ISentCall
     {

@@ -7,7 +7,7 @@ namespace Csmr.Client;
 /// client before it takes something.
 /// </summary>
 /// <param name="cluster">Creates references to this client; null if silos cannot reach it.</param>
-internal sealed class WaitingCalls(IGrainFactory? cluster) : IWaitingCaller
+internal sealed class WaitingCalls(Func<IGrainFactory>? cluster) : IWaitingCaller
 {
     private static readonly TimeSpan NotifyTimeout = TimeSpan.FromSeconds(1);
 
@@ -26,7 +26,7 @@ internal sealed class WaitingCalls(IGrainFactory? cluster) : IWaitingCaller
             return request;
         }
 
-        _name ??= cluster.CreateObjectReference<IWaitingCaller>(this).GetGrainId().ToString();
+        _name ??= cluster().CreateObjectReference<IWaitingCaller>(this).GetGrainId().ToString();
         var wait = Interlocked.Increment(ref _last);
         _open[wait] = proxy;
         return request with { Caller = _name, Wait = wait };

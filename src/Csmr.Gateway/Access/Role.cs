@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Csmr.Composition.Plans;
 
 namespace Csmr.Gateway.Access;
@@ -16,8 +18,16 @@ internal sealed record Principal(string Name, IReadOnlyList<Role> Roles)
     /// <summary>Whether the name comes from the token alone, because the access file does not contain the subject.</summary>
     public bool IsBySubject { get; init; }
 
+    /// <summary>The id from the login of an application: empty without a login, and null on the server's own port.</summary>
+    public string? User { get; init; }
+
     /// <summary>A unique id for idempotency keys and limits. The prefix is needed because a token's subject may equal the name of another principal.</summary>
-    public string Id => IsBySubject ? $"subject {Name}" : $"name {Name}";
+    public string Id => User is not null ? $"user {User}" : IsBySubject ? $"subject {Name}" : $"name {Name}";
+
+    /// <summary>A client chooses its session. A user of an application must not get another's answers by naming that one's.</summary>
+    public string GetOwnSession(string named) => User is not null && SessionId.TryParse(named, out var session) && !session.IsNone
+        ? Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"csmr-session-of\0{session}{User}")), 0, 16)
+        : named;
 
     public bool MayCall(OperationPlan operation) => Roles.Any(role => role.Operations.Contains(operation.UniqueName));
 

@@ -14,6 +14,7 @@ using Csmr.Grains.Upgrades;
 using Csmr.Grains.Upkeep;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Csmr.Gateway.Hosting;
 
@@ -35,7 +36,7 @@ public static class CsmrRestExtensions
         services.AddRouting();
         services.AddSingleton(options);
         services.AddSingleton(new ServedPlan(plan));
-        services.AddSingleton<ServingState>();
+        services.TryAddSingleton<ServingState>();
         services.AddSingleton(new UnsentAnswers(options.UnsentBytesMax, TimeProvider.System));
         services.AddSingleton(provider => new OperationEndpoints(
             plan, options, provider.GetRequiredService<IInvoker>(), provider.GetRequiredService<ILogger<InvocationEndpoint>>(), provider.GetService<AuditLog>()));
@@ -49,6 +50,25 @@ public static class CsmrRestExtensions
         services.Configure<KestrelServerOptions>(kestrel => KestrelLimits.Apply(kestrel, options));
         PacedListeners.Add(services);
         return services;
+    }
+
+    /// <summary>Gives a web application the services that the routes need, from a silo with another host.</summary>
+    /// <param name="services">The services of the web application.</param>
+    /// <param name="silo">Those of the silo.</param>
+    public static void BorrowForRest(this IServiceCollection services, IServiceProvider silo)
+    {
+        Type[] needed =
+        [
+            typeof(IInvoker), typeof(IClusterView), typeof(IClusterAdmin), typeof(IClusterUpgrade), typeof(IClusterUpkeep), typeof(IKeyMoves),
+            typeof(ICheckpoints), typeof(IClusterCheckpoints), typeof(IClusterBackups), typeof(IClusterHistory), typeof(IServiceReader),
+        ];
+        foreach (var type in needed)
+        {
+            if (silo.GetService(type) is { } service)
+            {
+                services.AddSingleton(type, service);
+            }
+        }
     }
 
     /// <summary>Adds the routes. Call it once, before the application starts. The application may add further routes.</summary>

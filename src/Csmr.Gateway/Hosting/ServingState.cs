@@ -4,6 +4,14 @@ namespace Csmr.Gateway.Hosting;
 public sealed class ServingState
 {
     private volatile bool _isDraining;
+    private volatile bool _isStarting;
+
+    /// <summary>Whether the application around the server has not started yet. Load balancers must send it no requests.</summary>
+    public bool IsStarting
+    {
+        get => _isStarting;
+        set => _isStarting = value;
+    }
 
     /// <summary>Whether the server is about to stop. It still answers calls, but reports that it is not ready.</summary>
     public bool IsDraining

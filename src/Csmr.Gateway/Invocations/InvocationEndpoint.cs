@@ -67,13 +67,14 @@ internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions o
             return null;
         }
 
+        var session = headers.Session is { } named ? context.Features.Get<CallerIdentity>()?.Principal?.GetOwnSession(named) ?? named : null;
         return new InvocationRequest
         {
             Operation = operation.Name,
             Service = service,
             Arguments = body,
             IdempotencyKey = headers.IdempotencyKey,
-            Session = headers.Session ?? (headers.Sequence > 0 ? InvocationRequest.NumberedKey : null),
+            Session = session ?? (headers.Sequence > 0 ? InvocationRequest.NumberedKey : null),
             Sequence = headers.Sequence,
             AcknowledgedBelow = headers.AcknowledgedBelow,
             ExpiresAtMs = headers.ExpiresAtMs,
@@ -142,8 +143,12 @@ internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions o
         response.ContentLength = body.Length;
         return body.Length <= UnsentAnswers.PieceBytes
             ? response.BodyWriter.WriteAsync(body, context.RequestAborted).AsTask()
-            : context.RequestServices.GetRequiredService<UnsentAnswers>().WriteAsync(context, body);
+            : GetUnsent(context).WriteAsync(context, body);
     }
+
+    // The web server of an application has no services of the gateway.
+    private static UnsentAnswers GetUnsent(HttpContext context) =>
+        context.Features.Get<UnsentAnswers>() ?? context.RequestServices.GetRequiredService<UnsentAnswers>();
 
     /// <summary>Finds an argument in the query string if the body has no arguments. Without this check, the operation would be called without it.</summary>
     private string? FindMisplaced(IQueryCollection query, byte[] body) => body.AsSpan().SequenceEqual("{}"u8)

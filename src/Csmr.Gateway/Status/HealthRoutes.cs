@@ -26,6 +26,7 @@ internal static class HealthRoutes
         health.MapRead("/ready", context =>
             state.IsDraining ? AnswerAsync(context, "This server is stopping.", [])
             : view.AwaitedRestore is { } reason ? AnswerAsync(context, reason, [])
+            : state.IsStarting ? AnswerAsync(context, "The application is starting.", [])
             : context.Request.Query["groups"] == "all" ? AnswerGroupsAsync(context, view)
             : context.Request.Query["groups"] == "any" ? AnswerCallersAsync(context, view)
             : state.FindStoppedReplicas().ToArray() is { Length: > 0 } stopped ? AnswerStoppedAsync(context, stopped)

@@ -9,10 +9,12 @@ namespace Csmr.Gateway.Status;
 /// <summary>The routes that list the operations and show the replicas that a call would reach (𝒪, R(x) and R(x, a) of the model).</summary>
 internal static class OperationRoutes
 {
+    public const string ListPath = "/v1/operations";
+
     public static void Map(IEndpointRouteBuilder routes, Plan plan, IInvoker invoker)
     {
         var index = new OperationIndex(plan);
-        routes.MapRead("/v1/operations", context => JsonAnswer.WriteAsync(context, invoker.Describe())).RequirePrincipal();
+        routes.MapRead(ListPath, context => JsonAnswer.WriteAsync(context, invoker.Describe())).RequirePrincipal();
         routes.MapRead("/v1/operations/{operation}/replicas", context => AnswerReplicasAsync(context, index)).RequirePrincipal();
     }
 

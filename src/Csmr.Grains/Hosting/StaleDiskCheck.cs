@@ -25,6 +25,7 @@ internal sealed partial class StaleDiskCheck(
     SiloMap silos,
     IGrainFactory grains,
     IHostApplicationLifetime lifetime,
+    StopReason stop,
     TimeProvider clock,
     ILogger<StaleDiskCheck> logger) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
@@ -120,6 +121,7 @@ internal sealed partial class StaleDiskCheck(
         if (await answer is { } reason)
         {
             LogOlder(reason);
+            stop.Note("its data are older than the other servers remember. The lines above contain the reason");
             lifetime.StopApplication();
         }
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Csmr.Client;
 using Csmr.Composition.Findings;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -6,7 +7,10 @@ using Microsoft.Extensions.Logging.Console;
 
 namespace Csmr.Hosting.Silos;
 
-/// <summary>Writes one line for each message: the time, the level if it is not information, and the message.</summary>
+/// <summary>
+/// Writes one line for each message: the time, the level if it is not information, and the message. An exception of a user's program
+/// follows in indented lines.
+/// </summary>
 internal sealed class ConsoleLine() : ConsoleFormatter(FormatterName)
 {
     /// <summary>The formatter's name for the console logger.</summary>
@@ -22,5 +26,16 @@ internal sealed class ConsoleLine() : ConsoleFormatter(FormatterName)
         // Messages contain paths and names of callers, which must not control a terminal.
         var text = VisibleText.Escape($"{level}{origin}{logEntry.Formatter(logEntry.State, logEntry.Exception)}{cause}".ReplaceLineEndings(" "));
         textWriter.WriteLine($"{DateTime.UtcNow.ToString("HH:mm:ss", CultureInfo.InvariantCulture)} {text}");
+        if (logEntry.Exception is { } whole && IsOfProgram(logEntry.Category))
+        {
+            foreach (var line in whole.ToString().ReplaceLineEndings("\n").Split('\n'))
+            {
+                textWriter.WriteLine($"    {VisibleText.Escape(line)}");
+            }
+        }
     }
+
+    private static bool IsOfProgram(string category) => category is HandlerHost.LogCategory or FailedServices.LogCategory
+        || !(category.StartsWith("Csmr.", StringComparison.Ordinal)
+            || QuietLog.Libraries.Any(library => category.StartsWith(library.Category, StringComparison.Ordinal)));
 }

@@ -22,23 +22,16 @@ internal static class ConsoleLogging
         logging.SetMinimumLevel(level ?? LogLevel.Warning);
         if (hasAllNodes)
         {
-            // Its only message asks the operator to start the other nodes.
-            logging.AddFilter("Csmr.Grains.Replicas.FormationMonitor", LogLevel.None);
+            logging.AddFilter(QuietLog.MissingNodes, LogLevel.None);
         }
 
         if (level is null)
         {
             logging.AddFilter("Csmr", LogLevel.Information);
-
-            // Orleans logs much about each silo that leaves. The server's own messages contain the important part.
-            logging.AddFilter("Orleans", LogLevel.Critical);
-
-            // A failed start is reported once, in one line, at the end of the process.
-            logging.AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
-
-            // If any logger could use this category, the web server would create an activity and two scopes for each request, which costs 3 % of the throughput
-            // (docs/inside/performance.md). If calls are traced, it creates the activity anyway.
-            logging.AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
+            foreach (var (category, lowest) in QuietLog.Libraries)
+            {
+                logging.AddFilter(category, lowest);
+            }
         }
 
         if (isJson)

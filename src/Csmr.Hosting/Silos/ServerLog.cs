@@ -13,7 +13,7 @@ namespace Csmr.Hosting.Silos;
 /// </summary>
 internal sealed class ServerLog
 {
-    private const string Category = "Csmr.Server";
+    public const string Category = "Csmr.Server";
 
     private readonly TextWriter _output;
     private readonly TextWriter _errors;
@@ -32,11 +32,14 @@ internal sealed class ServerLog
         _formatter = services.GetServices<ConsoleFormatter>().First(formatter => formatter.Name == ConsoleLogging.GetFormatter(_isJson));
     }
 
+    /// <summary>A further log that gets each message.</summary>
+    public ILogger? Copy { get; set; }
+
     /// <summary>Receives lines about addresses and normal events.</summary>
     public TextWriter Information => new Lines(text => Tell(LogLevel.Information, text));
 
     /// <summary>Receives lines that need an operator's attention.</summary>
-    public TextWriter Warnings => new Lines(text => Write(_output, LogLevel.Warning, text));
+    public TextWriter Warnings => new Lines(text => Tell(LogLevel.Warning, text));
 
     /// <summary>Marks the end of the start.</summary>
     public void Run() => _isRunning = true;
@@ -45,6 +48,7 @@ internal sealed class ServerLog
     /// <param name="message">The message.</param>
     public void Fail(string message)
     {
+        WriteCopy(LogLevel.Critical, message);
         if (_isJson)
         {
             Write(_errors, LogLevel.Critical, message);
@@ -61,7 +65,8 @@ internal sealed class ServerLog
 
     private void Tell(LogLevel level, string text)
     {
-        if (_isJson || _isRunning)
+        WriteCopy(level, text);
+        if (_isJson || _isRunning || level > LogLevel.Information)
         {
             Write(_output, level, text);
         }
@@ -70,6 +75,8 @@ internal sealed class ServerLog
             Write(_output, $"{text}{Environment.NewLine}");
         }
     }
+
+    private void WriteCopy(LogLevel level, string text) => Copy?.Log(level, default, text, null, static (state, _) => state);
 
     private void Write(TextWriter writer, LogLevel level, string text)
     {

@@ -1,14 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
 using Csmr.Gateway.Access;
-using Csmr.Gateway.Hosting;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Silos;
 using Csmr.Hosting.Options;
 using Csmr.Replication.Ports;
 using Csmr.Storage.Checkpoints;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -195,22 +193,12 @@ internal sealed partial class SiloNode : IAsyncDisposable
         if (Settings.Urls is not { } urls)
         {
             var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
+            builder.Services.AddSingleton<IHostLifetime, SilentLifetime>();
             Configure(builder);
             return builder.Build();
         }
 
-        // An empty builder: the others read configuration files from the current directory and watch all directories below it.
-        var web = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        web.WebHost.UseKestrelCore().UseUrls(urls.Split(';', StringSplitOptions.RemoveEmptyEntries));
-        if (Settings.TlsDirectory is { } directory)
-        {
-            RestTls.Use(web.WebHost, directory);
-        }
-
-        Configure(web);
-        Telemetry.Add(web.Services);
-        web.Services.AddCsmrRest(Settings.Plan, Settings.Rest);
-        return web.Build();
+        return RestServer.Build(Settings.Plan, urls, Settings.Rest, Settings.TlsDirectory, Configure);
     }
 
     private void MapRoutes()
@@ -220,8 +208,7 @@ internal sealed partial class SiloNode : IAsyncDisposable
             return;
         }
 
-        application.MapCsmrRest();
-        Telemetry.Map(application);
+        RestServer.Map(application);
         if (Settings.HasOrleansDashboard)
         {
             application.MapOrleansDashboard(DashboardPath).RequireAdministration(AdministrationArea.Status);
@@ -231,7 +218,6 @@ internal sealed partial class SiloNode : IAsyncDisposable
     private void Configure(IHostApplicationBuilder builder)
     {
         Settings.Logging(builder.Logging);
-        builder.Services.AddSingleton<IHostLifetime, SilentLifetime>();
         builder.Services.Configure<HostOptions>(static options => options.ShutdownTimeout = ShutdownTimeout);
         if (_checkpoints is not null)
         {
@@ -276,28 +262,12 @@ internal sealed partial class SiloNode : IAsyncDisposable
         }
 
         silo.AddCsmrBackups(Settings.Backups);
-
-        // REST and Orleans share this limit, so it must cover the largest body of REST. It never falls below the default for Orleans clients.
-        silo.Configure<Csmr.Grains.Hosting.GatewayOptions>(options =>
-        {
-            options.ArgumentsBytesMax = Math.Max(options.ArgumentsBytesMax, Settings.Rest.BodyBytesMax);
-
-            // Waiting calls leave half of the places to other calls.
-            options.ChangeWaitsMax = Settings.Rest.RequestsAtOnceMax / 2;
-        });
+        silo.Configure<Csmr.Grains.Hosting.GatewayOptions>(options => RestServer.Fit(options, Settings.Rest));
         if (Settings.HasOrleansDashboard)
         {
             silo.AddDashboard(static dashboard => dashboard.HideTrace = true);
         }
 
         Settings.Further?.Invoke(silo);
-    }
-
-    /// <summary>The process handles signals, not each silo.</summary>
-    private sealed class SilentLifetime : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

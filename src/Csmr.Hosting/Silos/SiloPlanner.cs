@@ -56,7 +56,7 @@ internal static class SiloPlanner
             UsualGatewayPort = options is { Role: ServerRole.All, GatewayPort: null } && !plan.Nodes.Contains(name) && !HasUrlAt(options, ServerOptions.DefaultGatewayPort) ? ServerOptions.DefaultGatewayPort : 0,
             Directory = plan.Nodes.Contains(name) ? Path.GetFullPath(Path.Combine(options.DataDirectory, name)) : null,
             CheckpointDirectory = plan.Nodes.Contains(name) && options.Role != ServerRole.Replica ? null : GetCheckpointDirectory(options),
-            Retention = kept => (kept.KeptMax, kept.KeptDays) = (options.CheckpointsKept, options.CheckpointDays),
+            Retention = kept => SetRetention(kept, options),
             Backups = options.Backups.ToOptions(cluster, doesTheWork: index == siloNames.Length - 1),
             SnapshotJournalBytes = (long)options.SnapshotJournalMib << 20,
             SnapshotJournalPercent = options.SnapshotJournalPercent,
@@ -75,6 +75,12 @@ internal static class SiloPlanner
             SiloTlsDirectory = options.SiloTlsDirectory,
             Urls = plan.Nodes.Contains(name) && options.Role != ServerRole.Replica ? null : GetUrls(options),
         })];
+    }
+
+    public static void SetRetention(CheckpointOptions kept, ServerOptions options)
+    {
+        kept.KeptMax = options.CheckpointsKept;
+        kept.KeptDays = options.CheckpointDays;
     }
 
     private static Plan AddUpkeep(ServerOptions options, Plan plan) => plan with

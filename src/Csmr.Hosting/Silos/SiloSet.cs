@@ -111,7 +111,7 @@ internal sealed partial class SiloSet : IAsyncDisposable
             throw new StartException(StartException.Trouble, (await failure).Message);
         }
 
-        if (Array.IndexOf(endings, first) is >= 0 and var index)
+        if (Array.IndexOf(endings, first) is >= 0 and var index && !IsStoppedByProgram(_nodes[index]))
         {
             throw new StartException(StartException.Trouble, ExplainStop(_nodes[index]));
         }
@@ -139,7 +139,10 @@ internal sealed partial class SiloSet : IAsyncDisposable
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && HasBegunToStop(node))
             {
-                throw new StartException(StartException.Trouble, ExplainStop(node));
+                if (!IsStoppedByProgram(node))
+                {
+                    throw new StartException(StartException.Trouble, ExplainStop(node));
+                }
             }
         }
     }
@@ -147,11 +150,15 @@ internal sealed partial class SiloSet : IAsyncDisposable
     private static bool HasBegunToStop(SiloNode node) =>
         node.Host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested;
 
+    private static bool IsStoppedByProgram(SiloNode node) =>
+        node.Settings.HasProgramServices && node.StopReason.Text is null && FailedServices.Find(node.Host.Services) is null;
+
     private static string ExplainStop(SiloNode node)
     {
         var (silo, services) = (node.Settings, node.Host.Services);
         var self = services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
-        var reason = node.StopReason.Text is { } known ? $": {known}" : ". The lines above contain the reason";
+        var known = node.StopReason.Text ?? FailedServices.Report(services);
+        var reason = known is null ? ". The lines above contain the reason" : $": {known}";
 
         // If several containers or machines advertise the same address, each new silo replaces the one before.
         var isReplaced = services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Keys.Any(other => other.IsSuccessorOf(self));

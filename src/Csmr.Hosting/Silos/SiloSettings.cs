@@ -106,4 +106,7 @@ internal sealed record SiloSettings
 
     /// <summary>Adds services that start after the silo and stop before it.</summary>
     public Action<IServiceCollection>? Services { get; init; }
+
+    /// <summary>Whether a user's services run in the silo. They may ask for a normal stop.</summary>
+    public bool HasProgramServices { get; init; }
 }

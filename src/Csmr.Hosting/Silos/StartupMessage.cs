@@ -21,10 +21,12 @@ internal static class StartupMessage
     /// <param name="options">The options.</param>
     /// <param name="plan">The plan.</param>
     /// <param name="silos">The silos.</param>
+    /// <param name="givesExamples">Whether the lines have commands to try.</param>
     /// <param name="output">Receives the lines.</param>
     /// <param name="stop">Ends the wait. The silos are then stopped normally.</param>
     /// <returns>Completes when the lines are printed.</returns>
-    public static async Task WriteAsync(ServerOptions options, Plan plan, SiloSet silos, TextWriter output, CancellationToken stop)
+    public static async Task WriteAsync(
+        ServerOptions options, Plan plan, SiloSet silos, bool givesExamples, TextWriter output, CancellationToken stop)
     {
         await WriteSilosAsync(options, silos, output);
         if (options.Role != ServerRole.All && IPAddress.IsLoopback(options.Advertised) && options.AdvertisedName is null)
@@ -50,7 +52,7 @@ internal static class StartupMessage
             : options.Role == ServerRole.All ? "is still starting"
             : "is waiting for a quorum of replicas";
         await output.WriteLineAsync($"Composition {plan.Name}, version {plan.Version}, {state}.");
-        if (options.LogFormat == LogFormat.Line && silos.Settings.FirstOrDefault(static silo => silo.Directory is null) is { } gateway)
+        if (givesExamples && silos.Settings.FirstOrDefault(static silo => silo.Directory is null) is { } gateway)
         {
             var client = $$"""{ "ClusterId": "{{gateway.Cluster}}", "Gateways": ["{{new IPEndPoint(gateway.Advertised, gateway.GatewayPort)}}"] }""";
             await output.WriteLineAsync($$"""For the .NET client, in appsettings.json: { "Csmr": {{client}} }""");
@@ -63,7 +65,7 @@ internal static class StartupMessage
             var console = options.Rest.ServesConsole ? $", console at {url}/" : "";
             var callers = options.Rest.AccessFile is { } file ? $"for the callers in {file}" : $"documentation at {url}/swagger";
             await output.WriteLineAsync($"REST at {urls}{console}, {callers}");
-            if (options.LogFormat == LogFormat.Line)
+            if (givesExamples)
             {
                 await output.WriteLineAsync("Try:");
                 var proof = options.Rest.AccessFile is null ? "" : " -H 'Authorization: Bearer KEY'";

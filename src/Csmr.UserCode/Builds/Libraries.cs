@@ -49,6 +49,14 @@ internal static class Libraries
         || name.StartsWith("Microsoft.", StringComparison.Ordinal) || IsIn("System", name) || IsIn("Orleans", name)
         || Array.Exists(Platform, family => IsIn(family, name));
 
+    /// <summary>Lists the assemblies of the installed ASP.NET Core. Each server has them, but a tool may run without them.</summary>
+    public static IEnumerable<string> ListOfAspNetCore()
+    {
+        var folder = Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "Microsoft.AspNetCore.App");
+        var files = Directory.Exists(folder) ? Directory.GetFiles(folder, "*.dll", SearchOption.AllDirectories) : [];
+        return files.Select(static file => Path.GetFileNameWithoutExtension(file));
+    }
+
     /// <summary>Whether this program was started with that very file.</summary>
     public static bool IsOfProgram(string path) => OfServer.GetValueOrDefault(Path.GetFileNameWithoutExtension(path)) == path;
 

@@ -1,5 +1,6 @@
 using Csmr.Client;
 using Csmr.Entities;
+using Csmr.Grains.Routing;
 using Csmr.Harness;
 using Csmr.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -55,16 +56,38 @@ public sealed class JoinedSiloTests : IDisposable
     }
 
     [Fact]
+    public async Task Silo_WithRest_HasTheConsole_AndMakesACheckpoint()
+    {
+        var url = $"http://127.0.0.1:{PortAllocator.Next()}";
+        var host = Build("web", $"--Csmr:Server:Urls={url}", $"--Csmr:Server:Checkpoints={_place.Sub("checkpoints")}");
+        await using var closing = (IAsyncDisposable)host;
+        await host.StartAsync(TestContext.Current.CancellationToken);
+        await Until.TrueAsync(() => host.Services.GetRequiredService<IClusterView>().IsReady, "the group serves");
+
+        using var http = new HttpClient();
+        Assert.Contains("<html", await http.GetStringAsync(new Uri($"{url}/"), TestContext.Current.CancellationToken));
+        Assert.Contains("csmr_", await http.GetStringAsync(new Uri($"{url}/metrics"), TestContext.Current.CancellationToken));
+        using var output = new StringWriter();
+        var code = await Task.Run(() => Csmr.Cli.CommandLine.Run(["checkpoint", "create", "--url", url], output, output));
+        Assert.True(code == 0, output.ToString());
+        await host.StopAsync(TestContext.Current.CancellationToken);
+    }
+
+    [Fact]
     public void Node_ThatTheManifestLacks_IsRefused() =>
         Assert.StartsWith("'n1' is no node of the manifest. It has web.", Assert.Throws<ArgumentException>(() => Build("n1")).Message);
 
-    private IHost Build(string node)
+    private IHost Build(string node, params string[] rest)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { Args = rest });
         builder.UseOrleans(silo =>
         {
             silo.UseLocalhostClustering(PortAllocator.Next(), PortAllocator.Next());
             silo.AddCsmr(_place.Sub("csmr.yaml"), node, _place.Path);
+            if (rest.Length > 0)
+            {
+                silo.AddCsmrRest();
+            }
         });
         return builder.Build();
     }

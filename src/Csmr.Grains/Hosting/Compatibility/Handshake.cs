@@ -27,6 +27,7 @@ internal sealed partial class Handshake(
     IGrainFactory grains,
     IOptions<GatewayOptions> options,
     IHostApplicationLifetime lifetime,
+    StopReason stop,
     TimeProvider clock,
     ILogger<Handshake> logger,
     LocalReplicas? local = null) : ILifecycleParticipant<ISiloLifecycle>
@@ -61,6 +62,7 @@ internal sealed partial class Handshake(
         if (await late is { } reason)
         {
             LogIncompatible(self.Name, reason);
+            stop.Note("it does not fit the other servers. The lines above contain the reason");
             lifetime.StopApplication();
         }
     }

@@ -1,0 +1,36 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Csmr.Hosting.Silos;
+
+/// <summary>Tells a host that a background service has stopped from one that was asked to stop. .NET ends both with the code 0.</summary>
+internal static partial class FailedServices
+{
+    public const string LogCategory = "Csmr.Server.Services";
+
+    /// <summary>Finds the service that has stopped a host; null if there is none.</summary>
+    public static BackgroundService? Find(IServiceProvider host) =>
+        host.GetRequiredService<IOptions<HostOptions>>().Value.BackgroundServiceExceptionBehavior is BackgroundServiceExceptionBehavior.Ignore
+            ? null
+            : host.GetServices<IHostedService>().OfType<BackgroundService>()
+                .FirstOrDefault(static service => service.ExecuteTask is { IsFaulted: true });
+
+    /// <summary>Logs the exception of that service, and returns the reason of the stop as a clause; null if there is none.</summary>
+    public static string? Report(IServiceProvider host)
+    {
+        if (Find(host) is not { ExecuteTask.Exception.InnerException: { } cause } service)
+        {
+            return null;
+        }
+
+        var name = service.GetType().Name;
+        var log = host.GetRequiredService<ILoggerFactory>().CreateLogger(LogCategory);
+        LogFailed(log, cause, name);
+        return $"the service {name} has failed with {cause.GetType().Name}";
+    }
+
+    [LoggerMessage(Level = LogLevel.Critical, Message = "The service {Service} has failed.")]
+    private static partial void LogFailed(ILogger log, Exception cause, string service);
+}

@@ -1,0 +1,53 @@
+using Csmr.Composition.Plans;
+using Csmr.Gateway.Hosting;
+using Csmr.Grains.Hosting;
+using Csmr.Hosting.Applications;
+using Csmr.Hosting.Options;
+using Csmr.Replication.Ports;
+using Csmr.Storage.Checkpoints;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Csmr.Hosting.Silos;
+
+/// <summary>REST and the console of a user's own silo, in a web server of their own.</summary>
+internal sealed partial class JoinedRest(ServerOptions options, IServiceProvider silo, ILoggerFactory logs, ILogger<JoinedRest> logger)
+    : IHostedService, IAsyncDisposable
+{
+    private WebApplication? _server;
+
+    public static void Add(IServiceCollection services, ServerOptions options)
+    {
+        if (options.Checkpoints is { } directory)
+        {
+            services.AddSingleton<ICheckpointStore>(_ => CheckpointStore.Open(Path.GetFullPath(directory)));
+            services.Configure<CheckpointOptions>(kept => SiloPlanner.SetRetention(kept, options));
+        }
+
+        services.Configure<GatewayOptions>(gateway => RestServer.Fit(gateway, options.Rest));
+        services.Configure<LoggerFilterOptions>(filters => BorrowedLogs.AddDefaults(filters, options.LogLevel, hasAllNodes: false));
+        services.AddHostedService(provider => ActivatorUtilities.CreateInstance<JoinedRest>(provider, options));
+    }
+
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        var plan = silo.GetService<Plan>() ?? throw new InvalidOperationException("AddCsmrRest needs AddCsmr on the same silo.");
+        _server = RestServer.Build(plan, options.Urls ?? ServerOptions.DefaultUrls, options.Rest, options.TlsDirectory, web =>
+        {
+            web.Services.AddSingleton<ILoggerFactory>(new BorrowedLogs(logs));
+            web.Services.BorrowForRest(silo);
+        });
+        RestServer.Map(_server);
+        await _server.StartAsync(cancellationToken);
+        LogListening(_server.Urls);
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => _server?.StopAsync(cancellationToken) ?? Task.CompletedTask;
+
+    public ValueTask DisposeAsync() => _server?.DisposeAsync() ?? default;
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "REST at {Urls}")]
+    private partial void LogListening(IEnumerable<string> urls);
+}
