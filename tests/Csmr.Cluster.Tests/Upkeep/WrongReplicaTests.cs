@@ -142,6 +142,21 @@ public sealed class WrongReplicaTests
         await cluster.DoAsync("bank.put", new { key = "ann", value = 1 });
     }
 
+    [Fact]
+    [Trait("Long", "silos")]
+    public async Task Trust_InTheWrongReplica_CanBeCorrectedBeforeARepair()
+    {
+        await using var cluster = await StartAsync(lanes: 1, retainedBytes: 1 << 20);
+        await using var rest = await RestHost.OverAsync(cluster);
+        Corrupt("n1", "1007"u8);
+        Corrupt("n2", "2007"u8);
+
+        await rest.RequireAsync(ExitCode.Bad, "differ from r0@n1", "verify", "purses", "--trust", "r0", "--no-repair");
+        await rest.RequireAsync(ExitCode.Bad, "differ from r2@n3", "verify", "purses", "--trust", "r2", "--no-repair");
+
+        Assert.Equal("7", await cluster.DoAsync("copy", Zoe));
+    }
+
     private static IPaxosLogGrain GetReplica(SiloCluster cluster, string node) =>
         cluster.Get<IGrainFactory>().GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, Purses));
 

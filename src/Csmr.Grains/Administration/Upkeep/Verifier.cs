@@ -79,7 +79,10 @@ internal sealed partial class Verifier(
         var verdict = Verdict.Of([.. executing.Select(static member => member.Id)], slot, digests.OfType<ReplicaDigest>(), earlier)
             .Overrule(trusted?.Id);
         var withState = configuration.Members.Where(static member => !member.IsWitness).Select(static member => member.Id);
-        if (trusted is not null && verdict.Wrong.Count > 0 && !verdict.Suspects.Contains(trusted.Id))
+
+        // An operator may correct an earlier choice. That replica cannot lead before the new verdict.
+        if (trusted is not null && verdict.Wrong.Count > 0 && !verdict.Suspects.Contains(trusted.Id)
+            && status.Suspicion.GetTrust(trusted.Id) != Trust.Wrong)
         {
             await MoveLeaderAsync(group, trusted);
         }
