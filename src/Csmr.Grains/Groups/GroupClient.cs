@@ -73,7 +73,9 @@ internal sealed class GroupClient : IGroups, IDisposable
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<GroupResult> SendAsync(Call call, StepCall step, bool isOrdered)
     {
-        for (var (mayHaveRun, hasLostTry, blocks) = (false, false, 0); ;)
+        var mayHaveRun = false;
+        var hasLostTry = false;
+        for (var blocks = 0; ;)
         {
             var result = GroupResult.OfUnknownGroup;
             if (_groups.TryGetValue(step.Group, out var group))

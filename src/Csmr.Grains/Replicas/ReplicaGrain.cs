@@ -117,11 +117,17 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
             _watches.NotifyHeads(result.Answers);
         }
 
+        NoteState(result);
+    }
+
+    private void NoteState(ExecutionResult result)
+    {
         _machine.ListOutgoing(result.Outgoing);
         result.AppliedUpTo = _machine.AppliedUpTo.Number;
         (result.TimeMs, result.DueAtMs) = (_machine.TimeMs, _machine.FindDueTime());
         result.Oldest = (_machine.FindOldestPendingMs(), _machine.FindOldestWaitMs());
-        (result.LastReset, result.Suspicion) = (_machine.LastReset, _machine.Suspicion);
+        result.LastReset = _machine.LastReset;
+        result.Suspicion = _machine.Suspicion;
         result.HasManyResults = _machine.HasManyResults;
         result.KeptBytes = _machine.KeptBytes;
         result.HasWaitingWriters = _watches.HasWaitingWriters;

@@ -321,7 +321,8 @@ public sealed class ReplicatedMachine
         _sessions.Restore(ref reader, Level);
         _multicast.Restore(ref reader, Level);
         _executor.Restore(snapshot, ref reader, head.HasKeyLocations);
-        (AppliedUpTo, TimeMs, _executor.Identity, Suspicion) = (head.Slot, head.TimeMs, head.Identity, head.Suspicion);
+        (AppliedUpTo, TimeMs, _executor.Identity) = (head.Slot, head.TimeMs, head.Identity);
+        Suspicion = head.Suspicion;
         Writes.Restart(AppliedUpTo, TimeMs);
         Proof = new StateProof(isProven: false);
     }
