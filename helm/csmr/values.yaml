@@ -18,6 +18,25 @@ image:
   # -- The names of the secrets with which it pulls the image.
   pullSecrets: []
 
+application:
+  # -- Your program, which calls `builder.AddCsmr()`, such as `[dotnet, Bank.dll]`. The gateway pods run it. Default: they run the server of CSMR.
+  command: []
+  # -- Its folder in the image.
+  folder: /machines
+  # -- The files with its entities, in that folder. The chart adds them to `manifest.text` as `assemblies`.
+  assemblies: []
+  # -- The port of its routes. The Ingress leads here. 0: it has no routes.
+  port: 8000
+  # -- Who may call its routes, besides `networkPolicy.callers`, in the same form. These callers do not reach the console.
+  callers: []
+  service:
+    # -- The type of the service for its routes.
+    type: ClusterIP
+    # -- Its port.
+    port: 80
+    # -- Its annotations.
+    annotations: {}
+
 manifest:
   # -- The composition (`--set-file manifest.text=orders.yaml`). Without `nodes`, the chart fills in the replica pods.
   text: |

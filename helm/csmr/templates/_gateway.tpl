@@ -1,6 +1,8 @@
 {{/* A pod with the role gateway. It gets the root, the component, the flags, and any further volumes and mounts. */}}
 {{- define "csmr.gatewayPod" -}}
 {{- with .root -}}
+{{- $program := ternary (include "csmr.application" . | fromJson) dict (eq $.component "gateway") -}}
+{{- $flags := include "csmr.allArgs" (dict "args" $.args "pod" .Values.gateway "name" "gateway") -}}
 metadata:
   labels:
     {{- include "csmr.podLabels" (dict "root" . "component" $.component "labels" .Values.gateway.podLabels) | nindent 4 }}
@@ -14,7 +16,7 @@ spec:
   enableServiceLinks: false
   {{- include "csmr.pullSecrets" . | trim | nindent 2 }}
   # The drain, and what the stop itself is allowed.
-  terminationGracePeriodSeconds: {{ add .Values.gateway.drainSeconds 75 }}
+  terminationGracePeriodSeconds: {{ add .Values.gateway.drainSeconds (ternary 75 105 (empty $program.command)) }}
   {{- with .Values.gateway.priorityClassName }}
   priorityClassName: {{ . | quote }}
   {{- end }}
@@ -44,13 +46,30 @@ spec:
     - name: {{ $.component }}
       image: {{ include "csmr.image" . | quote }}
       imagePullPolicy: {{ .Values.image.pullPolicy }}
+      {{- if $program.command }}
+      command: {{ toJson $program.command }}
+      workingDir: {{ $program.folder | quote }}
+      {{- else }}
       command: [/app/Csmr.Server]
       args:
-        {{- include "csmr.allArgs" (dict "args" $.args "pod" .Values.gateway "name" "gateway") | nindent 8 }}
+        {{- $flags | nindent 8 }}
+      {{- end }}
       env:
         {{- include "csmr.podEnvironment" .Values.gateway | nindent 8 }}
+        {{- if $program.command }}
+        {{- include "csmr.flagsAsVariables" $flags | trim | nindent 8 }}
+        # Unlike ASPNETCORE_URLS, this comes before the key Urls in appsettings.json.
+        - name: URLS
+          value: {{ ternary "http://127.0.0.1:0" (printf "http://*:%d" (int $program.port)) (empty $program.port) | quote }}
+        # The base image names the port of REST here.
+        - name: ASPNETCORE_HTTP_PORTS
+          value: ""
+        {{- end }}
       ports:
         {{- include "csmr.ports" . | nindent 8 }}
+        {{- with $program.port }}
+        - {name: application, containerPort: {{ int64 . }}, protocol: TCP}
+        {{- end }}
       {{- include "csmr.probes" (dict "root" . "pod" .Values.gateway) | nindent 6 }}
       resources:
         {{- include "csmr.resources" .Values.gateway.resources | trim | nindent 8 }}

@@ -55,12 +55,13 @@ app.kubernetes.io/component: {{ .component }}
 {{- end -}}
 
 {{/*
-The composition, with the replicas' pods as nodes where it names none. They are put into the text, since YAML that Helm writes anew has other numbers and texts than the
+The composition, with the replicas' pods as nodes where it names none, and with the application's assemblies. They are put into the text, since YAML that Helm writes anew has other numbers and texts than the
 user's: behind a map of lines with the indentation of the first one, and into a map in braces. Helm reads the result again: a text that it is wrong for is refused.
 */}}
 {{- define "csmr.manifestText" -}}
 {{- $names := splitList "," (include "csmr.replicaNames" .) -}}
 {{- $text := trimPrefix "\uFEFF" .Values.manifest.text -}}
+{{- if not $text }}{{ fail "manifest.text is not a composition: it is empty. Give it with --set-file manifest.text=FILE" }}{{ end -}}
 {{- if contains "\x00" $text }}{{ fail "manifest.text is not UTF-8: save the file as UTF-8" }}{{ end -}}
 {{- /* Helm's reader knows the version 1.1 alone, and reads files of 1.2 well. */ -}}
 {{- $version := "%YAML[^\\r\\n]*" -}}
@@ -68,26 +69,35 @@ user's: behind a map of lines with the indentation of the first one, and into a 
 {{- if or (hasKey $parsed "Error") (not (hasKey $parsed "services") | and (not (hasKey $parsed "include"))) -}}
 {{- fail (printf "manifest.text is not a composition: it must be YAML with 'services'. %s" (get $parsed "Error" | default "")) -}}
 {{- end -}}
+{{- $added := dict -}}
+{{- with (include "csmr.application" . | fromJson).assemblies -}}
+{{- if hasKey $parsed "assemblies" }}{{ fail "manifest.text has 'assemblies', and application.assemblies is set: keep one of them" }}{{ end -}}
+{{- $_ := set $added "assemblies" . -}}
+{{- end -}}
 {{- if hasKey $parsed "nodes" -}}
 {{- range $names }}{{ if not (has . ($parsed.nodes | default list)) -}}
 {{- fail (printf "the nodes of manifest.text must name every replica pod: %s is missing. Leave 'nodes' out to have them filled in." .) -}}
 {{- end }}{{ end -}}
-{{ $text }}
 {{- else -}}
+{{- $_ := set $added "nodes" $names -}}
+{{- end -}}
+{{- range $key, $items := $added -}}
+{{- $list := ternary (printf "[%s]" (join ", " $items)) (toJson $items) (eq $key "nodes") -}}
 {{- $start := regexFind "^([ \\t]*([#%][^\\r\\n]*)?[\\r\\n]|---[ \\t]*(#[^\\r\\n]*)?[\\r\\n]|---[ \\t]+)*[ \\t]*" $text -}}
 {{- $rest := trimPrefix $start $text -}}
 {{- $filled := "" -}}
 {{- if hasPrefix "{" $rest -}}
-{{- $filled = printf "%s{\"nodes\": %s, %s" $start (toJson $names) (trimPrefix "{" $rest) -}}
+{{- $filled = printf "%s{%q: %s, %s" $start $key (toJson $items) (trimPrefix "{" $rest) -}}
 {{- else -}}
 {{- $body := regexReplaceAll "([\\r\\n])\\.\\.\\.([ \\t][^\\r\\n]*)?([\\r\\n]+[ \\t]*(#[^\\r\\n]*)?)*$" $text "${1}" -}}
-{{- $filled = printf "%s\n%snodes: [%s]\n" (trimSuffix "\n" $body) (regexFind " *$" $start) (join ", " $names) -}}
+{{- $filled = printf "%s\n%s%s: %s\n" (trimSuffix "\n" $body) (regexFind " *$" $start) $key $list -}}
 {{- end -}}
-{{- if ne (toJson (fromYaml (regexReplaceAll $version $filled ""))) (toJson (set $parsed "nodes" $names)) -}}
-{{- fail (printf "the replicas' pods cannot be put into manifest.text: write them into it, as a member of its map: nodes: [%s]" (join ", " $names)) -}}
+{{- if ne (toJson (fromYaml (regexReplaceAll $version $filled ""))) (toJson (set $parsed $key $items)) -}}
+{{- fail (printf "the %s cannot be put into manifest.text: write them into it, as a member of its map: %s: %s" (ternary "replicas' pods" $key (eq $key "nodes")) $key $list) -}}
 {{- end -}}
-{{ $filled }}
+{{- $text = $filled -}}
 {{- end -}}
+{{ $text }}
 {{- end -}}
 
 {{/* A name in the ConfigMap, in quotes only where YAML reads a number or a bool: the ConfigMap is called after this text, and keeps its name over releases of the chart. */}}

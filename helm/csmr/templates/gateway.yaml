@@ -117,7 +117,7 @@ spec:
             pathType: Prefix
             backend:
               service:
-                name: {{ $name }}
+                name: {{ if (include "csmr.application" $ | fromJson).port }}{{ include "csmr.fullname" $ }}-application{{ else }}{{ $name }}{{ end }}
                 port: {name: http}
     {{- end }}
 {{- end }}

@@ -45,6 +45,15 @@ spec:
         {{- end }}
       ports:
         - {protocol: TCP, port: http}
+    {{- if (include "csmr.application" $ | fromJson).port }}
+        - {protocol: TCP, port: application}
+    {{- with $.Values.application.callers }}
+    - from:
+        {{- toYaml . | nindent 8 }}
+      ports:
+        - {protocol: TCP, port: application}
+    {{- end }}
+    {{- end }}
     {{- else if eq $component "replica" }}
     # The pod of 'helm test' asks each replica pod whether it is ready.
     - from:
