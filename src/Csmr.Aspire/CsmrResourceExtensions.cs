@@ -10,7 +10,7 @@ namespace Aspire.Hosting;
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in their type parameters.")]
 public static class CsmrResourceExtensions
 {
-    /// <summary>Starts your own server: a project that calls <c>CsmrServer.RunAsync</c>.</summary>
+    /// <summary>Starts your own server: a project that calls <c>builder.AddCsmr</c> or <c>CsmrServer.RunAsync</c>.</summary>
     /// <typeparam name="TProject">The project, such as <c>Projects.Bank</c>.</typeparam>
     /// <param name="builder">The AppHost.</param>
     /// <param name="name">The name of the resource, of its connection string and of the cluster.</param>
@@ -25,7 +25,18 @@ public static class CsmrResourceExtensions
 #pragma warning disable ASPIREPROJECTS001 // Aspire has no other way to start a project resource of an own type.
         project.WithProjectDefaults(new ProjectResourceOptions { ExcludeLaunchProfile = true, ExcludeKestrelEndpoints = true });
 #pragma warning restore ASPIREPROJECTS001
-        return ServerSettings.Apply(project, port);
+        return ServerSettings.Apply(project, port).WithEnvironment(ServerSettings.KeepRestPort);
+    }
+
+    /// <summary>Gives the routes of a web application the endpoint <c>app</c>.</summary>
+    /// <param name="builder">A project that calls <c>builder.AddCsmr</c>.</param>
+    /// <param name="port">The port of the routes; null for a free one.</param>
+    /// <returns>The project.</returns>
+    public static IResourceBuilder<CsmrProjectResource> WithRoutes(this IResourceBuilder<CsmrProjectResource> builder, int? port = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        Check(builder.ApplicationBuilder, builder.Resource.Name, port);
+        return ServerSettings.AddRoutes(builder, port);
     }
 
     /// <summary>Starts the installed tool <c>csmr-server</c>.</summary>
@@ -47,6 +58,7 @@ public static class CsmrResourceExtensions
 
         return ServerSettings.Apply(builder.AddResource(new CsmrToolResource(name, builder.AppHostDirectory)), port)
             .WithEnvironment("CSMR_MANIFEST", file)
+            .WithOtlpExporter()
             .OnBeforeResourceStarted(static (tool, _, _) =>
             {
                 tool.RequireCommand();

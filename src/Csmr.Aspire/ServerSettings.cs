@@ -8,6 +8,7 @@ internal static class ServerSettings
 {
     private const string Rest = "http";
     private const string Orleans = "orleans";
+    private const string Routes = "app";
     private const string Loopback = "127.0.0.1";
 
     public static ReferenceExpression GetConnectionString(ICsmrResource resource)
@@ -33,6 +34,16 @@ internal static class ServerSettings
             .WithDataFolder(Path.Combine("data", GetCluster(resource)))
             .WithHttpHealthCheck("/health/ready", endpointName: Rest);
     }
+
+    public static IResourceBuilder<CsmrProjectResource> AddRoutes(IResourceBuilder<CsmrProjectResource> project, int? port) => project
+        .WithHttpEndpoint(port, name: Routes, isProxied: false)
+        .WithEndpoint(Routes, static endpoint => endpoint.TargetHost = Loopback)
+
+        // Unlike ASPNETCORE_URLS, this variable comes before the key Urls in appsettings.json.
+        .WithEnvironment("URLS", ReferenceExpression.Create($"http://{Loopback}:{GetPort(project.Resource, Routes)}"));
+
+    /// <summary>Aspire tells a web application to listen on all HTTP endpoints, but that of REST belongs to the server.</summary>
+    public static void KeepRestPort(EnvironmentCallbackContext context) => context.EnvironmentVariables.Remove("ASPNETCORE_URLS");
 
     // Aspire ignores the case of names.
     private static string GetCluster(IResource resource) => resource.Name.ToLowerInvariant();

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using Csmr.Chaos.Upgrades;
 using Csmr.Harness;
@@ -9,7 +10,13 @@ namespace Csmr.Deploy.Tests.Kube;
 /// <param name="App">The folder that the container sees as <c>/app</c>.</param>
 /// <param name="EntryPoint">The command if the pod gives none.</param>
 /// <param name="Variables">Its environment, as <c>NAME=VALUE</c>.</param>
-internal sealed record Image(string App, IReadOnlyList<string> EntryPoint, IReadOnlyList<string> Variables);
+internal sealed record Image(string App, IReadOnlyList<string> EntryPoint, IReadOnlyList<string> Variables)
+{
+    /// <summary>The further folder of a team's image, and its place in the container.</summary>
+    public (string From, string To)? Copied { get; init; }
+
+    public string WorkingDirectory { get; init; } = "/app";
+}
 
 /// <summary>
 /// The images of the chart, made of this machine's programs: today's build, the releases that have a chart, and PostgreSQL.
@@ -32,6 +39,8 @@ internal sealed class Images(string directory)
 
     private static readonly string ShortLife = $"{ServerProcess.ShortLife.Name}={ServerProcess.ShortLife.Value}";
 
+    private readonly ConcurrentDictionary<string, Image> _built = new(StringComparer.Ordinal);
+
     /// <summary>The folder of .NET, which each container sees at the same place.</summary>
     public static string Dotnet { get; } = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", ".."));
 
@@ -49,9 +58,31 @@ internal sealed class Images(string directory)
         return new Images(directory);
     }
 
+    /// <summary>Builds an image on today's, by a <c>Dockerfile</c> that copies one folder.</summary>
+    public async Task BuildOnTodayAsync(string name, string context)
+    {
+        var file = Path.Combine(context, "Dockerfile");
+        var copy = Read(file, "COPY").ToArray();
+        var folder = Path.Combine(directory, name.Replace(':', '-'));
+        await Tool.RunAsync("cp", "--recursive", Path.Combine(context, copy[0]), folder);
+        await Tool.RunAsync("chmod", "--recursive", "a+rX", folder);
+        var today = Find(Today);
+        _built[name] = today with
+        {
+            Copied = (folder, copy[1]),
+            WorkingDirectory = Read(file, "WORKDIR").Single(),
+            Variables = [.. today.Variables, .. Read(file, "ENV")],
+        };
+    }
+
     /// <summary>Finds an image. The tag of a release is its commit; each other tag is today's build.</summary>
     public Image Find(string name)
     {
+        if (_built.TryGetValue(name, out var built))
+        {
+            return built;
+        }
+
         var released = ReleasedFiles.Commits.FirstOrDefault(commit => name.EndsWith($":{commit}", StringComparison.Ordinal));
         var app = Path.Combine(directory, released ?? Today);
         return name.Contains("/postgres:", StringComparison.Ordinal)
@@ -69,10 +100,12 @@ internal sealed class Images(string directory)
         File.CreateSymbolicLink(Path.Combine(app, "csmr"), "cli/csmr");
     }
 
-    private static IEnumerable<string> OfDockerfile() => File.ReadAllText(Repository.At("Dockerfile"))
+    private static IEnumerable<string> OfDockerfile() => Read(Repository.At("Dockerfile"), "ENV");
+
+    private static IEnumerable<string> Read(string dockerfile, string instruction) => File.ReadAllText(dockerfile)
         .Replace("\\\n", "", StringComparison.Ordinal)
         .Split('\n')
-        .Where(static line => line.StartsWith("ENV ", StringComparison.Ordinal))
+        .Where(line => line.StartsWith($"{instruction} ", StringComparison.Ordinal))
         .SelectMany(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries).Skip(1));
 
     // With these, scripts/test lets programs start with less processor time.

@@ -15,9 +15,9 @@ internal sealed partial class PlayedContainer(PodLink link, V1Container spec, Im
     private const string Script = """
         mount --all --fstab "$1/mounts"
         hostname "$2"
-        root=$1/root user=$3 group=$4 groups=$5
-        shift 5
-        exec unshare --root="$root" --wd=/app setpriv --reuid="$user" --regid="$group" --groups="$groups" \
+        root=$1/root user=$3 group=$4 groups=$5 folder=$6
+        shift 6
+        exec unshare --root="$root" --wd="$folder" setpriv --reuid="$user" --regid="$group" --groups="$groups" \
             --no-new-privs --bounding-set=-all --pdeathsig=KILL env --ignore-environment "$@"
         """;
 
@@ -55,6 +55,7 @@ internal sealed partial class PlayedContainer(PodLink link, V1Container spec, Im
         [
             (Root, "/", true), ("/usr", "/usr", true), (Images.Dotnet, Images.Dotnet, true), (image.App, "/app", true),
             ("/dev", "/dev", true),
+            .. image.Copied is { } copied ? new[] { (copied.From, copied.To, true) } : [],
             .. from mount in spec.VolumeMounts ?? []
                orderby mount.MountPath.Length
                select (Path.Combine(folders[mount.Name], mount.SubPath ?? ""), mount.MountPath, mount.ReadOnlyProperty == true),
@@ -75,6 +76,7 @@ internal sealed partial class PlayedContainer(PodLink link, V1Container spec, Im
         [
             .. link.Space.Enter, "unshare", "--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child", "sh", "-ec", Script,
             "container", directory, Pod.Name(), $"{User}", $"{Group}", $"{Pod.Spec.SecurityContext.FsGroup ?? Group}",
+            spec.WorkingDir ?? image.WorkingDirectory,
             .. image.Variables, .. _variables.Select(static variable => $"{variable.Key}={variable.Value}"), .. command,
         ],
         logFile: logFile);

@@ -5,14 +5,17 @@ namespace Csmr.Deploy.Tests.Packages;
 
 public sealed partial class PackageTests
 {
+    private const string Trace = "5ca1ab1e5ca1ab1e5ca1ab1e5ca1ab1e";
+
     private const string AppHost = """
         using Microsoft.Extensions.DependencyInjection;
 
         var builder = DistributedApplication.CreateBuilder(new DistributedApplicationOptions { Args = args, DisableDashboard = true });
         builder.Configuration["DcpPublisher:WaitForResourceCleanup"] = "true";
-        var bank = builder.AddCsmr<Projects.Bank>("csmr");
+        var bank = builder.AddCsmr<Projects.Bank>("csmr").WithRoutes();
         var store = builder.AddCsmr("store", "store.yaml").WithDataFolder("stored");
-        builder.AddProject<Projects.Caller>("caller").WithReference(bank).WaitFor(bank).WithReference(store).WaitFor(store);
+        builder.AddProject<Projects.Caller>("caller").WithReference(bank).WaitFor(bank).WithReference(store).WaitFor(store)
+            .WithEnvironment("Routes", bank.GetEndpoint("app"));
         await using var app = builder.Build();
         var logs = app.Services.GetRequiredService<ResourceLoggerService>();
         var watched = new HashSet<string>();
@@ -44,6 +47,7 @@ public sealed partial class PackageTests
         """;
 
     private const string Caller = """
+        using System.Net.Http.Json;
         using Csmr.Client;
         using Microsoft.Extensions.Configuration;
         using Microsoft.Extensions.DependencyInjection;
@@ -55,7 +59,9 @@ public sealed partial class PackageTests
 
         var bank = overOrleans.GetRequiredService<ICsmrCaller>();
         await bank.InvokeAsync("deposit", new { key = "anna", amount = 50 });
-        var left = (await bank.InvokeAsync("pay", new { from = "anna", to = "ben", amount = 20 })).ResultAs<long>();
+        using var http = new HttpClient { DefaultRequestHeaders = { { "traceparent", "00-TRACE-00f067aa0ba902b7-01" } } };
+        using var paid = await http.PostAsJsonAsync($"{configuration["Routes"]}/accounts/anna/payments", new { to = "ben", amount = 20 });
+        var left = await paid.Content.ReadAsStringAsync();
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         long received;
         while ((received = (await bank.InvokeAsync("get-balance", new { key = "ben" })).ResultAs<long>()) == 0)
@@ -71,26 +77,31 @@ public sealed partial class PackageTests
     [Fact]
     public async Task Template_InAnAppHost_PassesItsTestsAndAnswersACaller()
     {
-        var version = await feed.VersionAsync();
-        using var place = new TemporaryDirectory();
-        var (hive, bank) = (place.Sub("templates"), place.Sub("Bank"));
-        var package = Path.Combine(feed.Folder, $"Csmr.Templates.{version}.nupkg");
-        await feed.RunAsync(place.Path, "dotnet", "new", "install", package, "--debug:custom-hive", hive);
-        await feed.RunAsync(place.Path, "dotnet", "new", "csmr", "-n", "Bank", "--no-update-check", "--debug:custom-hive", hive);
+        using var solution = new TemplateSolution(feed);
+        await solution.CreateAsync();
+        await using var collector = new Collector();
+        await collector.StartAsync();
+        var bank = solution.Folder;
         var tools = await feed.ToolsAsync();
-        AddAppHost(bank);
+        AddAppHost(solution);
 
         // NU1603 says only that a source has a later version of a dependency than the lowest one.
         string[] strict = ["-p:TreatWarningsAsErrors=true", "-p:WarningsNotAsErrors=NU1603", "-p:NuGetAudit=false"];
         await feed.RunAsync(bank, ["dotnet", "build", "-v", "quiet", .. strict]);
-        Assert.Contains("succeeded: 2", await feed.RunAsync(bank, "dotnet", "test", "--no-build"), StringComparison.Ordinal);
+        Assert.Contains("succeeded: 6", await feed.RunAsync(bank, "dotnet", "test", "--no-build"), StringComparison.Ordinal);
         var path = $"PATH={tools}:{Environment.GetEnvironmentVariable("PATH")}";
-        var log = await feed.RunAsync(bank, "env", path, "dotnet", "AppHost/bin/Debug/net10.0/AppHost.dll");
+        var dashboard = $"ASPIRE_DASHBOARD_OTLP_HTTP_ENDPOINT_URL={collector.Url}";
+        var log = await feed.RunAsync(bank, "env", path, dashboard, "dotnet", "AppHost/bin/Debug/net10.0/AppHost.dll");
 
         var answers = Path.Combine(bank, "Caller", "answers.txt");
         Assert.True(File.Exists(answers), log);
         Assert.Equal("30 20 7", await File.ReadAllTextAsync(answers, TestContext.Current.CancellationToken));
         Assert.All(["data/csmr", "stored"], folder => Assert.NotEmpty(Directory.GetDirectories(Path.Combine(bank, "AppHost", folder))));
+        string[] spans = ["POST /accounts/{name}/payments", "csmr pay", "csmr.call"];
+        Assert.All(spans, span => Assert.Contains(span, collector.ListSpans(Trace)));
+        Assert.Contains("csmr.client.operation.duration", collector.Read("metrics"), StringComparison.Ordinal);
+        string[] messages = ["Composition bank", "Composition counters", "Now listening on"];
+        Assert.All(messages, message => Assert.Contains(message, collector.Read("logs"), StringComparison.Ordinal));
         await AssertBuildFailsAsync(bank, "Path.Combine(\"a\", \"b\")", "Doubtful.cs(4): error CSMR2019: Doubtful.Ask uses Path.Combine.");
         await AssertBuildFailsAsync(bank, "DateTime.Now", "Doubtful.cs(4): error CSMR0203: Doubtful.Ask uses DateTime.Now.");
     }
@@ -104,7 +115,8 @@ public sealed partial class PackageTests
                 public object Ask() => {{expression}};
             }
             """;
-        await File.WriteAllTextAsync(Path.Combine(solution, "Bank", "Doubtful.cs"), source, TestContext.Current.CancellationToken);
+        var file = Path.Combine(solution, "Bank.Entities", "Doubtful.cs");
+        await File.WriteAllTextAsync(file, source, TestContext.Current.CancellationToken);
         await using var build = OwnedProcess.Start(["dotnet", "build", "Bank", "--no-restore", "-v", "quiet"], feed.Place, solution);
 
         Assert.NotEqual(0, await build.WaitForExitAsync(TimeSpan.FromMinutes(5)));
@@ -112,20 +124,11 @@ public sealed partial class PackageTests
     }
 
     /// <summary>Adds an AppHost and a caller to a new solution. Aspire's SDK and orchestrator come from nuget.org.</summary>
-    private void AddAppHost(string solution)
+    private static void AddAppHost(TemplateSolution solution)
     {
         var aspire = XDocument.Load(Repository.At("Directory.Packages.props")).Descendants("PackageVersion")
             .Single(static package => (string?)package.Attribute("Include") == "Aspire.Hosting").Attribute("Version")!.Value;
-        Write("nuget.config", $"""
-            <configuration>
-              <packageSources><add key="feed" value="{feed.Folder}" /></packageSources>
-              <packageSourceMapping>
-                <packageSource key="feed"><package pattern="Csmr.*" /></packageSource>
-                <packageSource key="nuget.org"><package pattern="*" /></packageSource>
-              </packageSourceMapping>
-            </configuration>
-            """);
-        Write("AppHost/AppHost.csproj", $"""
+        solution.Write("AppHost/AppHost.csproj", $"""
             <Project Sdk="Aspire.AppHost.Sdk/{aspire}">
               <PropertyGroup><OutputType>Exe</OutputType><NoWarn>ASPIRE010</NoWarn></PropertyGroup>
               <ItemGroup>
@@ -135,8 +138,8 @@ public sealed partial class PackageTests
               </ItemGroup>
             </Project>
             """);
-        Write("AppHost/Program.cs", AppHost);
-        Write("AppHost/store.yaml", """
+        solution.Write("AppHost/Program.cs", AppHost);
+        solution.Write("AppHost/store.yaml", """
             apiVersion: csmr/v2
             kind: Composition
             metadata: {name: counters}
@@ -145,7 +148,7 @@ public sealed partial class PackageTests
             services: {store: {machine: kv}}
             expose: [store]
             """);
-        Write("Caller/Caller.csproj", """
+        solution.Write("Caller/Caller.csproj", """
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup><OutputType>Exe</OutputType></PropertyGroup>
               <ItemGroup>
@@ -154,17 +157,8 @@ public sealed partial class PackageTests
               </ItemGroup>
             </Project>
             """);
-        Write("Caller/Program.cs", Caller);
-        Write("Bank.slnx", File.ReadAllText(Path.Combine(solution, "Bank.slnx")).Replace(
-            "</Solution>",
-            """<Project Path="AppHost/AppHost.csproj" /><Project Path="Caller/Caller.csproj" /></Solution>""",
-            StringComparison.Ordinal));
-
-        void Write(string name, string text)
-        {
-            var file = new FileInfo(Path.Combine(solution, name));
-            file.Directory!.Create();
-            File.WriteAllText(file.FullName, text);
-        }
+        solution.Write("Caller/Program.cs", Caller.Replace("TRACE", Trace, StringComparison.Ordinal));
+        solution.Edit(
+            "Bank.slnx", "</Solution>", """<Project Path="AppHost/AppHost.csproj" /><Project Path="Caller/Caller.csproj" /></Solution>""");
     }
 }
