@@ -45,6 +45,10 @@ public static class GrainMeter
     internal static StandingCounter LeaderChanges { get; } =
         new(Meter, "csmr.group.leader_changes", "{change}", "Times that a replica of this process became the leader", "group");
 
+    /// <summary>Rounds of a <see cref="BackgroundLoop"/> that have thrown.</summary>
+    internal static StandingCounter LoopFailures { get; } =
+        new(Meter, "csmr.loop.failures", "{round}", "Rounds of a background loop that have failed", "loop");
+
     /// <summary>Callers may use an operation: its series begins at 0.</summary>
     internal static void ExpectCalls(string operation) => Array.ForEach(Failures, failure => NotServed.Expect(operation, Outcomes[(int)failure]));
 

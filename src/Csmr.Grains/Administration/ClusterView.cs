@@ -1,12 +1,10 @@
 using Csmr.Composition.Plans;
-using Csmr.Grains.Administration.Upgrades;
 using Csmr.Grains.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Replicas;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Orleans.Runtime;
 
@@ -133,64 +131,5 @@ internal sealed class ClusterView(
             : null;
         return whole
             ?? (await LeaderFinder.AskAsync(grain, 2 * options.Value.ProbeTimeout, clock, withDigest: false, cancellationToken)).Status;
-    }
-}
-
-/// <summary>
-/// Checks the leaders in the background, so that a call finds a known leader, and readiness is the read of a field.
-/// </summary>
-/// <param name="view">Gets the result.</param>
-/// <param name="upgrade">Tells whether a new cluster is still being raised.</param>
-/// <param name="events">Gets the leaders and the silos.</param>
-/// <param name="local">The replicas of this silo, if it has some.</param>
-internal sealed class ClusterWatch(
-    GroupClient groups, ClusterView view, ClusterUpgrade upgrade, ClusterEvents events, IClusterMembershipService membership,
-    IEnumerable<LocalReplicas> local, IGrainFactory grains, IOptions<GatewayOptions> options, IOptions<NameCheckOptions> disk,
-    TimeProvider clock) : BackgroundService
-{
-    // Until all groups have a leader, check more often, because the operator or a test waits for the start.
-    private static readonly TimeSpan EagerPeriod = TimeSpan.FromMilliseconds(50);
-
-    // A check asks replicas of all groups. With very many groups, checks would take the processors that elections need.
-    private static readonly TimeSpan PeriodOfGroup = TimeSpan.FromMilliseconds(4);
-
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        view.ExpectCalls();
-        var replicas = local.FirstOrDefault() is { } found ? new ReplicaWatch(found, groups, grains, clock, disk.Value.HasEmptyDisk) : null;
-        view.LocalReplicas = replicas?.Unknown;
-        var checks = new LeaderChecks([.. groups.All.Select(static group => group.Leaders)]);
-        var period = options.Value.WatchPeriod;
-        var leastPeriod = groups.All.Count() * PeriodOfGroup;
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            var isServing = await checks.RunAsync();
-            var isRaising = !view.HasStarted && !isServing.Contains(false) && await upgrade.IsNewAndBehindAsync();
-            var hanging = groups.All.Where(static group => group.Leaders.Hangs.Calls.Length > 0).ToArray();
-            view.Hangs = [.. hanging.SelectMany(static group => group.Leaders.Hangs.Calls, static (group, call) => (group.Group.Id, call))];
-            var hopeless = groups.All.Count(group => group.Leaders.Known is null && (hanging.Contains(group) || group.Leaders.IsLost));
-            view.Note(isServing, checks.TakeIsAnswered(), isRaising, hopeless);
-            foreach (var group in groups.All)
-            {
-                events.NoteLeader(group.Group.Id.Name, group.Leaders.Known?.Node);
-            }
-
-            events.NoteSilos(membership.CurrentSnapshot.Members.Values.Where(static member => member.Status == SiloStatus.Active).Select(static member => member.Name));
-            view.LocalReplicas = replicas is null ? null : await replicas.LookAsync();
-            var pause = view.IsReady ? period : EagerPeriod;
-            pause = pause > leastPeriod ? pause : leastPeriod;
-            await Task.Delay(clock.UntilStep(pause, pause / 2), clock, stoppingToken);
-        }
-    }
-
-    public override Task StopAsync(CancellationToken cancellationToken)
-    {
-        view.Stop();
-        if (local.FirstOrDefault() is { } replicas)
-        {
-            ReplicaGauges.Forget(replicas.Silo);
-        }
-
-        return base.StopAsync(cancellationToken);
     }
 }

@@ -50,12 +50,12 @@ public static class CsmrSiloBuilderExtensions
             "The stored level of the server is not there yet. Open the journal before any service is used."));
         silo.Services.AddSingleton<AgreedLevels>();
         silo.Services.AddSingleton<UpgradeCountdown>();
-        silo.Services.AddHostedService<UpgradeWatch>();
-        silo.Services.AddHostedService<EarlyManifestWatch>();
+        silo.Services.AddHostedService<UpgradeLoop>();
+        silo.Services.AddHostedService<EarlyManifestLoop>();
         AddUpkeep(silo.Services, ports.Plan);
         silo.Services.AddSingleton<LocalReplicas>();
         silo.Services.AddSingleton<FormationMonitor>();
-        silo.Services.AddHostedService<FormedWatch>();
+        silo.Services.AddHostedService<FormedGroupsLoop>();
         silo.Services.AddSingleton<ICompositeLanguage, CompositeLanguage>();
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, StaleDiskCheck>();
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, ReplicaLifecycle>();
@@ -113,9 +113,9 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton<IClusterHistory, ClusterHistory>();
         services.TryAddSingleton<ClusterView>();
         services.TryAddSingleton<IClusterView>(static provider => provider.GetRequiredService<ClusterView>());
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<Microsoft.Extensions.Hosting.IHostedService, ClusterWatch>());
-        services.AddHostedService<QueueWatch>();
-        services.AddHostedService<LinkWatch>();
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<Microsoft.Extensions.Hosting.IHostedService, ClusterLoop>());
+        services.AddHostedService<QueueLoop>();
+        services.AddHostedService<LinkLoop>();
         services.TryAddSingleton<StopReason>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<Microsoft.Extensions.Hosting.IHostedService, NameWatcher>());
         return silo;
@@ -127,12 +127,12 @@ public static class CsmrSiloBuilderExtensions
         silo.Services.Replace(ServiceDescriptor.Singleton(options));
         if (options.Target is not null)
         {
-            silo.Services.AddHostedService<BackupSchedule>();
+            silo.Services.AddHostedService<BackupLoop>();
         }
 
         if (options.AwaitsRestore)
         {
-            silo.Services.AddHostedService<StartRestore>();
+            silo.Services.AddHostedService<RestoreLoop>();
         }
 
         return silo;
@@ -148,15 +148,15 @@ public static class CsmrSiloBuilderExtensions
     // Without these settings no timer runs. The balancer still tells what it would do.
     private static void AddUpkeep(IServiceCollection services, Plan plan)
     {
-        services.AddSingleton<DrainedNodes>().AddSingleton<ClusterObserver>().AddSingleton<BalanceActions>().AddSingleton<Balancer>();
+        services.AddSingleton<DrainedNodes>().AddSingleton<ClusterObserver>().AddSingleton<BalanceActions>().AddSingleton<BalanceLoop>();
         if (plan.Balance is not null)
         {
-            services.AddHostedService(static provider => provider.GetRequiredService<Balancer>());
+            services.AddHostedService(static provider => provider.GetRequiredService<BalanceLoop>());
         }
 
         if (plan.Balance is not null || plan.Verify is not null)
         {
-            services.AddHostedService<VerifyWatch>();
+            services.AddHostedService<VerifyLoop>();
         }
     }
 
@@ -178,6 +178,7 @@ public static class CsmrSiloBuilderExtensions
         services.AddOptions<SiloConnectionOptions>().Configure<SiloConnections>(static (options, connections) =>
             options.ConfigureSiloOutboundConnection(builder => builder.Use(connections.Track)));
         services.TryAddSingleton<StopReason>();
+        services.AddSingleton<LoopContext>();
         services.AddSingleton<IFatalErrorHandler, FatalErrorStop>();
         services.AddSingleton<IGrainDirectoryCache, PinnedCache>();
         silo.AddPlacementDirector<PinnedStrategy, PinnedDirector>();

@@ -27,16 +27,15 @@ internal sealed partial class StaleDiskCheck(
     IHostApplicationLifetime lifetime,
     StopReason stop,
     TimeProvider clock,
+    LoopContext loops,
     ILogger<StaleDiskCheck> logger) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AttemptPause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The pause between two marks. A copy of a running disk is recognised if the silo ran on for longer than this.</summary>
-    private static readonly TimeSpan RenewalPause = TimeSpan.FromMinutes(1);
-
     private readonly ConcurrentDictionary<SiloAddress, bool> _asked = new();
     private readonly CancellationTokenSource _stopping = new();
+    private DiskMarkLoop? _marks;
 
     public void Participate(ISiloLifecycle lifecycle)
     {
@@ -47,7 +46,11 @@ internal sealed partial class StaleDiskCheck(
         }
     }
 
-    public void Dispose() => _stopping.Dispose();
+    public void Dispose()
+    {
+        _marks?.Dispose();
+        _stopping.Dispose();
+    }
 
     // If the active silos answer soon, an older copy makes the start fail. Later answers stop the silo.
     private async Task StartAsync(IDiskHistory disk)
@@ -67,7 +70,8 @@ internal sealed partial class StaleDiskCheck(
         }
 
         _ = CheckNewSilosAsync(disk);
-        _ = RenewAsync(disk);
+        _marks = new DiskMarkLoop(() => RenewAsync(disk), self.Name, loops, logger);
+        await _marks.StartAsync(_stopping.Token);
     }
 
     private async Task CheckNewSilosAsync(IDiskHistory disk)
@@ -90,26 +94,10 @@ internal sealed partial class StaleDiskCheck(
 
     private async Task RenewAsync(IDiskHistory disk)
     {
-        using var timer = new PeriodicTimer(RenewalPause, clock);
-        try
+        disk.Renew();
+        foreach (var member in membership.CurrentSnapshot.Members.Values.Where(IsOther))
         {
-            while (await timer.WaitForNextTickAsync(_stopping.Token))
-            {
-                disk.Renew();
-                foreach (var member in membership.CurrentSnapshot.Members.Values.Where(IsOther))
-                {
-                    Remember(disk, await HelloAsync(member.SiloAddress));
-                }
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The silo stops.
-        }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
-        {
-            // The disk may be full. The last marks stay valid, and the journal logs the fault.
-            LogNotKept(self.Name, cause.Message);
+            Remember(disk, await HelloAsync(member.SiloAddress));
         }
     }
 
@@ -190,7 +178,4 @@ internal sealed partial class StaleDiskCheck(
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Server {Name} starts with an older copy of its data, as --accept-older-data says. Server {Other} remembers a later state. Acknowledged writes may be lost.")]
     private partial void LogAccepted(string name, SiloAddress other);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Server {Name} could not write the mark of its disk: {Reason}")]
-    private partial void LogNotKept(string name, string reason);
 }

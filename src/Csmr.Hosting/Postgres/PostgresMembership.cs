@@ -83,7 +83,7 @@ internal static class PostgresMembership
         });
         silo.UseSignsOfLife();
         silo.Services.AddSingleton(_ => NpgsqlDataSource.Create(connectionString));
-        silo.Services.AddHostedService<MembershipRepair>();
+        silo.Services.AddHostedService<MembershipRepairLoop>();
         silo.Services.AddSingleton<ILocalSiloDetails>(services => ActivatorUtilities.CreateInstance<SiloIdentity>(services, lastGeneration));
     }
 

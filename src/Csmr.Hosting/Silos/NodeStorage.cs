@@ -58,7 +58,7 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
         });
         silo.Configure<UpgradeOptions>(options => options.FinishAfter = settings.FinishUpgradeAfter);
         silo.Configure<UpkeepOptions>(options => options.FindZone = settings.FindZone);
-        silo.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<LostDataWatch>(services, settings));
+        silo.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<LostDataLoop>(services, settings));
         silo.Configure<NameCheckOptions>(options =>
         {
             options.HasData = settings.Plan.Groups.Any(group => _journal!.Peek(group.Id).Count > 0);

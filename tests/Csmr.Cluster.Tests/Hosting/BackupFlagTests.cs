@@ -78,7 +78,7 @@ public sealed class BackupFlagTests
     [InlineData("@daily", "2026-11-24T03:00:00Z", "2026-11-24T00:00:00Z")]
     public void Schedule_AtATime_HasItsLastDueTime(string cron, string now, string last) => Assert.Equal(
         DateTimeOffset.Parse(last, CultureInfo.InvariantCulture),
-        BackupSchedule.FindLast(
+        BackupLoop.FindLast(
             Read($"--backup-to=/b|--backup-schedule={cron}").FindNext, DateTimeOffset.Parse(now, CultureInfo.InvariantCulture)));
 
     private static BackupOptions Read(string flags)

@@ -37,7 +37,7 @@ internal sealed partial class BackupMaker(
     public BackupDuty Duty => new(
         options.Target is not null,
         options.Source is not null,
-        jobs.All.Any(static job => job is { State: JobState.Running, Kind: Kind or StartRestore.Kind }));
+        jobs.All.Any(static job => job is { State: JobState.Running, Kind: Kind or RestoreLoop.Kind }));
 
     /// <summary>The numbers of this silo for the metrics.</summary>
     public BackupGauges Gauges { get; } = new(self.Name, clock);

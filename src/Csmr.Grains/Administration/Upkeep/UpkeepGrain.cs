@@ -145,7 +145,7 @@ internal sealed class UpkeepGrain(Plan plan, IOptions<UpkeepOptions> options) : 
 
     public Task<byte[]> DescribeBalanceAsync()
     {
-        var balancer = ServiceProvider.GetRequiredService<Balancer>();
+        var balancer = ServiceProvider.GetRequiredService<BalanceLoop>();
         return Task.Run(async () => StatusJson.Write(await balancer.DescribeAsync()));
     }
 

@@ -4,7 +4,7 @@ using Orleans.Runtime;
 
 namespace Csmr.Grains.Silos.Relays;
 
-/// <summary>Sends this silo's calls of pinned grains through a relay, if <see cref="LinkWatch"/> has found the direct link cut.</summary>
+/// <summary>Sends this silo's calls of pinned grains through a relay, if <see cref="LinkLoop"/> has found the direct link cut.</summary>
 internal sealed class RelayFilter(SiloMap silos, TimeProvider clock) : IOutgoingGrainCallFilter
 {
     private static readonly GrainType RelayType = GrainType.Create(ReplicaKey.RelayGrainType);

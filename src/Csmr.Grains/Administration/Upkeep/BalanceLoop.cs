@@ -6,7 +6,6 @@ using Csmr.Composition.Status;
 using Csmr.Grains.Silos;
 using Csmr.Grains.Upkeep;
 using Csmr.Replication.Ports;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Runtime;
@@ -17,9 +16,10 @@ namespace Csmr.Grains.Administration.Upkeep;
 /// Takes the steps that <see cref="BalancePlanner"/> chooses, one at a time, at the first node. A move of keys takes minutes, so it runs
 /// beside the other steps. If two nodes balance for a moment, no harm is done (Z1).
 /// </summary>
-internal sealed partial class Balancer(
+internal sealed partial class BalanceLoop(
     Plan plan, ClusterObserver observer, BalanceActions actions, SiloMap silos, ILocalSiloDetails self, ISiloLevel level,
-    IOptions<UpkeepOptions> options, TimeProvider clock, ILogger<Balancer> logger) : BackgroundService
+    IOptions<UpkeepOptions> options, LoopContext context, ILogger<BalanceLoop> logger)
+    : BackgroundLoop("balance", OnFailure.Retry(options.Value.Period), context)
 {
     private const int DoneKeptMax = 50;
 
@@ -31,27 +31,25 @@ internal sealed partial class Balancer(
     private readonly ConcurrentQueue<BalanceStepAnswer> _done = [];
     private readonly ConcurrentDictionary<GroupId, (string Text, Deadline End)> _troubles = new();
     private volatile Split? _split;
+    private GroupId[] _watched = [];
 
     public async Task<BalanceAnswer> DescribeAsync() =>
         BalanceReport.Of(await LookAsync([], []), plan.Balance is not null, self.Name, _split?.Step, [.. _done.Reverse()]);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public override Task StartAsync(CancellationToken cancellationToken)
     {
         UpkeepMeter.ExpectSteps();
-        try
-        {
-            for (GroupId[] watched = []; ;)
-            {
-                var isDue = level.Current.Level >= Levels.VerifiesReplicas && silos.FindFirst(plan.Nodes) == self.Name;
-                (watched, var pause) = isDue ? await StepAsync(watched, stoppingToken) : Rest();
-                await Task.Delay(pause, clock, stoppingToken);
-            }
-        }
-        finally
-        {
-            Rest();
-        }
+        return base.StartAsync(cancellationToken);
     }
+
+    protected override async Task<TimeSpan?> RunOnceAsync(CancellationToken stopping)
+    {
+        var isDue = level.Current.Level >= Levels.VerifiesReplicas && silos.FindFirst(plan.Nodes) == self.Name;
+        (_watched, var pause) = isDue ? await StepAsync(_watched, stopping) : Rest();
+        return pause;
+    }
+
+    protected override void OnEnded() => Rest();
 
     private (GroupId[] Watched, TimeSpan Pause) Rest()
     {
@@ -109,12 +107,12 @@ internal sealed partial class Balancer(
         if (error is not null)
         {
             _troubles[step.Group.Id] =
-                ($"could not {step.Action}: {error}", Deadline.After(options.Value.Period * PeriodsAfterFailure, clock));
+                ($"could not {step.Action}: {error}", Deadline.After(options.Value.Period * PeriodsAfterFailure, Clock));
             LogFailed(step.Group.Id.Name, step.Action, error);
         }
 
         UpkeepMeter.NoteStep(step, isDone: error is null);
-        _done.Enqueue(BalanceReport.Describe(step) with { AtMs = clock.GetUtcNow().ToUnixTimeMilliseconds(), Error = error });
+        _done.Enqueue(BalanceReport.Describe(step) with { AtMs = Clock.GetUtcNow().ToUnixTimeMilliseconds(), Error = error });
         if (_done.Count > DoneKeptMax)
         {
             _done.TryDequeue(out _);

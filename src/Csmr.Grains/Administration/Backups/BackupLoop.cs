@@ -1,7 +1,6 @@
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Routing;
 using Csmr.Replication.Ports;
-using Microsoft.Extensions.Hosting;
 
 namespace Csmr.Grains.Administration.Backups;
 
@@ -9,12 +8,12 @@ namespace Csmr.Grains.Administration.Backups;
 /// Makes a backup if the last due time has none. Only the folder says what was done, so any silo can go on after another one, and a
 /// missed backup is made up.
 /// </summary>
-internal sealed class BackupSchedule(
-    BackupOptions options, BackupMaker maker, ClusterBackups cluster, ClusterIdentity identity, IClusterView view, TimeProvider clock)
-    : BackgroundService
+internal sealed class BackupLoop(
+    BackupOptions options, BackupMaker maker, ClusterBackups cluster, ClusterIdentity identity, IClusterView view, LoopContext context)
+    : BackgroundLoop("backup", OnFailure.Retry(2 * options.Pause, PausesMax * options.Pause), context)
 {
     /// <summary>The longest pause, in the pauses of the options.</summary>
-    public const int PausesMax = 64;
+    private const int PausesMax = 64;
 
     // A request to a bucket costs money.
     private const int IdlePauses = 30;
@@ -34,26 +33,20 @@ internal sealed class BackupSchedule(
         return findNext(DateTimeOffset.FromUnixTimeSeconds(low)) is { } last && last <= now ? last : null;
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public override Task StartAsync(CancellationToken cancellationToken)
     {
         maker.Gauges.Show();
-        for (var pauses = 1; !stoppingToken.IsCancellationRequested;)
-        {
-            TimeSpan pause;
-            try
-            {
-                // Before that, the cluster starts or waits for its restore.
-                pause = view.TakesCalls ? await LookAsync(stoppingToken).WaitAsync(stoppingToken) : options.Pause;
-                pauses = 1;
-            }
-            catch (Exception cause) when (!stoppingToken.IsCancellationRequested)
-            {
-                maker.NoteFailure(cause);
-                pause = (pauses = Math.Min(2 * pauses, PausesMax)) * options.Pause;
-            }
+        return base.StartAsync(cancellationToken);
+    }
 
-            await Task.Delay(pause, clock, stoppingToken);
-        }
+    // A cluster that takes no calls starts, or waits for its restore.
+    protected override async Task<TimeSpan?> RunOnceAsync(CancellationToken stopping) =>
+        view.TakesCalls ? await LookAsync(stopping).WaitAsync(stopping) : options.Pause;
+
+    protected override bool TryReport(Exception cause)
+    {
+        maker.NoteFailure(cause);
+        return true;
     }
 
     /// <summary>Makes a backup if one is due and it is this silo's turn. Returns the pause until the next look.</summary>
@@ -66,7 +59,7 @@ internal sealed class BackupSchedule(
             return NewClusterPauses * options.Pause;
         }
 
-        var now = clock.GetUtcNow();
+        var now = Clock.GetUtcNow();
         var dueAt = FindLast(options.FindNext, now);
         StoredBackup? newest = null;
         if (await IsOwedAsync())
@@ -81,7 +74,7 @@ internal sealed class BackupSchedule(
             await maker.MakeAsync(newest is null ? now : dueAt ?? now);
         }
 
-        var untilNext = (options.FindNext(now) ?? DateTimeOffset.MaxValue) - clock.GetUtcNow();
+        var untilNext = (options.FindNext(now) ?? DateTimeOffset.MaxValue) - Clock.GetUtcNow();
         return TimeSpan.FromTicks(Math.Clamp(untilNext.Ticks, TimeSpan.TicksPerMillisecond, IdlePauses * options.Pause.Ticks));
 
         async Task<bool> IsOwedAsync() => (newest = await maker.FindNewestAsync(known, cancellationToken)) is null || newest.DueAt < dueAt;

@@ -1,6 +1,6 @@
+using Csmr.Grains;
 using Csmr.Grains.Replicas;
 using Csmr.Grains.Routing;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Csmr.Hosting.Silos;
@@ -11,33 +11,32 @@ namespace Csmr.Hosting.Silos;
 /// </summary>
 /// <param name="view">The replicas of this silo.</param>
 /// <param name="silo">The silo's settings.</param>
-/// <param name="clock">The clock.</param>
+/// <param name="context">The clock and the host.</param>
 /// <param name="logger">Receives the warning.</param>
-internal sealed partial class LostDataWatch(IClusterView view, SiloSettings silo, TimeProvider clock, ILogger<LostDataWatch> logger) : BackgroundService
+internal sealed partial class LostDataLoop(IClusterView view, SiloSettings silo, LoopContext context, ILogger<LostDataLoop> logger)
+    : BackgroundLoop("lost-data", OnFailure.Retry(Pause), context)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        var (seen, told) = ("", "");
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            // Groups detect it one after the other. They are reported together, as soon as no new ones appear.
-            var outcasts = string.Join(", ", (view.LocalReplicas?.Absent ?? new Dictionary<GroupId, string>())
-                .Where(static replica => replica.Value == "outcast").Select(static replica => replica.Key.Name).Order(StringComparer.Ordinal));
-            if (outcasts == seen && outcasts != told)
-            {
-                told = outcasts;
-                if (told.Length > 0)
-                {
-                    LogLostData(silo.Name, told, silo.Directory!, GetHint(silo.Directory!, silo.Plan.Balance is { MovesReplicas: true }));
-                }
-            }
+    private string _seen = "";
+    private string _told = "";
 
-            seen = outcasts;
-            await Task.Delay(Pause, clock, stoppingToken);
+    protected override Task<TimeSpan?> RunOnceAsync(CancellationToken stopping)
+    {
+        // Groups detect it one after the other. They are reported together, as soon as no new ones appear.
+        var outcasts = string.Join(", ", (view.LocalReplicas?.Absent ?? new Dictionary<GroupId, string>())
+            .Where(static replica => replica.Value == "outcast").Select(static replica => replica.Key.Name).Order(StringComparer.Ordinal));
+        if (outcasts == _seen && outcasts != _told)
+        {
+            _told = outcasts;
+            if (outcasts.Length > 0)
+            {
+                LogLostData(silo.Name, outcasts, silo.Directory!, GetHint(silo.Directory!, silo.Plan.Balance is { MovesReplicas: true }));
+            }
         }
+
+        _seen = outcasts;
+        return Task.FromResult<TimeSpan?>(Pause);
     }
 
     private static string GetHint(string directory, bool isRepaired) =>

@@ -1,5 +1,5 @@
 using System.Data.Common;
-using Microsoft.Extensions.Hosting;
+using Csmr.Grains;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 using Orleans.Runtime;
@@ -14,9 +14,12 @@ namespace Csmr.Hosting.Postgres;
 /// <param name="source">The database.</param>
 /// <param name="self">This silo.</param>
 /// <param name="membership">This silo's view of the cluster.</param>
+/// <param name="context">The clock and the host.</param>
 /// <param name="logger">Reports a table that has gone back.</param>
-internal sealed partial class MembershipRepair(
-    NpgsqlDataSource source, ILocalSiloDetails self, IClusterMembershipService membership, ILogger<MembershipRepair> logger) : BackgroundService
+internal sealed partial class MembershipRepairLoop(
+    NpgsqlDataSource source, ILocalSiloDetails self, IClusterMembershipService membership, LoopContext context,
+    ILogger<MembershipRepairLoop> logger)
+    : BackgroundLoop("membership-repair", OnFailure.Retry(Pause, longest: Pause), context)
 {
     private const string RestoreOwnRow = """
         INSERT INTO csmr.membership_version (deployment) VALUES (@cluster) ON CONFLICT DO NOTHING;
@@ -39,21 +42,24 @@ internal sealed partial class MembershipRepair(
 
     private DateTimeOffset? _since;
 
-    /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override TimeSpan? FirstPause => Pause;
+
+    protected override async Task<TimeSpan?> RunOnceAsync(CancellationToken stopping)
     {
-        using var timer = new PeriodicTimer(Pause);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
+        await LookAsync(stopping);
+        return Pause;
+    }
+
+    protected override bool TryReport(Exception cause)
+    {
+        if (cause is not DbException)
         {
-            try
-            {
-                await LookAsync(stoppingToken);
-            }
-            catch (DbException)
-            {
-                // The database cannot be reached. The next check tries again soon.
-            }
+            return false;
         }
+
+        // The pause does not grow, because the other silos wait for this one's row only until RowLimit.
+        LogUnreachable(cause.Message);
+        return true;
     }
 
     private async Task LookAsync(CancellationToken cancellationToken)
@@ -119,4 +125,7 @@ internal sealed partial class MembershipRepair(
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The membership table in the database is older than before, for example because a backup was restored. Server {Name} and the others write themselves into it again. Calls are not affected.")]
     private partial void LogGoneBack(string name);
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "The membership table could not be checked: {Reason}")]
+    private partial void LogUnreachable(string reason);
 }

@@ -1,33 +1,43 @@
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Replication.Ports;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Csmr.Grains.Administration.Upgrades;
 
 /// <summary>Warns once if the manifest's version needs a level that the cluster has not reached. Operations that worked with the earlier manifest may then be refused.</summary>
-internal sealed partial class EarlyManifestWatch(Plan plan, GroupClient groups, ISiloLevel level, TimeProvider clock, ILogger<EarlyManifestWatch> logger) : BackgroundService
+internal sealed partial class EarlyManifestLoop(
+    Plan plan, GroupClient groups, ISiloLevel level, LoopContext context, ILogger<EarlyManifestLoop> logger)
+    : BackgroundLoop("early-manifest", OnFailure.Retry(Pause), context)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    private int _looksLeft;
+
+    protected override TimeSpan? FirstPause => Pause;
+
+    public override Task StartAsync(CancellationToken cancellationToken)
     {
         // A new cluster serves at the first level for a moment. A silo without data cannot tell whether its cluster is new.
-        for (var looksLeft = level.IsNew ? 10 : 1; looksLeft > 0;)
-        {
-            await Task.Delay(Pause, clock, stoppingToken);
-            if (level.Current.Level >= plan.ApiVersion.Level || groups.All.FirstOrDefault()?.Leaders is not { } leaders || leaders.Level >= plan.ApiVersion.Level)
-            {
-                return;
-            }
+        _looksLeft = level.IsNew ? 10 : 1;
+        return base.StartAsync(cancellationToken);
+    }
 
-            if (await leaders.CheckAsync() && leaders.Level < plan.ApiVersion.Level && --looksLeft == 0)
-            {
-                LogEarly(plan.ApiVersion.Name, plan.ApiVersion.Level, leaders.Level);
-            }
+    protected override async Task<TimeSpan?> RunOnceAsync(CancellationToken stopping)
+    {
+        var needed = plan.ApiVersion.Level;
+        if (level.Current.Level >= needed || groups.All.FirstOrDefault()?.Leaders is not { } leaders || leaders.Level >= needed)
+        {
+            return null;
         }
+
+        if (await leaders.CheckAsync() && leaders.Level < needed && --_looksLeft == 0)
+        {
+            LogEarly(plan.ApiVersion.Name, needed, leaders.Level);
+            return null;
+        }
+
+        return Pause;
     }
 
     [LoggerMessage(

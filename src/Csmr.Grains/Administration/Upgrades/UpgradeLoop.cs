@@ -2,7 +2,6 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Silos;
 using Csmr.Grains.Upgrades;
 using Csmr.Replication.Ports;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Runtime;
@@ -20,9 +19,9 @@ namespace Csmr.Grains.Administration.Upgrades;
 /// <param name="silos">Knows which nodes run.</param>
 /// <param name="level">The level of this silo.</param>
 /// <param name="options">How long to wait.</param>
-/// <param name="clock">The time.</param>
+/// <param name="context">The clock and the host.</param>
 /// <param name="logger">Takes the log.</param>
-internal sealed partial class UpgradeWatch(
+internal sealed partial class UpgradeLoop(
     Plan plan,
     ClusterUpgrade upgrade,
     UpgradeCountdown countdown,
@@ -30,31 +29,30 @@ internal sealed partial class UpgradeWatch(
     SiloMap silos,
     ISiloLevel level,
     IOptions<UpgradeOptions> options,
-    TimeProvider clock,
-    ILogger<UpgradeWatch> logger) : BackgroundService
+    LoopContext context,
+    ILogger<UpgradeLoop> logger)
+    : BackgroundLoop("upgrade", OnFailure.Retry(EagerPause, Pause), context)
 {
     private static readonly TimeSpan EagerPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
 
-    /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task<TimeSpan?> RunOnceAsync(CancellationToken stopping)
     {
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            // The gateways of a new cluster wait for its level, and this silo may be the first one in a moment.
-            var isEager = level is { IsNew: true, Current.Level: Levels.First };
-            try
-            {
-                isEager = IsFirst() ? await LookAsync(stoppingToken) : isEager;
-            }
-            catch (Exception cause) when (!stoppingToken.IsCancellationRequested)
-            {
-                // Silos come and go. The next check sees the new state.
-                LogFailed(cause.Message);
-            }
+        // The gateways of a new cluster wait for its level, and this silo may be the first one in a moment.
+        var isEager = IsFirst() ? await LookAsync(stopping) : level is { IsNew: true, Current.Level: Levels.First };
+        return isEager ? EagerPause : Pause;
+    }
 
-            await Task.Delay(isEager ? EagerPause : Pause, clock, stoppingToken);
+    protected override bool TryReport(Exception cause)
+    {
+        if (cause is not (OrleansException or TimeoutException))
+        {
+            return false;
         }
+
+        // Silos come and go. The next check sees the new state.
+        LogFailed(cause.Message);
+        return true;
     }
 
     private bool IsFirst() => silos.FindFirst(plan.Nodes) == self.Name;

@@ -2,7 +2,6 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
 using Csmr.Grains.Upkeep;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Runtime;
@@ -13,38 +12,53 @@ namespace Csmr.Grains.Administration.Upkeep;
 /// Verifies the groups that are due, one after the other, at the first node. The replicas know when they were verified, so another node
 /// goes on without a gap.
 /// </summary>
-internal sealed partial class VerifyWatch(
+internal sealed partial class VerifyLoop(
     Plan plan, Verifier verifier, ClusterView view, SiloMap silos, ILocalSiloDetails self, IOptions<UpkeepOptions> options,
-    TimeProvider clock, ILogger<VerifyWatch> logger) : BackgroundService
+    LoopContext context, ILogger<VerifyLoop> logger)
+    : BackgroundLoop("verify", OnFailure.Retry(TimeSpan.Zero), context)
 {
     private const int PeriodsPerLook = 6;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    // The position of the group that the last round took.
+    private int _position = -1;
+
+    protected override TimeSpan? FirstPause => Pause;
+
+    private TimeSpan Pause => options.Value.Period * PeriodsPerLook;
+
+    public override Task StartAsync(CancellationToken cancellationToken)
     {
         foreach (var group in plan.Groups)
         {
             UpkeepMeter.Differences.Expect(group.Id.Name);
         }
 
-        var pause = options.Value.Period * PeriodsPerLook;
-        while (!stoppingToken.IsCancellationRequested)
+        return base.StartAsync(cancellationToken);
+    }
+
+    // A round takes one group, so a failure does not hold up the other groups. The pause comes after the last one.
+    protected override async Task<TimeSpan?> RunOnceAsync(CancellationToken stopping)
+    {
+        _position++;
+        if (_position == plan.Groups.Count || silos.FindFirst(plan.Nodes) != self.Name)
         {
-            await Task.Delay(pause, clock, stoppingToken);
-            foreach (var group in plan.Groups.TakeWhile(_ => silos.FindFirst(plan.Nodes) == self.Name))
-            {
-                try
-                {
-                    if (IsDue(await view.AskAsync(group), pause))
-                    {
-                        await verifier.VerifyAsync(group, plan.Verify?.Repairs ?? false).WaitAsync(stoppingToken);
-                    }
-                }
-                catch (Exception cause) when (!stoppingToken.IsCancellationRequested)
-                {
-                    LogFailed(group.Id.Name, cause.Message);
-                }
-            }
+            _position = -1;
+            return Pause;
         }
+
+        var group = plan.Groups[_position];
+        if (IsDue(await view.AskAsync(group), Pause))
+        {
+            await verifier.VerifyAsync(group, plan.Verify?.Repairs ?? false).WaitAsync(stopping);
+        }
+
+        return TimeSpan.Zero;
+    }
+
+    protected override bool TryReport(Exception cause)
+    {
+        LogFailed(plan.Groups[_position].Id.Name, cause.Message);
+        return true;
     }
 
     // A replica that has started since the last verification is not proven. A difference blocks the balancer until it has gone.

@@ -5,7 +5,6 @@ using Csmr.Grains.Calls;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Hosting;
 using Csmr.Replication.Ports;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Csmr.Grains.Administration.Backups;
@@ -14,7 +13,7 @@ namespace Csmr.Grains.Administration.Backups;
 /// Restores a backup into a new cluster, and opens the gate when the cluster has data. The groups refuse a second restore (R4), so any silo
 /// may try again at any time.
 /// </summary>
-internal sealed partial class StartRestore(
+internal sealed partial class RestoreLoop(
     Plan plan,
     BackupOptions options,
     RestoreGate gate,
@@ -23,50 +22,48 @@ internal sealed partial class StartRestore(
     CheckpointService checkpoints,
     ClusterUpgrade upgrade,
     JobList jobs,
-    TimeProvider clock,
-    ILogger<StartRestore> logger) : BackgroundService
+    LoopContext context,
+    ILogger<RestoreLoop> logger)
+    : BackgroundLoop("restore", OnFailure.Retry(2 * options.Pause, PausesMax * options.Pause), context)
 {
     /// <summary>The kind of its job.</summary>
     public const string Kind = "restore-backup";
 
     private const int StartPausesInOne = 10;
+    private const int PausesMax = 16;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    private bool _wasNew;
+
+    protected override async Task<TimeSpan?> RunOnceAsync(CancellationToken stopping)
     {
-        var wasNew = false;
-        for (var pauses = 1; ;)
+        if (await IsUsedAsync().WaitAsync(stopping) is not { } isUsed)
         {
-            var isUsed = await IsUsedAsync().WaitAsync(stoppingToken);
-            if (isUsed == true)
-            {
-                gate.Open();
-                LogOpen(wasNew ? "The cluster is restored" : "The cluster has data, so --restore-from has no effect");
-                return;
-            }
-
-            if (isUsed == false && !wasNew)
-            {
-                wasNew = true;
-                LogWaiting(options.Source?.Place ?? "the folder of another server");
-            }
-
-            try
-            {
-                if (isUsed == false && options.Source is { } source && await TryAsync(source, stoppingToken).WaitAsync(stoppingToken))
-                {
-                    continue;
-                }
-            }
-            catch (Exception cause) when (!stoppingToken.IsCancellationRequested)
-            {
-                gate.NoteFailure();
-                LogFailed(cause.Message);
-                pauses = Math.Min(2 * pauses, BackupSchedule.PausesMax / 4);
-            }
-
             // While the groups elect their leaders, a cluster with data waits here too.
-            await Task.Delay(isUsed is null ? options.Pause / StartPausesInOne : pauses * options.Pause, clock, stoppingToken);
+            return options.Pause / StartPausesInOne;
         }
+
+        if (isUsed)
+        {
+            gate.Open();
+            LogOpen(_wasNew ? "The cluster is restored" : "The cluster has data, so --restore-from has no effect");
+            return null;
+        }
+
+        if (!_wasNew)
+        {
+            _wasNew = true;
+            LogWaiting(options.Source?.Place ?? "the folder of another server");
+        }
+
+        var isRestored = options.Source is { } source && await TryAsync(source, stopping).WaitAsync(stopping);
+        return isRestored ? TimeSpan.Zero : options.Pause;
+    }
+
+    protected override bool TryReport(Exception cause)
+    {
+        gate.NoteFailure();
+        LogFailed(cause.Message);
+        return true;
     }
 
     private async Task<bool?> IsUsedAsync()

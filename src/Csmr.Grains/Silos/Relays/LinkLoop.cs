@@ -1,14 +1,13 @@
 using System.Collections.Immutable;
 using Csmr.Replication.Ports;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Csmr.Grains.Silos.Relays;
 
 /// <summary>Pings the other silos, and finds a relay to each one that answers only through another.</summary>
-internal sealed partial class LinkWatch(
-    SiloMap silos, RelayFilter filter, ISiloLevel level, IGrainFactory grains, TimeProvider clock, ILogger<LinkWatch> logger)
-    : BackgroundService
+internal sealed partial class LinkLoop(
+    SiloMap silos, RelayFilter filter, ISiloLevel level, IGrainFactory grains, LoopContext context, ILogger<LinkLoop> logger)
+    : BackgroundLoop("link", OnFailure.Retry(Period), context)
 {
     private const int RelaysAskedMax = 4;
 
@@ -18,16 +17,18 @@ internal sealed partial class LinkWatch(
     // The relays by the names of the silos that they lead to.
     private Dictionary<string, string> _relays = [];
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override TimeSpan? FirstPause => Pause;
+
+    private TimeSpan Pause => Clock.UntilStep(Period, Period / 8);
+
+    protected override async Task<TimeSpan?> RunOnceAsync(CancellationToken stopping)
     {
-        while (!stoppingToken.IsCancellationRequested)
+        if (level.Current.Level >= Levels.RelaysCalls)
         {
-            await Task.Delay(clock.UntilStep(Period, Period / 8), clock, stoppingToken);
-            if (level.Current.Level >= Levels.RelaysCalls)
-            {
-                await LookAsync();
-            }
+            await LookAsync();
         }
+
+        return Pause;
     }
 
     private async Task LookAsync()
@@ -69,7 +70,7 @@ internal sealed partial class LinkWatch(
     private static bool IsAnswered(Task<bool> ping) => ping is { IsCompleted: true, Result: true };
 
     private async Task AwaitAsync(Task pings) =>
-        await pings.WaitAsync(AnswerLimit, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await pings.WaitAsync(AnswerLimit, Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task<bool> PingAsync(string silo, string? behind)
     {
