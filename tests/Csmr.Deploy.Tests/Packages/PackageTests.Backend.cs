@@ -13,9 +13,12 @@ public sealed partial class PackageTests
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromMinutes(2);
 
     /// <summary>The programs and settings are those of the pages. Only their ports are others.</summary>
-    [Fact]
-    public async Task Programs_OfTheBackendsPages_RunOnTheShippedManifest()
+    [Theory]
+    [InlineData("net10.0")]
+    [InlineData(Net8)]
+    public async Task Programs_OfTheBackendsPages_RunOnTheShippedManifest(string framework)
     {
+        var dotnet = framework == Net8 ? FindDotNet8() : "dotnet";
         var (version, tools) = (await feed.VersionAsync(), await feed.ToolsAsync());
         using var place = new TemporaryDirectory();
         var (url, web, port) =
@@ -25,7 +28,7 @@ public sealed partial class PackageTests
                 $"{port}"],
             feed.Place,
             place.Path);
-        WriteBackendPrograms(place.Sub("programs"), version, port);
+        WriteBackendPrograms(place.Sub("programs"), version, port, framework);
         await feed.RunAsync(place.Sub("programs"), "dotnet", "build", "-v", "quiet");
 
         foreach (var name in new[] { "Settings", "Code" })
@@ -55,7 +58,7 @@ public sealed partial class PackageTests
         {
             var folder = place.Sub($"programs/{name}");
             var program = OwnedProcess.Start(
-                ["dotnet", $"bin/Debug/net10.0/{name}.dll", "--urls", web, $"--Orleans:ClusterId={name}"], feed.Place, folder);
+                [dotnet, $"bin/Debug/{framework}/{name}.dll", "--urls", web, $"--Orleans:ClusterId={name}"], feed.Place, folder);
             await PrintsAsync(program, "Application started");
             return program;
         }
@@ -80,7 +83,7 @@ public sealed partial class PackageTests
         return await answer.Content.ReadAsStringAsync();
     }
 
-    private void WriteBackendPrograms(string folder, string version, int port)
+    private void WriteBackendPrograms(string folder, string version, int port, string framework)
     {
         var orleans = (string?)XDocument.Load(Repository.At("Directory.Packages.props")).Descendants("PackageVersion")
             .Single(static package => (string?)package.Attribute("Include") == "Microsoft.Orleans.Server").Attribute("Version");
@@ -111,7 +114,8 @@ public sealed partial class PackageTests
             File.WriteAllText(Path.Combine(project, $"{name}.csproj"), $"""
                 <Project Sdk="Microsoft.NET.Sdk.Web">
                   <PropertyGroup>
-                    <TargetFramework>net10.0</TargetFramework>
+                    <TargetFramework>{framework}</TargetFramework>
+                    <UseAppHost>false</UseAppHost>
                     <ImplicitUsings>enable</ImplicitUsings>
                     <Nullable>enable</Nullable>
                     <RunAnalyzers>false</RunAnalyzers>
