@@ -15,4 +15,19 @@ internal interface IMeasuredStateMachine
 /// <param name="Count">The number of its schedules, or of its jobs that are not dead.</param>
 /// <param name="Failed">The number of its dead jobs, or of its schedules without a next time.</param>
 /// <param name="WaitMs">For how long its oldest job or run has been due; 0 if none is.</param>
-public readonly record struct QueueFigures(long Count, long Failed, long WaitMs);
+public readonly record struct QueueFigures(long Count, long Failed, long WaitMs)
+{
+    /// <summary>The name of a queue of jobs.</summary>
+    internal string? Name { get; init; }
+
+    /// <summary>The group from which the queue was moved; null if it was not.</summary>
+    internal GroupId? OriginalGroup { get; init; }
+
+    /// <summary>The number of its ready jobs; 0 while a worker has a job, or if all wait behind delayed ones.</summary>
+    internal long Unattended { get; init; }
+
+    /// <summary>Differs between two captures of a replica if a worker has taken a job in between.</summary>
+    internal long Progress { get; init; }
+
+    internal bool IsPaused { get; init; }
+}

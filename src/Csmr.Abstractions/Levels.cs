@@ -193,4 +193,10 @@ public static class Levels
 
     /// <summary>A group stores which of its replicas may be wrong. These pass nothing on.</summary>
     public const int LogsVerdicts = 9;
+
+    /// <summary>A queue can have settings of its own, in place of those of its service.</summary>
+    public const int ConfiguresQueues = 9;
+
+    /// <summary>A group shows the later calls of an entity to the console.</summary>
+    public const int ShowsLaterCalls = 9;
 }

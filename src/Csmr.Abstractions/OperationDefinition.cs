@@ -118,6 +118,9 @@ public sealed record OperationDefinition
     /// <summary>Null if its arguments are logged by position. Otherwise they are logged by name (<see cref="NamedCalls"/>).</summary>
     internal string? Signature { get; init; }
 
+    /// <summary>The level that an internal read of an entity needs. <see cref="Since"/> cannot say it: entities have one version.</summary>
+    internal int Level { get; init; } = Levels.First;
+
     /// <summary>How the operation works in a store with several groups; null if it has one key, or such a store lacks it.</summary>
     internal SpreadRule? Spread { get; init; }
 

@@ -31,6 +31,7 @@ internal static class RestRequest
         Add("Csmr-Explain", options.IsExplained ? "true" : null);
         Add("Csmr-Max-Age-Ms", options.AgeMax is { } age ? ToMilliseconds(age) : null);
         Add("Csmr-Wait-While", options.WaitWhile);
+        Add(WorkerName.Header, options.Worker);
         Add("Csmr-Session", call.Session?.Text);
         Add("Csmr-Sequence", ToText(call.Sequence));
         Add("Csmr-Acknowledged-Below", ToText(call.Session?.AcknowledgedBelow() ?? 0));

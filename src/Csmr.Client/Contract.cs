@@ -85,6 +85,10 @@ public sealed record InvocationRequest
     /// <summary>The caller's place in its trace, as in the HTTP header <c>traceparent</c>; null if the caller does not record a trace.</summary>
     [Id(14)]
     public string? TraceParent { get; init; }
+
+    /// <summary>If the call takes or renews a job: the name under which the console lists the caller; null for none.</summary>
+    [Id(15)]
+    public string? Worker { get; init; }
 }
 
 /// <summary>The answer to one call.</summary>

@@ -30,6 +30,7 @@ public sealed class ConsoleShop : IAsyncLifetime
           late: {machine: kv}
           stock: {machine: kv, partitions: {hash: {buckets: 8, groups: 2} } }
           accounts: {machine: account}
+          goods: {machine: stock}
           parcels: {machine: queue, settings: {attemptsMax: 1} }
           secret: {machine: queue}
           timers: {machine: schedule}
@@ -38,14 +39,14 @@ public sealed class ConsoleShop : IAsyncLifetime
             partition:
               by: {get: key, put: key, delete: key}
               ranges: [{to: n, service: early}, {from: n, service: late}]
-        expose: [orders, stock, accounts, parcels, timers]
+        expose: [orders, stock, accounts, goods, parcels, timers]
         """;
 
     private static readonly string Access = $$"""
         apiVersion: csmr/v1
         kind: Access
         roles:
-          all: {call: [orders.*, stock.*, accounts.*, parcels.*, timers.*], administer: ['*']}
+          all: {call: [orders.*, stock.*, accounts.*, goods.*, parcels.*, timers.*], administer: ['*']}
           reader: {call: [orders.get, stock.get, stock.range, parcels.stats]}
         principals:
           anna: {roles: [all], keys: [{sha256: {{Hash(Anna)}} }]}
@@ -72,6 +73,9 @@ public sealed class ConsoleShop : IAsyncLifetime
         // The gateway measures this queue while other tests run.
         await AddDeadJobAsync("measured");
         await CallAsync("enqueue", new { queue = "measured", body = 1 });
+
+        // No other queue has so many jobs without a worker, so the overview names this one.
+        await Task.WhenAll(Enumerable.Range(0, 12).Select(body => CallAsync("enqueue", new { queue = "<i>idle", body })));
     }
 
     public async ValueTask DisposeAsync()

@@ -46,6 +46,9 @@ public sealed class ConsoleStatusTests(ConsoleServer server)
     public async Task Overview_WhenAReadFailsOrIsLate_MarksItsFiguresAsOld(int status, string headline)
     {
         var page = await server.OpenAsync("#/overview");
+
+        // Other tests leave dead jobs on this server.
+        await EditAsync(page, "servers", static servers => servers.AsObject().Remove("jobs"));
         await page.Clock.InstallAsync();
         await page.ReloadAsync();
         await Expect(page.Locator("h1")).ToHaveTextAsync("Everything works");

@@ -61,6 +61,8 @@ public sealed class ConsoleStoreTests(ConsoleShop shop)
     [InlineData("groups/parcels/lengths?queue=measured", HttpStatusCode.OK)]
     [InlineData("groups/secret/lengths?queue=measured", HttpStatusCode.Forbidden)]
     [InlineData("groups/nowhere/lengths", HttpStatusCode.Forbidden)]
+    [InlineData("groups/parcels/workers?queue=measured", HttpStatusCode.OK)]
+    [InlineData("groups/secret/workers?queue=measured", HttpStatusCode.Forbidden)]
     [InlineData("servers", HttpStatusCode.Forbidden)]
     public async Task Figures_NeedThePermission(string path, HttpStatusCode status)
     {

@@ -154,14 +154,14 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
         await AddDeadJobAsync("mail");
         var page = await surroundings.OpenAsync("#/data/parcels", []);
         await page.ClickAsync("tbody button >> text=mail");
-        await Assertions.Expect(page.Locator("tbody tr").First).ToContainTextAsync("The worker gave the job back.");
+        await Assertions.Expect(page.Locator(".jobs tbody tr").First).ToContainTextAsync("The worker gave the job back.");
         await page.ClickAsync("text=Remove … >> nth=0");
         await page.ClickAsync("dialog button.first");
         await Assertions.Expect(page.Locator(".tiles div").Last).ToHaveTextAsync("1 dead");
         await page.PressAsync("button:text-is('Put back')", "Enter");
         await Assertions.Expect(page.Locator(".tiles div").First).ToHaveTextAsync("1 ready");
         await page.ClickAsync("text=All queues");
-        await Assertions.Expect(page.Locator("tbody tr")).ToHaveTextAsync(new Regex(@"mail\s*1\s*0"));
+        await Assertions.Expect(page.Locator(".counts tbody tr")).ToHaveTextAsync(new Regex(@"mail\s*1\s*0"));
 
         await CallAsync("acquire", new { key = "gate", owner = "anna" });
         await page.GotoAsync(surroundings.Url + "#/data/doors");

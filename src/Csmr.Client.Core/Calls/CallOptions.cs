@@ -41,6 +41,9 @@ public sealed record CallOptions
     /// <summary>Handles an answer that arrives after the caller gave up, so that a lock or job in it can be given back.</summary>
     internal Func<CallResult, Task>? OnLateAnswer { get; init; }
 
+    /// <summary>The name under which the console lists the caller as a worker; null for calls that are not a worker's.</summary>
+    internal string? Worker { get; init; }
+
     internal static CallOptions None { get; } = new();
 
     // A call may be executed until its time-out, and groups do not keep results much longer than this.

@@ -247,6 +247,26 @@ public interface IJobQueue
     Task SetLimitsAsync(
         string queue, QueueLimits limits, CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
+
+    /// <summary>Changes settings of one queue. It needs <c>csmr/v3</c> and level 9.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="change">The settings to change.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The settings that hold from now on.</returns>
+    /// <exception cref="CsmrException">The call failed, or the queue has more dead jobs than the change allows.</exception>
+    Task<QueueSettings> ConfigureAsync(
+        string queue, QueueSettingsChange change, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Reads the settings that hold for a queue. It needs <c>csmr/v3</c> and level 9.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The queue's own settings, and for the others those of the manifest.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<QueueSettings> GetSettingsAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
 }
 
 /// <summary>A job in a queue.</summary>

@@ -31,7 +31,7 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
 
     async Task<TakenJob?> IJobQueue.TakeAsync(string queue, long? leaseSeconds, CallOptions? options, CancellationToken cancellationToken)
     {
-        var given = ServiceCaller.GiveBackIfLate(options, late => ReleaseLateAsync(queue, ParseJob(late)));
+        var given = ServiceCaller.GiveBackIfLate(WorkerName.AddTo(options), late => ReleaseLateAsync(queue, ParseJob(late)));
         return ParseJob(await caller.InvokeAsync("take", given, cancellationToken, ("queue", queue), ("leaseSeconds", leaseSeconds)).ConfigureAwait(false));
     }
 
@@ -39,7 +39,10 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
     {
         ArgumentNullException.ThrowIfNull(job);
         var answer = await caller.InvokeAsync(
-            "extend", options, cancellationToken, ("queue", queue), ("job", job.Job), ("token", job.Token), ("leaseSeconds", leaseSeconds)).ConfigureAwait(false);
+            "extend",
+            WorkerName.AddTo(options),
+            cancellationToken,
+            [("queue", queue), ("job", job.Job), ("token", job.Token), ("leaseSeconds", leaseSeconds)]).ConfigureAwait(false);
         return answer.Field("expiresAtMs").AsTime();
     }
 
@@ -55,7 +58,8 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
 
     async Task<IReadOnlyList<TakenJob>> IJobQueue.TakeManyAsync(string queue, int limit, long? leaseSeconds, CallOptions? options, CancellationToken cancellationToken)
     {
-        var given = ServiceCaller.GiveBackIfLate(options, late => Task.WhenAll(ParseJobs(late).Select(job => ReleaseLateAsync(queue, job))));
+        var given = ServiceCaller.GiveBackIfLate(
+            WorkerName.AddTo(options), late => Task.WhenAll(ParseJobs(late).Select(job => ReleaseLateAsync(queue, job))));
         return ParseJobs(await caller.InvokeAsync("take-many", given, cancellationToken, ("queue", queue), ("limit", limit), ("leaseSeconds", leaseSeconds)).ConfigureAwait(false));
     }
 
@@ -183,6 +187,27 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
             [("queue", queue), ("takenMax", limits.TakenMax), ("takesPerSecond", limits.TakesPerSecond)]);
     }
 
+    async Task<QueueSettings> IJobQueue.ConfigureAsync(
+        string queue, QueueSettingsChange change, CallOptions? options, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        var answer = await caller.InvokeAsync(
+            "configure-queue",
+            options,
+            cancellationToken,
+            ("queue", queue),
+            ("leaseSecondsDefault", change.LeaseSecondsDefault),
+            ("attemptsMax", change.AttemptsMax),
+            ("jobsMax", change.JobsMax),
+            ("deadMax", change.DeadMax),
+            ("bodyBytesMax", change.BodyBytesMax))
+            .ConfigureAwait(false);
+        return ParseSettings(answer);
+    }
+
+    async Task<QueueSettings> IJobQueue.GetSettingsAsync(string queue, CallOptions? options, CancellationToken cancellationToken) =>
+        ParseSettings(await caller.ReadAsync("queue-settings", options, cancellationToken, ("queue", queue)).ConfigureAwait(false));
+
     IAsyncEnumerable<QueuedJob> IJobQueue.PeekAsync(string queue, CallOptions? options, CancellationToken cancellationToken) =>
         caller.ReadPagesAsync("peek", ("queue", queue), ParseQueued, options, cancellationToken);
 
@@ -218,6 +243,8 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
             await ((IJobQueue)this).RedriveAsync(queue, job.Job).ConfigureAwait(false);
         }
     }
+
+    private static QueueSettings ParseSettings(CallResult answer) => answer.Result.Deserialize<QueueSettings>(JsonArguments.Options)!;
 
     private static QueuedJob ParseQueued(JsonElement job, JsonSerializerOptions format) =>
         job.Deserialize<QueuedJob>(JsonArguments.Options)! with { Format = format };

@@ -18,6 +18,9 @@ internal sealed class ServiceCaller(ICsmrCaller caller, string? service, IReadOn
     /// <summary>The caller; null if it does not finish calls before it closes.</summary>
     public IClosingCaller? Owner => caller as IClosingCaller;
 
+    /// <summary>The client's clock.</summary>
+    public TimeProvider Time => (caller as IClusterCaller)?.Time ?? TimeProvider.System;
+
     /// <summary>The format of the application's values.</summary>
     public JsonSerializerOptions Format => JsonArguments.FormatOf(caller);
 

@@ -42,6 +42,12 @@ public sealed class CsmrWorkerOptions : CsmrHandlerOptions
     /// <summary>How many jobs the process does at a time.</summary>
     public int Parallelism { get; set; } = 1;
 
+    /// <summary>
+    /// Whether the lease is the queue's <c>leaseSecondsDefault</c>, which an operator can change while the worker runs. The worker calls
+    /// <c>queue-settings</c> for it, and ignores <see cref="CsmrHandlerOptions.Lease"/>.
+    /// </summary>
+    public bool UsesQueueLease { get; set; }
+
     internal override string? FindProblem() => Parallelism < 1 ? $"{nameof(Parallelism)} must be at least 1." : base.FindProblem();
 }
 

@@ -20,6 +20,9 @@ internal interface ITakenWork
 
     long Attempt { get; }
 
+    /// <summary>The length of its lease, also after a renewal.</summary>
+    TimeSpan Lease { get; }
+
     /// <summary>The trace that the handler continues; null for a new one.</summary>
     string? TraceParent { get; }
 

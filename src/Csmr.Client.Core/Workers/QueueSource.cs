@@ -8,7 +8,11 @@ namespace Csmr.Client;
 internal sealed class QueueSource<T, THandler>(ServiceCaller caller, string queue, CsmrWorkerOptions options) : IWorkSource
     where THandler : IJobHandler<T>
 {
+    private static readonly TimeSpan LeaseAgeMax = TimeSpan.FromSeconds(10);
+
     private readonly JobQueue _jobs = new(caller);
+    private TimeSpan _lease = options.Lease;
+    private long? _leaseReadAt;
 
     public string Kind => "job";
 
@@ -17,16 +21,33 @@ internal sealed class QueueSource<T, THandler>(ServiceCaller caller, string queu
         ((IJobQueue)_jobs).ExtendAsync(
             queue, new TakenJob(1, default, long.MaxValue, 1, default), options.LeaseSeconds, null, cancellationToken);
 
-    public async Task<ITakenWork?> TakeAsync(CallOptions waiting, CancellationToken cancellationToken) =>
-        await ((IJobQueue)_jobs).TakeAsync(queue, options.LeaseSeconds, waiting, cancellationToken).ConfigureAwait(false) is { } job
-            ? new Work(caller, _jobs, queue, job, options.LeaseSeconds)
-            : null;
+    public async Task<ITakenWork?> TakeAsync(CallOptions waiting, CancellationToken cancellationToken)
+    {
+        if (options.UsesQueueLease && (_leaseReadAt is not { } readAt || caller.Time.GetElapsedTime(readAt) >= LeaseAgeMax))
+        {
+            await ReadLeaseAsync(cancellationToken).ConfigureAwait(false);
+        }
 
-    private sealed class Work(ServiceCaller caller, JobQueue jobs, string queue, TakenJob job, long leaseSeconds) : ITakenWork
+        // The call names the lease, so the renewals fit it even if the setting has just changed.
+        var job = await ((IJobQueue)_jobs).TakeAsync(queue, BackOff.ToSeconds(_lease), waiting, cancellationToken).ConfigureAwait(false);
+        return job is null ? null : new Work(caller, _jobs, queue, job, _lease);
+    }
+
+    private async Task ReadLeaseAsync(CancellationToken cancellationToken)
+    {
+        var settings = await ((IJobQueue)_jobs).GetSettingsAsync(queue, null, cancellationToken).ConfigureAwait(false);
+        var seconds = Math.Clamp(settings.LeaseSecondsDefault, LeaseKeeper.LeaseMin.TotalSeconds, LeaseKeeper.LeaseMax.TotalSeconds);
+        _lease = TimeSpan.FromSeconds(seconds);
+        _leaseReadAt = caller.Time.GetTimestamp();
+    }
+
+    private sealed class Work(ServiceCaller caller, JobQueue jobs, string queue, TakenJob job, TimeSpan length) : ITakenWork
     {
         public string Id => job.Job.ToString(CultureInfo.InvariantCulture);
 
         public long Attempt => job.Attempt;
+
+        public TimeSpan Lease => length;
 
         public string? TraceParent => JobTrace.Find(job.Body);
 
@@ -38,7 +59,7 @@ internal sealed class QueueSource<T, THandler>(ServiceCaller caller, string queu
         }
 
         public async Task<bool> ExtendAsync(CallOptions options) =>
-            await ((IJobQueue)jobs).ExtendAsync(queue, job, leaseSeconds, options).ConfigureAwait(false) is not null;
+            await ((IJobQueue)jobs).ExtendAsync(queue, job, BackOff.ToSeconds(length), options).ConfigureAwait(false) is not null;
 
         public Task<bool> CompleteAsync() => ((IJobQueue)jobs).CompleteAsync(queue, job);
 

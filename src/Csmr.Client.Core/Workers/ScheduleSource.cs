@@ -30,6 +30,8 @@ internal sealed class ScheduleSource<THandler>(ServiceCaller caller, string name
 
         public long Attempt => run.Attempt;
 
+        public TimeSpan Lease => options.Lease;
+
         public string? TraceParent => null;
 
         public Task HandleAsync(IServiceProvider scope, WorkLease lease, CancellationToken cancellationToken) =>

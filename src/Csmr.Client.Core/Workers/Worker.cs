@@ -45,7 +45,7 @@ internal sealed class Worker(IServiceProvider services, string name, IWorkSource
     private async Task RunAttemptAsync(ITakenWork work, long askedAt)
     {
         using var span = ClientTelemetry.StartWork(Name, work.Id, work.Attempt, work.TraceParent);
-        var lease = new WorkLease(work, options.Lease, this);
+        var lease = new WorkLease(work, work.Lease, this);
         try
         {
             if (!await lease.StartAsync(askedAt, Stopping).ConfigureAwait(false) || Stopping.IsCancellationRequested)

@@ -60,6 +60,7 @@ internal sealed class OrleansTransport(Func<long, IProxyGrain> find, Func<IGrain
         AgeMsMax = call.Options.AgeMax is { } age ? ToMilliseconds(age) : 0,
         WaitWhile = call.Options.WaitWhile,
         TraceParent = ClientTelemetry.Parent,
+        Worker = call.Options.Worker,
     };
 
     private static int ToMilliseconds(TimeSpan time) => (int)Math.Clamp(time.TotalMilliseconds, 1, int.MaxValue);

@@ -5,10 +5,12 @@ namespace Csmr.Client;
 
 /// <summary>
 /// Sends the traces of batched calls beside their message (<see cref="CallBundle"/>), because older silos refuse a message with more members. They ignore this text.
+/// The name of a worker travels in the same way.
 /// </summary>
 public static class BatchTraces
 {
     private const string Key = "csmr.calls.traceparent";
+    private const string WorkerKey = "csmr.calls.worker";
 
     /// <summary>Sends the traces with the next message of the running method.</summary>
     /// <param name="requests">The calls of the message.</param>
@@ -21,6 +23,11 @@ public static class BatchTraces
         {
             RequestContext.Set(Key, text);
         }
+
+        if (requests.FirstOrDefault(static request => request.Worker is not null) is { Worker: { } worker })
+        {
+            RequestContext.Set(WorkerKey, worker);
+        }
     }
 
     /// <summary>Adds the received traces to the calls of a message.</summary>
@@ -28,6 +35,16 @@ public static class BatchTraces
     public static void Apply(InvocationRequest[] requests)
     {
         ArgumentNullException.ThrowIfNull(requests);
+        if (RequestContext.Get(WorkerKey) is string worker)
+        {
+            // All calls of a message come from one process.
+            RequestContext.Remove(WorkerKey);
+            for (var position = 0; position < requests.Length; position++)
+            {
+                requests[position] = requests[position] with { Worker = worker };
+            }
+        }
+
         if (RequestContext.Get(Key) is not string text)
         {
             return;

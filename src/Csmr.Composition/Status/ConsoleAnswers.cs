@@ -99,7 +99,16 @@ public sealed record CallerAnswer(
 public sealed record DataStore(string Name, string Machine, bool? IsEntity, IEnumerable<string> Groups, IEnumerable<string> Homes);
 
 public sealed record ServersAnswer(
-    IEnumerable<ServerLoad> Servers, int SlowMsMin, IEnumerable<PastCall> Calls, IReadOnlyDictionary<string, long> DeadJobs);
+    IEnumerable<ServerLoad> Servers, int SlowMsMin, IEnumerable<PastCall> Calls, IReadOnlyDictionary<string, long> DeadJobs)
+{
+    public JobTrouble? Jobs { get; init; }
+}
+
+/// <summary>The dead jobs of a cluster, and those that no worker takes. <c>Queues</c> are the worst of <c>QueueCount</c>.</summary>
+public sealed record JobTrouble(long Dead, long Untaken, int QueueCount, IEnumerable<QueueTrouble> Queues);
+
+/// <summary><c>Queue</c> is null if the caller may not see keys.</summary>
+public sealed record QueueTrouble(string Group, string? Queue, long Dead, long Untaken, bool IsPaused);
 
 public sealed record ServerLoad(string Server, long MemoryUsedBytes, long MemoryBytes, long? DiskUsedBytes, long? DiskBytes);
 
@@ -108,3 +117,7 @@ public sealed record PastCall(long AtMs, string Operation, string Gateway, long 
 public sealed record LengthsAnswer(IEnumerable<PastLength> Lengths);
 
 public sealed record PastLength(long AtMs, long Jobs, long Dead);
+
+public sealed record WorkersAnswer(int Count, IEnumerable<ListedWorker> Workers, IEnumerable<string> Silent);
+
+public sealed record ListedWorker(string Name, string Gateway, long? AskedAgeMs, long SeenAgeMs);

@@ -61,4 +61,5 @@ public sealed class UntypedAttribute : Attribute;
 [JsonSerializable(typeof(CallerAnswer))]
 [JsonSerializable(typeof(ServersAnswer))]
 [JsonSerializable(typeof(LengthsAnswer))]
+[JsonSerializable(typeof(WorkersAnswer))]
 internal sealed partial class StatusContext : JsonSerializerContext;

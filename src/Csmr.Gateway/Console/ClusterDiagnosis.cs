@@ -24,6 +24,9 @@ internal enum ReplicaState
 
     /// <summary>It hangs in a call. It votes, but executes nothing.</summary>
     Hanging = 5,
+
+    /// <summary>Its server runs, but has lost its data. A restart does not help: it has to be replaced.</summary>
+    Emptied = 6,
 }
 
 /// <summary>What is wrong with a group.</summary>
@@ -101,7 +104,8 @@ internal sealed record DiagnosedGroup(GroupStatus Status, GroupProblem Problem, 
         var lag = chosen - (replica.IsWitness ? status.ChosenUpTo : status.AppliedUpTo);
         return new DiagnosedReplica(
             replica,
-            status.Stopped is not null || status.Role is "stopped" or "outcast" ? ReplicaState.Stopped
+            status.Stopped is not null || status.Role is "stopped" ? ReplicaState.Stopped
+                : status.Role is "outcast" ? ReplicaState.Emptied
                 : status.Hang is not null ? ReplicaState.Hanging
                 : status.Role is "starting" or "forming" or "learner" ? ReplicaState.Starting
                 : lag > LagMin || status.Code?.Missing is not null ? ReplicaState.Behind
@@ -113,7 +117,7 @@ internal sealed record DiagnosedGroup(GroupStatus Status, GroupProblem Problem, 
 
 /// <summary>The state of the cluster in one word, with what it is about. The page makes a sentence of it.</summary>
 /// <param name="Code"><c>group-hangs</c>, <c>lost</c>, <c>no-leader</c>, <c>call-stuck</c>, <c>stopped</c>, <c>replica-hangs</c>,
-/// <c>lacks-build</c>, <c>node-down</c>, <c>replica-down</c>, <c>behind</c>, <c>starting</c> or <c>well</c>.</param>
+/// <c>emptied</c>, <c>lacks-build</c>, <c>node-down</c>, <c>replica-down</c>, <c>behind</c>, <c>starting</c> or <c>well</c>.</param>
 internal sealed record ClusterDiagnosis(string Code)
 {
     /// <summary>The groups, the worst first.</summary>
@@ -164,6 +168,11 @@ internal sealed record ClusterDiagnosis(string Code)
         if (Find(ReplicaState.Stopped) is { } stopped)
         {
             return Create("stopped", stopped) with { Detail = stopped.Replica.Entry.Status?.Stopped };
+        }
+
+        if (Find(ReplicaState.Emptied) is { } emptied)
+        {
+            return Create("emptied", emptied);
         }
 
         if (Array.Find(groups, static group => group.Replicas.Any(Hangs)) is { } hanging)

@@ -16,8 +16,10 @@ namespace Csmr.Gateway.Console;
 internal static class ConsoleAnswers
 {
     private const int WaitersMax = 100;
+    private const int WorkersMax = 100;
     private const int CallsMax = 50;
     private const int FragileNamedMax = 4;
+    private const int QueuesNamedMax = 5;
 
     public static OverviewAnswer Overview(Plan plan, ClusterDiagnosis now, string silo, TimeSpan age, int skip, int limit) => new(
         plan.Name,
@@ -72,7 +74,7 @@ internal static class ConsoleAnswers
     public static WaitersAnswer Waiters(IReadOnlyList<WaitingClient> waiters) =>
         new(waiters.Count, waiters.Take(WaitersMax).Select(static waiter => new Waiter(waiter.Owner, waiter.WaitedMs)));
 
-    public static ServersAnswer Servers(IReadOnlyList<SiloReport> reports) => new(
+    public static ServersAnswer Servers(IReadOnlyList<SiloReport> reports, bool showsNames) => new(
         reports.Select(static one =>
             new ServerLoad(one.Silo, one.Memory.UsedBytes, one.Memory.Bytes, one.Disk?.UsedBytes, one.Disk?.Bytes)),
         NotableCall.SlowMsMin,
@@ -81,11 +83,18 @@ internal static class ConsoleAnswers
             .OrderByDescending(static call => call.AtMs)
             .GroupBy(static call => call.Failure is null)
             .SelectMany(static calls => calls.Take(CallsMax)),
-        reports.SelectMany(static one => one.Dead).GroupBy(static dead => dead.Group, StringComparer.Ordinal)
-            .ToDictionary(static group => group.Key, static group => group.MaxBy(static dead => dead.AtMs)!.Count, StringComparer.Ordinal));
+        CountDead(reports))
+    {
+        Jobs = FindTrouble(reports, showsNames),
+    };
 
     public static LengthsAnswer Lengths(IReadOnlyList<QueueLength> lengths) =>
         new(lengths.Select(static length => new PastLength(length.AtMs, length.Jobs, length.Dead)));
+
+    public static WorkersAnswer Workers(SeenWorkers seen) => new(
+        seen.Workers.Count,
+        seen.Workers.Take(WorkersMax).Select(static one => new ListedWorker(one.Name, one.Gateway, one.AskedAgeMs, one.SeenAgeMs)),
+        seen.Silent);
 
     /// <summary>Finds the operations that a caller may call, and that show a service's data as its own operation does.</summary>
     public static OperationPlan[] FindReads(Plan plan, Principal? principal) =>
@@ -124,6 +133,31 @@ internal static class ConsoleAnswers
             .SequenceEqual(step.Operation.Parameters.Select(static parameter => parameter.Name), StringComparer.Ordinal)
         && step.Arguments.Index().All(static argument => argument.Item is ArgumentExpression given && given.Index == argument.Index);
 
+    // After a change of the leader, two silos may report on a group.
+    private static QueueReport[] FindNewest(IReadOnlyList<SiloReport> reports) =>
+    [
+        .. reports.SelectMany(static one => one.Queues).OrderByDescending(static group => group.Dead.AtMs)
+            .DistinctBy(static group => group.Dead.Group, StringComparer.Ordinal),
+    ];
+
+    // A leader of an older release reports nothing. Then the newest measurement of a gateway counts.
+    private static Dictionary<string, long> CountDead(IReadOnlyList<SiloReport> reports) => FindNewest(reports)
+        .Select(static group => group.Dead)
+        .Concat(reports.SelectMany(static one => one.Dead).OrderByDescending(static dead => dead.AtMs))
+        .DistinctBy(static dead => dead.Group, StringComparer.Ordinal)
+        .ToDictionary(static dead => dead.Group, static dead => dead.Count, StringComparer.Ordinal);
+
+    private static JobTrouble FindTrouble(IReadOnlyList<SiloReport> reports, bool showsNames)
+    {
+        var groups = FindNewest(reports);
+        var worst = groups.SelectMany(static group => group.Worst)
+            .OrderByDescending(static queue => queue.Dead + queue.Untaken).ThenBy(static queue => queue.Group, StringComparer.Ordinal)
+            .Take(QueuesNamedMax)
+            .Select(queue => new QueueTrouble(queue.Group, showsNames ? queue.Queue : null, queue.Dead, queue.Untaken, queue.IsPaused));
+        return new JobTrouble(
+            CountDead(reports).Values.Sum(), groups.Sum(static one => one.Untaken), groups.Sum(static one => one.QueueCount), worst);
+    }
+
     private static OverviewGroup Describe(GroupPlan planned, DiagnosedGroup group) => new(
         planned.Id.Name,
         planned.Service,
@@ -157,6 +191,7 @@ internal static class ConsoleAnswers
         ReplicaState.Behind => "behind",
         ReplicaState.Starting => "starting",
         ReplicaState.Stopped => "stopped",
+        ReplicaState.Emptied => "emptied",
         ReplicaState.Hanging => "hanging",
         _ => "down",
     };

@@ -46,7 +46,7 @@ internal static class ConsoleRoutes
         status.MapRead("/history", async context =>
             await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.History(await history.GetCallsAsync())));
         status.MapRead("/servers", async context =>
-            await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Servers(await history.GetReportsAsync())));
+            await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Servers(await history.GetReportsAsync(), context.MaySeeKeys())));
         var ended = new EndedJobs(checkpoints, clock);
         status.MapRead("/events", async context =>
         {

@@ -23,11 +23,16 @@ internal static class DataRoutes
             var waiters = await history.GetWaitersAsync(group, context.Request.Query["key"].ToString());
             await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Waiters(waiters));
         }));
-        routes.MapRead("/v1/groups/{group}/lengths", context => AnswerLengthsAsync(context, plan, history)).RequirePrincipal();
+        routes.MapRead("/v1/groups/{group}/lengths", context => ServeQueueAsync(context, plan, async (group, queue) =>
+            await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Lengths(await history.GetLengthsAsync(group, queue)))))
+            .RequirePrincipal();
+        routes.MapRead("/v1/groups/{group}/workers", context => ServeQueueAsync(context, plan, async (group, queue) =>
+            await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Workers(await history.GetWorkersAsync(group, queue)))))
+            .RequirePrincipal();
     }
 
-    // A caller that may count the jobs of a group's queues may also see their earlier numbers.
-    private static Task AnswerLengthsAsync(HttpContext context, Plan plan, IClusterHistory history)
+    // A caller that may count the jobs of a group's queues may also see their earlier numbers and their workers.
+    private static Task ServeQueueAsync(HttpContext context, Plan plan, Func<GroupId, string, Task> answer)
     {
         var id = new GroupId(RequestedNames.FromPath(context, "group"));
         if (context.Features.Get<CallerIdentity>()?.Principal is { } principal && !principal.MayAdminister(AdministrationArea.Everything)
@@ -39,11 +44,7 @@ internal static class DataRoutes
             return AccessMiddleware.RefuseAsync(context, AccessMiddleware.CreateRefusal(principal, Needed), Needed, audit);
         }
 
-        return MemberRoutes.ServeAsync(context, plan, async group =>
-        {
-            var lengths = await history.GetLengthsAsync(group, context.Request.Query["queue"].ToString());
-            await JsonAnswer.WriteRecordAsync(context, ConsoleAnswers.Lengths(lengths));
-        });
+        return MemberRoutes.ServeAsync(context, plan, group => answer(group, context.Request.Query["queue"].ToString()));
     }
 
     private static async Task AnswerAsync(HttpContext context, Plan plan, GroupId group, IServiceReader reader, RestOptions options)

@@ -83,6 +83,7 @@ public static class CsmrRestExtensions
         var invoker = app.Services.GetRequiredService<IInvoker>();
         var view = app.Services.GetRequiredService<IClusterView>();
         var plan = app.Services.GetRequiredService<ServedPlan>().Plan;
+        WorkerNames.Use(app, plan);
         OperationRoutes.Map(app, plan, invoker);
         ClusterRoutes.Map(app, plan, view);
         MemberRoutes.Map(app, plan, app.Services.GetRequiredService<IClusterAdmin>());

@@ -69,6 +69,19 @@ internal sealed class ClusterHistory(ClusterEvents events, ILocalSiloDetails sel
         return [.. lengths.OrderBy(static length => length.AtMs)];
     }
 
+    /// <inheritdoc/>
+    public async Task<SeenWorkers> GetWorkersAsync(GroupId group, string queue)
+    {
+        var question = new KeeperQuestion(KeeperSubject.QueueWorkers, group.Name, Key: queue);
+        string[] silos = [.. ListSilos().Order(StringComparer.Ordinal)];
+        var answers = await Task.WhenAll(silos.Select(silo => AskAsync(silo, question)));
+        var workers = answers.SelectMany(static answer => answer?.Read<SeenWorker>() ?? [])
+            .OrderBy(static worker => worker.SeenAgeMs)
+            .GroupBy(static worker => worker.Name, StringComparer.Ordinal)
+            .Select(static same => same.First() with { AskedAgeMs = same.Min(static worker => worker.AskedAgeMs) });
+        return new SeenWorkers([.. workers], [.. silos.Where((_, i) => answers[i] is null)]);
+    }
+
     private async Task<IReadOnlyList<T>> AskAllAsync<T>(KeeperQuestion question)
     {
         var answers = await Task.WhenAll(ListSilos().Order(StringComparer.Ordinal).Select(silo => AskAsync(silo, question)));

@@ -23,7 +23,7 @@ internal sealed class ReplicaWatch(LocalReplicas local, GroupClient groups, IGra
         local.Groups.ToDictionary(static group => group.Id, group => new RolloutGuard(local.Silo, group, hasEmptyDisk));
 
     private readonly Dictionary<GroupId, ServiceWatch?> _services =
-        local.Groups.ToDictionary(static group => group.Id, group => ServiceWatch.For(local.Silo, group, grains, clock));
+        local.Groups.ToDictionary(static group => group.Id, group => ServiceWatch.For(local, group, grains, clock));
 
     /// <summary>The result before the first check.</summary>
     public LocalReplicaStatus Unknown { get; } = new(local.Groups.ToDictionary(static group => group.Id, static _ => "starting"));

@@ -45,7 +45,9 @@ internal sealed class BuildCheck(GroupClient groups, TimeProvider clock)
                 return refusal;
             }
 
-            bool Fits(BuildStatus code) => operation.Signature is null || NamedCalls.IsOffered(code.Signatures, operation.Name, given);
+            // Each build has the internal operations.
+            bool Fits(BuildStatus code) =>
+                operation.Signature is null || operation.IsInternal || NamedCalls.IsOffered(code.Signatures, operation.Name, given);
         }
 
         return null;

@@ -58,11 +58,14 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         _reads = new GroupReads(plan);
         _changes = new ChangeCalls(plan, groups, _levels, gate, clock);
         (Notable, Lengths) = (new NotableCalls(clock), new QueueLengths(plan, clock));
+        Workers = new QueueWorkers(plan, clock);
     }
 
     public NotableCalls Notable { get; }
 
     public QueueLengths Lengths { get; }
+
+    public QueueWorkers Workers { get; }
 
     public ValueTask<InvocationReply> InvokeAsync(
         InvocationRequest request, string? caller = null, CancellationToken cancellationToken = default)
@@ -87,8 +90,9 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         }
 
         // The console tries the newest operation first, so it needs a quick refusal.
-        var since = read.Steps[0].Operation.Since;
-        return _levels.IsBelow(group, since)
+        var wanted = read.Steps[0].Operation;
+        var since = wanted.Level > Levels.First ? wanted.Level : wanted.Since;
+        return _levels.IsBelow(group, wanted)
             ? new(CallReplies.NotEnabled(operation, $"level {since}").ToInvocationReply())
             : BeginAsync(read, new InvocationRequest { Operation = operation, Arguments = arguments }, caller: null, cancellationToken);
     }
@@ -99,7 +103,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         var request = new InvocationRequest { Operation = "queues", Arguments = arguments }.ToCallRequest(caller: null, _options);
         if (_gate?.Refusal is not null
             || _reads.Find(group, "queues", at: null) is not { } read
-            || _levels.IsBelow(group, read.Steps[0].Operation.Since)
+            || _levels.IsBelow(group, read.Steps[0].Operation)
             || !_binder.TryBind(read, request, cancellationToken, out var call, out _)
             || (LevelCheck.IsNeeded(call.Plan) && await _levels.RefuseAsync(call) is not null))
         {
@@ -138,12 +142,12 @@ internal sealed class CallRunner : IInvoker, IServiceReader
             return new(Report(operation, refusal, begunAt, span));
         }
 
-        return request.WaitWhile is null ? RunAsync(call, request.TraceParent, begunAt) : new(WaitAsync(call, request, cancellationToken));
+        return request.WaitWhile is null ? RunAsync(call, request, begunAt) : new(WaitAsync(call, request, cancellationToken));
     }
 
-    private async ValueTask<InvocationReply> RunAsync(Call call, string? traceParent, long begunAt)
+    private async ValueTask<InvocationReply> RunAsync(Call call, InvocationRequest request, long begunAt)
     {
-        using var span = CallTrace.StartCall(call.Plan, traceParent);
+        using var span = CallTrace.StartCall(call.Plan, request.TraceParent);
         if (_gate?.Refusal is { } closed)
         {
             return Report(call.Plan, closed, begunAt, span);
@@ -160,11 +164,12 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         }
 
         var reply = (_builds.IsNeeded ? await _builds.RefuseAsync(call) : null) ?? await _steps.RunAsync(call);
+        Workers.Note(call, request.Worker);
         return Report(call.Plan, reply, begunAt, span);
     }
 
     private Task<InvocationReply> WaitAsync(Call call, InvocationRequest request, CancellationToken cancellationToken) =>
-        _waiting.RunAsync(call, request, attempt => RunAsync(attempt, request.TraceParent, _clock.GetTimestamp()), cancellationToken);
+        _waiting.RunAsync(call, request, attempt => RunAsync(attempt, request, _clock.GetTimestamp()), cancellationToken);
 
     private Task<InvocationReply> ReadChangesAsync(InvocationRequest request, CancellationToken cancellationToken) =>
         _waiting.AdmitAsync(() => _changes.RunAsync(request.Arguments, _options.GetTimeout(request.TimeoutMs), cancellationToken));

@@ -34,6 +34,7 @@ internal sealed class GroupReads(Plan plan)
         SingleStepPlans.Of(group.Service, operation, group.Settings, new SingleRouter(group.Id), hasKeys: false) with
         {
             Name = Name,
+            Level = operation.Level,
             VersionMax = operation.Parameters.Select(static parameter => parameter.Since).Append(operation.Since).Max(),
         };
 }

@@ -17,9 +17,10 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, GatewaySt
     public static bool IsNeeded(OperationPlan operation) =>
         operation.VersionMax > MachineDefinition.FirstVersion || operation.TakesStepsBack || operation.Level > Levels.First;
 
-    /// <summary>Whether a group was below a version at its last check. This does not wait for an upgrade that is being finished.</summary>
-    public bool IsBelow(GroupId group, int version) =>
-        version > MachineDefinition.FirstVersion && start.IsOver && groups.Find(group)?.Leaders.MachineVersion < version;
+    /// <summary>Whether a group lacked an operation at its last check. This does not wait for an upgrade that is being finished.</summary>
+    public bool IsBelow(GroupId group, OperationDefinition operation) => start.IsOver && groups.Find(group) is { Leaders: var leaders }
+        && ((operation.Since > MachineDefinition.FirstVersion && leaders.MachineVersion < operation.Since)
+            || (operation.Level > Levels.First && leaders.Level < operation.Level));
 
     /// <summary>Returns the refusal; null if the call may go on.</summary>
     public async ValueTask<CallReply?> RefuseAsync(Call call)

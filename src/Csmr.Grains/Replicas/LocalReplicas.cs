@@ -4,6 +4,7 @@ using Csmr.Grains.Hosting;
 using Csmr.Grains.Replicas.Hangs;
 using Csmr.Grains.Replicas.Lanes;
 using Csmr.Grains.Replicas.Snapshots;
+using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
@@ -54,6 +55,9 @@ internal sealed partial class LocalReplicas
 
     /// <summary>This silo's name.</summary>
     public string Silo { get; }
+
+    /// <summary>The newest reports on the groups with queues that this silo leads.</summary>
+    public ConcurrentDictionary<GroupId, QueueReport> Queues { get; } = new();
 
     /// <summary>The times and limits.</summary>
     public ReplicaOptions Options { get; }

@@ -42,6 +42,20 @@ internal sealed record GroupProperties(string Machine, string Durability, Dictio
         : Lanes != now.Lanes ? $"lanes {Lanes ?? 1}, but now has {now.Lanes ?? 1}"
         : Settings.Where(setting => now.Settings.TryGetValue(setting.Key, out var value) && value != setting.Value)
             .Select(setting => $"{setting.Key} {setting.Value}, but now has {now.Settings[setting.Key]}").FirstOrDefault();
+
+    /// <summary>Says what to do about a difference.</summary>
+    public string Advise(GroupProperties now)
+    {
+        const string Restore = "Restore the old value in the manifest";
+        if (Machine != "queue" || FindDifference(now with { Settings = Settings }) is not null)
+        {
+            return $"{Restore}, or add a service under a new name and copy the data into it";
+        }
+
+        var changes = now.Settings.Except(Settings).Select(static setting => $"{setting.Key}={setting.Value}");
+        return $"{Restore}, and change each queue while the cluster runs (with apiVersion csmr/v3): "
+            + $"csmr call configure-queue queue=NAME {string.Join(' ', changes)}";
+    }
 }
 
 /// <summary>
@@ -107,7 +121,7 @@ internal sealed class GroupPropertiesFile
                 throw new StartException(
                     StartException.Usage,
                     $"group '{group.Id}' was created with {difference}. This cannot change, because the replicas would execute the same log in different ways. " +
-                    "Restore the old value in the manifest, or add a service under a new name and copy the data into it");
+                    begun.Advise(GroupProperties.FromPlan(group)));
             }
 
             if (group.Durability != Durability.Memory && GroupPlan.HasOtherKeys(begun.Keys ?? [], group.Keys))

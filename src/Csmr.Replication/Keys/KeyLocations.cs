@@ -54,6 +54,11 @@ internal sealed class KeyLocations(GroupId self, Func<IStateMachine> create, lon
     /// <summary>The state machines for received keys.</summary>
     public IEnumerable<IStateMachine> ReceivedMachines => Received.Select(static received => received.Machine);
 
+    /// <summary>Captures the figures of the received queues.</summary>
+    public IEnumerable<QueueFigures>[] CaptureFigures(long nowMs) => [.. Received.Select(received =>
+        ((received.Machine as IMeasuredStateMachine)?.CaptureFigures(nowMs) ?? [])
+            .Select(queue => queue with { OriginalGroup = received.OriginalGroup }))];
+
     public void ReplaceMachines(Func<IStateMachine, IStateMachine> replace)
     {
         foreach (var originalGroup in _groups.Values)

@@ -267,7 +267,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
 
     /// <inheritdoc cref="IMeasuredStateMachine.CaptureFigures"/>
     public IEnumerable<QueueFigures>[] CaptureFigures(long nowMs) =>
-        [.. Locations.ReceivedMachines.Prepend(_machine).OfType<IMeasuredStateMachine>().Select(machine => machine.CaptureFigures(nowMs))];
+        [(_machine as IMeasuredStateMachine)?.CaptureFigures(nowMs) ?? [], .. Locations.CaptureFigures(nowMs)];
 
     /// <summary>Captures the state that is being restored; null if there is none.</summary>
     public StagedView? CaptureStaged() => _transfer.Capture();

@@ -33,7 +33,8 @@ internal sealed class InvocationReader(MachineFactory factory, GroupId self)
         {
             if (Invocation.Read(ref reader, factory.Definition, factory.Version) is { } invocation)
             {
-                return invocation;
+                // V2: below its level, an operation is as unknown as it is to an older release.
+                return invocation.Operation.Level <= factory.Level ? invocation : null;
             }
 
             reader = new WireReader(packed);

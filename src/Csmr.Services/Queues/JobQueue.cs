@@ -4,9 +4,8 @@ namespace Csmr.Services.Queues;
 /// A queue of jobs. Each operation first processes the expired leases and delays (<see cref="Settle"/>), so that
 /// only operations on this queue change its state.
 /// </summary>
-/// <param name="attemptsMax">The maximum number of attempts for a job.</param>
-/// <param name="deadMax">The maximum number of stored dead jobs.</param>
-internal sealed partial class JobQueue(long attemptsMax, long deadMax)
+/// <param name="defaults">The settings of its service.</param>
+internal sealed partial class JobQueue(QueueSettings defaults)
 {
     private OrderedMap<long, Job> _jobs = new();
     private ReadyJobs _ready = new();
@@ -18,6 +17,9 @@ internal sealed partial class JobQueue(long attemptsMax, long deadMax)
     private OrderedMap<long, Job> _dead = new();
     private OrderedMap<long, long> _deaths = new();
     private long _lastDeath;
+
+    private QueueLimits? _limits;
+    private QueueSettings? _settings;
 
     /// <summary>Identifies the state that may change this queue in place.</summary>
     public object? Owner { get; set; }
@@ -43,8 +45,25 @@ internal sealed partial class JobQueue(long attemptsMax, long deadMax)
     /// <summary>The number of dead jobs that were deleted because the maximum was reached, since the queue exists.</summary>
     public long Dropped { get; set; }
 
-    /// <summary>Null if the queue has no limits.</summary>
-    public QueueLimits? Limits { get; set; }
+    /// <summary>Null if the queue has no limits and no settings of its own.</summary>
+    public QueueLimits? Limits
+    {
+        get => _limits;
+        set
+        {
+            var before = OwnSettings;
+            _limits = value;
+            _settings = before == OwnSettings ? _settings : OwnSettings.Over(defaults);
+        }
+    }
+
+    public QueueSettings OwnSettings => _limits?.Settings ?? QueueSettings.None;
+
+    /// <summary>The settings that hold for this queue.</summary>
+    public QueueSettings Settings => _settings ?? defaults;
+
+    /// <summary>The token of the latest attempt, for the figures. No snapshot has it, so no answer may depend on it.</summary>
+    public long LastToken { get; set; }
 
     public int ReadyCount => _jobs.Count - _timed.Count;
 
@@ -57,7 +76,7 @@ internal sealed partial class JobQueue(long attemptsMax, long deadMax)
     public bool IsEmpty => HasNoJobs && Limits is null;
 
     /// <summary>Copies the queue in constant time.</summary>
-    public JobQueue Copy() => new(attemptsMax, deadMax)
+    public JobQueue Copy() => new(defaults)
     {
         _jobs = _jobs.Copy(),
         _ready = _ready.Copy(),
@@ -70,7 +89,9 @@ internal sealed partial class JobQueue(long attemptsMax, long deadMax)
         _results = _results.Copy(),
         _resultEnds = _resultEnds.Copy(),
         Dropped = Dropped,
-        Limits = Limits,
+        LastToken = LastToken,
+        _limits = _limits,
+        _settings = _settings,
         TakenCount = TakenCount,
         NotedEndMs = NotedEndMs,
     };
@@ -97,7 +118,7 @@ internal sealed partial class JobQueue(long attemptsMax, long deadMax)
     public int CountAt(long nowMs)
     {
         var over = _timed.All().TakeWhile(timed => timed.Key.UntilMs <= nowMs);
-        var dying = over.Count(timed => GetJob(timed.Key.Number) is { Token: > 0 } job && job.Attempts >= attemptsMax);
+        var dying = over.Count(timed => IsDying(GetJob(timed.Key.Number), nowMs));
         return _jobs.Count - dying;
     }
 
@@ -105,13 +126,25 @@ internal sealed partial class JobQueue(long attemptsMax, long deadMax)
     public (int Alive, int Dead) CountAllAt(long nowMs)
     {
         var alive = CountAt(nowMs);
-        return (alive, (int)Math.Min(deadMax, _dead.Count + (_jobs.Count - alive)));
+        return (alive, (int)Math.Min(Settings.DeadMax, _dead.Count + (_jobs.Count - alive)));
+    }
+
+    /// <summary>Computes <see cref="QueueFigures.Unattended"/>, as <see cref="Settle"/> would leave the queue at a time.</summary>
+    public int CountUnattended(long nowMs)
+    {
+        var over = _timed.All().TakeWhile(timed => timed.Key.UntilMs <= nowMs).Select(timed => GetJob(timed.Key.Number));
+        var isWorkedOn = TakenCount > 0 && TakenCount > over.Count(static job => job.Token > 0);
+        return !isWorkedOn && (_ready.First is not null || over.Any(OffersJob)) ? ReadyCount + over.Count(Lives) : 0;
+
+        bool Lives(Job job) => !IsDying(job, nowMs);
+
+        bool OffersJob(Job job) => job.OrderKey is { } key ? _ready.ListOrdered(key).FirstOrDefault(Lives)?.UntilMs <= nowMs : Lives(job);
     }
 
     /// <summary>Finds since when the oldest job that is not dead has been due; null if none is.</summary>
     public long? FindOldestTime(long nowMs) => _byAge.All()
         .TakeWhile(pair => pair.Key.SinceMs <= nowMs)
-        .Where(pair => GetJob(pair.Key.Number) is var job && !(job.Token > 0 && job.UntilMs <= nowMs && job.Attempts >= attemptsMax))
+        .Where(pair => !IsDying(GetJob(pair.Key.Number), nowMs))
         .Select(static pair => (long?)pair.Key.SinceMs)
         .FirstOrDefault();
 
@@ -158,7 +191,7 @@ internal sealed partial class JobQueue(long attemptsMax, long deadMax)
         Register(job);
         _dead.Set(++_lastDeath, job);
         _deaths.Set(job.Number, _lastDeath);
-        if (_dead.Count > deadMax && _dead.TryFirst(out _, out var first))
+        if (_dead.Count > Settings.DeadMax && _dead.TryFirst(out _, out var first))
         {
             Forget(first);
             Dropped++;
@@ -176,7 +209,7 @@ internal sealed partial class JobQueue(long attemptsMax, long deadMax)
     /// <returns>Whether the job is dead.</returns>
     public bool GiveBack(Job job, long untilMs, string? reason)
     {
-        if (job.Attempts < attemptsMax)
+        if (job.Attempts < Settings.AttemptsMax)
         {
             Place(job, untilMs);
             return false;
@@ -278,6 +311,8 @@ internal sealed partial class JobQueue(long attemptsMax, long deadMax)
             _deaths.Set(job.Number, _lastDeath);
         }
     }
+
+    private bool IsDying(Job job, long nowMs) => job.Token > 0 && job.UntilMs <= nowMs && job.Attempts >= Settings.AttemptsMax;
 
     private Job GetJob(long number) =>
         _jobs.TryGet(number, out var job) ? job : throw new InvalidOperationException($"job {number} is not in the queue");

@@ -5,8 +5,8 @@ namespace Csmr.Services.Queues;
 /// <summary>
 /// The snapshot of all queues: format, last number, number of queues, then for each queue, sorted by name: its jobs, sorted by
 /// number, and its dead jobs, in the order of their deaths. Format 2 also contains the number of deleted dead jobs after the queue's name, and the length of each job's lease.
-/// The results of completed jobs follow the dead jobs, in the same list. Format 3 is written if a queue has limits. It has them after
-/// the number of deleted dead jobs.
+/// The results of completed jobs follow the dead jobs, in the same list. Format 3 is written if a queue has limits or settings.
+/// It has them after the number of deleted dead jobs.
 /// </summary>
 internal static class QueueCodec
 {

@@ -16,10 +16,6 @@ public sealed class QueueMachineType : IStateMachineType
 internal sealed class QueueMachine(MachineSettings settings)
     : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IAgingStateMachine, IMeasuredStateMachine
 {
-    private readonly long _leaseSecondsDefault = settings[QueueOperations.LeaseSecondsDefault].AsLong();
-    private readonly long _attemptsMax = settings[QueueOperations.AttemptsMax].AsLong();
-    private readonly long _deadMax = settings[QueueOperations.DeadMax].AsLong();
-
     // In the copy that Save makes: the queue whose changes are recorded.
     private JobQueue? _tried;
 
@@ -27,9 +23,7 @@ internal sealed class QueueMachine(MachineSettings settings)
 
     public int Version { get; private set; } = MachineDefinition.FirstVersion;
 
-    public long JobsMax { get; } = settings[QueueOperations.JobsMax].AsLong();
-
-    public long BodyBytesMax { get; } = settings[QueueOperations.BodyBytesMax].AsLong();
+    public QueueSettings Defaults { get; } = QueueSettings.Of(settings);
 
     public bool HasSchedules => false;
 
@@ -90,14 +84,21 @@ internal sealed class QueueMachine(MachineSettings settings)
     public IEnumerable<QueueFigures> CaptureFigures(long nowMs) => State.Copy().Queues.Select(pair =>
     {
         var (alive, dead) = pair.Value.CountAllAt(nowMs);
-        return new QueueFigures(alive, dead, nowMs - (pair.Value.FindOldestTime(nowMs) ?? nowMs));
+        return new QueueFigures(alive, dead, nowMs - (pair.Value.FindOldestTime(nowMs) ?? nowMs))
+        {
+            Name = pair.Key.Text,
+            Unattended = pair.Value.CountUnattended(nowMs),
+            Progress = Math.Max(pair.Value.LastToken, pair.Value.Jobs.FirstOrDefault()?.Number ?? 0),
+            IsPaused = pair.Value.Limits?.TakenMax == 0,
+        };
     });
 
     /// <summary>Begins the next attempt of a ready job.</summary>
     public Job GiveOut(JobQueue queue, Job job, Value leaseSeconds, long nowMs)
     {
         queue.Limits = queue.Limits?.AfterTake(nowMs);
-        return Lease(queue, job with { Attempts = job.Attempts + 1 }, State.NextNumber(), leaseSeconds, nowMs);
+        queue.LastToken = State.NextNumber();
+        return Lease(queue, job with { Attempts = job.Attempts + 1 }, queue.LastToken, leaseSeconds, nowMs);
     }
 
     /// <summary>Returns the value for <see cref="Job.SinceMs"/> of a job that is due at a time.</summary>
@@ -107,7 +108,9 @@ internal sealed class QueueMachine(MachineSettings settings)
 
     public Job Lease(JobQueue queue, Job job, long token, Value leaseSeconds, long nowMs)
     {
-        var seconds = !leaseSeconds.IsNull ? leaseSeconds.AsLong() : job.LeaseSeconds > 0 ? job.LeaseSeconds : _leaseSecondsDefault;
+        var seconds = !leaseSeconds.IsNull ? leaseSeconds.AsLong()
+            : job.LeaseSeconds > 0 ? job.LeaseSeconds
+            : queue.Settings.LeaseSecondsDefault;
         seconds = Math.Clamp(seconds, 1, LeaseTime.SecondsMax);
         return queue.Lease(job, token, LeaseTime.After(seconds, nowMs), State.KeepsMore ? seconds : 0);
     }
@@ -133,7 +136,7 @@ internal sealed class QueueMachine(MachineSettings settings)
 
     public bool Redrive(JobQueue queue, Job? job, long nowMs)
     {
-        var hasRoom = job is not null && queue.Count < JobsMax;
+        var hasRoom = job is not null && queue.Count < queue.Settings.JobsMax;
         if (hasRoom)
         {
             queue.Forget(job!);
@@ -147,5 +150,5 @@ internal sealed class QueueMachine(MachineSettings settings)
         ? 0
         : LeaseTime.After(Math.Clamp(delaySeconds.AsLong(), 1, LeaseTime.SecondsMax), nowMs);
 
-    private JobQueue NewQueue() => new(_attemptsMax, _deadMax);
+    private JobQueue NewQueue() => new(Defaults);
 }

@@ -110,7 +110,8 @@ internal static class QueueManagement
             var (takenMax, perSecond) = (Read("takenMax"), Read("takesPerSecond"));
 
             // Programs send their limits at each start. That must not allow further takes in the same second.
-            queue.Limits = (takenMax ?? perSecond) is null ? null : new(takenMax, perSecond) { Takes = queue.Limits?.Takes ?? [] };
+            var takes = (takenMax ?? perSecond) is null ? [] : queue.Limits?.Takes ?? [];
+            queue.Limits = new QueueLimits(takenMax, perSecond) { Takes = takes, Settings = queue.OwnSettings }.NullIfNone();
             machine.State.Add(call.Text("queue"), queue);
             return Outcome.Done(Value.Of(true));
 

@@ -49,8 +49,8 @@ internal static partial class QueueOperations
     };
 
     private static Outcome? RefuseRedrive(QueueMachine machine, JobQueue queue, Invocation call, long nowMs) =>
-        call["limit"].IsNull && queue.CountAllAt(nowMs) is (var alive, > 0 and var dead) && alive + dead > machine.JobsMax
-            ? Outcome.Refused(Full, $"The queue has room for {Math.Max(machine.JobsMax - alive, 0)} of its {dead} dead jobs. "
+        call["limit"].IsNull && queue.CountAllAt(nowMs) is (var alive, > 0 and var dead) && alive + dead > queue.Settings.JobsMax
+            ? Outcome.Refused(Full, $"The queue has room for {Math.Max(queue.Settings.JobsMax - alive, 0)} of its {dead} dead jobs. "
                 + "Give limit to make a part of them ready.")
             : null;
 

@@ -18,16 +18,12 @@ internal static partial class QueueOperations
     public static OperationTable<QueueMachine> Table { get; } =
         new([
             Enqueue, Take, Extend, Complete, Abandon, .. Lists, Redrive, Discard, .. OnSeveralJobs, .. OnResults, .. Replacements,
-            .. QueueManagement.Operations]);
+            .. QueueManagement.Operations, .. QueueConfiguration.Operations]);
 
     public static MachineDefinition Machine { get; } = Table.Define(
         "queue",
         "Job queues with leases, fencing tokens, limited attempts and dead jobs.",
-        Setting(LeaseSecondsDefault, 30, LeaseTime.SecondsMax, "The default length of a lease in seconds."),
-        Setting(AttemptsMax, 5, 1_000_000, "The maximum number of attempts. A job that fails more often is dead."),
-        Setting(JobsMax, 100_000, 10_000_000, "The maximum number of jobs in a queue, without dead ones."),
-        Setting(DeadMax, 1_000, 100_000, "The maximum number of dead jobs in a queue. If there are more, the oldest is deleted."),
-        Setting(BodyBytesMax, 65_536, 64 << 20, "The maximum size of a body's JSON text in bytes."));
+        [.. QueueSettings.Definitions]);
 
     private static Operation<QueueMachine> Enqueue => new(new()
     {
@@ -64,6 +60,7 @@ internal static partial class QueueOperations
         KeyParameters = ["queue"],
         Refusals =
         [
+            // A queue may have a lower limit than its service. Later steps wait for this one anyway, because the queue may be full.
             new RefusalDefinition(BodyTooLarge, "The body's JSON text is larger than the setting bodyBytesMax.") { OnlyAbove = new("body", BodyBytesMax) },
             new RefusalDefinition(Full, "The queue contains as many jobs as the setting jobsMax allows."),
         ],
@@ -74,9 +71,10 @@ internal static partial class QueueOperations
     };
 
     private static Outcome? RefuseJob(QueueMachine machine, JobQueue queue, Invocation call, long nowMs) =>
-        call["body"].AsJson().Length is var bytes && bytes > machine.BodyBytesMax
-            ? Outcome.Refused(BodyTooLarge, $"The body has {bytes} bytes; at most {machine.BodyBytesMax} are allowed.")
-        : queue.CountAt(nowMs) >= machine.JobsMax ? Outcome.Refused(Full, $"The queue has {machine.JobsMax} jobs, as many as are allowed.")
+        call["body"].AsJson().Length is var bytes && bytes > queue.Settings.BodyBytesMax
+            ? Outcome.Refused(BodyTooLarge, $"The body has {bytes} bytes; at most {queue.Settings.BodyBytesMax} are allowed.")
+        : queue.CountAt(nowMs) >= queue.Settings.JobsMax
+            ? Outcome.Refused(Full, $"The queue has {queue.Settings.JobsMax} jobs, as many as are allowed.")
         : null;
 
     private static Outcome AddJob(QueueMachine machine, JobQueue queue, Invocation call, long nowMs)
@@ -269,9 +267,6 @@ internal static partial class QueueOperations
 
     private static FieldDefinition ExpiresAtMs(string whenNull) =>
         new("expiresAtMs", ValueType.Long, $"The end of the lease, in milliseconds since 1970-01-01 UTC; {whenNull}.", IsNullable: true);
-
-    private static SettingDefinition Setting(string name, long value, long maximum, string summary) =>
-        new(name, ValueType.Long, Value.Of(value), summary) { Minimum = 1, Maximum = maximum };
 
     private static Job? FindHeld(JobQueue queue, Invocation call) => queue.Held(call.Number("job"), call.Number("token"));
 

@@ -50,6 +50,10 @@ internal sealed class ReadyJobs
         Offer(FindOldest(key));
     }
 
+    /// <summary>Lists the jobs with an order key, the oldest first.</summary>
+    public IEnumerable<Job> ListOrdered(string key) =>
+        _ordered.From((key, 0)).Select(static pair => pair.Value).TakeWhile(job => job.OrderKey == key);
+
     private Job? FindOldest(string key) => _ordered.From((key, 0)).FirstOrDefault().Value is { } job && job.OrderKey == key ? job : null;
 
     // A dead job that is put back is older than the one that a worker has.

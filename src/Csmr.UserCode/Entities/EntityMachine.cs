@@ -38,8 +38,9 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     {
         if (type.FindOperation(invocation.Operation.Name, context.Level) is not { } method)
         {
-            return invocation.Operation.IsInternal
-                ? RunLaterCall(invocation[0].AsString(), invocation[1].AsLong(), context)
+            return invocation.Operation.Name == StateOperations.ListLaterCalls.Name
+                ? Outcome.Done(_store.LaterCalls.Describe(invocation[0].AsString()))
+                : invocation.Operation.IsInternal ? RunLaterCall(invocation[0].AsString(), invocation[1].AsLong(), context)
                 : _store.States.Apply(StateOperations.ToStore(invocation), context);
         }
 

@@ -94,6 +94,24 @@ internal sealed class LaterCalls
     /// <summary>Returns the calls of a key. Do not change the array.</summary>
     public LaterCall[] Find(string key) => _byKey.Count > 0 && _byKey.TryGet(key, out var calls) ? calls : [];
 
+    /// <summary>Returns the calls of a key as JSON.</summary>
+    public Value Describe(string key)
+    {
+        var json = new JsonBuilder().BeginList();
+        foreach (var call in Find(key))
+        {
+            json.BeginObject().Member("method").Text(call.Method).Member("arguments").BeginObject();
+            foreach (var (name, value) in call.Arguments)
+            {
+                json.Member(name).Value(value);
+            }
+
+            json.EndObject().Member("atMs").Number(call.AtMs).Member("failures").Number(call.Failures).EndObject();
+        }
+
+        return json.EndList().ToValue();
+    }
+
     /// <summary>Lists the first call of each key that has one due, the earliest first.</summary>
     public IEnumerable<(string Key, long Id)> FindDue(long nowMs) =>
         _firsts.All().TakeWhile(first => first.Key.AtMs <= nowMs).Select(static first => (first.Key.Key.Text, first.Value));

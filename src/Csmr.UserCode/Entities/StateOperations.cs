@@ -23,6 +23,19 @@ internal static class StateOperations
         KeyParameters = [EntityMethod.Key],
     });
 
+    /// <summary>The console sends it. No method gets a name with two hyphens in a row.</summary>
+    public static OperationDefinition ListLaterCalls { get; } = Named(new OperationDefinition
+    {
+        Name = "entity--later-calls",
+        Summary = "Lists the later calls of an entity, the earliest first.",
+        Access = OperationAccess.Read,
+        IsInternal = true,
+        Level = Levels.ShowsLaterCalls,
+        Parameters = [Key],
+        Fields = [new FieldDefinition("calls", ValueType.Json, "The method, arguments, time and failed attempts of each call.")],
+        KeyParameters = [EntityMethod.Key],
+    });
+
     public static string NameRead(string entity) => $"read-{entity}";
 
     public static IEnumerable<OperationDefinition> Define(string entity) =>
@@ -37,6 +50,7 @@ internal static class StateOperations
             Example = null,
         }),
         RunLaterCall,
+        ListLaterCalls,
     ];
 
     /// <summary>Converts a call that reads or lists states to the call of <c>kv</c>.</summary>

@@ -42,7 +42,9 @@ public sealed class CallBundleTests
     [Fact]
     public void Requests_Packed_SayTheSame()
     {
-        AssertAllSaid(Request, nameof(InvocationRequest.WaitWhile), nameof(InvocationRequest.Caller), nameof(InvocationRequest.Wait), nameof(InvocationRequest.TraceParent));
+        AssertAllSaid(
+            Request, nameof(InvocationRequest.WaitWhile), nameof(InvocationRequest.Caller), nameof(InvocationRequest.Wait),
+            nameof(InvocationRequest.TraceParent), nameof(InvocationRequest.Worker));
         var bare = new InvocationRequest { Operation = "", Arguments = [] };
         AssertSame([Request, bare], CallBundle.ReadRequests(CallBundle.PackRequests([Request, bare])));
     }
@@ -70,7 +72,8 @@ public sealed class CallBundleTests
     private static void AssertSame<T>(IEnumerable<T> expected, IEnumerable<T> actual) =>
         Assert.Equal(JsonSerializer.Serialize(expected), JsonSerializer.Serialize(actual));
 
-    // Whoever adds a member to the contract is told here that the bundle lacks it. Calls that wait travel alone, and traces travel beside the bundle.
+    // Whoever adds a member to the contract is told here that the bundle lacks it. Calls that wait travel alone.
+    // Traces and the names of workers travel beside the bundle.
     private static void AssertAllSaid<T>(T sample, params string[] others) => Assert.All(
         typeof(T).GetProperties().Where(property => !others.Contains(property.Name)),
         property => Assert.False(

@@ -25,9 +25,9 @@ internal sealed class ClockedGateway : IDisposable
     private readonly GroupClient _groups;
     private readonly CallRunner _runner;
 
-    public ClockedGateway(string manifest, GatewayOptions options)
+    public ClockedGateway(string manifest, GatewayOptions options, params IEnumerable<IStateMachineType> machines)
     {
-        var plan = SamplePlan.OfText(manifest);
+        var plan = SamplePlan.OfText(manifest, machines);
         _leaders = plan.Groups.ToDictionary(static group => group.Id, group => new Leader(new MemoryGroup(group, 0, (_, _) => { }), Clock));
         _ticker = new Ticker(Options.Create(new ReplicaOptions()), Clock);
         _groups = FakeReplicas.ClientOf(plan, Locations, _ticker, _lifetime, group => _leaders[group], options, Clock);

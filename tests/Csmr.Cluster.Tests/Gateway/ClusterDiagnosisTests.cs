@@ -16,6 +16,7 @@ public sealed class ClusterDiagnosisTests
     [InlineData("L F B / F L F", "behind", "n3", 0)]
     [InlineData("L F M / F L F", "lacks-build", "n3", 0)]
     [InlineData("L F S / F L F", "stopped", "n3", 1)]
+    [InlineData("L F O / F L F", "emptied", "n3", 1)]
     [InlineData("L F J / F L F", "starting", "n3", 0)]
     [InlineData("F - - / F L F", "no-leader", null, 0)]
     [InlineData("L F W / F L F", "well", null, 0)]
@@ -52,7 +53,7 @@ public sealed class ClusterDiagnosisTests
 
     private static ReplicaStatus? Status(string replica) => replica == "-" ? null : new ReplicaStatus
     {
-        Role = replica switch { "L" => "leader", "S" => "stopped", "J" => "learner", _ => "follower" },
+        Role = replica switch { "L" => "leader", "S" => "stopped", "O" => "outcast", "J" => "learner", _ => "follower" },
         IsServing = replica == "L",
         Stopped = replica == "S" ? "the disk is full" : null,
         Code = replica == "M" ? new BuildStatus("b2", Named: null) { Missing = "b1" } : null,

@@ -20,7 +20,11 @@ internal sealed class ReleaseReplay
         var path = ManifestOf(release);
         _builds = [today.Compile(path, File.ReadAllText), BuildContext.OfRelease(release).Compile(path, File.ReadAllText)];
         _level = release.Level;
-        Plan = Build.CompilePlan(path, File.ReadAllText);
+
+        // A released gateway lacks the operations that csmr/v3 has gained. The walk sends those straight to the replicas.
+        var plan = Build.CompilePlan(path, File.ReadAllText);
+        var released = ReleasedPart.ListNames(_builds[1]);
+        Plan = plan with { Operations = [.. plan.Operations.Where(operation => released.Contains(operation.UniqueName))] };
     }
 
     /// <summary>The composition.</summary>

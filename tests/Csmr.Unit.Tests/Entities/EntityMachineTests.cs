@@ -55,6 +55,24 @@ public sealed class EntityMachineTests
     }
 
     [Fact]
+    public void LaterCalls_AreListedWithTheirFailures()
+    {
+        var purses = new MachineUnderTest(Purses) { TimeMs = 1000 };
+        purses.Call("reserve", ("key", "anna"), ("name", "two"), ("seconds", 60));
+        purses.Call("reserve", ("key", "anna"), ("name", "one"), ("seconds", 1));
+        purses.Call("toggle", ("key", "anna"));
+        Assert.Throws<InvalidOperationException>(() => purses.Pass(TimeSpan.FromSeconds(1)));
+
+        Assert.Equal(
+            """[{"method":"Expire","arguments":{"name":"one"},"atMs":3000,"failures":1},"""
+            + """{"method":"Expire","arguments":{"name":"two"},"atMs":61000,"failures":0}]""",
+            List("anna"));
+        Assert.Equal("[]", List("ben"));
+
+        string List(string key) => purses.Call("entity--later-calls", ("key", key))["calls"].ToString();
+    }
+
+    [Fact]
     public void Update_SaysWhetherItHasChangedSomething_WhateverItsResultIs()
     {
         var purses = new MachineUnderTest(Purses);

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Csmr.Services.Queues;
 using Csmr.TestKit.Machines;
 
@@ -158,7 +157,7 @@ public sealed class QueueTests
     {
         (string, Value)[] settings = [("leaseSecondsDefault", Value.Of(seed)), ("attemptsMax", Value.Of(seed)), ("deadMax", Value.Of(2)), ("jobsMax", Value.Of(4)), ("bodyBytesMax", Value.Of(10))];
         var queue = new MachineUnderTest(new QueueMachineType(), settings);
-        var model = new QueueModel(seed);
+        var model = new QueueModel(settings);
         var generator = new InvocationGenerator(queue.Type.Definition.AsOf(MachineDefinition.FirstVersion), seed);
         var kinds = new HashSet<string>();
         for (var i = 0; i < 4_000; i++)
@@ -175,6 +174,33 @@ public sealed class QueueTests
         Assert.Superset(new HashSet<string> { "complete True", "extend True", "abandon True", "redrive True", "discard True", "enqueue queue.full", "enqueue queue.body-too-large" }, kinds);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void AnyCalls_WhileSettingsChange_AnswerAsTheNaiveModel(int seed)
+    {
+        (string Name, Value)[] settings = [.. _queue.Type.Definition.Settings.Select(static setting => (setting.Name, Value.Of(3)))];
+        var queue = new MachineUnderTest(new QueueMachineType(), settings) { Version = Levels.Newest };
+        var model = new QueueModel(settings, keepsLeases: true);
+        var generator = new InvocationGenerator(queue.Type.Definition.AsOf(MachineDefinition.FirstVersion), seed);
+        var codes = new HashSet<string>();
+        for (var i = 0; i < 12_000; i++)
+        {
+            var isChange = generator.Below(6) == 0;
+            var name = settings[generator.Below(settings.Length)].Name;
+            var change = queue.Invocation("configure-queue", (name, generator.Below(name == "attemptsMax" ? 3 : 12)));
+            var call = model.Meet(isChange ? change : generator.Next(), generator);
+            var context = generator.NextContext();
+            queue = isChange ? queue.Travel() : queue;
+            var outcome = queue.Apply(call, context).Outcome;
+            var fields = outcome.Fields.ToArray().Take(call.Operation.Fields.Count);
+            Assert.Equal(model.Apply(call, context.TimeMs), outcome.IsDone && !isChange ? string.Join(' ', fields) : outcome.Code);
+            codes.Add(outcome.Code);
+        }
+
+        Assert.Superset(new HashSet<string> { "queue.full", "queue.body-too-large", "queue.too-many-dead" }, codes);
+    }
+
     private static (Value Ok, Value IsDead) Both(Answer answer) => (answer["ok"], answer["isDead"]);
 
     private void Put(string body) => Assert.Equal(Yes, _queue.Call("enqueue", ("queue", "q"), ("body", body))["isNew"]);
@@ -187,182 +213,5 @@ public sealed class QueueTests
     {
         var stats = _queue.Call("stats", ("queue", "q"));
         return $"{stats["ready"]} {stats["taken"]} {stats["delayed"]} {stats["dead"]}";
-    }
-
-    // Every job there ever was, in one list, each with its attempts and how it ended; everything else is searched for.
-    private sealed class QueueModel(long attemptsMax)
-    {
-        private readonly List<Entry> _ever = [];
-        private long _last;
-        private long _deaths;
-
-        public string Apply(Invocation call, long nowMs)
-        {
-            Expire(nowMs);
-            var mine = _ever.Where(entry => entry.Queue == call["queue"].AsString() && !entry.IsGone).OrderBy(static entry => entry.Number).ToList();
-            var alive = mine.Where(static entry => entry.Died == 0).ToList();
-            var dead = mine.Where(static entry => entry.Died > 0).OrderBy(static entry => entry.Died).ToList();
-            return call.Operation.Name switch
-            {
-                "enqueue" => Enqueue(call, nowMs, mine, alive.Count),
-                "take" => Take(alive.Find(static entry => entry is { Token: 0, UntilMs: 0 }), nowMs + Seconds(call["leaseSeconds"])),
-                "stats" => $"{alive.Count(static entry => entry.State == "ready")} {alive.Count(static entry => entry.State == "taken")} {alive.Count(static entry => entry.State == "delayed")} {dead.Count}",
-                "peek" => Show(alive, call, static entry => $$"""{"job":{{entry.Number}},"body":{{entry.Body}},"state":"{{entry.State}}","attempts":{{entry.Attempts}}}"""),
-                "dead" => Show(dead, call, static entry => $$"""{"job":{{entry.Number}},"body":{{entry.Body}},"attempts":{{entry.Attempts}}}"""),
-                "redrive" => Redrive(dead.Find(entry => Value.Of(entry.Number) == call["job"]), alive.Count),
-                "discard" => Gone(dead.Find(entry => Value.Of(entry.Number) == call["job"])),
-                var ending => Ending(ending, call, nowMs, alive.Find(entry => Value.Of(entry.Number) == call["job"] && entry.Token > 0 && Value.Of(entry.Token) == call["token"])),
-            };
-        }
-
-        /// <summary>Makes calls meet: two queues, and mostly a job that is there with its token.</summary>
-        public Invocation Meet(Invocation call, InvocationGenerator generator)
-        {
-            var arguments = call.Arguments.ToArray();
-            arguments[0] = Value.Of(generator.Below(2) == 0 ? "a" : "b");
-            var there = _ever.Where(entry => !entry.IsGone && Value.Of(entry.Queue) == arguments[0]).ToArray();
-            if (call.Operation.IndexOf("job") == 1 && there.Length > 0 && generator.Below(4) > 0)
-            {
-                var job = there[generator.Below(there.Length)];
-                arguments[1] = Value.Of(job.Number);
-                if (call.Operation.IndexOf("token") == 2 && generator.Below(4) > 0)
-                {
-                    arguments[2] = Value.Of(Math.Max(job.Token, 1));
-                }
-            }
-
-            return new Invocation(call.Operation, arguments);
-        }
-
-        private void Expire(long nowMs)
-        {
-            foreach (var entry in _ever.Where(entry => !entry.IsGone && entry.Died == 0 && entry.UntilMs > 0 && entry.UntilMs <= nowMs).OrderBy(static entry => (entry.UntilMs, entry.Number)))
-            {
-                if (entry.Token > 0)
-                {
-                    GiveBack(entry, 0);
-                }
-
-                entry.UntilMs = 0;
-            }
-        }
-
-        private bool GiveBack(Entry entry, long untilMs)
-        {
-            (entry.Token, entry.UntilMs) = (0, untilMs);
-            if (entry.Attempts < attemptsMax)
-            {
-                return false;
-            }
-
-            (entry.UntilMs, entry.Died) = (0, ++_deaths);
-            var dead = _ever.Where(other => other.Queue == entry.Queue && !other.IsGone && other.Died > 0).OrderBy(static other => other.Died).ToList();
-            if (dead.Count > 2)
-            {
-                dead[0].IsGone = true;
-            }
-
-            return true;
-        }
-
-        private string Enqueue(Invocation call, long nowMs, List<Entry> mine, int alive)
-        {
-            if (call["body"].AsJson().Length > 10)
-            {
-                return "queue.body-too-large";
-            }
-
-            if (alive >= 4)
-            {
-                return "queue.full";
-            }
-
-            var id = call["id"].IsNull ? null : call["id"].AsString();
-            if (id is not null && mine.Find(entry => entry.Id == id) is { } present)
-            {
-                return $"{present.Number} {Value.Of(false)}";
-            }
-
-            var delay = call["delaySeconds"].IsNull ? 0 : nowMs + (call["delaySeconds"].AsLong() * 1000);
-            _ever.Add(new Entry { Queue = call["queue"].AsString(), Number = ++_last, Body = call["body"].ToString(), Id = id, UntilMs = delay });
-            return $"{_last} {Value.Of(true)}";
-        }
-
-        private string Take(Entry? entry, long untilMs)
-        {
-            if (entry is null)
-            {
-                return string.Join(' ', Enumerable.Repeat(Value.Null, 5));
-            }
-
-            (entry.Attempts, entry.Token, entry.UntilMs) = (entry.Attempts + 1, ++_last, untilMs);
-            return string.Create(CultureInfo.InvariantCulture, $"{entry.Number} {entry.Body} {entry.Token} {entry.Attempts} {untilMs}");
-        }
-
-        private string Ending(string operation, Invocation call, long nowMs, Entry? held)
-        {
-            switch (operation)
-            {
-                case "complete":
-                    return Gone(held);
-                case "extend" when held is null:
-                    return $"{Value.Of(false)} {Value.Null}";
-                case "extend":
-                    held.UntilMs = nowMs + Seconds(call["leaseSeconds"]);
-                    return $"{Value.Of(true)} {held.UntilMs}";
-                default:
-                    var isDead = held is not null && GiveBack(held, call["delaySeconds"].IsNull ? 0 : nowMs + (call["delaySeconds"].AsLong() * 1000));
-                    return $"{Value.Of(held is not null)} {Value.Of(isDead)}";
-            }
-        }
-
-        private static string Gone(Entry? entry)
-        {
-            if (entry is not null)
-            {
-                entry.IsGone = true;
-            }
-
-            return Value.Of(entry is not null).ToString();
-        }
-
-        private static string Redrive(Entry? entry, int alive)
-        {
-            var isDone = entry is not null && alive < 4;
-            if (isDone)
-            {
-                (entry!.Died, entry.Attempts) = (0, 0);
-            }
-
-            return Value.Of(isDone).ToString();
-        }
-
-        private static string Show(List<Entry> entries, Invocation call, Func<Entry, string> write) =>
-            $"[{string.Join(',', entries.Take(call["limit"].IsNull ? 100 : (int)call["limit"].AsLong()).Select(write))}]";
-
-        private long Seconds(Value lease) => (lease.IsNull ? attemptsMax : lease.AsLong()) * 1000;
-
-        private sealed class Entry
-        {
-            public required string Queue { get; init; }
-
-            public required long Number { get; init; }
-
-            public required string Body { get; init; }
-
-            public string? Id { get; init; }
-
-            public long Attempts { get; set; }
-
-            public long Token { get; set; }
-
-            public long UntilMs { get; set; }
-
-            public long Died { get; set; }
-
-            public bool IsGone { get; set; }
-
-            public string State => Token > 0 ? "taken" : UntilMs > 0 ? "delayed" : "ready";
-        }
     }
 }

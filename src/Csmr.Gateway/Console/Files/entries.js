@@ -2,6 +2,7 @@
 import { html, nothing, repeat } from './lit.js';
 import { makeAddress } from './address.js';
 import { uniqueName } from './api.js';
+import { findColumns, showCells, showHeads } from './entity.js';
 import { brief, show, showName, sizeOf } from './json.js';
 import { Listing, idOf } from './listing.js';
 import { countKeys, readItem } from './lists.js';
@@ -9,6 +10,9 @@ import { describeLease } from './lock.js';
 import { count, facts, size, some } from './parts.js';
 import { ask } from './question.js';
 import './editor.js';
+
+// The details are narrow, and a member's name stands before its value.
+const stateWidth = 24;
 
 const versioned = item => [showName(item.key), brief(item.value), item.version === undefined ? '' : count(Number(item.version))];
 
@@ -86,6 +90,7 @@ class Entries extends Listing {
 
   render() {
     const { things, thing, heads, cells } = tables[this.#kind];
+    const columns = this.store.isEntity ? findColumns(this.items) : [];
     const longest = Math.max(0, ...this.items.map(item => String(item.key).length));
     const add = makeAddress(['data', this.store.name], { find: this.find, add: 'key' });
     const empty = !this.mayList ? `You may not list ${this.store.name}. Enter a ${thing} to read it.`
@@ -98,8 +103,8 @@ class Entries extends Listing {
           ${this.#mayAdd ? html`<button class="last" @click=${() => this.#go(add)}>Add a key</button>` : nothing}</div>
         <div class="rows">
           <table class="list ${this.#kind} ${longest > 34 ? 'long' : longest > 18 ? 'medium' : ''} ${this.fault ? 'stale' : ''}">
-            <thead><tr>${heads.map(text => html`<th scope="col">${text}</th>`)}</tr></thead>
-            <tbody data-rows>${repeat(this.items, idOf, item => this.#row(item, cells(item)))}</tbody></table>
+            <thead><tr>${columns.length ? showHeads(columns) : heads.map(text => html`<th scope="col">${text}</th>`)}</tr></thead>
+            <tbody data-rows>${repeat(this.items, idOf, item => this.#row(item, cells(item), columns))}</tbody></table>
           ${this.mayList ? this.showEnd(empty) : html`<p class="empty">${empty}</p>`}</div>
       </div>
       <div class="answer" @csmr-changed=${this.#note}>${this.chosen ? repeat([this.chosen], item => item.key ?? 0, item => this.#show(item))
@@ -114,10 +119,11 @@ class Entries extends Listing {
         : total?.find === this.find && total.number ? `${total.isWhole ? '' : 'over '}${some(total.number, thing)}` : `over ${some(items.length, thing)}`;
   }
 
-  #row(item, [name, content, last]) {
+  #row(item, [name, content, last], columns) {
     const choose = () => this.#isChosen(item) ? this.#details?.refresh(true) : this.#go(this.addressOf(item.key));
     return html`<tr class=${this.fresh.has(idOf(item)) ? 'fresh' : ''} aria-selected=${this.#isChosen(item) ? 'true' : 'false'} @click=${choose}>
-      <th scope="row"><button class="plain code" title=${name}><span>${name}</span></button></th><td class="code quiet">${content}</td>
+      <th scope="row"><button class="plain code" title=${name}><span>${name}</span></button></th>
+      ${columns.length ? showCells(columns, item) : html`<td class="code quiet">${content}</td>`}
       ${last === undefined ? nothing : html`<td class="quiet">${last}</td>`}</tr>`;
   }
 
@@ -137,7 +143,9 @@ class Entries extends Listing {
               Version: item.version && count(Number(item.version)),
               Group: this.reader.placeOf(item),
               Size: size(sizeOf(item.value)),
-            })}<pre tabindex="0">${show(item.value)}</pre>${this.store.isEntity ? this.#methods(item) : nothing}`;
+            })}<pre tabindex="0">${show(item.value, this.store.isEntity ? stateWidth : undefined)}</pre>
+            ${this.store.isEntity ? html`<csmr-later-calls .item=${item} .reader=${this.reader}></csmr-later-calls>
+              ${this.#methods(item)}` : nothing}`;
   }
 
   /** An entity is changed by its methods. Each link opens the form of one, with the key filled in. */

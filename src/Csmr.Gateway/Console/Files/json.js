@@ -76,17 +76,25 @@ const isSimple = value => value === null || typeof value !== 'object' || value i
 const writeSimple = value => typeof value === 'string' ? visible(JSON.stringify(value)) : String(value);
 const listMembers = value => value[members] ?? Object.entries(value).filter(([, item]) => item !== undefined);
 
+/** The names and values of an object in their stored order; none for another value. @param {unknown} value */
+export const membersOf = value => isSimple(value) || Array.isArray(value) ? [] : listMembers(value);
+
+/** @param {unknown} value */
+export const isNumber = value => typeof value === 'number' || value instanceof Digits;
+
 /** Writes a value as JSON, over several lines where it is long. @param {unknown} value @param {string} [indent] @returns {string} */
-export function write(value, indent = '') {
+export function write(value, indent = '', width = 72) {
   if (isSimple(value)) {
     return writeSimple(value);
   }
 
   const isList = Array.isArray(value);
-  const parts = isList ? value.map(item => write(item, `${indent}  `)) : listMembers(value).map(([name, item]) => `${writeSimple(name)}: ${write(item, `${indent}  `)}`);
+  const parts = isList ? value.map(item => write(item, `${indent}  `, width))
+    : listMembers(value).map(([name, item]) => `${writeSimple(name)}: ${write(item, `${indent}  `, width)}`);
   const [open, close] = isList ? '[]' : '{}';
   const line = `${open}${parts.join(', ')}${close}`;
-  return line.length + indent.length <= 72 && !line.includes('\n') ? line : `${open}\n${parts.map(part => `${indent}  ${part}`).join(',\n')}\n${indent}${close}`;
+  return line.length + indent.length <= width && !line.includes('\n') ? line
+    : `${open}\n${parts.map(part => `${indent}  ${part}`).join(',\n')}\n${indent}${close}`;
 }
 
 /** The beginning of a value, on one line. It does not look at the rest. @param {unknown} value @param {number} [room] @returns {string} */
@@ -123,8 +131,8 @@ export function sizeOf(value) {
 /** Whether a value is shown in full. @param {unknown} value */
 export const fits = value => write(value).length <= textMax;
 
-/** A value as text, cut if it is very long. @param {unknown} value */
-export function show(value) {
-  const text = write(value);
+/** A value as text, cut if it is very long. @param {unknown} value @param {number} [width] of a list or object on one line */
+export function show(value, width) {
+  const text = write(value, '', width);
   return text.length <= textMax ? text : `${text.slice(0, textMax)}\n… ${text.length - textMax} more characters`;
 }

@@ -8,7 +8,7 @@ const pathOf = group => `/v1/groups/${encodeURIComponent(group.group)}`;
 
 /** Says how many failures a group bears with these voters. Those that are down count against it. */
 function describeSpare(voters) {
-  const down = voters.filter(replica => ['down', 'stopped', 'starting'].includes(replica.state)).length;
+  const down = voters.filter(replica => ['down', 'stopped', 'emptied', 'starting'].includes(replica.state)).length;
   const spare = Math.floor((voters.length - 1) / 2) - down;
   const already = down ? `${count(down)} of them ${down === 1 ? 'is' : 'are'} down already. ` : '';
   return spare < 0 ? `${already}The others are no majority.`

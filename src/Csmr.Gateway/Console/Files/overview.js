@@ -6,6 +6,7 @@ import { describeJob } from './jobs.js';
 import { Part, count, head, list, listSome, mark, measure, moment, setTitle, size, some } from './parts.js';
 import { tell } from './question.js';
 import { showCalls, showServers } from './servers.js';
+import { nameTrouble, showTrouble } from './trouble.js';
 import './chart.js';
 
 const groupsOfPage = 50;
@@ -46,6 +47,9 @@ function diagnose({ state, nodes, groupCount }) {
       return [`The build of ${state.group} is missing on ${list(state.nodes)}`, `All groups still serve. ${state.detail}`, 'warn'];
     case 'stopped':
       return [`The replica of ${state.group} on ${node} has stopped`, `${state.detail ?? 'Its log says why.'} Restart the server on ${node}.${risk}`, 'warn'];
+    case 'emptied':
+      return [`The replica of ${state.group} on ${node} has no data`, `All groups still serve. Start ${node} with its former disk, `
+        + `or replace the replica: remove it on the page Operate, and add it again.${risk}`, 'warn'];
     case 'node-down':
       return [`${list(state.nodes)} ${state.nodes.length === 1 ? 'does' : 'do'} not answer`, `All groups still serve. Start ${them} again.${risk}`, 'warn'];
     case 'replica-down':
@@ -86,6 +90,7 @@ class Overview extends Part {
   static properties = {
     me: { attribute: false }, now: { state: true }, calls: { state: true }, events: { state: true }, skip: { state: true }, trouble: { state: true },
     areCallsOld: { state: true }, servers: { state: true }, showsAllCalls: { state: true }, isMeasuring: { state: true },
+    hasAskedServers: { state: true },
   };
 
   constructor() {
@@ -93,7 +98,10 @@ class Overview extends Part {
     [this.skip, this.events, this.rates] = [0, [], new Map()];
     this.state = new Poll(() => this.#load(), 2000, (cause, next) => { this.trouble = cause && { cause, next }; });
     this.history = new Poll(async () => { this.calls = await read('/v1/history'); }, 5000, cause => { this.areCallsOld = cause !== null; });
-    this.reports = new Poll(async () => { this.servers = await read('/v1/servers'); }, 5000, cause => { this.servers = cause ? undefined : this.servers; });
+    this.reports = new Poll(async () => { this.servers = await read('/v1/servers'); }, 5000, cause => {
+      this.servers = cause ? undefined : this.servers;
+      this.hasAskedServers = true;
+    });
   }
 
   connectedCallback() {
@@ -128,12 +136,13 @@ class Overview extends Part {
       return this.trouble ? head('The console cannot read the cluster', this.trouble.cause.message, 'bad') : head('Reading the cluster …', '');
     }
 
-    const [title, text, kind] = this.trouble ? this.#explain(this.trouble) : diagnose(this.now);
+    const [title, text, kind] = this.trouble ? this.#explain(this.trouble) : this.#diagnose();
     const age = !this.trouble && this.now.ageMs > oldMs ? ` This is the state of ${moment(this.readAt)}.` : '';
     setTitle(`${kind === 'bad' ? '● ' : ''}${title}`);
     return html`
       <div role="status">${head(title, text + age, kind, this.trouble ? html`<button @click=${() => this.state.now()}>Try now</button>` : nothing)}</div>
       <div class=${this.trouble ? 'stale' : ''}>
+        ${showTrouble(this.servers?.jobs, this.me)}
         ${this.calls ? html`<div class=${this.areCallsOld && !this.trouble ? 'stale' : ''}>${this.#charts()}</div>` : nothing}
         ${this.calls && this.areCallsOld && !this.trouble
           ? html`<p class="warn">The charts end at ${moment(this.calls.endsAtMs)}, because newer figures cannot be read.</p>` : nothing}
@@ -155,6 +164,21 @@ class Overview extends Part {
         ${this.servers ? html`<div class="columns">${showServers(this.servers)}
           ${showCalls(this.servers, this.showsAllCalls, () => { this.showsAllCalls = true; })}</div>` : nothing}
       </div>`;
+  }
+
+  /** A problem of the cluster comes before one of the application, because it may be its reason. */
+  #diagnose() {
+    const [title, text, kind] = diagnose(this.now);
+    if (kind) {
+      return [title, text, kind];
+    }
+
+    if (!this.servers) {
+      return ['The cluster serves', this.hasAskedServers ? `${text} The state of the jobs cannot be read.` : text, ''];
+    }
+
+    const trouble = nameTrouble(this.servers.jobs);
+    return trouble ? [trouble, text, 'warn'] : [title, text, ''];
   }
 
   /** Verifies the groups of the page, one after another. A verification reads the whole state, and so finds its size. */

@@ -3,7 +3,7 @@ import { LitElement, html, nothing } from './lit.js';
 import { gatewayTime } from './api.js';
 import { keepOneStop } from './rows.js';
 
-/** A part of the page. It has no styles of its own: console.css has all. */
+/** A part of the page. It has no styles of its own: the style sheets have all. */
 export class Part extends LitElement {
   createRenderRoot() {
     return this;
@@ -55,7 +55,7 @@ export const some = (number, thing) => `${count(number)} ${thing}${number === 1 
 
 const words = {
   leader: 'leader', follower: 'follower', witness: 'witness', behind: 'lags', starting: 'starting', stopped: 'stopped', down: 'down',
-  hanging: 'hangs',
+  hanging: 'hangs', emptied: 'no data',
 };
 
 /**

@@ -23,8 +23,8 @@ class Question extends Part {
         <p class="quiet">${visible(text)}</p>
         ${losses.length ? html`<ul class="losses">${losses.map(loss => html`<li>${loss}</li>`)}</ul>` : nothing}
         ${choice ? html`<div class="picks">${choice.options.map(option => this.#option(option))}</div><p class="warn" role="status">${fault}</p>` : nothing}
-        ${numbers?.map(({ name, label, value, min }) => html`<label class="field"><span>${label}</span>
-          <input name=${name} type="number" min=${min} step="1" value=${value ?? ''}></label>`)}
+        ${numbers?.map(({ name, label, value, min, usual }) => html`<label class="field"><span>${label}</span>
+          <input name=${name} type="number" min=${min} step="1" value=${value ?? ''} placeholder=${usual ?? nothing}></label>`)}
         ${word ? html`<label class="field"><span>To go on, type <b>${word}</b></span><input autocomplete="off" spellcheck="false" autofocus @input=${event => { this.typed = event.target.value; }}></label>` : nothing}
         <div class="actions end"><button type="button" ?autofocus=${!word && !numbers} @click=${() => this.querySelector('dialog').close()}>Cancel</button>
           <button class="first ${choice || numbers ? '' : 'danger'}" value="yes" ?disabled=${fault || (word && this.typed !== word)}>${verb}</button></div>
@@ -48,7 +48,7 @@ customElements.define('csmr-question', Question);
 
 /** @typedef {{ options: { name: string, note: string }[], picked: string[], findFault: (picked: string[]) => string | undefined }} Choice */
 
-/** @typedef {{ name: string, label: string, value?: number, min: number }} Field */
+/** @typedef {{ name: string, label: string, value?: number, min: number, usual?: number }} Field */
 
 /**
  * Asks before something is lost. Escape and "Cancel" mean no.

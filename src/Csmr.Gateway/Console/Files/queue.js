@@ -1,6 +1,8 @@
 // Reads one queue, or one job of it.
 import { gatewayTime, read } from './api.js';
 import { isMissing } from './reader.js';
+import { readSettings } from './settings.js';
+import { readWorkers } from './workers.js';
 
 export const states = ['ready', 'taken', 'delayed', 'dead'];
 export const stepMs = 20_000;
@@ -16,8 +18,7 @@ export async function readJobs(reader, group, operation, queue, after) {
 }
 
 /** The lengths of a queue in each step of the last hour. A measurement holds until the next one, and the last step has the present numbers. */
-async function readLengths(reader, group, queue, stats) {
-  const groups = reader.readsGroups && group ? [group] : reader.store.homes.filter(home => reader.reaches('stats', home));
+async function readLengths(groups, queue, stats) {
   const answers = await Promise.all(groups.map(one =>
     read(`/v1/groups/${encodeURIComponent(one)}/lengths?queue=${encodeURIComponent(queue)}`).catch(() => ({ lengths: [] }))));
   const endsAt = gatewayTime();
@@ -44,8 +45,12 @@ export async function readQueue(reader, name, shown) {
 
     return list;
   };
-  const [dead, peek, lengths] = await Promise.all([readList('dead'), readList('peek'), stats && readLengths(reader, group, name, stats)]);
-  return { name, group, stats, dead, peek, lengths };
+  const groups = reader.readsGroups && group ? [group] : reader.store.homes.filter(home => reader.reaches('stats', home));
+  const [dead, peek, settings, lengths, workers] = await Promise.all([
+    readList('dead'), readList('peek'), readSettings(reader, group, name),
+    stats && readLengths(groups, name, stats), stats && readWorkers(groups, name),
+  ]);
+  return { name, group, stats, dead, peek, settings, lengths, workers };
 }
 
 /** Reads a job; undefined if the queue does not have it. @param {string} number */

@@ -5,6 +5,8 @@ import { Listing, idOf } from './listing.js';
 import { count, distance, facts, moment, some } from './parts.js';
 import { ask } from './question.js';
 import { readJob, readJobs, readQueue, states, stepMs } from './queue.js';
+import { askSettings, showSettings } from './settings.js';
+import { showWorkers } from './workers.js';
 import './chart.js';
 
 const describeState = ({ state, attempts }) => state === 'dead' ? `failed ${some(Number(attempts), 'time')}`
@@ -36,7 +38,8 @@ class Queues extends Listing {
     const row = item => html`<tr class=${this.fresh.has(idOf(item)) ? 'fresh' : ''} @click=${() => { location.hash = this.addressOf(item.key); }}>
       <th scope="row"><button class="plain code"><span>${showName(item.key)}</span></button></th>
       <td class="number">${count(Number(item.jobs))}</td><td class="number ${Number(item.dead) ? 'bad' : 'quiet'}">${count(Number(item.dead))}</td></tr>`;
-    const empty = this.find ? `No queue with jobs begins with “${showName(this.find)}”. Press Enter to open the queue of this name.` : 'No queue has a job.';
+    const empty = this.find ? `No queue with jobs begins with “${showName(this.find)}”. Press Enter to open the queue of this name.`
+      : 'No queue has a job. Enter the name of a queue to see its workers and settings.';
     return html`<div class="panel"><div class="tools">${this.showStores()}${this.showSearch('Queues', 'The name of a queue')}</div>
       ${this.items.length ? html`<table class="list counts"><thead><tr><th scope="col">Queue</th>
         <th scope="col" class="number">Jobs</th><th scope="col" class="number">Dead jobs</th></tr></thead>
@@ -50,7 +53,7 @@ class Queues extends Listing {
 
   #oneQueue(name) {
     const { queue, exposed } = this;
-    const { stats, dead, peek, lengths } = queue ?? {};
+    const { stats, dead, peek, settings, lengths, workers } = queue ?? {};
     const find = event => { event.preventDefault(); location.hash = this.addressOf(name, new FormData(event.target).get('job').trim()); };
     const redriveAll = () => this.run('redrive-all', { queue: name }, ({ isWhole }) =>
       isWhole === false ? 'The queue is full. Some jobs are still dead' : 'The dead jobs are ready again');
@@ -71,6 +74,8 @@ class Queues extends Listing {
           })}</div>
           <csmr-chart heading="Length" .series=${[{ name: 'jobs', values: lengths.jobs }, { name: 'dead', values: lengths.dead }]}
             .endsAt=${lengths.endsAt} .stepMs=${stepMs}></csmr-chart></div>` : nothing}</div>
+      <div class="beside">${workers ? showWorkers(workers) : nothing}
+        ${settings ? showSettings(settings, exposed.find('configure-queue') && (() => this.#configure())) : nothing}</div>
       ${dead?.jobs.length ? html`<section class="part"><header><h2>Dead jobs</h2><div class="actions">${purge(true, 'Remove all dead jobs …')}
         ${exposed.find('redrive-all') && dead.jobs.length > 1 ? html`<button @click=${redriveAll}>Put all dead jobs back</button>` : nothing}</div></header>
         <div class="panel">${this.#jobs('dead', stats?.dead)}</div></section>` : nothing}
@@ -157,6 +162,14 @@ class Queues extends Listing {
     });
     if (numbers) {
       await this.run('set-limits', { queue: name, ...numbers }, () => 'The limits are set');
+    }
+  }
+
+  async #configure() {
+    const { name, settings } = this.queue;
+    const changed = await askSettings(name, settings);
+    if (changed) {
+      await this.run('configure-queue', { queue: name, ...changed }, () => 'The settings are changed');
     }
   }
 

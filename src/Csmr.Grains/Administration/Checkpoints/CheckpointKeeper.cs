@@ -4,6 +4,7 @@ using Csmr.Grains.Administration.Backups;
 using Csmr.Grains.Calls;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Hosting;
+using Csmr.Grains.Replicas;
 using Csmr.Grains.Routing;
 using Csmr.Replication.Ports;
 using Orleans.Runtime;
@@ -62,6 +63,9 @@ internal enum KeeperSubject
 
     /// <summary>The silo's measurements of a queue. The question's id is the group, and its key is the queue.</summary>
     QueueLengths = 31,
+
+    /// <summary>The workers that have asked the silo for jobs. The question's id is the group, and its key is the queue.</summary>
+    QueueWorkers = 32,
 }
 
 /// <summary>A silo's answer.</summary>
@@ -100,8 +104,10 @@ internal sealed record KeeperAnswer(
 /// <param name="backups">Its backups.</param>
 /// <param name="self">This silo.</param>
 /// <param name="replicas">The storage of its replicas; null if it has none.</param>
+/// <param name="local">Its replicas; null if it has none.</param>
 internal sealed class CheckpointKeeper(
-    CheckpointService own, CallRunner calls, BackupMaker backups, ILocalSiloDetails self, ReplicaPorts? replicas = null)
+    CheckpointService own, CallRunner calls, BackupMaker backups, ILocalSiloDetails self, ReplicaPorts? replicas = null,
+    LocalReplicas? local = null)
 {
     private const int PieceBytes = 1 << 20;
 
@@ -142,6 +148,7 @@ internal sealed class CheckpointKeeper(
         KeeperSubject.Waiters => KeeperAnswer.Pack(calls.FindWaiters(new GroupId(question.Id!), question.Key!)),
         KeeperSubject.Report => KeeperAnswer.Pack([Report()]),
         KeeperSubject.QueueLengths => KeeperAnswer.Pack(calls.Lengths.List(new GroupId(question.Id!), question.Key!)),
+        KeeperSubject.QueueWorkers => KeeperAnswer.Pack(calls.Workers.List(new GroupId(question.Id!), question.Key!, self.Name)),
         KeeperSubject.Read => Read(question.Id!, question.Sha256, question.Offset),
         _ => throw new JobRefusedException(JobRefusal.Unreachable, "this server is of an older release, which does not know the request"),
     };
@@ -151,7 +158,10 @@ internal sealed class CheckpointKeeper(
         new Space(Environment.WorkingSet, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes),
         replicas?.MeasureDisk?.Invoke(),
         calls.Notable.List(),
-        calls.Lengths.CountDead());
+        calls.Lengths.CountDead())
+    {
+        Queues = [.. local?.Queues.Values ?? []],
+    };
 
     private byte[] Read(string id, string? sha256, long offset)
     {

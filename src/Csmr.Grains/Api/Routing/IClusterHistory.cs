@@ -30,7 +30,25 @@ public interface IClusterHistory
     /// <param name="queue">The queue.</param>
     /// <returns>The measurements, the oldest first. A length holds until the next one.</returns>
     Task<IReadOnlyList<QueueLength>> GetLengthsAsync(GroupId group, string queue);
+
+    /// <summary>Asks all gateways for the workers of a queue.</summary>
+    /// <param name="group">The queue's original group.</param>
+    /// <param name="queue">The queue.</param>
+    /// <returns>The workers.</returns>
+    Task<SeenWorkers> GetWorkersAsync(GroupId group, string queue) => Task.FromResult(new SeenWorkers([], []));
 }
+
+/// <summary>The workers of a queue in the last hour.</summary>
+/// <param name="Workers">Each worker once, the one with the latest call first.</param>
+/// <param name="Silent">The silos that did not answer. Workers there are missing.</param>
+public sealed record SeenWorkers(IReadOnlyList<SeenWorker> Workers, IReadOnlyList<string> Silent);
+
+/// <summary>A worker of a queue. It is sent between silos as JSON, so its members keep their names.</summary>
+/// <param name="Name">The name that it has given, or its address; empty for all callers that have neither.</param>
+/// <param name="Gateway">The gateway of its latest call.</param>
+/// <param name="AskedAgeMs">The time since it has asked for a job; null if it has only renewed leases.</param>
+/// <param name="SeenAgeMs">The time since it has asked for a job or renewed a lease.</param>
+public sealed record SeenWorker(string Name, string Gateway, long? AskedAgeMs, long SeenAgeMs);
 
 /// <summary>What a silo tells about itself. It is sent between silos as JSON, so its members keep their names.</summary>
 /// <param name="Silo">Its name.</param>
@@ -38,7 +56,26 @@ public interface IClusterHistory
 /// <param name="Disk">The disk of its replicas, with all other files on it; null if it has none.</param>
 /// <param name="Calls">Its latest failed and slow calls.</param>
 /// <param name="Dead">The dead jobs in the groups that it has measured.</param>
-public sealed record SiloReport(string Silo, Space Memory, Space? Disk, IReadOnlyList<NotableCall> Calls, IReadOnlyList<DeadJobs> Dead);
+public sealed record SiloReport(string Silo, Space Memory, Space? Disk, IReadOnlyList<NotableCall> Calls, IReadOnlyList<DeadJobs> Dead)
+{
+    /// <summary>The groups with queues that it leads. Silos of older releases name none.</summary>
+    public IReadOnlyList<QueueReport> Queues { get; init; } = [];
+}
+
+/// <summary>The jobs of a group that need a person.</summary>
+/// <param name="Dead">Its dead jobs.</param>
+/// <param name="Untaken">The number of jobs that no worker takes.</param>
+/// <param name="QueueCount">The number of queues with jobs of either kind.</param>
+/// <param name="Worst">Those with the most such jobs.</param>
+public sealed record QueueReport(DeadJobs Dead, long Untaken, int QueueCount, IReadOnlyList<TroubledQueue> Worst);
+
+/// <summary>A queue with jobs that need a person.</summary>
+/// <param name="Group">Its original group.</param>
+/// <param name="Queue">Its name.</param>
+/// <param name="Dead">The number of its dead jobs.</param>
+/// <param name="Untaken">The number of its jobs that no worker takes.</param>
+/// <param name="IsPaused">Whether its limits allow no take.</param>
+public sealed record TroubledQueue(string Group, string Queue, long Dead, long Untaken, bool IsPaused);
 
 /// <summary>The used part of a memory or disk.</summary>
 /// <param name="UsedBytes">The bytes that are not free.</param>

@@ -1,0 +1,47 @@
+using Csmr.Grains.Routing;
+
+namespace Csmr.Grains.Administration;
+
+/// <summary>
+/// Finds the queues of one group that have dead jobs, or jobs that no worker takes. It compares the figures of the group's leader over
+/// time, so it does not matter at which gateways the workers ask. Not thread-safe.
+/// </summary>
+internal sealed class QueueInspection(GroupId group, TimeProvider clock)
+{
+    /// <summary>The most queues that a report names.</summary>
+    public const int NamedMax = 5;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private Dictionary<(GroupId?, string?), (long Progress, long Since)> _unattended = [];
+
+    /// <summary>Takes the next figures of all queues.</summary>
+    public QueueReport Inspect(IEnumerable<QueueFigures> queues)
+    {
+        var now = clock.GetTimestamp();
+        var earlier = _unattended;
+        var troubled = new List<TroubledQueue>();
+        _unattended = [];
+        foreach (var queue in queues)
+        {
+            var key = (queue.OriginalGroup, queue.Name);
+            var since = earlier.TryGetValue(key, out var seen) && seen.Progress == queue.Progress ? seen.Since : now;
+            if (queue.Unattended > 0)
+            {
+                _unattended[key] = (queue.Progress, since);
+            }
+
+            var untaken = clock.GetElapsedTime(since, now) >= Patience ? queue.Unattended : 0;
+            if (untaken > 0 || queue.Failed > 0)
+            {
+                troubled.Add(new TroubledQueue((queue.OriginalGroup ?? group).Name, queue.Name!, queue.Failed, untaken, queue.IsPaused));
+            }
+        }
+
+        return new QueueReport(
+            new DeadJobs(group.Name, clock.GetUtcNow().ToUnixTimeMilliseconds(), troubled.Sum(static queue => queue.Dead)),
+            troubled.Sum(static queue => queue.Untaken),
+            troubled.Count,
+            [.. troubled.OrderByDescending(static queue => queue.Dead + queue.Untaken).Take(NamedMax)]);
+    }
+}
