@@ -104,6 +104,9 @@ public readonly record struct ApplyContext(Slot Slot, long TimeMs, SessionId Ses
     /// <summary>For a step of an atomic operation: the time of its first step at this group (E3); else 0.</summary>
     internal long StepsAtMs { get; init; }
 
+    /// <summary>The call's place in its trace, as in the header <c>traceparent</c>; null if the command has none.</summary>
+    internal string? Trace { get; init; }
+
     /// <summary>For an entity: the group that executes the call.</summary>
     internal GroupId Group { get; init; }
 

@@ -199,4 +199,7 @@ public static class Levels
 
     /// <summary>A group shows the later calls of an entity to the console.</summary>
     public const int ShowsLaterCalls = 9;
+
+    /// <summary>A command can carry the trace of its call, and a job keeps it for its handler.</summary>
+    public const int KeepsTraces = 9;
 }

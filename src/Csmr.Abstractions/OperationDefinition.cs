@@ -121,6 +121,9 @@ public sealed record OperationDefinition
     /// <summary>The level that an internal read of an entity needs. <see cref="Since"/> cannot say it: entities have one version.</summary>
     internal int Level { get; init; } = Levels.First;
 
+    /// <summary>Whether it stores <see cref="ApplyContext.Trace"/>. The commands of other calls carry no trace.</summary>
+    internal bool KeepsTrace { get; init; }
+
     /// <summary>How the operation works in a store with several groups; null if it has one key, or such a store lacks it.</summary>
     internal SpreadRule? Spread { get; init; }
 

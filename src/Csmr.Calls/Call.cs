@@ -1,4 +1,5 @@
 using Csmr.Composition.Plans;
+using Csmr.Replication.Machine;
 
 namespace Csmr.Calls;
 
@@ -30,6 +31,9 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
 
     public required Deadline Deadline { get; init; }
 
+    /// <summary>The trace that the jobs of this call keep; null for none.</summary>
+    public string? Trace { get; set; }
+
     /// <summary>Cancelled when the caller does not wait any more.</summary>
     public CancellationToken Abandoned { get; init; }
 
@@ -58,6 +62,10 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
         Abandoned = Abandoned,
         Try = new WaitingTry(waitWhile),
     };
+
+    /// <summary>Makes the command of a step, for groups that have at least a level.</summary>
+    public Command ToCommand(int step, byte[] invocation, int level) =>
+        Identity.ToCommand(step, invocation) with { Trace = level >= Levels.KeepsTraces ? Trace : null };
 
     public long GetSlot(int step) => _slots[step];
 

@@ -31,6 +31,13 @@ public static class CallTrace
             ? Source.StartActivity("csmr.call", ActivityKind.Server, parent)
             : Source.StartActivity("csmr.call"))?.SetTag("csmr.operation", plan.UniqueName);
 
+    /// <summary>Returns the trace that the jobs of a call keep; null if it makes no job, or if its trace is not recorded.</summary>
+    internal static string? FindKept(OperationPlan plan, string? parent) =>
+        parent is not null && plan.Steps.Any(static step => step.Operation.KeepsTrace)
+        && ActivityContext.TryParse(parent, null, out var place) && place.TraceFlags.HasFlag(ActivityTraceFlags.Recorded)
+            ? $"00-{place.TraceId}-{place.SpanId}-01"
+            : null;
+
     /// <summary>One try of a batch at a leader. The next message to a grain takes the trace along.</summary>
     /// <param name="group">The group.</param>
     /// <param name="calls">The places of the batch's calls in their traces.</param>

@@ -24,6 +24,9 @@ internal static class ClientTelemetry
     /// <summary>Whether there is a listener.</summary>
     public static bool IsOn => Source.HasListeners() || Duration.Enabled;
 
+    /// <summary>Whether spans have a listener.</summary>
+    public static bool IsTraced => Source.HasListeners();
+
     /// <summary>The caller's place in its trace, as in the HTTP header <c>traceparent</c>; null if no trace is recorded.</summary>
     public static string? Parent => Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } current ? current.Id : null;
 

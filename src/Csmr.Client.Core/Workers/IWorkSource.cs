@@ -23,8 +23,8 @@ internal interface ITakenWork
     /// <summary>The length of its lease, also after a renewal.</summary>
     TimeSpan Lease { get; }
 
-    /// <summary>The trace that the handler continues; null for a new one.</summary>
-    string? TraceParent { get; }
+    /// <summary>Finds the trace that the handler continues; null for a new one.</summary>
+    Task<string?> FindTraceAsync(CancellationToken cancellationToken);
 
     Task HandleAsync(IServiceProvider scope, WorkLease lease, CancellationToken cancellationToken);
 

@@ -11,6 +11,7 @@ internal sealed class QueueSource<T, THandler>(ServiceCaller caller, string queu
     private static readonly TimeSpan LeaseAgeMax = TimeSpan.FromSeconds(10);
 
     private readonly JobQueue _jobs = new(caller);
+    private readonly StoredTraces _traces = new(caller, queue);
     private TimeSpan _lease = options.Lease;
     private long? _leaseReadAt;
 
@@ -30,7 +31,7 @@ internal sealed class QueueSource<T, THandler>(ServiceCaller caller, string queu
 
         // The call names the lease, so the renewals fit it even if the setting has just changed.
         var job = await ((IJobQueue)_jobs).TakeAsync(queue, BackOff.ToSeconds(_lease), waiting, cancellationToken).ConfigureAwait(false);
-        return job is null ? null : new Work(caller, _jobs, queue, job, _lease);
+        return job is null ? null : new Work(caller, _jobs, _traces, queue, job, _lease);
     }
 
     private async Task ReadLeaseAsync(CancellationToken cancellationToken)
@@ -41,7 +42,8 @@ internal sealed class QueueSource<T, THandler>(ServiceCaller caller, string queu
         _leaseReadAt = caller.Time.GetTimestamp();
     }
 
-    private sealed class Work(ServiceCaller caller, JobQueue jobs, string queue, TakenJob job, TimeSpan length) : ITakenWork
+    private sealed class Work(ServiceCaller caller, JobQueue jobs, StoredTraces traces, string queue, TakenJob job, TimeSpan length)
+        : ITakenWork
     {
         public string Id => job.Job.ToString(CultureInfo.InvariantCulture);
 
@@ -49,7 +51,8 @@ internal sealed class QueueSource<T, THandler>(ServiceCaller caller, string queu
 
         public TimeSpan Lease => length;
 
-        public string? TraceParent => JobTrace.Find(job.Body);
+        public async Task<string?> FindTraceAsync(CancellationToken cancellationToken) =>
+            JobTrace.Find(job.Body) ?? await traces.FindAsync(job.Job, cancellationToken).ConfigureAwait(false);
 
         public Task HandleAsync(IServiceProvider scope, WorkLease lease, CancellationToken cancellationToken)
         {

@@ -32,7 +32,7 @@ internal sealed class ScheduleSource<THandler>(ServiceCaller caller, string name
 
         public TimeSpan Lease => options.Lease;
 
-        public string? TraceParent => null;
+        public Task<string?> FindTraceAsync(CancellationToken cancellationToken) => Task.FromResult<string?>(null);
 
         public Task HandleAsync(IServiceProvider scope, WorkLease lease, CancellationToken cancellationToken) =>
             scope.GetRequiredService<THandler>().HandleAsync(

@@ -44,7 +44,6 @@ internal sealed class Worker(IServiceProvider services, string name, IWorkSource
 
     private async Task RunAttemptAsync(ITakenWork work, long askedAt)
     {
-        using var span = ClientTelemetry.StartWork(Name, work.Id, work.Attempt, work.TraceParent);
         var lease = new WorkLease(work, work.Lease, this);
         try
         {
@@ -54,6 +53,9 @@ internal sealed class Worker(IServiceProvider services, string name, IWorkSource
                 return;
             }
 
+            // The lease is renewed meanwhile.
+            var trace = await work.FindTraceAsync(Stopping).ConfigureAwait(false);
+            using var span = ClientTelemetry.StartWork(Name, work.Id, work.Attempt, trace);
             using var over = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, Aborted);
             var token = over.Token;
             var failure = await HandleAsync(scope => work.HandleAsync(scope, lease, token)).ConfigureAwait(false);

@@ -148,6 +148,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     private async ValueTask<InvocationReply> RunAsync(Call call, InvocationRequest request, long begunAt)
     {
         using var span = CallTrace.StartCall(call.Plan, request.TraceParent);
+        call.Trace = CallTrace.FindKept(call.Plan, span?.Id ?? request.TraceParent);
         if (_gate?.Refusal is { } closed)
         {
             return Report(call.Plan, closed, begunAt, span);

@@ -102,9 +102,7 @@ internal sealed class GroupClient : IGroups, IDisposable
                     return Overloaded with { Location = step.Location, IsOrdered = isOrdered };
                 }
 
-                var pending = isOrdered
-                    ? group.Send(call.Identity.ToCommand(step.Index, packed), call.Identity.Retention, call.Deadline, call.Abandoned)
-                    : group.Read(packed, call.Deadline, call.Abandoned);
+                var pending = isOrdered ? Send(group, call, step.Index, packed) : group.Read(packed, call.Deadline, call.Abandoned);
                 result = await pending.Task;
 
                 // A group says that keys were moved only if it has executed no try of the request: the last group's tries count.
@@ -188,6 +186,9 @@ internal sealed class GroupClient : IGroups, IDisposable
         _end = new(default);
         Sweep();
     }
+
+    private static PendingRequest Send(GroupConnection group, Call call, int step, byte[] invocation) =>
+        group.Send(call.ToCommand(step, invocation, group.Leaders.Level), call.Identity.Retention, call.Deadline, call.Abandoned);
 
     // K6: in a call with independent steps, this gateway carries the results from one group to the next.
     private static bool MayLeave(OperationPlan plan, StepCall step) =>

@@ -23,6 +23,7 @@ public readonly record struct Command(
     private const byte ClockFlag = 4;
     private const byte TentativeFlag = 8;
     private const int GiveUpShift = 4;
+    private const byte TraceFlag = 64;
 
     /// <summary>
     /// For a composite operation: the logical clock that all its groups should propose, in microseconds of their time; 0 for none. It is not part of the request,
@@ -38,6 +39,9 @@ public readonly record struct Command(
 
     /// <summary>For a composite operation whose groups all have <see cref="Levels.GivesCallsUp"/>. It may differ between tries.</summary>
     public GiveUpRule GiveUp { get; init; }
+
+    /// <summary>The call's <c>traceparent</c>, or null. It is not part of the request, and may differ between tries.</summary>
+    public string? Trace { get; init; }
 
     /// <summary>The fingerprint of the request. It is the same in every try, wherever the keys are.</summary>
     internal ulong Request => IsComposite ? Multicast.MulticastCall.GetRequestFingerprint(Invocation.Span) : SessionTable.Fingerprint(Keys.MovedKeyCall.Unwrap(Invocation).Span);
@@ -66,14 +70,23 @@ public readonly record struct Command(
         writer.VarInt(ExpiresAtMs);
         writer.VarUInt((ulong)AcknowledgedBelow);
         writer.Byte((byte)((IsCallerSession ? CallerSessionFlag : 0) | (IsComposite ? CompositeFlag : 0)
-            | (SuggestedClock > 0 ? ClockFlag : 0) | (AllowsTentative ? TentativeFlag : 0) | ((int)GiveUp << GiveUpShift)));
+            | (SuggestedClock > 0 ? ClockFlag : 0) | (AllowsTentative ? TentativeFlag : 0) | ((int)GiveUp << GiveUpShift)
+            | (Trace is null ? 0 : TraceFlag)));
         if (SuggestedClock > 0)
         {
             writer.VarUInt((ulong)SuggestedClock);
         }
 
         writer.Bytes(Invocation.Span);
+        if (Trace is not null)
+        {
+            writer.String(Trace);
+        }
     }
+
+    /// <summary>V2: whether each release of a level can read the command.</summary>
+    internal bool IsKnownAt(int level) =>
+        (GiveUp == GiveUpRule.Never || level >= Levels.GivesCallsUp) && (Trace is null || level >= Levels.KeepsTraces);
 
     /// <summary>Reads the output of <see cref="Write"/>; the invocation is a slice of the bytes.</summary>
     /// <exception cref="WireFormatException">The bytes are no command.</exception>
@@ -81,7 +94,7 @@ public readonly record struct Command(
     {
         var id = RequestId.Read(ref reader);
         var (expiresAtMs, acknowledgedBelow, flags) = (reader.VarInt(), reader.Number(), reader.Byte());
-        var giveUp = (GiveUpRule)(flags >> GiveUpShift);
+        var giveUp = (GiveUpRule)((flags & ~TraceFlag) >> GiveUpShift);
         if (giveUp > ((flags & CompositeFlag) != 0 ? GiveUpRule.Always : GiveUpRule.Never))
         {
             throw new WireFormatException($"unknown flags {flags} of a command");
@@ -103,6 +116,7 @@ public readonly record struct Command(
             SuggestedClock = suggestedClock,
             AllowsTentative = (flags & TentativeFlag) != 0,
             GiveUp = giveUp,
+            Trace = (flags & TraceFlag) != 0 ? reader.String() : null,
         };
     }
 }

@@ -23,9 +23,16 @@ internal static class ReceivedBatches
     {
         try
         {
-            // V2: earlier releases cannot read a batch with a rule for giving up.
             var commands = CommandBatch.Read(proposal);
-            return level >= Levels.GivesCallsUp || Array.TrueForAll(commands, static one => one.GiveUp == GiveUpRule.Never) ? commands : [];
+            foreach (ref readonly var command in commands.AsSpan())
+            {
+                if (!command.IsKnownAt(level))
+                {
+                    return [];
+                }
+            }
+
+            return commands;
         }
         catch (WireFormatException)
         {

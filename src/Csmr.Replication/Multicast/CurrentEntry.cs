@@ -9,7 +9,8 @@ internal sealed class CurrentEntry
 
     public long TimeMs { get; set; }
 
-    public ApplyContext GetContext(in Command command) => new(Slot, TimeMs, command.IsCallerSession ? command.Id.Session : SessionId.None);
+    public ApplyContext GetContext(in Command command) =>
+        new(Slot, TimeMs, command.IsCallerSession ? command.Id.Session : SessionId.None) { Trace = command.Trace };
 
     public CommandReply Answer(Outcome outcome) => new(CommandReplyKind.Executed, Slot, outcome);
 }

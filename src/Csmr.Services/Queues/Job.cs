@@ -33,5 +33,8 @@ internal sealed record Job(long Number, byte[] Body, string? Id)
     /// <summary>Whether the job is completed. Then the body is its result, which is kept until <see cref="UntilMs"/>; empty if it has none.</summary>
     public bool IsDone { get; init; }
 
+    /// <summary>The <c>traceparent</c> of the call that has added the job; null if that call was not traced.</summary>
+    public string? Trace { get; init; }
+
     public string State => IsDone ? "done" : Token > 0 ? "taken" : UntilMs > 0 ? "delayed" : "ready";
 }

@@ -21,6 +21,8 @@ internal static class QueueCodec
     // The first byte of an item with the limits of a queue.
     private const byte LimitsItem = 4;
 
+    private static readonly Value TraceMark = Value.OfJson("{}"u8.ToArray());
+
     public static void Write(QueueState state, IBufferWriter<byte> output)
     {
         var writer = new WireWriter();
@@ -149,12 +151,18 @@ internal static class QueueCodec
     }
 
     /// <summary>
-    /// Writes a job's body and id. Further members stand before the id: the time is a number, and the others begin with a truth value. No
-    /// id is either of them.
+    /// Writes a job's body and id. Further members stand before the id: the trace follows a JSON value, the time is a number, and the
+    /// others begin with a truth value. No id is one of these.
     /// </summary>
     public static void WriteContent(Job job, WireWriter writer)
     {
         writer.Bytes(job.Body);
+        if (job.Trace is not null)
+        {
+            writer.Value(TraceMark);
+            writer.String(job.Trace);
+        }
+
         if (job.SinceMs > 0)
         {
             writer.Value(Value.Of(job.SinceMs));
@@ -175,12 +183,19 @@ internal static class QueueCodec
     public static Job ReadContent(ref WireReader reader, long number, bool hasMore)
     {
         var (body, next) = (reader.Bytes().ToArray(), reader.Value());
+        string? trace = null;
+        if (hasMore && next == TraceMark)
+        {
+            trace = reader.String();
+            next = reader.Value();
+        }
+
         var sinceMs = hasMore && next.Kind == ValueKind.Long ? Math.Max(next.AsLong(), 0) : 0;
         next = sinceMs > 0 ? reader.Value() : next;
         var job = hasMore && next.Kind == ValueKind.Bool
             ? new Job(number, body, null) { IsDone = next.AsBool(), Priority = reader.VarInt(), OrderKey = ToText(reader.Value()), Reason = ToText(reader.Value()), Id = ToText(reader.Value()) }
             : new Job(number, body, ToText(next));
-        return sinceMs > 0 ? job with { SinceMs = sinceMs } : job;
+        return sinceMs > 0 || trace is not null ? job with { SinceMs = sinceMs, Trace = trace } : job;
     }
 
     private static string? ToText(Value text)

@@ -18,7 +18,7 @@ internal static partial class QueueOperations
     public static OperationTable<QueueMachine> Table { get; } =
         new([
             Enqueue, Take, Extend, Complete, Abandon, .. Lists, Redrive, Discard, .. OnSeveralJobs, .. OnResults, .. Replacements,
-            .. QueueManagement.Operations, .. QueueConfiguration.Operations]);
+            .. QueueManagement.Operations, .. QueueConfiguration.Operations, JobTrace]);
 
     public static MachineDefinition Machine { get; } = Table.Define(
         "queue",
@@ -30,6 +30,7 @@ internal static partial class QueueOperations
         Name = "enqueue",
         Summary = "Adds a job at the end of a queue, unless the queue contains one with the same id.",
         Access = OperationAccess.Update,
+        KeepsTrace = true,
         Parameters =
         [
             Queue,
@@ -67,7 +68,7 @@ internal static partial class QueueOperations
         Example = """{"job":17,"isNew":true,"state":"ready"}""",
     })
     {
-        Apply = OnQueue(AddJob, RefuseJob),
+        Apply = OnQueueInContext(AddJob, RefuseJob),
     };
 
     private static Outcome? RefuseJob(QueueMachine machine, JobQueue queue, Invocation call, long nowMs) =>
@@ -77,8 +78,9 @@ internal static partial class QueueOperations
             ? Outcome.Refused(Full, $"The queue has {queue.Settings.JobsMax} jobs, as many as are allowed.")
         : null;
 
-    private static Outcome AddJob(QueueMachine machine, JobQueue queue, Invocation call, long nowMs)
+    private static Outcome AddJob(QueueMachine machine, JobQueue queue, Invocation call, ApplyContext at)
     {
+        var nowMs = at.TimeMs;
         var id = call.TextOrNull("id");
         if (id is not null && queue.FindById(id) is { } present)
         {
@@ -98,6 +100,7 @@ internal static partial class QueueOperations
             SinceMs = machine.Since(Math.Max(untilMs, nowMs)),
             Priority = call.NumberOrNull("priority") ?? 0,
             OrderKey = call.TextOrNull("orderKey"),
+            Trace = at.Trace,
         };
         queue.Add(job);
         return Outcome.Done(Value.Of(job.Number), Value.Of(true), Value.Of(job.State));
@@ -246,6 +249,21 @@ internal static partial class QueueOperations
         }),
     };
 
+    private static Operation<QueueMachine> JobTrace => new(new()
+    {
+        Name = "job-trace",
+        Summary = "Shows the trace of the call that has added a job, so that its handler can continue it.",
+        Access = OperationAccess.Read,
+        Since = Levels.KeepsTraces,
+        Parameters = [Queue, Job],
+        Fields = [new FieldDefinition("traceparent", ValueType.String, "As the HTTP header; null if the job has none.", IsNullable: true)],
+        KeyParameters = ["queue"],
+        Example = """{"traceparent":"00-5ca1ab1e5ca1ab1e5ca1ab1e5ca1ab1e-00c0ffee00c0ffee-01"}""",
+    })
+    {
+        Apply = static (machine, call, _) => Outcome.Done(Value.Of(machine.State.Look(call.Text("queue"))?.Find(call.Number("job"))?.Trace)),
+    };
+
     public static ParameterDefinition Queue => ParameterDefinition.Key("queue", "The queue's name.") with { Example = "\"mail\"" };
 
     public static ParameterDefinition Job => new("job", ValueType.Long, "The job's number.") { Minimum = 1, Example = "17" };
@@ -274,6 +292,11 @@ internal static partial class QueueOperations
     public static Func<QueueMachine, Invocation, ApplyContext, Outcome> OnQueue(
         Func<QueueMachine, JobQueue, Invocation, long, Outcome> change,
         Func<QueueMachine, JobQueue, Invocation, long, Outcome?>? refuse = null) =>
+        OnQueueInContext((machine, queue, call, at) => change(machine, queue, call, at.TimeMs), refuse);
+
+    private static Func<QueueMachine, Invocation, ApplyContext, Outcome> OnQueueInContext(
+        Func<QueueMachine, JobQueue, Invocation, ApplyContext, Outcome> change,
+        Func<QueueMachine, JobQueue, Invocation, long, Outcome?>? refuse) =>
         (machine, call, at) =>
         {
             var name = call.Text("queue");
@@ -284,7 +307,7 @@ internal static partial class QueueOperations
             }
 
             queue.Settle(at.TimeMs, machine.State.KeepsMore ? "The lease of the last attempt ended." : null);
-            var outcome = change(machine, queue, call, at.TimeMs);
+            var outcome = change(machine, queue, call, at);
             machine.State.EndChange(name, queue);
             return outcome;
         };

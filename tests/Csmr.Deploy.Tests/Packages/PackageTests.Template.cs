@@ -97,7 +97,7 @@ public sealed partial class PackageTests
         Assert.True(File.Exists(answers), log);
         Assert.Equal("30 20 7", await File.ReadAllTextAsync(answers, TestContext.Current.CancellationToken));
         Assert.All(["data/csmr", "stored"], folder => Assert.NotEmpty(Directory.GetDirectories(Path.Combine(bank, "AppHost", folder))));
-        string[] spans = ["POST /accounts/{name}/payments", "csmr pay", "csmr.call"];
+        string[] spans = ["POST /accounts/{name}/payments", "csmr pay", "csmr.call", "process payments"];
         Assert.All(spans, span => Assert.Contains(span, collector.ListSpans(Trace)));
         Assert.Contains("csmr.client.operation.duration", collector.Read("metrics"), StringComparison.Ordinal);
         string[] messages = ["Composition bank", "Composition counters", "Now listening on"];

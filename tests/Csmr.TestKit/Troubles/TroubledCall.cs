@@ -50,7 +50,10 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
         _replies.Clear();
         _awaited.Clear();
         var id = request.Id with { Step = Writes ? 0 : _tries };
-        _command = new Command(id, TroubledGroups.RetentionMs / 2, 0, false, request.Body, request.IsComposite);
+        _command = new Command(id, TroubledGroups.RetentionMs / 2, 0, false, request.Body, request.IsComposite)
+        {
+            Trace = IsOld ? null : $"try {_tries}",
+        };
         if (request.IsComposite)
         {
             var rule = IsOld ? GiveUpRule.Never : Writes ? GiveUpRule.UntilPromised : GiveUpRule.Always;

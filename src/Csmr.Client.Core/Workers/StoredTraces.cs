@@ -1,0 +1,33 @@
+namespace Csmr.Client;
+
+/// <summary>Asks a queue for the traces of its jobs. A job must not fail or wait for long because of that. Thread-safe.</summary>
+internal sealed class StoredTraces(ServiceCaller caller, string queue)
+{
+    private static readonly CallOptions Short = new() { Timeout = TimeSpan.FromSeconds(5) };
+
+    // The manifest, the level or the worker's role lacks the operation. That may change, but seldom.
+    private static readonly TimeSpan PauseAfterRefusal = TimeSpan.FromMinutes(10);
+
+    private long _nextAtTicks;
+
+    /// <summary>Returns the <c>traceparent</c> of a job; null if it has none, or if the queue does not tell it.</summary>
+    public async Task<string?> FindAsync(long job, CancellationToken cancellationToken)
+    {
+        var now = caller.Time.GetUtcNow();
+        if (!ClientTelemetry.IsTraced || now.UtcTicks < Volatile.Read(ref _nextAtTicks))
+        {
+            return null;
+        }
+
+        try
+        {
+            var answer = await caller.ReadAsync("job-trace", Short, cancellationToken, ("queue", queue), ("job", job)).ConfigureAwait(false);
+            return answer.Result.GetString();
+        }
+        catch (Exception cause)
+        {
+            Volatile.Write(ref _nextAtTicks, BackOff.IsOutage(cause) ? 0 : (now + PauseAfterRefusal).UtcTicks);
+            return null;
+        }
+    }
+}
