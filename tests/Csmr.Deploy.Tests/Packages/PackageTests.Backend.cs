@@ -127,6 +127,13 @@ public sealed partial class PackageTests
 
         var projects = programs.Select(static program => $"""<Project Path="{program.Name}/{program.Name}.csproj" />""");
         File.WriteAllText(Path.Combine(folder, "All.slnx"), $"<Solution>{string.Concat(projects)}</Solution>");
-        WriteSources(folder);
+        if (framework == Net8)
+        {
+            WriteNet8Sources(folder);
+        }
+        else
+        {
+            WriteSources(folder);
+        }
     }
 }

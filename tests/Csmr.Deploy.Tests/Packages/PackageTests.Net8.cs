@@ -46,7 +46,7 @@ public sealed partial class PackageTests
 
         Console.WriteLine($"of {await store.CountAsync(name)}");
         var caller = host.Services.GetRequiredService<ICsmrCaller>();
-        Console.WriteLine($"read: {await caller.Service<IMails>().GetAsync(name) == mail}");
+        Console.WriteLine($"read: {await caller.Service<IMails>("store").GetAsync(name) == mail}");
         await using (await host.Services.GetRequiredService<ILockService>().HoldAsync("door"))
         {
             await host.Services.GetRequiredService<IJobQueue>().EnqueueAsync(name, mail);
@@ -94,7 +94,7 @@ public sealed partial class PackageTests
             feed.Place,
             place.Path);
         var folder = Directory.CreateDirectory(place.Sub("program")).FullName;
-        WriteSources(folder);
+        WriteNet8Sources(folder);
         File.WriteAllText(Path.Combine(folder, "Program.cs"), Net8Program);
         File.WriteAllText(Path.Combine(folder, "Mailer.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk">
@@ -104,6 +104,10 @@ public sealed partial class PackageTests
                 <UseAppHost>false</UseAppHost>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
+                <CheckEolTargetFramework>false</CheckEolTargetFramework>
+                <NuGetAudit>false</NuGetAudit>
+                <!-- A source may have only a later patch of a dependency. -->
+                <NoWarn>NU1603</NoWarn>
               </PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="Csmr.Client" Version="{version}" />
@@ -111,7 +115,7 @@ public sealed partial class PackageTests
               </ItemGroup>
             </Project>
             """);
-        await feed.RunAsync(folder, "dotnet", "build", "-v", "quiet", "-warnaserror", "-p:CheckEolTargetFramework=false");
+        await feed.RunAsync(folder, "dotnet", "build", "-v", "quiet", "-warnaserror");
         await feed.RunAsync(place.Path, Path.Combine(tools, "csmr"), "ready", "--url", url, "--seconds", "60");
 
         foreach (var (client, address) in new[] { ("rest", url), ("orleans", $"127.0.0.1:{port}") })
@@ -120,6 +124,11 @@ public sealed partial class PackageTests
             Assert.Equal([".NET 8", "once: True", "a b of 3", "read: True", "handled: True", "NotDone"], output.Trim().Split('\n'));
         }
     }
+
+    /// <summary>Adds the feed to the machine's sources. A project for .NET 8 needs packages that this repository does not use.</summary>
+    private void WriteNet8Sources(string folder) => File.WriteAllText(
+        Path.Combine(folder, "nuget.config"),
+        $"""<configuration><packageSources><add key="feed" value="{feed.Folder}" /></packageSources></configuration>""");
 
     private static string FindDotNet8()
     {
