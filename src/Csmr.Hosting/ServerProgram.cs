@@ -26,13 +26,15 @@ internal static class ServerProgram
         using var stop = new CancellationTokenSource();
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => Stop(signal, stop));
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => Stop(signal, stop));
-        var log = new ServerLog(CommandLine.ReadLogFormat(arguments, Environment.GetEnvironmentVariable), output, errors);
+        var log = CreateLog(configuration: null);
         var hadTerminal = OperatingSystem.IsWindows() || Terminal.IsThere(); // Windows sends the signal only when the window closes
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => HangUp(signal, stop, log, hadTerminal));
+        OtlpExport? export = null;
         try
         {
             var settings = program is null ? null : ProgramSettings.Read(arguments);
             var flags = settings?.ServerFlags ?? arguments;
+            log = settings is null ? log : CreateLog(settings.Configuration);
             var options = CommandLine.Read(flags, Environment.GetEnvironmentVariable, settings?.Configuration);
             if (options.IsHelp || options.IsVersion)
             {
@@ -40,14 +42,11 @@ internal static class ServerProgram
                 return 0;
             }
 
-            if (settings is not null)
-            {
-                // The configuration may set another format.
-                log = new ServerLog(options.LogFormat, output, errors);
-            }
-
+            var configuration = settings?.Configuration ?? new ConfigurationBuilder().AddEnvironmentVariables().Build();
+            export = OtlpExport.Find(configuration, program?.Name ?? Telemetry.ServiceName, options, tracesAll: false);
+            log.Copy = export?.Logs.CreateLogger(ServerLog.Category);
             ProcessVariables.Check(flags, settings?.Configuration, log.Warnings);
-            await RunAsync(options, program, settings, log, stop.Token);
+            await RunAsync(options, program, settings, export, log, stop.Token);
             return 0;
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -60,14 +59,19 @@ internal static class ServerProgram
             log.Fail(failure.Message);
             return failure.ExitCode;
         }
+        finally
+        {
+            // The collector gets the last line too.
+            export?.Dispose();
+        }
+
+        ServerLog CreateLog(IConfiguration? configuration) =>
+            new(CommandLine.ReadLogFormat(arguments, Environment.GetEnvironmentVariable, configuration), output, errors);
     }
 
     private static async Task RunAsync(
-        ServerOptions options, UserProgram? program, ProgramSettings? settings, ServerLog log, CancellationToken stop)
+        ServerOptions options, UserProgram? program, ProgramSettings? settings, OtlpExport? export, ServerLog log, CancellationToken stop)
     {
-        var configuration = settings?.Configuration ?? new ConfigurationBuilder().AddEnvironmentVariables().Build();
-        using var export = OtlpExport.Find(configuration, program?.Name ?? Telemetry.ServiceName, options, tracesAll: false);
-        log.Copy = export?.Logs.CreateLogger(ServerLog.Category);
         await using var server = new ServerRun(options, program, log)
         {
             GivesExamples = options.LogFormat == LogFormat.Line,
