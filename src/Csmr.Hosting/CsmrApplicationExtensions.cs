@@ -40,7 +40,7 @@ public static class CsmrApplicationExtensions
         services.AddSingleton<ApplicationServer>();
 
         // The first service starts first, and stops last.
-        services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(static provider => provider.GetRequiredService<ApplicationServer>()));
+        services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(static host => host.GetRequiredService<ApplicationServer>()));
         services.AddSingleton(provider =>
         {
             var server = provider.GetRequiredService<ApplicationServer>();

@@ -17,6 +17,10 @@ public sealed class FolderTests
     // Released programs know this type under its namespace in Csmr.Grains.
     private const string Forwarded = "src/Csmr.Calls/CompositeLanguage.cs";
 
+    // These extend types of .NET, in the namespaces that each web application imports.
+    private static readonly string[] OfApplications =
+        ["src/Csmr.Hosting/CsmrApplicationExtensions.cs", "src/Csmr.Hosting/CsmrRouteExtensions.cs"];
+
     // Folders of one line do not use each other.
     private static readonly string[][] Order = [["Api"], [""], ["Silos"], ["Groups"], ["Calls", "Replicas"], ["Administration"], ["Hosting"]];
 
@@ -51,7 +55,7 @@ public sealed class FolderTests
             && !folder.StartsWith("Csmr.Aspire", StringComparison.Ordinal)
             && !folder.StartsWith("Csmr.Extensions", StringComparison.Ordinal)
             && !folder.StartsWith("Csmr.Orleans", StringComparison.Ordinal)
-        where path != Forwarded
+        where path != Forwarded && !OfApplications.Contains(path)
         from line in File.ReadLines(Repository.At(path))
         where line.StartsWith("namespace ", StringComparison.Ordinal) && line != $"namespace {folder.Replace('/', '.')};"
         select $"{path}: {line}");

@@ -43,7 +43,7 @@ public sealed class ApplicationValueTests
             ]);
 
         Assert.Equal("csmr-application", chart.Of<V1Ingress>().Single().Spec.Rules[0].Http.Paths[0].Backend.Service.Name);
-        var rule = chart.Named<V1NetworkPolicy>("csmr-gateway").Spec.Ingress.Single(static rule => rule.FromProperty[0].IpBlock is not null);
+        var rule = chart.Named<V1NetworkPolicy>("csmr-gateway").Spec.Ingress.Single(static one => one.FromProperty[0].IpBlock is not null);
         Assert.Equal("application", Assert.Single(rule.Ports).Port.Value);
         ObjectChecks.PortsMatch(chart);
     }

@@ -21,8 +21,8 @@ internal sealed class StoredTraces(ServiceCaller caller, string queue)
 
         try
         {
-            var answer = await caller.ReadAsync("job-trace", Short, cancellationToken, ("queue", queue), ("job", job)).ConfigureAwait(false);
-            return answer.Result.GetString();
+            var reading = caller.ReadAsync("job-trace", Short, cancellationToken, ("queue", queue), ("job", job));
+            return (await reading.ConfigureAwait(false)).Result.GetString();
         }
         catch (Exception cause)
         {

@@ -59,8 +59,9 @@ public static class CsmrRestExtensions
     {
         Type[] needed =
         [
-            typeof(IInvoker), typeof(IClusterView), typeof(IClusterAdmin), typeof(IClusterUpgrade), typeof(IClusterUpkeep), typeof(IKeyMoves),
+            typeof(IInvoker), typeof(IClusterView), typeof(IClusterAdmin), typeof(IClusterUpgrade), typeof(IClusterUpkeep),
             typeof(ICheckpoints), typeof(IClusterCheckpoints), typeof(IClusterBackups), typeof(IClusterHistory), typeof(IServiceReader),
+            typeof(IKeyMoves),
         ];
         foreach (var type in needed)
         {

@@ -67,7 +67,9 @@ internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions o
             return null;
         }
 
-        var session = headers.Session is { } named ? context.Features.Get<CallerIdentity>()?.Principal?.GetOwnSession(named) ?? named : null;
+        var session = headers.Session is { } named && context.Features.Get<CallerIdentity>()?.Principal is { } caller
+            ? caller.GetOwnSession(named)
+            : headers.Session;
         return new InvocationRequest
         {
             Operation = operation.Name,

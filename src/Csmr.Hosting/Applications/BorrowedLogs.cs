@@ -35,8 +35,8 @@ internal sealed class BorrowedLogs(ILoggerFactory application) : ILoggerFactory
         void Add(string category, LogLevel lowest) => filters.Rules.Insert(0, new LoggerFilterRule(null, category, lowest, null));
     }
 
-    public ILogger CreateLogger(string categoryName) => new Logger(
-        application.CreateLogger(categoryName.StartsWith("Csmr.", StringComparison.Ordinal) ? categoryName : $"{Libraries}.{categoryName}"));
+    public ILogger CreateLogger(string categoryName) => new Logger(application.CreateLogger(
+        categoryName.StartsWith("Csmr.", StringComparison.Ordinal) ? categoryName : $"{Libraries}.{categoryName}"));
 
     public void AddProvider(ILoggerProvider provider) => application.AddProvider(provider);
 

@@ -11,11 +11,14 @@ internal static partial class FailedServices
     public const string LogCategory = "Csmr.Server.Services";
 
     /// <summary>Finds the service that has stopped a host; null if there is none.</summary>
-    public static BackgroundService? Find(IServiceProvider host) =>
-        host.GetRequiredService<IOptions<HostOptions>>().Value.BackgroundServiceExceptionBehavior is BackgroundServiceExceptionBehavior.Ignore
-            ? null
-            : host.GetServices<IHostedService>().OfType<BackgroundService>()
-                .FirstOrDefault(static service => service.ExecuteTask is { IsFaulted: true });
+    public static BackgroundService? Find(IServiceProvider host)
+    {
+        var options = host.GetRequiredService<IOptions<HostOptions>>().Value;
+        var services = host.GetServices<IHostedService>().OfType<BackgroundService>();
+        return options.BackgroundServiceExceptionBehavior == BackgroundServiceExceptionBehavior.StopHost
+            ? services.FirstOrDefault(static service => service.ExecuteTask is { IsFaulted: true })
+            : null;
+    }
 
     /// <summary>Logs the exception of that service, and returns the reason of the stop as a clause; null if there is none.</summary>
     public static string? Report(IServiceProvider host)

@@ -95,8 +95,11 @@ internal sealed class OtlpExport : IDisposable
 
     private static bool Has<T>(IServiceCollection services) => services.Any(static service => service.ServiceType == typeof(T));
 
-    private static bool IsWanted(IConfiguration configuration, string signal) => configuration[$"OTEL_{signal}_EXPORTER"] is not "none"
-        && !string.IsNullOrWhiteSpace(configuration[$"OTEL_EXPORTER_OTLP_{signal}_ENDPOINT"] + configuration["OTEL_EXPORTER_OTLP_ENDPOINT"]);
+    private static bool IsWanted(IConfiguration configuration, string signal)
+    {
+        string?[] endpoints = [configuration[$"OTEL_EXPORTER_OTLP_{signal}_ENDPOINT"], configuration["OTEL_EXPORTER_OTLP_ENDPOINT"]];
+        return !Array.TrueForAll(endpoints, string.IsNullOrWhiteSpace) && configuration[$"OTEL_{signal}_EXPORTER"] is not "none";
+    }
 
     // Probes and the console ask the server's own port every few seconds.
     private static bool IsMonitoring(HttpContext context) => context.Request.Path.StartsWithSegments("/health", StringComparison.Ordinal)

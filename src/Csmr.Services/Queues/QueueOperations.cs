@@ -261,7 +261,8 @@ internal static partial class QueueOperations
         Example = """{"traceparent":"00-5ca1ab1e5ca1ab1e5ca1ab1e5ca1ab1e-00c0ffee00c0ffee-01"}""",
     })
     {
-        Apply = static (machine, call, _) => Outcome.Done(Value.Of(machine.State.Look(call.Text("queue"))?.Find(call.Number("job"))?.Trace)),
+        Apply = static (machine, call, _) =>
+            Outcome.Done(Value.Of(machine.State.Look(call.Text("queue"))?.Find(call.Number("job"))?.Trace)),
     };
 
     public static ParameterDefinition Queue => ParameterDefinition.Key("queue", "The queue's name.") with { Example = "\"mail\"" };

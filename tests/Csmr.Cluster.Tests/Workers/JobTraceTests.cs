@@ -24,8 +24,10 @@ public sealed class JobTraceTests
           jobs: {machine: queue, spares: 1}
           store: {machine: kv}
         compose:
-          work:
+          movable:
             add: [{from: jobs, except: [queues]}]
+          work:
+            extend: movable
             operations:
               order:
                 steps:
@@ -73,7 +75,8 @@ public sealed class JobTraceTests
         await Assert.ThrowsAsync<CsmrRefusedException>(() => client.InvokeAsync("take-in-vain"));
         var checkpoint = await cluster.CheckpointAsync();
         Assert.Null((await cluster.EndAsync(cluster.Get<ICheckpoints>().Restore(checkpoint.Checkpoint!, null, null))).Error);
-        Assert.Null((await cluster.EndAsync(cluster.Get<IKeyMoves>().Move(new GroupId("jobs"), "k", null, new GroupId("jobs.spare0")))).Error);
+        var move = cluster.Get<IKeyMoves>().Move(new GroupId("jobs"), "k", null, new GroupId("jobs.spare0"));
+        Assert.Null((await cluster.EndAsync(move)).Error);
         await cluster.UntilEqualAsync("jobs.spare0", 3);
 
         using var listener = new ActivityListener

@@ -33,7 +33,8 @@ public sealed partial class PackageTests
         {
             public Task HandleAsync(CsmrJob<string> job, CancellationToken cancellationToken)
             {
-                logs.CreateLogger("Library").LogInformation($"{host.EnvironmentName} {settings["Provider:Url"]} {settings["Provider:Key"]}");
+                var log = logs.CreateLogger("Library");
+                log.LogInformation($"{host.EnvironmentName} {settings["Provider:Url"]} {settings["Provider:Key"]}");
                 throw new IOException("declined", new TimeoutException("the inner cause"));
             }
         }
