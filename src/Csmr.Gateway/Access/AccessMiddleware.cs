@@ -75,8 +75,13 @@ internal sealed class AccessMiddleware(RequestDelegate next, AccessControl? cont
         return true;
     }
 
-    public static Problem CreateRefusal(Principal principal, string needed) =>
-        new(ProblemTypes.Forbidden, $"'{principal.Name}' has no role that allows {needed}.") { Outcome = Certainty.NotDone };
+    public static Problem CreateRefusal(Principal principal, string needed)
+    {
+        var detail = principal.User is null
+            ? $"'{principal.Name}' has no role that allows {needed}."
+            : $"The application does not offer to {needed} at this path.";
+        return new Problem(ProblemTypes.Forbidden, detail) { Outcome = Certainty.NotDone };
+    }
 
     private static string DescribePermission(OperationPlan? operation, RouteAccess access) =>
         operation is not null ? $"call {operation.FullName}"

@@ -101,7 +101,7 @@ public sealed class ApplicationRoutes(IReadOnlyList<string>? grants, Func<Claims
             return RefuseAsync(context, ProblemTypes.Forbidden, $"A page of another address must send Content-Type: application/json.");
         }
 
-        context.Features.Set(new CallerIdentity(new Principal(context.User.Identity?.Name ?? "user", roles) { User = user }, ""));
+        context.Features.Set(new CallerIdentity(new Principal(user!, roles) { User = user }, ""));
         return next(context);
     }
 }

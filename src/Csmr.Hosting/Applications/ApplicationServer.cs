@@ -3,6 +3,8 @@ using Csmr.Gateway.Hosting;
 using Csmr.Hosting.Options;
 using Csmr.Hosting.Plans;
 using Csmr.Hosting.Silos;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -25,6 +27,7 @@ internal sealed class ApplicationServer(
     private readonly ServingState _state = new() { IsStarting = true };
     private readonly Lock _lock = new();
     private Action<SiloSet>? _waiting;
+    private CancellationTokenRegistration _calledOff;
     private ServerRun? _run;
     private Task _draining = Task.CompletedTask;
     private volatile Task? _stopping;
@@ -68,8 +71,14 @@ internal sealed class ApplicationServer(
             OwnStopLimit = GetShutdownTimeout(),
             EndProcess = EndProcessUnlessStopped,
         };
+        _calledOff = lifetime.ApplicationStopping.Register(ExpectCancelledStart);
         try
         {
+            if (application.GetService<IWebHostEnvironment>() is not null)
+            {
+                ApplicationSettings.RequireTwoPorts(application.GetRequiredService<IConfiguration>(), SiloPlanner.GetUrls(options));
+            }
+
             await _run.StartAsync(cancellationToken);
         }
         catch (Exception cause) when (!cancellationToken.IsCancellationRequested)
@@ -87,6 +96,7 @@ internal sealed class ApplicationServer(
 
     public Task StartedAsync(CancellationToken cancellationToken)
     {
+        _calledOff.Unregister();
         _state.IsStarting = false;
         return Task.CompletedTask;
     }
@@ -116,6 +126,13 @@ internal sealed class ApplicationServer(
         {
             Environment.ExitCode = StartException.Trouble;
         }
+    }
+
+    // A failed service, or a failed server, also stops a host that is starting.
+    private void ExpectCancelledStart()
+    {
+        var code = FailedServices.Find(application) is null ? Environment.ExitCode : StartException.Trouble;
+        UncaughtEnd.Expect(static uncaught => uncaught is OperationCanceledException, code, "The program has stopped during its start.");
     }
 
     private TimeSpan GetShutdownTimeout()

@@ -111,7 +111,7 @@ internal static class SiloPlanner
         };
     }
 
-    private static string? GetUrls(ServerOptions options) =>
+    public static string? GetUrls(ServerOptions options) =>
         options.Urls ?? (options.Role == ServerRole.Replica ? null : ServerOptions.DefaultUrls);
 
     private static bool HasUrlAt(ServerOptions options, int port) =>

@@ -68,8 +68,12 @@ public sealed class ApplicationTests(TeamApplication team) : IClassFixture<TeamA
     [Theory]
     [InlineData("--Csmr:Server:Dta=x", "Csmr:Server:Dta in the configuration is no setting. Did you mean Data?")]
     [InlineData("--Csmr:Server:Manifest=none.yaml", "there is no manifest 'none.yaml'. Set another one with Csmr:Server:Manifest")]
+    [InlineData("--Csmr:Access=rules.yaml", "Did you mean Csmr:Server:Access?")]
+    [InlineData("--Csmr:Sever:Access=rules.yaml", "Did you mean Csmr:Server?")]
+    [InlineData("--urls=http://localhost:PORT", "Change Urls or Csmr:Server:Urls")]
     public async Task Start_WithAWrongSetting_ThrowsAndNamesTheKey(string argument, string message)
     {
+        argument = argument.Replace("PORT", $"{team.ServerUrl.Port}", StringComparison.Ordinal);
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
         {
             await using var app = team.CreateBuilder(argument).AddCsmr().Build();

@@ -58,7 +58,7 @@ public sealed class TeamApplication : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var builder = CreateBuilder("--Csmr:Server:BodyKib=256", "--environment=Development").AddCsmr();
+        var builder = CreateBuilder("--Csmr:Server:BodyKib=64", "--body-kib", "256", "--environment=Development").AddCsmr();
         builder.Services.AddHealthChecks().AddCsmr(timeout: TimeSpan.FromMinutes(1));
         _app = builder.Build();
         _app.Use(static (context, next) =>

@@ -77,7 +77,23 @@ public sealed partial class PackageTests
         }
 
         await RunProgramAsync(solution, "application", "signal", code: 0);
+        await RequireCleanEndsOfAStartAsync(solution);
         await RequireWarningOfIdleWorkersAsync(solution);
+    }
+
+    private static async Task RequireCleanEndsOfAStartAsync(TemplateSolution solution)
+    {
+        await using var wrong = Start("--Csmr:Server:Dta=x");
+        Assert.Equal(2, await wrong.WaitForExitAsync(ProgramLimit));
+        Assert.Matches(@"^CSMR cannot start: .* Did you mean Data\?.*$", wrong.Output);
+
+        await using var waiting = Start("--role=gateway", "--clustering=seeds", $"--seeds=n1=127.0.0.1:{PortAllocator.Next()}");
+        await UntilPrintedAsync(waiting, "Waiting for the seeds");
+        waiting.Signal(OwnedProcess.SignalTerminate);
+        Assert.True(await waiting.WaitForExitAsync(ProgramLimit) == 0, waiting.Output);
+
+        OwnedProcess Start(params string[] flags) => OwnedProcess.Start(
+            ["dotnet", "Bank.dll", "application", "--environment=Staging", .. flags], new Place(), solution.At("publish"));
     }
 
     private static async Task<string> RunProgramAsync(TemplateSolution solution, string kind, string end, int code)
