@@ -27,7 +27,7 @@ public sealed class RouteTests : IClassFixture<WebApplicationFactory<Program>>
         await PostAsync("/accounts/anna/deposits", new { amount = 50 });
 
         Assert.Equal(HttpStatusCode.OK, await PostAsync("/accounts/anna/payments", new Payment("ben", 20)));
-        Assert.Equal(HttpStatusCode.OK, await PostAsync("/accounts/anna/payments", new Payment("ben", 20)));
+        Assert.Equal(HttpStatusCode.OK, await PostAsync("/Accounts/anna/payments/", new Payment("ben", 20)));
 
         Assert.Equal(30, await GetBalanceAsync("anna"));
         while (await GetBalanceAsync("ben") != 20)

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text.Json;
 using Company.App_1;
 using Csmr.Client;
 
@@ -15,16 +17,19 @@ app.MapHealthChecks("/health");
 app.MapGet("/accounts/{name}", (string name, IAccounts accounts) => accounts.GetBalanceAsync(name));
 
 app.MapPost("/accounts/{name}/deposits", (string name, Deposit deposit, IAccounts accounts, HttpRequest request) =>
-    accounts.DepositAsync(name, deposit.Amount, Once(request)));
+    accounts.DepositAsync(name, deposit.Amount, Once(request, "deposit", name)));
 
 app.MapPost("/accounts/{name}/payments", (string name, Payment payment, IAccounts accounts, HttpRequest request) =>
-    accounts.PayAsync(name, payment.To, payment.Amount, Once(request)));
+    accounts.PayAsync(name, payment.To, payment.Amount, Once(request, "pay", name)));
 
 app.Run();
 
-// A client that repeats a request with its Idempotency-Key gets the first answer. The path keeps the keys of accounts apart.
-static CallOptions? Once(HttpRequest request) => request.Headers["Idempotency-Key"] is [{ Length: > 0 } key]
-    ? new CallOptions { IdempotencyKey = $"{request.Path} {key}" }
-    : null;
+// A client that repeats a request with its Idempotency-Key gets the first answer. Each action of each account has keys of its own.
+static CallOptions? Once(HttpRequest request, string action, string account)
+{
+    var key = request.Headers["Idempotency-Key"].ToString();
+    var hash = SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(new[] { action, account, key }));
+    return key.Length == 0 ? null : new CallOptions { IdempotencyKey = Convert.ToHexString(hash) };
+}
 
 internal sealed record Deposit(long Amount);
