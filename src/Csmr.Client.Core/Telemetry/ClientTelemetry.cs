@@ -30,6 +30,10 @@ internal static class ClientTelemetry
     /// <summary>The caller's place in its trace, as in the HTTP header <c>traceparent</c>; null if no trace is recorded.</summary>
     public static string? Parent => Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } current ? current.Id : null;
 
+    /// <summary>Whether a worker makes the call to get a job. It begins no trace, or an idle program would flood its collector.</summary>
+    public static bool IsRoutine(string operation, string? waitWhile, string? worker) =>
+        worker is not null && (waitWhile is not null || operation is "extend" or StoredTraces.Operation);
+
     /// <summary>Counts the open connections.</summary>
     /// <param name="change">How many were opened, or closed if below 0.</param>
     public static void CountConnections(int change) => Connections.Add(change);
@@ -51,7 +55,8 @@ internal static class ClientTelemetry
     /// <returns>The answer.</returns>
     public static async Task<CallResult> MeasureAsync(string operation, CallOptions? options, Func<Task<CallResult>> call)
     {
-        using var span = Source.StartActivity("csmr.client.call", ActivityKind.Client);
+        var isUntraced = Activity.Current is null && IsRoutine(operation, options?.WaitWhile, options?.Worker);
+        using var span = isUntraced ? null : Source.StartActivity("csmr.client.call", ActivityKind.Client);
         span?.DisplayName = $"csmr {operation}";
         span?.SetTag("csmr.operation", operation).SetTag("csmr.service", options?.Service);
         var (begun, outcome) = (Stopwatch.GetTimestamp(), nameof(CallStatus.Done));

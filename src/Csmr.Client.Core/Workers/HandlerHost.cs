@@ -13,6 +13,8 @@ internal abstract class HandlerHost : IHostedLifecycleService, IDisposable
 {
     public const string LogCategory = "Csmr.Client.Workers";
 
+    private const string UnexposedHint = " The handler needs it: list its queue, schedule or lock service under 'expose'.";
+
     // After the host's time for its shutdown: first for the handlers to end, then for the calls that give their work back.
     private static readonly TimeSpan HandlerGrace = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan StopGrace = HandlerGrace + TimeSpan.FromSeconds(2);
@@ -109,7 +111,8 @@ internal abstract class HandlerHost : IHostedLifecycleService, IDisposable
                 // An outage is logged once, without a stack.
                 var (isOutage, pause) = (BackOff.IsOutage(cause), BackOff.AfterCall(cause, ++_failures));
                 var level = !isOutage ? LogLevel.Error : _failures == 1 ? LogLevel.Warning : LogLevel.Debug;
-                Log.CallFailed(level, cause is CsmrException ? null : cause, Name, pause.TotalSeconds, cause.Message);
+                var hint = cause is CsmrException { Status: CallStatus.UnknownOperation } ? UnexposedHint : "";
+                Log.CallFailed(level, cause is CsmrException ? null : cause, Name, pause.TotalSeconds, cause.Message + hint);
                 await PauseAsync(pause).ConfigureAwait(false);
             }
             catch (Exception)

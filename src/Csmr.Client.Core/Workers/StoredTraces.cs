@@ -3,7 +3,9 @@ namespace Csmr.Client;
 /// <summary>Asks a queue for the traces of its jobs. A job must not fail or wait for long because of that. Thread-safe.</summary>
 internal sealed class StoredTraces(ServiceCaller caller, string queue)
 {
-    private static readonly CallOptions Short = new() { Timeout = TimeSpan.FromSeconds(5) };
+    public const string Operation = "job-trace";
+
+    private static readonly CallOptions Short = WorkerName.AddTo(new() { Timeout = TimeSpan.FromSeconds(5) });
 
     // The manifest, the level or the worker's role lacks the operation. That may change, but seldom.
     private static readonly TimeSpan PauseAfterRefusal = TimeSpan.FromMinutes(10);
@@ -21,7 +23,7 @@ internal sealed class StoredTraces(ServiceCaller caller, string queue)
 
         try
         {
-            var reading = caller.ReadAsync("job-trace", Short, cancellationToken, ("queue", queue), ("job", job));
+            var reading = caller.ReadAsync(Operation, Short, cancellationToken, ("queue", queue), ("job", job));
             return (await reading.ConfigureAwait(false)).Result.GetString();
         }
         catch (Exception cause)

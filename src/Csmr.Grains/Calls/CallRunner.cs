@@ -147,7 +147,8 @@ internal sealed class CallRunner : IInvoker, IServiceReader
 
     private async ValueTask<InvocationReply> RunAsync(Call call, InvocationRequest request, long begunAt)
     {
-        using var span = CallTrace.StartCall(call.Plan, request.TraceParent);
+        var isUntraced = request.TraceParent is null && ClientTelemetry.IsRoutine(request.Operation, request.WaitWhile, request.Worker);
+        using var span = isUntraced ? null : CallTrace.StartCall(call.Plan, request.TraceParent);
         call.Trace = CallTrace.FindKept(call.Plan, span?.Id ?? request.TraceParent);
         if (_gate?.Refusal is { } closed)
         {

@@ -99,6 +99,7 @@ public sealed partial class PackageTests
         Assert.All(["data/csmr", "stored"], folder => Assert.NotEmpty(Directory.GetDirectories(Path.Combine(bank, "AppHost", folder))));
         string[] spans = ["POST /accounts/{name}/payments", "csmr pay", "csmr.call", "process payments"];
         Assert.All(spans, span => Assert.Contains(span, collector.ListSpans(Trace)));
+        Assert.DoesNotContain("take", collector.Read("traces"), StringComparison.Ordinal);
         Assert.Contains("csmr.client.operation.duration", collector.Read("metrics"), StringComparison.Ordinal);
         string[] messages = ["Composition bank", "Composition counters", "Now listening on"];
         Assert.All(messages, message => Assert.Contains(message, collector.Read("logs"), StringComparison.Ordinal));
