@@ -32,7 +32,7 @@ internal static class ClientTelemetry
 
     /// <summary>Whether a worker makes the call to get a job. It begins no trace, or an idle program would flood its collector.</summary>
     public static bool IsRoutine(string operation, string? waitWhile, string? worker) =>
-        worker is not null && (waitWhile is not null || operation is "extend" or StoredTraces.Operation);
+        worker is not null && (waitWhile is not null || operation is "extend" or "queue-settings" or StoredTraces.Operation);
 
     /// <summary>Counts the open connections.</summary>
     /// <param name="change">How many were opened, or closed if below 0.</param>

@@ -36,7 +36,7 @@ internal sealed class QueueSource<T, THandler>(ServiceCaller caller, string queu
 
     private async Task ReadLeaseAsync(CancellationToken cancellationToken)
     {
-        var settings = await ((IJobQueue)_jobs).GetSettingsAsync(queue, null, cancellationToken).ConfigureAwait(false);
+        var settings = await ((IJobQueue)_jobs).GetSettingsAsync(queue, WorkerName.AddTo(null), cancellationToken).ConfigureAwait(false);
         var seconds = Math.Clamp(settings.LeaseSecondsDefault, LeaseKeeper.LeaseMin.TotalSeconds, LeaseKeeper.LeaseMax.TotalSeconds);
         _lease = TimeSpan.FromSeconds(seconds);
         _leaseReadAt = caller.Time.GetTimestamp();

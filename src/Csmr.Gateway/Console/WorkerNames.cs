@@ -23,7 +23,7 @@ internal static class WorkerNames
             : context.Request.Headers.ContainsKey(WorkerName.Header);
     }
 
-    private static async Task ServeAsync(HttpContext context, RequestDelegate next)
+    public static async Task ServeAsync(HttpContext context, RequestDelegate next)
     {
         var given = context.Request.Headers[WorkerName.Header].ToString();
         var address = context.Connection.RemoteIpAddress;

@@ -2,6 +2,7 @@ using System.Security.Claims;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Plans;
 using Csmr.Gateway.Access;
+using Csmr.Gateway.Console;
 using Csmr.Gateway.Invocations;
 using Csmr.Gateway.Problems;
 using Csmr.Gateway.Status;
@@ -74,7 +75,7 @@ public sealed class ApplicationRoutes(IReadOnlyList<string>? grants, Func<Claims
         }
         else if (!await AccessMiddleware.TryRefuseAsync(context, endpoint.Metadata.GetOrderedMetadata<OperationPlan>(), audit: null))
         {
-            await endpoint.RequestDelegate!(context);
+            await WorkerNames.ServeAsync(context, endpoint.RequestDelegate!);
         }
     }
 

@@ -6,7 +6,7 @@ using Csmr.Client;
 var builder = WebApplication.CreateBuilder(args);
 builder.AddCsmr();
 builder.Services.AddCsmrService<IAccounts>("api");
-builder.Services.AddCsmrWorker<Payment, PaymentHandler>("payments");
+builder.Services.AddCsmrWorker<Payment, PaymentHandler>("payments", worker => worker.UsesQueueLease = true);
 builder.Services.AddHealthChecks().AddCsmr();
 builder.Services.AddProblemDetails().AddExceptionHandler<FailedCalls>();
 
