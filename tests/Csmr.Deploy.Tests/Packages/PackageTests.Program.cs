@@ -85,7 +85,7 @@ public sealed partial class PackageTests
     {
         await using var wrong = Start("--Csmr:Server:Dta=x");
         Assert.Equal(2, await wrong.WaitForExitAsync(ProgramLimit));
-        Assert.Matches(@"^CSMR cannot start: .* Did you mean Data\?.*$", wrong.Output);
+        Assert.Matches(@"^stderr: CSMR cannot start: .* Did you mean Data\?.*$", wrong.Output);
 
         await using var waiting = Start("--role=gateway", "--clustering=seeds", $"--seeds=n1=127.0.0.1:{PortAllocator.Next()}");
         await UntilPrintedAsync(waiting, "Waiting for the seeds");
