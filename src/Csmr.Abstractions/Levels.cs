@@ -202,4 +202,13 @@ public static class Levels
 
     /// <summary>A command can carry the trace of its call, and a job keeps it for its handler.</summary>
     public const int KeepsTraces = 9;
+
+    /// <summary>A C# method can change several entities in one atomic call. Its steps pass states, which no answer shows.</summary>
+    public const int JoinsEntities = 9;
+
+    /// <summary>A method can leave messages for other entities, and jobs for queues.</summary>
+    public const int SendsMessages = 9;
+
+    /// <summary>Entities can be found by their members, and listed over partitions and after moves.</summary>
+    public const int IndexesEntities = 9;
 }

@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using Csmr.Changes;
 using Csmr.Services;
 using Csmr.UserCode.Counting;
+using Csmr.UserCode.Queries;
 
 namespace Csmr.UserCode.Entities;
 
@@ -18,11 +19,12 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     private const int RetryDoublingsMax = 12;
 
     private EntityStore _store = new();
+    private StoreQueries? _queries;
 
     // The methods that were prepared in vain, because they use random numbers. No answer depends on it.
     private ImmutableHashSet<EntityMethod> _withRandom = [];
 
-    public string ReadOperation => StateOperations.NameRead(type.Definition.Name);
+    public string ReadOperation => type.Queries.ReadOperation;
 
     public List<Change>? Changes
     {
@@ -32,7 +34,15 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public long DueAtMs => _store.LaterCalls.FirstAtMs;
 
-    private bool IsStrict => _store.IsStrict || _store.States.Revision == 0;
+    private StoreQueries Queries => _queries ??= type.Queries.Over(_store.States);
+
+    /// <summary>Makes a machine without entities.</summary>
+    public static EntityMachine Create(EntityType type, MachineSettings settings)
+    {
+        var machine = new EntityMachine(type, settings);
+        machine.Use(machine._store, original: null);
+        return machine;
+    }
 
     public Outcome Apply(Invocation invocation, in ApplyContext context)
     {
@@ -40,8 +50,9 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         {
             return invocation.Operation.Name == StateOperations.ListLaterCalls.Name
                 ? Outcome.Done(_store.LaterCalls.Describe(invocation[0].AsString()))
-                : invocation.Operation.IsInternal ? RunLaterCall(invocation[0].AsString(), invocation[1].AsLong(), context)
-                : _store.States.Apply(StateOperations.ToStore(invocation), context);
+                : invocation.Operation.Name == StateOperations.RunLaterCall.Name
+                ? RunLaterCall(invocation[0].AsString(), invocation[1].AsLong(), context)
+                : Queries.Apply(invocation, context);
         }
 
         return Compute(method, invocation, context).Commit();
@@ -66,7 +77,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     }
 
     public Footprint FootprintOf(Invocation invocation) =>
-        invocation.Operation.KeyParameters.Count == 0 ? _store.States.FootprintOf(StateOperations.ToStore(invocation))
+        invocation.Operation.KeyParameters.Count == 0 ? Queries.FootprintOf(invocation)
         : invocation.Operation.Access == OperationAccess.Read ? Footprint.Read(invocation[0].AsString())
         : Footprint.Write(invocation[0].AsString());
 
@@ -77,7 +88,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public IStateView Capture() => new StateView<EntityStore>(_store.Copy(), static (store, output) => store.Write(output));
 
-    public void Restore(ReadOnlyMemory<byte> snapshot) => _store = EntityStore.Read(snapshot);
+    public void Restore(ReadOnlyMemory<byte> snapshot) => Use(EntityStore.Read(snapshot), original: null);
 
     public IEnumerable<StateItem> CaptureItems() => _store.Copy().ListItems("", null);
 
@@ -114,11 +125,21 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public bool TryInherit(IStateMachine former)
     {
-        _store = (former as EntityMachine)?._store.Copy() ?? _store;
+        if (former is EntityMachine machine)
+        {
+            Use(machine._store.Copy(), machine._queries);
+        }
+
         return former is EntityMachine;
     }
 
     public string? FindRename(IStateMachineType next) => ReadFrom("").Any() ? (next as EntityType)?.FindRename(type) : null;
+
+    private void Use(EntityStore store, StoreQueries? original)
+    {
+        _store = store;
+        _queries = type.Queries.Over(store.States, original);
+    }
 
     // A refusal ends a later call. After a defect it stays, because nobody else would repeat it.
     private Outcome RunLaterCall(string key, long id, in ApplyContext context)
@@ -164,7 +185,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
             return run(null);
         }
 
-        var shared = IsStrict ? type.Shared?.ForOneCall() : null;
+        var shared = _store.RefusesLosses ? type.Shared?.ForOneCall() : null;
         var limit = type.Limits.Run(() => run(shared), out var computed);
         if (limit == Limit.None)
         {
@@ -198,6 +219,6 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
             Stored = _store.Find(key),
             IsRead = method.IsRead,
             LaterCalls = laterCalls,
-            IsStrict = context.Level >= Levels.ExactValues && IsStrict,
+            IsStrict = context.Level >= Levels.ExactValues && _store.RefusesLosses,
         };
 }

@@ -35,6 +35,9 @@ internal sealed class EntityStore
     /// <summary>Whether its first call came at <see cref="Levels.ExactValues"/> or later. Then no call may lose a value.</summary>
     public bool IsStrict { get; set; }
 
+    /// <summary>Whether it is strict, or becomes so with its first call.</summary>
+    public bool RefusesLosses => IsStrict || States.Revision == 0;
+
     public static EntityStore Read(ReadOnlyMemory<byte> snapshot)
     {
         var reader = new WireReader(snapshot);

@@ -8,6 +8,7 @@ using Csmr.UserCode.Builds;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Json;
+using Csmr.UserCode.Queries;
 using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
@@ -50,7 +51,9 @@ public sealed class EntityType : IStateMachineType
             flaws.Add(flaw);
         }
 
-        operations.AddRange(StateOperations.Define(name));
+        Queries = new EntityQueries(this);
+        flaws.AddRange(Queries.Flaws);
+        operations.AddRange([.. Queries.Define(), .. StateOperations.All]);
         flaws.AddRange(operations.CountBy(static operation => operation.Name).Where(static named => named.Value > 1).Select(named =>
             $"Two operations of {entity.Name} would be named '{named.Key}'. Rename a method."));
         if (flaws.Count > 0)
@@ -90,6 +93,8 @@ public sealed class EntityType : IStateMachineType
 
     internal EntitySettings Settings { get; }
 
+    internal EntityQueries Queries { get; }
+
     internal CallLimits Limits { get; }
 
     internal SharedObjects? Shared { get; private set; }
@@ -102,7 +107,7 @@ public sealed class EntityType : IStateMachineType
     public static string GetName(Type entity) =>
         entity.GetCustomAttribute<EntityAttribute>()!.Name ?? JsonNamingPolicy.KebabCaseLower.ConvertName(entity.Name);
 
-    public IStateMachine Create(MachineSettings settings) => new EntityMachine(this, settings);
+    public IStateMachine Create(MachineSettings settings) => EntityMachine.Create(this, settings);
 
     /// <summary>Tells why the data of an earlier build would not reach the members of this one; null if they would.</summary>
     public string? FindRename(EntityType earlier) =>

@@ -1,15 +1,9 @@
-using Csmr.Services.KeyValue;
-
 namespace Csmr.UserCode.Entities;
 
-/// <summary>The operations that each entity has besides its methods. Two read the stored states as those of <c>kv</c> do.</summary>
+/// <summary>The operations that only the cluster sends to an entity.</summary>
 internal static class StateOperations
 {
     public static ParameterDefinition Key { get; } = ParameterDefinition.Key(EntityMethod.Key, "The key of the entity.");
-
-    public static OperationDefinition Get { get; } = KvOperations.Machine.Find("get")!;
-
-    public static OperationDefinition Range { get; } = KvOperations.Machine.Find("range")!;
 
     /// <summary>The leader sends it when a later call is due.</summary>
     public static OperationDefinition RunLaterCall { get; } = Named(new OperationDefinition
@@ -36,26 +30,8 @@ internal static class StateOperations
         KeyParameters = [EntityMethod.Key],
     });
 
-    public static string NameRead(string entity) => $"read-{entity}";
+    public static IEnumerable<OperationDefinition> All => [RunLaterCall, ListLaterCalls];
 
-    public static IEnumerable<OperationDefinition> Define(string entity) =>
-    [
-        Named(
-            Get with { Name = NameRead(entity), Summary = $"Reads the stored state of one {entity}.", Parameters = [Key], Example = null }),
-        Named(Range with
-        {
-            Name = $"list-{entity}",
-            Summary = $"Lists the keys and stored states of {entity}, sorted by key. An answer has at most about 1 MiB.",
-            Parameters = [.. Range.Parameters.Select(static parameter => parameter with { Since = MachineDefinition.FirstVersion })],
-            Example = null,
-        }),
-        RunLaterCall,
-        ListLaterCalls,
-    ];
-
-    /// <summary>Converts a call that reads or lists states to the call of <c>kv</c>.</summary>
-    public static Invocation ToStore(Invocation call) => new(call.Operation.KeyParameters.Count > 0 ? Get : Range, [.. call.Arguments]);
-
-    private static OperationDefinition Named(OperationDefinition operation) =>
+    public static OperationDefinition Named(OperationDefinition operation) =>
         operation with { Signature = NamedCalls.MakeSignature(operation, hasResult: true) };
 }
