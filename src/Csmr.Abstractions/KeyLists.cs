@@ -26,12 +26,12 @@ internal static class KeyLists
 
         // A part says nothing about its keys from its next page on, so the page of all must end there.
         var end = FindFirst(parts.Select(static part => part[^1]));
-        var (list, count, most) = (new JsonBuilder().BeginList(), 0, limit.Kind == ValueKind.Long ? limit.AsLong() : LimitDefault);
+        var (list, count) = (new JsonBuilder().BeginList(), 0);
         var items = parts.SelectMany(static part => ReadItems(part[0])).OrderBy(static item => item.Key, StringComparer.Ordinal);
         foreach (var (key, item) in items.TakeWhile(item => end.IsNull || string.CompareOrdinal(item.Key, end.AsString()) < 0))
         {
             var text = JsonMarshal.GetRawUtf8Value(item);
-            if (count == most || (count > 0 && list.Length + text.Length > PageBytesMax))
+            if (IsFull(count, limit, list.Length + text.Length))
             {
                 return (list.EndList().ToValue(), Value.Of(key));
             }
@@ -42,6 +42,10 @@ internal static class KeyLists
 
         return (list.EndList().ToValue(), end);
     }
+
+    /// <summary>Whether a page with some items ends in front of the item that would bring it to a size.</summary>
+    public static bool IsFull(int count, Value limit, int bytes) =>
+        count == (limit.Kind == ValueKind.Long ? limit.AsLong() : LimitDefault) || (count > 0 && bytes > PageBytesMax);
 
     /// <summary>Finds the smallest of some keys; null if there is none.</summary>
     public static Value FindFirst(IEnumerable<Value> keys) =>
@@ -64,19 +68,19 @@ internal static class KeyLists
         return list.EndList().ToValue();
     }
 
-    // A program can pass any value, and no replica may stop at it.
-    private static List<(string Key, JsonElement Item)> ReadItems(Value list)
+    /// <summary>Reads the items with one member of each. A program can pass any value, and no replica may stop at it.</summary>
+    public static List<(string Key, JsonElement Item)> ReadItems(Value list, string member = "key")
     {
         try
         {
             return list.Kind != ValueKind.Json ? [] :
-                [.. JsonElement.Parse(list.AsJson(), AnyDepth).EnumerateArray().Select(static item => (GetKey(item) ?? "", item))];
+                [.. JsonElement.Parse(list.AsJson(), AnyDepth).EnumerateArray().Select(item => (GetKey(item) ?? "", item))];
         }
         catch (Exception cause) when (cause is JsonException or InvalidOperationException or KeyNotFoundException)
         {
             return [];
         }
 
-        static string? GetKey(JsonElement item) => (item.ValueKind == JsonValueKind.String ? item : item.GetProperty("key")).GetString();
+        string? GetKey(JsonElement item) => (item.ValueKind == JsonValueKind.String ? item : item.GetProperty(member)).GetString();
     }
 }

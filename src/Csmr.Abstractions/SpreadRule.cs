@@ -17,9 +17,18 @@ internal enum SpreadKind
 
     /// <summary>Each item of the first argument is a call of its own.</summary>
     Items,
+
+    /// <summary>The fields are a list that an index has sorted, and the cursor for the next page (<see cref="IndexPages"/>).</summary>
+    IndexPage,
+
+    /// <summary>The field is the number of entities that an index has found.</summary>
+    IndexCount,
 }
 
 /// <summary>How an operation on many keys works in a store with several groups.</summary>
 /// <param name="Kind">The form of its answer.</param>
 /// <param name="Other">For a deletion, the read that refuses it before any key is deleted. For items, the operation of one item.</param>
-internal sealed record SpreadRule(SpreadKind Kind, OperationDefinition? Other = null);
+internal sealed record SpreadRule(SpreadKind Kind, OperationDefinition? Other = null)
+{
+    public bool UsesIndex => Kind is SpreadKind.IndexPage or SpreadKind.IndexCount;
+}

@@ -70,6 +70,9 @@ internal static class CallReplies
         ? $"The call's time was over before it could be sent to the leader of group '{group}'."
         : $"No leader of group '{group}' was reached within the call's time. {trouble}");
 
+    public static CallReply BuildsIndex(GroupId group, string operation) =>
+        Unavailable($"Group '{group}' still builds the index of '{operation}'. Call again in a few seconds.");
+
     /// <summary>A group has not given its changes. A fault means that its leader has another manifest for now.</summary>
     public static CallReply NoChanges(GroupId group, in GroupResult result) => result.Outcome is { Kind: OutcomeKind.Refused } refusal
         ? NotDone(CallStatus.Refused, refusal.Code, refusal.Message)

@@ -51,18 +51,21 @@ internal sealed record SpreadOperation(
         var answer = Rule.Kind switch
         {
             SpreadKind.Page => Page(steps),
+            SpreadKind.IndexPage => IndexPage(steps),
+            SpreadKind.IndexCount => [Gather(Gathering.Count, 0, steps.Add("", Operation, Given).Select(static fields => fields[0]))],
             SpreadKind.Count => Count(steps),
             SpreadKind.Deletion => Delete(steps),
             SpreadKind.Lookup =>
                 [Gather(Gathering.Found, 0, [Given("keys"), .. steps.Add("", Operation, Given).Select(static one => one[0])])],
             _ => ForItems(steps),
         };
+        var isOneRead = Rule.Kind == SpreadKind.Page || Rule.UsesIndex;
         return Plain with
         {
-            Summary = Rule.Kind is SpreadKind.Page or SpreadKind.Items ? Plain.Summary : $"{Plain.Summary} {LimitsOfParts}",
+            Summary = isOneRead || Rule.Kind == SpreadKind.Items ? Plain.Summary : $"{Plain.Summary} {LimitsOfParts}",
             Steps = steps.All,
             Return = answer,
-            OnRefusal = Rule.Kind == SpreadKind.Page ? UndoRule.Keep : UndoRule.Undo,
+            OnRefusal = isOneRead ? UndoRule.Keep : UndoRule.Undo,
             Spread = this,
         };
 
@@ -88,6 +91,12 @@ internal sealed record SpreadOperation(
     {
         Expression[] pages = [Given("limit"), .. steps.Add("", Operation, Given).SelectMany(static fields => fields)];
         return [Gather(Gathering.Page, 0, pages), Gather(Gathering.Next, 1, pages)];
+    }
+
+    private Expression[] IndexPage(SpreadSteps steps)
+    {
+        Expression[] pages = [Given("limit"), Given("descending"), .. steps.Add("", Operation, Given).SelectMany(static fields => fields)];
+        return [Gather(Gathering.IndexPage, 0, pages), Gather(Gathering.IndexNext, 1, pages)];
     }
 
     /// <summary>

@@ -17,6 +17,12 @@ public enum Gathering : byte
 
     /// <summary>The sum of the parts, which are numbers of keys.</summary>
     Count = 4,
+
+    /// <summary>The items of a page of an index. The parts are the limit, the direction, and the list and cursor of each group.</summary>
+    IndexPage = 5,
+
+    /// <summary>The cursor for the next page of an index. The parts are those of <see cref="IndexPage"/>.</summary>
+    IndexNext = 6,
 }
 
 /// <summary>Makes one value of the answers of a store's groups (<see cref="Levels.SpreadsOperations"/>).</summary>
@@ -29,7 +35,10 @@ public sealed record GatherExpression(Gathering Kind, IReadOnlyList<Expression> 
     public override ValueType Type => ResultType;
 
     /// <summary>Whether the value can be null.</summary>
-    public bool IsNullable => Kind is Gathering.Next or Gathering.FirstKey;
+    public bool IsNullable => Kind is Gathering.Next or Gathering.FirstKey or Gathering.IndexNext;
+
+    /// <summary>The level from which groups can read it.</summary>
+    internal int Level => Kind >= Gathering.IndexPage ? Levels.IndexesEntities : Levels.SpreadsOperations;
 
     /// <inheritdoc/>
     public override Value Evaluate(IEvaluationScope scope)
@@ -41,6 +50,8 @@ public sealed record GatherExpression(Gathering Kind, IReadOnlyList<Expression> 
             Gathering.Next => KeyLists.MergePages(values.Skip(1), values[0]).Next,
             Gathering.FirstKey => KeyLists.FindFirst(values),
             Gathering.Found => KeyLists.Arrange(values.Skip(1), values[0]),
+            Gathering.IndexPage => IndexPages.Merge(values.Skip(2), values[0], values.ElementAtOrDefault(1)).Items,
+            Gathering.IndexNext => IndexPages.Merge(values.Skip(2), values[0], values.ElementAtOrDefault(1)).Next,
             _ => Value.Of(values.Sum(static count => Math.Clamp(Integer.Of(count) ?? 0, 0, int.MaxValue))),
         };
     }

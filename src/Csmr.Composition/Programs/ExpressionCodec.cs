@@ -218,7 +218,7 @@ internal sealed class ExpressionCodec(int step)
 
     private GatherExpression ReadGather(ref WireReader reader, int depth)
     {
-        var (kind, type) = ((Gathering)ReadChoice(ref reader, (byte)Gathering.Count), ToValueType(reader.Byte()));
+        var (kind, type) = ((Gathering)ReadChoice(ref reader, (byte)Gathering.IndexNext), ToValueType(reader.Byte()));
         return new GatherExpression(kind, ReadMany(ref reader, depth, countMin: 1), type);
     }
 

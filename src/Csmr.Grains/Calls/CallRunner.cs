@@ -28,6 +28,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     private readonly OverloadCheck _overload;
     private readonly LevelCheck _levels;
     private readonly BuildCheck _builds;
+    private readonly IndexCheck _indexes;
     private readonly OfferedPlan _offered;
     private readonly GroupReads _reads;
     private readonly ChangeCalls _changes;
@@ -54,6 +55,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         _overload = new OverloadCheck(groups, locations);
         _levels = new LevelCheck(groups, level, start, clock);
         _builds = new BuildCheck(groups, clock);
+        _indexes = new IndexCheck(groups, clock);
         _offered = new OfferedPlan(plan, groups);
         _reads = new GroupReads(plan);
         _changes = new ChangeCalls(plan, groups, _levels, gate, clock);
@@ -165,7 +167,9 @@ internal sealed class CallRunner : IInvoker, IServiceReader
             return Report(call.Plan, refusal, begunAt, span);
         }
 
-        var reply = (_builds.IsNeeded ? await _builds.RefuseAsync(call) : null) ?? await _steps.RunAsync(call);
+        var reply = (_builds.IsNeeded ? await _builds.RefuseAsync(call) : null)
+            ?? (_indexes.IsNeeded(call.Plan) ? await _indexes.RefuseAsync(call) : null)
+            ?? await _steps.RunAsync(call);
         Workers.Note(call, request.Worker);
         return Report(call.Plan, reply, begunAt, span);
     }

@@ -87,19 +87,24 @@ internal readonly struct HeldKeys(StoreGroups store, GroupId self, IStateMachine
         switch (invocation.Operation.Spread?.Kind)
         {
             case SpreadKind.Page:
-                var (items, next) = KeyLists.MergePages(answers.SelectMany(static answer => answer.Fields.ToArray()), invocation["limit"]);
+                var (items, next) = KeyLists.MergePages(Pages(), invocation["limit"]);
                 return Outcome.Done(items, next);
+            case SpreadKind.IndexPage:
+                var page = IndexPages.Merge(Pages(), invocation["limit"], invocation["descending"]);
+                return Outcome.Done(page.Items, page.Next);
             case SpreadKind.Lookup:
                 return Outcome.Done(KeyLists.Arrange(Column(0), invocation["keys"]));
             case SpreadKind.Count:
                 return Outcome.Done(Sum(), KeyLists.FindFirst(Column(1)));
             case SpreadKind.Deletion when answers[0].Fields.Length > 1:
                 return Outcome.Done(Sum(), Value.Of(Column(1).All(static isWhole => isWhole.AsBool())));
-            case SpreadKind.Deletion:
+            case SpreadKind.Deletion or SpreadKind.IndexCount:
                 return Outcome.Done(Sum());
             default:
                 return answers[0];
         }
+
+        IEnumerable<Value> Pages() => answers.SelectMany(static answer => answer.Fields.ToArray());
 
         IEnumerable<Value> Column(int field) => answers.Select(answer => answer.Fields[field]);
 

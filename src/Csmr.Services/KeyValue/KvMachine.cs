@@ -53,6 +53,12 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
 
     public IFollowableStore Copy() => new KvMachine(valueBytesMax) { _state = _state.Copy(), _version = _version };
 
+    /// <summary>Copies the keys and values in constant time. Any thread may read the copy.</summary>
+    public KvPages CopyEntries() => _state.Entries.Copy();
+
+    /// <summary>Sets the observer of the values, until <see cref="Restore"/> replaces them all.</summary>
+    public void Observe(IKvObserver? observer) => _state.Entries.Observer = observer;
+
     public IEnumerable<Change> ReadFrom(string key) => _state.From(key).Select(static entry => new Change(ChangeKind.Put, entry.Key, entry.Version, entry.ValueToKeep));
 
     public void Succeed(IStateMachine former)

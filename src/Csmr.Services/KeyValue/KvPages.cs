@@ -38,6 +38,9 @@ internal sealed partial class KvPages
     /// <summary>The number of keys.</summary>
     public int Count { get; private set; }
 
+    /// <summary>Null for none. A copy of the store has none.</summary>
+    public IKvObserver? Observer { get; set; }
+
     /// <summary>Copies the store in constant time.</summary>
     public KvPages Copy()
     {
@@ -69,7 +72,9 @@ internal sealed partial class KvPages
     {
         var page = _pages.TryFloor(key, out var first, out var found) ? Own(first, found) : Own("", Empty);
         var utf8Key = Utf8Of(key, stackalloc byte[UsualKeyBytes]);
-        var next = page.Find(utf8Key, out var position) ? Forget(key, page, position) : position;
+        var isThere = page.Find(utf8Key, out var position);
+        Observer?.Replace(key, isThere ? Read(page, position, out _).Value.Span : [], value);
+        var next = isThere ? Forget(key, page, position) : position;
         Count += next == position ? 1 : 0;
         if (value.Length > PackedValueBytesMax)
         {
@@ -97,6 +102,7 @@ internal sealed partial class KvPages
             return false;
         }
 
+        Observer?.Replace(key, Read(page, position, out _).Value.Span, []);
         version = page.Read(position, out _).Version;
         page = Own(first, page);
         page.Remove(position, Forget(key, page, position));

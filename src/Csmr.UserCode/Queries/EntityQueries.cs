@@ -3,17 +3,35 @@ using Csmr.UserCode.Entities;
 
 namespace Csmr.UserCode.Queries;
 
-/// <summary>The operations of an entity's type that read the stored states, as those of <c>kv</c> do.</summary>
-internal sealed class EntityQueries(EntityType type)
+/// <summary>The operations of an entity's type that read the stored states: by key as <c>kv</c> does, or by an index.</summary>
+internal sealed class EntityQueries
 {
-    private readonly string _entity = EntityType.GetName(type.Class);
+    private readonly string _entity;
+    private readonly List<string> _flaws = [];
+    private readonly Dictionary<string, int> _indexByOperation = [];
+
+    public EntityQueries(EntityType type)
+    {
+        _entity = EntityType.GetName(type.Class);
+        Indexes = Array.ConvertAll(IndexDeclarations.Read(type, _flaws), index => new IndexOperations(_entity, index, type.Calls));
+        foreach (var (at, index) in Indexes.Index())
+        {
+            _indexByOperation[index.Find.Name] = at;
+            _indexByOperation[index.Count.Name] = at;
+        }
+    }
 
     public static OperationDefinition Get { get; } = KvOperations.Machine.Find("get")!;
 
     public static OperationDefinition Range { get; } = KvOperations.Machine.Find("range")!;
 
     /// <summary>The reasons why the class cannot be used, each with its cure.</summary>
-    public IReadOnlyList<string> Flaws { get; } = [];
+    public IReadOnlyList<string> Flaws => _flaws;
+
+    public IndexOperations[] Indexes { get; }
+
+    /// <summary>Builds the indexes of stored entities.</summary>
+    public TaskScheduler Scheduler { get; set; } = TaskScheduler.Default;
 
     public string ReadOperation => $"read-{_entity}";
 
@@ -33,10 +51,14 @@ internal sealed class EntityQueries(EntityType type)
             Parameters = [.. Range.Parameters.Select(static parameter => parameter with { Since = MachineDefinition.FirstVersion })],
             Example = null,
         }),
+        .. Indexes.SelectMany(static index => new[] { index.Find, index.Count }),
     ];
+
+    /// <summary>Finds the position of an operation's index; null if it has none.</summary>
+    public int? FindIndex(string operation) => _indexByOperation.TryGetValue(operation, out var at) ? at : null;
 
     /// <summary>Makes the object that answers these operations for one store.</summary>
     /// <param name="states">The store's states.</param>
     /// <param name="original">The same for the store of which this one is a new copy; null if it is no copy.</param>
-    public StoreQueries Over(KvMachine states, StoreQueries? original = null) => new(states);
+    public StoreQueries Over(KvMachine states, StoreQueries? original = null) => new(this, states, original);
 }

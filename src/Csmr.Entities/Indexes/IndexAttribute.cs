@@ -1,0 +1,17 @@
+namespace Csmr.Entities.Indexes;
+
+/// <summary>
+/// Lets callers find and count entities by stored members. <c>[Index(nameof(Status), nameof(PlacedAt))]</c> at the class <c>Order</c> gives
+/// the operations <c>find-order-by-status</c> and <c>count-order-by-status</c>.
+/// </summary>
+/// <remarks>It has a namespace of its own, because Entity Framework has an attribute of this name.</remarks>
+/// <param name="members">Stored fields or properties. The last one sorts the answer. A caller gives a value for each other one.</param>
+[AttributeUsage(AttributeTargets.Class, AllowMultiple = true)]
+public sealed class IndexAttribute(params string[] members) : Attribute
+{
+    /// <summary>The names of the members in C#.</summary>
+    public IReadOnlyList<string> Members { get; } = members ?? [];
+
+    /// <summary>The end of the operations' names: <c>age</c> gives <c>find-order-by-age</c>. By default, the members give it.</summary>
+    public string? Name { get; set; }
+}

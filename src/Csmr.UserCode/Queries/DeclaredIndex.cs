@@ -1,0 +1,23 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Csmr.UserCode.Queries;
+
+/// <summary>An index of an entity's type.</summary>
+/// <param name="name">The end of its operations' names.</param>
+/// <param name="members">Its members. The last one sorts an answer.</param>
+internal sealed class DeclaredIndex(string name, IndexedMember[] members)
+{
+    public string Name => name;
+
+    public IndexedMember[] Members => members;
+
+    /// <summary>IX4: equal in two builds if their pages can be merged, and their cursors fit each other.</summary>
+    public string Stamp { get; } = Hash($"{string.Join(' ', members.Select(static member => member.Name))} {members[^1].Order}");
+
+    /// <summary>Whether the index of another build has the same entries.</summary>
+    public bool HasEntriesOf(DeclaredIndex other) =>
+        members.Select(static member => member.Identity).SequenceEqual(other.Members.Select(static member => member.Identity));
+
+    private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 4);
+}

@@ -1,0 +1,93 @@
+using System.Text.Json;
+
+namespace Csmr.UserCode.Queries;
+
+/// <summary>Makes the <see cref="IndexEntry"/> of one stored state after another. Not thread-safe.</summary>
+internal sealed class EntryMaker(DeclaredIndex index)
+{
+    private readonly IndexedMember[] _members = index.Members;
+    private readonly Range[] _places = new Range[index.Members.Length];
+    private readonly WireWriter _entry = new();
+    private readonly WireWriter _values = new();
+    private bool _isFound;
+
+    /// <summary>Finds the members in a state. The other methods then take the same state.</summary>
+    public void Scan(ReadOnlySpan<byte> state)
+    {
+        Array.Clear(_places);
+        try
+        {
+            _isFound = !state.IsEmpty && FindPlaces(state);
+        }
+        catch (Exception cause) when (cause is JsonException or InvalidOperationException)
+        {
+            _isFound = false;
+        }
+    }
+
+    public bool HasSameMembers(ReadOnlySpan<byte> state, EntryMaker other, ReadOnlySpan<byte> otherState)
+    {
+        var isSame = _isFound == other._isFound;
+        for (var at = 0; isSame && at < _places.Length; at++)
+        {
+            isSame = state[_places[at]].SequenceEqual(otherState[other._places[at]]);
+        }
+
+        return isSame;
+    }
+
+    /// <summary>Returns the entry, which is valid until the next call. It is empty without a state that the class can read.</summary>
+    public ReadOnlySpan<byte> Make(string key, ReadOnlySpan<byte> state)
+    {
+        if (!_isFound)
+        {
+            return [];
+        }
+
+        _entry.Clear();
+        _values.Clear();
+        try
+        {
+            for (var at = 0; at < _members.Length; at++)
+            {
+                _members[at].Write(state[_places[at]], _entry, _values);
+            }
+        }
+        catch (Exception cause) when (cause is JsonException or InvalidOperationException or FormatException or ArgumentException)
+        {
+            return [];
+        }
+
+        IndexEntry.Finish(_entry, key, _values.Written);
+        return _entry.Written;
+    }
+
+    private bool FindPlaces(ReadOnlySpan<byte> state)
+    {
+        var reader = new Utf8JsonReader(state);
+        if (!reader.Read() || reader.TokenType != JsonTokenType.StartObject)
+        {
+            return false;
+        }
+
+        for (var left = _members.Length; left > 0 && reader.Read() && reader.TokenType == JsonTokenType.PropertyName;)
+        {
+            var at = _members.Length - 1;
+            while (at >= 0 && !reader.ValueTextEquals(_members[at].StoredName))
+            {
+                at--;
+            }
+
+            reader.Read();
+            var start = (int)reader.TokenStartIndex;
+            reader.Skip();
+            if (at >= 0)
+            {
+                _places[at] = start..(int)reader.BytesConsumed;
+                left--;
+            }
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,167 @@
+namespace Csmr.UserCode.Queries;
+
+/// <summary>
+/// A sorted set of entries: a B+ tree whose nodes know how many entries they have. So it counts a range without reading it. A copy shares
+/// all nodes until one of the two trees changes. Not thread-safe.
+/// </summary>
+internal sealed class EntryTree
+{
+    private const int PageBytesMax = 2048;
+
+    // With fewer, large entries would make the tree a chain.
+    private const int SplitCountMin = 4;
+
+    // Nodes with this owner belong to this tree alone, and are changed in place.
+    private object _owner = new();
+    private Node _root = new(new object(), new EntryPage(), children: null);
+
+    public EntryTree Copy()
+    {
+        _owner = new object();
+        return new EntryTree { _root = _root };
+    }
+
+    /// <summary>Removes an entry that the tree has, and adds one that it lacks. An empty one is left out.</summary>
+    public void Replace(ReadOnlySpan<byte> removed, ReadOnlySpan<byte> added)
+    {
+        if (!removed.IsEmpty)
+        {
+            _root = Own(_root);
+            Remove(_root, removed);
+            while (_root.Children is [var only])
+            {
+                _root = only;
+            }
+        }
+
+        if (!added.IsEmpty)
+        {
+            _root = _root.IsFull ? new Node(_owner, new EntryPage(), [_root]) : Own(_root);
+            Add(_root, added);
+        }
+    }
+
+    /// <summary>Counts the entries that are smaller than some bytes.</summary>
+    public int CountBelow(ReadOnlySpan<byte> bound)
+    {
+        var (node, count) = (_root, 0);
+        while (node.Children is { } children)
+        {
+            var at = node.FindChild(bound);
+            for (var before = 0; before < at; before++)
+            {
+                count += children[before].Count;
+            }
+
+            node = children[at];
+        }
+
+        var found = node.Page.Search(bound);
+        return count + (found < 0 ? ~found : found);
+    }
+
+    /// <summary>Lists the entries with the ranks from one number up to another, which is not included.</summary>
+    public IEnumerable<(EntryPage Page, int At)> List(int from, int to, bool isDescending)
+    {
+        var step = isDescending ? -1 : 1;
+        var rank = isDescending ? to - 1 : from;
+        var (page, at) = (_root.Page, -1);
+        for (; rank >= from && rank < to; rank += step)
+        {
+            (page, at) = at >= 0 && at < page.Count ? (page, at) : Find(rank);
+            yield return (page, at);
+            at += step;
+        }
+    }
+
+    private (EntryPage Page, int At) Find(int rank)
+    {
+        var node = _root;
+        while (node.Children is { } children)
+        {
+            var at = 0;
+            for (; rank >= children[at].Count; at++)
+            {
+                rank -= children[at].Count;
+            }
+
+            node = children[at];
+        }
+
+        return (node.Page, rank);
+    }
+
+    private void Add(Node node, ReadOnlySpan<byte> entry)
+    {
+        node.Count++;
+        if (node.Children is not { } children)
+        {
+            node.Page.Insert(~node.Page.Search(entry), entry);
+            return;
+        }
+
+        var at = node.FindChild(entry);
+        if (children[at].IsFull)
+        {
+            Split(node, at);
+            at = node.FindChild(entry);
+        }
+
+        children[at] = Own(children[at]);
+        Add(children[at], entry);
+    }
+
+    private void Remove(Node node, ReadOnlySpan<byte> entry)
+    {
+        node.Count--;
+        if (node.Children is not { } children)
+        {
+            node.Page.RemoveAt(node.Page.Search(entry));
+            return;
+        }
+
+        var at = node.FindChild(entry);
+        if (children[at].Count == 1)
+        {
+            children.RemoveAt(at);
+            node.Page.RemoveAt(Math.Max(0, at - 1));
+            return;
+        }
+
+        children[at] = Own(children[at]);
+        Remove(children[at], entry);
+    }
+
+    private void Split(Node parent, int at)
+    {
+        var (page, children) = (parent.Children![at].Page, parent.Children[at].Children);
+        var middle = page.Count / 2;
+        var right = children is null ? middle : middle + 1;
+
+        // Between two leaves, the shortest bytes that tell them apart are enough.
+        var bound = children is null ? page[middle][..(page[middle].CommonPrefixLength(page[middle - 1]) + 1)] : page[middle];
+        parent.Page.Insert(at, bound);
+        parent.Children[at] = new Node(_owner, page.Copy(0, middle), children?[..right]);
+        parent.Children.Insert(at + 1, new Node(_owner, page.Copy(right, page.Count), children?[right..]));
+    }
+
+    private Node Own(Node node) => node.Owner == _owner ? node : new Node(_owner, node.Page.Copy(0, node.Page.Count), node.Children?[..]);
+
+    /// <summary>The page of a leaf has entries. That of a branch has the lower bound of each child but the first one.</summary>
+    private sealed class Node(object owner, EntryPage page, List<Node>? children)
+    {
+        private const int ChildrenMax = 64;
+
+        public object Owner { get; } = owner;
+
+        public EntryPage Page { get; } = page;
+
+        public List<Node>? Children { get; } = children;
+
+        public int Count { get; set; } = children?.Sum(static child => child.Count) ?? page.Count;
+
+        public bool IsFull => Children?.Count >= ChildrenMax || (Page.Bytes >= PageBytesMax && Page.Count >= SplitCountMin);
+
+        public int FindChild(ReadOnlySpan<byte> entry) => Page.Search(entry) is var found && found < 0 ? ~found : found + 1;
+    }
+}

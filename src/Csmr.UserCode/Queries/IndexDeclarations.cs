@@ -1,0 +1,90 @@
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Csmr.Entities.Indexes;
+using Csmr.UserCode.Counting;
+using Csmr.UserCode.Entities;
+using Csmr.UserCode.Json;
+
+namespace Csmr.UserCode.Queries;
+
+/// <summary>Reads and checks the <see cref="IndexAttribute"/>s of a class.</summary>
+internal static class IndexDeclarations
+{
+    private const int MembersMax = 8;
+
+    /// <summary>Returns the good indexes, sorted by name. Each other one adds a sentence with its cure to the flaws.</summary>
+    public static DeclaredIndex[] Read(EntityType type, List<string> flaws)
+    {
+        var indexes = new SortedDictionary<string, DeclaredIndex>(StringComparer.Ordinal);
+        foreach (var attribute in type.Class.GetCustomAttributes<IndexAttribute>())
+        {
+            if ((FindFlaw(type.Class, attribute.Members) ?? TryAdd(type, attribute, indexes)) is { } flaw)
+            {
+                flaws.Add($"[Index({string.Join(", ", attribute.Members)})] of {type.Class.Name} {flaw}");
+            }
+        }
+
+        return [.. indexes.Values];
+    }
+
+    private static string? TryAdd(EntityType type, IndexAttribute attribute, SortedDictionary<string, DeclaredIndex> indexes)
+    {
+        StoredField[] fields = [.. attribute.Members.Select(member => FindField(type.Class, member)!)];
+        var naming = fields.Take(Math.Max(1, fields.Length - 1)).Select(static field => IndexedMember.GetName(field).Replace('_', '-'));
+        var name = attribute.Name ?? string.Join("-and-", naming.Select(JsonNamingPolicy.KebabCaseLower.ConvertName));
+        if (!name.Split('-').All(static word => word.Length > 0 && word.All(IsInName)))
+        {
+            return $"cannot be named '{name}'. Give it a Name of lower-case letters, digits and single hyphens.";
+        }
+
+        try
+        {
+            using var culture = new InvariantCulture();
+            using var apart = Meter.BeginInitializer();
+            var fresh = StateJson.FindConstructor(type.Class)!.Invoke(null);
+            var index = new DeclaredIndex(name, Array.ConvertAll(fields, field => new IndexedMember(type, field, fresh)));
+            return indexes.TryAdd(name, index) ? null : $"is named '{name}', as another index is. Add Name = \"…\" to one of them.";
+        }
+        catch (Exception cause) when (EntityCode.Explain(cause) is { } reason)
+        {
+            return $"needs the first values of its members, so the constructor must not throw: {reason}";
+        }
+    }
+
+    private static string? FindFlaw(Type entity, IReadOnlyList<string> members)
+    {
+        if (members.Count is 0 or > MembersMax || members.Distinct().Count() < members.Count)
+        {
+            return $"needs 1 to {MembersMax} different members. Write it as [Index(nameof(Status), nameof(PlacedAt))].";
+        }
+
+        return entity.IsDefined(typeof(JsonConverterAttribute), inherit: false)
+            ? "cannot find members in what a converter has written. Remove [JsonConverter] from the class."
+            : members.Select(member => FindFlaw(entity, member)).FirstOrDefault(static flaw => flaw is not null);
+    }
+
+    private static string? FindFlaw(Type entity, string member)
+    {
+        if (FindField(entity, member) is not { } field)
+        {
+            var stored = string.Join(", ", StateJson.ListFields(entity).Select(static one => one.WrittenName));
+            return $"names '{member}', which is not stored. Keep the value in a field, or name one of these: {stored}.";
+        }
+
+        var type = DeclaredTypes.Plain(field.Field.FieldType);
+        if (SortKeys.FindKind(type) is null)
+        {
+            return $"cannot sort '{member}', which is a {type.Name.Split('`')[0]}. "
+                + "Keep a text, number, bool, enum, time or Guid in a field of its own, and name that.";
+        }
+
+        return field.Find<JsonConverterAttribute>() is null ? null
+            : $"cannot read '{member}', which has a [JsonConverter]. Remove it, or keep the value in a second field without one.";
+    }
+
+    private static bool IsInName(char one) => char.IsAsciiLetterLower(one) || char.IsAsciiDigit(one);
+
+    private static StoredField? FindField(Type entity, string member) =>
+        StateJson.ListFields(entity).LastOrDefault(field => field.WrittenName == member);
+}

@@ -1,0 +1,111 @@
+using System.Buffers;
+using Csmr.UserCode.Entities;
+using Csmr.UserCode.Json;
+
+namespace Csmr.UserCode.Queries;
+
+/// <summary>Defines the two operations of an index.</summary>
+internal sealed class IndexOperations
+{
+    public const long LimitMax = 1000;
+
+    // Two hexadecimal digits for each byte of a text's sort key and of a key.
+    private const int CursorBytesMax = 8192;
+
+    private static readonly SearchValues<char> HexDigits = SearchValues.Create("0123456789abcdef");
+
+    public IndexOperations(string entity, DeclaredIndex index, CallJson json)
+    {
+        Index = index;
+        Arguments = Array.ConvertAll(index.Members, member => new IndexArgument(member, json));
+        var members = string.Join(" and ", index.Members.Select(static member => member.Name));
+        var count = new OperationDefinition
+        {
+            Name = $"count-{entity}-by-{index.Name}",
+            Summary = $"Counts each {entity} that has the given {members}.",
+            Access = OperationAccess.Read,
+            Level = Levels.IndexesEntities,
+            Spread = new(SpreadKind.IndexCount),
+            Parameters = [.. DefineFilter().OrderBy(static parameter => parameter.IsOptional)],
+            Fields = [new FieldDefinition("count", ValueType.Long, "The number of entities.")],
+            Refusals = [.. EntityOutcomes.ListRefusals(isRead: true)],
+        };
+        Count = Sign(count);
+        Find = Sign(count with
+        {
+            Name = $"find-{entity}-by-{index.Name}",
+            Summary = $"Finds each {entity} that has the given {members}, sorted by {index.Members[^1].Name} and then by key.",
+            Spread = new(SpreadKind.IndexPage),
+            Parameters = [.. count.Parameters, .. DefinePaging()],
+            Fields = DefinePage(),
+            Refusals = [.. count.Refusals, OtherCursor],
+        });
+    }
+
+    public static RefusalDefinition OtherCursor { get; } = new(
+        "entity.other-cursor", "Argument 'after' belongs to another index, or a new build has changed this one. Begin again without it.");
+
+    public DeclaredIndex Index { get; }
+
+    /// <summary>One for each member.</summary>
+    public IndexArgument[] Arguments { get; }
+
+    public OperationDefinition Find { get; }
+
+    public OperationDefinition Count { get; }
+
+    public static bool IsCursor(string text) => text.Length > 0 && text.Length % 2 == 0 && !text.AsSpan().ContainsAnyExcept(HexDigits);
+
+    private static ParameterDefinition[] DefinePaging() =>
+    [
+        new("descending", ValueType.Bool, "Whether the largest value comes first.") { IsOptional = true },
+        new("after", ValueType.String, "The field 'next' of the previous page, or the cursor of an item.")
+        {
+            IsOptional = true,
+            BytesMax = CursorBytesMax,
+            CheckText = static text => IsCursor(text) ? null : "is no cursor. Give the field 'next' of the previous page, or leave it out.",
+        },
+        new("limit", ValueType.Long, "The maximum number of items; 100 by default. A page also ends at about 1 MiB.")
+        {
+            IsOptional = true,
+            Minimum = 1,
+            Maximum = LimitMax,
+            Example = "10",
+        },
+    ];
+
+    // IX4: a group refuses the step of a program if its signature has another end than the group's own.
+    private OperationDefinition Sign(OperationDefinition operation) =>
+        operation with { Signature = $"{NamedCalls.MakeSignature(operation, hasResult: true)}:{Index.Stamp}" };
+
+    private IEnumerable<ParameterDefinition> DefineFilter()
+    {
+        foreach (var argument in Arguments[..^1])
+        {
+            var otherwise = argument.Member.IsNullable ? "; null by default" : "";
+            yield return argument.Define(argument.Name, $"The value of {argument.Member.Name}{otherwise}.", argument.Member.IsNullable);
+        }
+
+        var last = Arguments[^1];
+        yield return last.Define(last.Name, $"The value of {last.Member.Name}; any value by default.", isOptional: true);
+        yield return last.Define("from", $"The smallest value of {last.Member.Name}.", isOptional: true);
+        yield return last.Define("to", $"The end of the values of {last.Member.Name}, which is not included.", isOptional: true);
+        if (last.Member.IsNullable)
+        {
+            yield return new("isNull", ValueType.Bool, $"Whether {last.Member.Name} is null; either by default.") { IsOptional = true };
+        }
+    }
+
+    private FieldDefinition[] DefinePage()
+    {
+        var item = ValueType.Record(
+            new FieldDefinition("key", ValueType.String, "The key of the entity."),
+            new FieldDefinition("value", ValueType.Record([.. Arguments.Select(static one => one.Field)]), "Its indexed members."),
+            new FieldDefinition(IndexPages.Cursor, ValueType.String, "The value of 'after' for the items behind this one."));
+        return
+        [
+            new("items", ValueType.ListOf(item), "The entities."),
+            new("next", ValueType.String, "The value of 'after' for the next page; null on the last page.", IsNullable: true),
+        ];
+    }
+}

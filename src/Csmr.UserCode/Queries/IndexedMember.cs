@@ -1,0 +1,91 @@
+using System.Reflection;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Csmr.UserCode.Entities;
+using Csmr.UserCode.Json;
+
+namespace Csmr.UserCode.Queries;
+
+/// <summary>A stored member in an index. Reading it runs no code of the user. Thread-safe.</summary>
+internal sealed class IndexedMember
+{
+    private readonly JsonTypeInfo _reading;
+    private readonly byte[] _initial;
+
+    // The members of an enum. Else empty.
+    private readonly (object Value, byte[] Json)[] _choices;
+
+    /// <summary>Describes a field.</summary>
+    /// <param name="type">The entity's type.</param>
+    /// <param name="stored">The field.</param>
+    /// <param name="fresh">An entity as its constructor has made it.</param>
+    public IndexedMember(EntityType type, StoredField stored, object fresh)
+    {
+        var declared = stored.Field.FieldType;
+        Type = DeclaredTypes.Plain(declared);
+        Name = GetName(stored);
+        StoredName = Encoding.UTF8.GetBytes(stored.Name);
+        IsNullable = new NullabilityInfoContext().Create(stored.Field).ReadState != NullabilityState.NotNull;
+        _reading = type.Exact.Reading.GetTypeInfo(declared);
+        _initial = type.Exact.WriteJson(stored.Field.GetValue(fresh)!, declared);
+        _choices = Type.IsEnum ? [.. Enum.GetValues(Type).Cast<object>().Select(one => (one, type.Exact.WriteJson(one)))] : [];
+        Order = $"{SortKeys.FindKind(Type)}{string.Concat(_choices.Select(static one => $" {ToText(one.Json)}={one.Value:D}"))}";
+
+        var names = Type.IsEnum ? string.Join(' ', Enum.GetNames(Type).Select(name => $"{name}={Enum.Parse(Type, name):D}")) : "";
+        Identity = $"{stored.Name} {declared} {Type.GetTypeCode(Type)} {Order} {names} {ToText(_initial)}";
+
+        static string ToText(byte[] json) => Encoding.UTF8.GetString(json);
+    }
+
+    /// <summary>Its name for callers.</summary>
+    public string Name { get; }
+
+    public byte[] StoredName { get; }
+
+    /// <summary>Its type, without <see cref="Nullable{T}"/>.</summary>
+    public Type Type { get; }
+
+    public bool IsNullable { get; }
+
+    /// <summary>Equal in two builds if they sort its values alike.</summary>
+    public string Order { get; }
+
+    /// <summary>Equal in two builds if they make the same entry of each stored state.</summary>
+    public string Identity { get; }
+
+    public static string GetName(StoredField stored) => JsonNamingPolicy.CamelCase.ConvertName(stored.WrittenName.TrimStart('_'));
+
+    /// <summary>Writes a stored value for an entry.</summary>
+    /// <param name="stored">The value; empty if the state lacks the member.</param>
+    /// <param name="sortKey">Gets its sort key.</param>
+    /// <param name="values">Gets its JSON.</param>
+    /// <exception cref="JsonException">The class cannot read it.</exception>
+    public void Write(ReadOnlySpan<byte> stored, WireWriter sortKey, WireWriter values)
+    {
+        var json = stored.IsEmpty ? _initial : stored;
+        SortKeys.Write(Read(ref json), sortKey);
+        values.Raw(json);
+        values.Byte(IndexEntry.End);
+    }
+
+    private object? Read(ref ReadOnlySpan<byte> json)
+    {
+        foreach (var choice in _choices)
+        {
+            if (json.SequenceEqual(choice.Json))
+            {
+                return choice.Value;
+            }
+        }
+
+        // An earlier build may have stored the member of an enum as a number.
+        var value = JsonSerializer.Deserialize(json, _reading);
+        foreach (var choice in _choices)
+        {
+            json = choice.Value.Equals(value) ? choice.Json : json;
+        }
+
+        return value;
+    }
+}

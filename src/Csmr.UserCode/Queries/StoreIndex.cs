@@ -1,0 +1,96 @@
+using Csmr.Services.KeyValue;
+
+namespace Csmr.UserCode.Queries;
+
+/// <summary>
+/// IX1: the entries of one index for the states of one store. It is never stored. Another thread builds it from a copy of the store, and
+/// then makes up for the writes that came meanwhile. Only the store's thread may call it.
+/// </summary>
+internal sealed class StoreIndex(DeclaredIndex declared, EntryTree entries)
+{
+    private readonly EntryMaker _before = new(declared);
+    private readonly EntryMaker _after = new(declared);
+    private readonly Lock _lock = new();
+
+    // The writes that the building thread has not seen yet. The entries belong to that thread until this is null.
+    private volatile List<(byte[] Removed, byte[] Added)>? _missed;
+    private Task _building = Task.CompletedTask;
+
+    public DeclaredIndex Declared { get; } = declared;
+
+    public bool IsBuilding => !_building.IsCompleted;
+
+    public static StoreIndex Build(DeclaredIndex declared, KvMachine states, TaskScheduler scheduler)
+    {
+        var index = new StoreIndex(declared, new EntryTree());
+        if (states.CopyEntries() is { Count: > 0 } copy)
+        {
+            index._missed = [];
+            index._building = Task.Factory.StartNew(
+                () => index.Fill(copy), CancellationToken.None, TaskCreationOptions.LongRunning, scheduler);
+        }
+
+        return index;
+    }
+
+    /// <summary>IX2: waits until the index is built, because no answer may depend on the speed of a replica.</summary>
+    public EntryTree WaitForEntries()
+    {
+#pragma warning disable VSTHRD002 // The task has a thread of its own.
+        _building.GetAwaiter().GetResult();
+#pragma warning restore VSTHRD002
+        return entries;
+    }
+
+    /// <inheritdoc cref="IKvObserver.Replace"/>
+    public void Replace(string key, ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
+    {
+        _before.Scan(before);
+        _after.Scan(after);
+        if (_before.HasSameMembers(before, _after, after))
+        {
+            return;
+        }
+
+        var removed = _before.Make(key, before);
+        var added = _after.Make(key, after);
+        if (_missed is null || !TryLeaveToBuilder(removed, added))
+        {
+            entries.Replace(removed, added);
+        }
+    }
+
+    private bool TryLeaveToBuilder(ReadOnlySpan<byte> removed, ReadOnlySpan<byte> added)
+    {
+        lock (_lock)
+        {
+            _missed?.Add((removed.ToArray(), added.ToArray()));
+            return _missed is not null;
+        }
+    }
+
+    private void Fill(KvPages states)
+    {
+        var maker = new EntryMaker(Declared);
+        foreach (var state in states.From(""))
+        {
+            maker.Scan(state.Value.Span);
+            entries.Replace([], maker.Make(state.Key, state.Value.Span));
+        }
+
+        while (TakeMissed() is { Count: > 0 } writes)
+        {
+            writes.ForEach(write => entries.Replace(write.Removed, write.Added));
+        }
+    }
+
+    private List<(byte[] Removed, byte[] Added)> TakeMissed()
+    {
+        lock (_lock)
+        {
+            var writes = _missed!;
+            _missed = writes.Count == 0 ? null : [];
+            return writes;
+        }
+    }
+}
