@@ -54,6 +54,9 @@ public sealed class MachineDefinition
     /// <summary>Whether the machine is made of a class with <c>[Entity]</c>. Its operations may differ from build to build.</summary>
     public bool IsEntity { get; internal init; }
 
+    /// <summary>The machines to which its code sends messages, as far as that is known before it runs.</summary>
+    internal IReadOnlyList<string> Receivers { get; init; } = [];
+
     /// <summary>The operations, in the order of the documentation.</summary>
     public IReadOnlyList<OperationDefinition> Operations { get; }
 

@@ -41,4 +41,21 @@ public abstract class EntityContext
     /// <param name="arguments">Only calls that begin with these arguments are cancelled.</param>
     /// <returns>The number of cancelled calls.</returns>
     public abstract int CancelCalls(string method, params object?[] arguments);
+
+    /// <summary>
+    /// Calls a method of another entity soon, once. The message is stored together with the changes of this call. The messages from one
+    /// key to another arrive in their order.
+    /// </summary>
+    /// <typeparam name="TEntity">The receiver's class.</typeparam>
+    /// <param name="key">The receiver's key.</param>
+    /// <param name="method">The name of its method, such as <c>nameof(Stock.Release)</c>. It need not be public.</param>
+    /// <param name="arguments">The method's arguments in order, without the context.</param>
+    public virtual void Send<TEntity>(string key, string method, params object?[] arguments) =>
+        throw new NotSupportedException($"{GetType().Name} sends no messages. Override {nameof(Send)}.");
+
+    /// <summary>Adds a job to a queue soon, once. The job is stored together with the changes of this call.</summary>
+    /// <param name="queue">The name of the queue.</param>
+    /// <param name="body">The job's content. Workers get its public members as JSON.</param>
+    public virtual void Enqueue(string queue, object body) =>
+        throw new NotSupportedException($"{GetType().Name} adds no jobs. Override {nameof(Enqueue)}.");
 }

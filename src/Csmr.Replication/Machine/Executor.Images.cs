@@ -55,7 +55,7 @@ internal sealed partial class Executor
 
             if (!invocation.Operation.CannotBeTakenBack)
             {
-                _images.Save(FindMachine(invocation, originalGroup)!, invocation, context, image);
+                _images.Save(FindMachine(invocation, originalGroup)!, invocation, ToEntry(context), image);
                 return image.ToArray();
             }
         }

@@ -133,7 +133,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         var followed = Followed.Begin(machine);
         try
         {
-            var entry = factory.Definition.IsEntity ? context with { Group = self, Level = factory.Level } : context;
+            var entry = ToEntry(context);
             if (Prepared is not null)
             {
                 return Prepared.Apply(packed, machine, call, entry);
@@ -147,6 +147,8 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
             Followed.End(followed, original);
         }
     }
+
+    private ApplyContext ToEntry(in ApplyContext at) => factory.Definition.IsEntity ? at with { Group = self, Level = factory.Level } : at;
 
     private Outcome ApplyToHeld(ReadOnlyMemory<byte> packed, Invocation invocation, ApplyContext context) =>
         GetHeld(packed).Execute(invocation, (machine, originalGroup) => Apply(packed, machine, originalGroup, invocation, context));

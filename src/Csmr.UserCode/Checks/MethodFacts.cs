@@ -21,6 +21,9 @@ internal sealed class MethodFacts(MethodBase method)
     /// <summary>The names that it gives to <see cref="Csmr.Entities.EntityContext.CallLater"/>.</summary>
     public List<string> LaterCalls { get; } = [];
 
+    /// <summary>The machines to which it sends messages or jobs.</summary>
+    public List<string> Receivers { get; } = [];
+
     /// <summary>The static fields of the user's code that it reads.</summary>
     public List<FieldInfo> Statics { get; } = [];
 

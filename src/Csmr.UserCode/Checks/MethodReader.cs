@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using Csmr.Entities;
 using Csmr.UserCode.Builds;
+using Csmr.UserCode.Messages;
 
 namespace Csmr.UserCode.Checks;
 
@@ -89,6 +90,10 @@ internal static class MethodReader
         {
             facts.Refusals.Add(new(code, Instructions.FindText(facts.Code, at, later: 0) ?? "The message has the reason."));
             facts.Flaws.AddRange(RefusedException.IsCode(code) ? [] : [new Flaw(site, "uses the refusal code", $"'{code}'", WrongCode)]);
+        }
+        else if (MessageSites.Sends(called))
+        {
+            MessageSites.Note(site, called);
         }
         else if (called.DeclaringType == typeof(EntityContext))
         {

@@ -1,4 +1,5 @@
 using Csmr.Changes;
+using Csmr.Messages;
 using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
@@ -7,7 +8,7 @@ namespace Csmr.UserCode.Entities;
 /// <param name="type">The entity's type.</param>
 /// <param name="store">The stored entities.</param>
 /// <param name="method">The method.</param>
-/// <param name="invocation">The caller's call; null for a later call.</param>
+/// <param name="invocation">The caller's call; null for a later call or a message.</param>
 /// <param name="call">What the method has asked for.</param>
 /// <param name="result">Its result.</param>
 /// <param name="state">The entity after it.</param>
@@ -22,6 +23,9 @@ internal sealed class ComputedCall(
     EntityBytes state,
     bool isOtherState) : IPreparedCall
 {
+    private static readonly Outcome CannotSendYet = Outcome.Fault(
+        "entity.needs-upgrade", $"Messages need level {Levels.SendsMessages}. Nothing was changed. Run 'csmr upgrade finish'.");
+
     public EntityCall Call => call;
 
     public Outcome Commit()
@@ -57,6 +61,11 @@ internal sealed class ComputedCall(
             return EntityOutcomes.RefuseSize(bytes);
         }
 
+        if (call.Messages.Count > 0 && RefuseMessages() is { } refusal)
+        {
+            return refusal;
+        }
+
         var storedCalls = store.LaterCalls.Find(call.Key);
         var laterCalls = taken == 0 || call.Revision == call.FirstRevision ? call.LaterCalls : Renumber(storedCalls, taken);
         var areOtherCalls = !laterCalls.SequenceEqual(storedCalls);
@@ -77,8 +86,12 @@ internal sealed class ComputedCall(
             store.LaterCalls.Set(call.Key, laterCalls);
         }
 
-        return EntityOutcomes.Answer(result, isOtherState || areOtherCalls);
+        store.Send(call.Key, call.Messages, call.Entry.TimeMs);
+        return EntityOutcomes.Answer(result, isOtherState || areOtherCalls || call.Messages.Count > 0);
     }
+
+    private Outcome? RefuseMessages() =>
+        call.Entry.Level < Levels.SendsMessages ? CannotSendYet : Outbox.Refuse(call.Messages, store.Outbox.FindRoom(call.Key));
 
     private LaterCall[] Renumber(LaterCall[] storedCalls, long taken)
     {

@@ -2,6 +2,8 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Csmr.Comparing;
 using Csmr.Entities;
+using Csmr.Messages;
+using Csmr.UserCode.Messages;
 using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
@@ -17,6 +19,8 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
     private const int LaterCallsMax = 1000;
 
     private SeededRandom? _random;
+    private List<Message>? _messages;
+    private int _messageBytes;
 
     /// <summary>The entity before the call; null if it is new.</summary>
     public required EntityBytes? Stored { get; init; }
@@ -30,6 +34,9 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
 
     /// <summary>The first such value that fails the call. The method cannot catch this.</summary>
     public ValueLoss? Loss { get; private set; }
+
+    /// <summary>The messages and jobs of the call, in their order.</summary>
+    public IReadOnlyList<Message> Messages => (IReadOnlyList<Message>?)_messages ?? [];
 
     public ApplyContext Entry => entry;
 
@@ -80,14 +87,9 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
         arguments = Gather(method, arguments);
         var (called, given) = WriteArguments(method, arguments);
         var later = new LaterCall(++Revision, TimeMs + Math.Max(1, (long)Math.Ceiling(delay.TotalMilliseconds)), method, given);
-        if (called.TryBind(parameter => later.Find(parameter.Name), out var arriving) is { } flaw)
+        if (GivenArguments.Check(called, arguments, given, NoteLoss) is { } flaw)
         {
             throw new ArgumentException($"{method} cannot be called later. {flaw}", nameof(arguments));
-        }
-
-        foreach (var (parameter, argument) in called.Parameters.Zip(arguments))
-        {
-            NoteLoss(parameter.FindLoss(argument, arriving[parameter.Position]));
         }
 
         LaterCalls = IsDeleted ? throw new InvalidOperationException("A deleted entity has no later calls.")
@@ -104,6 +106,18 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
         return before - LaterCalls.Length;
     }
 
+    public override void Send<TEntity>(string key, string method, params object?[] arguments)
+    {
+        RequireUpdate();
+        Add(MessageWriter.Of(type.Calls).WriteCall(typeof(TEntity), key, method, arguments, NoteLoss));
+    }
+
+    public override void Enqueue(string queue, object body)
+    {
+        RequireUpdate();
+        Add(MessageWriter.Of(type.Calls).WriteJob(queue, body, NoteLoss));
+    }
+
     public void NoteLoss(ValueLoss? loss)
     {
         if (IsStrict)
@@ -116,21 +130,25 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
         }
     }
 
-    // C# passes a single null, or a single string[], as the array of all arguments.
-    private object?[] Gather(string method, object?[]? arguments)
-    {
-        var isOneArray = entry.Level >= Levels.ExactValues && arguments?.GetType() != typeof(object[])
-            && type.FindMethod(method, entry.Level)?.Parameters is [var first, ..] && first.TakesAsCollection(arguments);
-        return arguments is null || isOneArray ? [arguments] : arguments;
-    }
+    private object?[] Gather(string method, object?[]? arguments) =>
+        GivenArguments.Gather(entry.Level >= Levels.ExactValues ? type.FindMethod(method, entry.Level) : null, arguments);
 
     private (EntityMethod Method, (string Name, Value Value)[] Given) WriteArguments(string name, object?[] arguments)
     {
         var method = type.FindMethod(name, entry.Level)
             ?? throw new ArgumentException($"{type.Class.Name} has no method '{name}'.", nameof(name));
-        return arguments.Length <= method.Parameters.Length
-            ? (method, [.. method.Parameters.Zip(arguments, static (parameter, argument) => (parameter.Name, parameter.Write(argument)))])
-            : throw new ArgumentException($"{name} takes {method.Parameters.Length} arguments, not {arguments.Length}.", nameof(arguments));
+        return (method, GivenArguments.Write(method, arguments));
+    }
+
+    private void Add(Message message)
+    {
+        if (_messageBytes + message.Bytes > Outbox.CallBytesMax)
+        {
+            throw new RefusedException("entity.too-large", $"The messages of one call may have {Outbox.CallBytesMax} bytes.");
+        }
+
+        _messageBytes += message.Bytes;
+        (_messages ??= []).Add(message);
     }
 
     private void RequireUpdate()

@@ -2,8 +2,10 @@ using System.Buffers;
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Csmr.Changes;
+using Csmr.Messages;
 using Csmr.Services;
 using Csmr.UserCode.Counting;
+using Csmr.UserCode.Messages;
 using Csmr.UserCode.Queries;
 
 namespace Csmr.UserCode.Entities;
@@ -13,7 +15,8 @@ namespace Csmr.UserCode.Entities;
 /// No object lives between two calls, so a replica that has restored a snapshot acts like one that has not.
 /// </summary>
 internal sealed class EntityMachine(EntityType type, MachineSettings settings)
-    : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IFollowableStore, IHeirStateMachine, IParallelStateMachine
+    : IDivisibleStateMachine, ITimedStateMachine, IFollowableStore, IHeirStateMachine, IParallelStateMachine,
+        IMessageSender, IMessageReceiver
 {
     // A later call that throws is tried again after 1, 2, 4 … seconds, and then each 68 minutes. A new build may mend it.
     private const int RetryDoublingsMax = 12;
@@ -33,6 +36,8 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     }
 
     public long DueAtMs => _store.LaterCalls.FirstAtMs;
+
+    public Outbox Outbox => _store.Outbox;
 
     private StoreQueries Queries => _queries ??= type.Queries.Over(_store.States);
 
@@ -76,6 +81,30 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         return computed;
     }
 
+    public MessageFailure? Receive(Message message, in ApplyContext context)
+    {
+        if (type.FindMethod(message.Method, context.Level) is not { IsRead: false } method)
+        {
+            return Misfit("It has no such update.");
+        }
+
+        var (key, entry) = (message.To.Key, context);
+        string? flaw = null;
+        var outcome = RunWithinLimits(method, entry, shared =>
+        {
+            flaw = MessageArguments.TryBind(message, method, out var arguments);
+            var call = Begin(method, key, _store.LaterCalls.Find(key), entry);
+            return flaw is null
+                ? new MethodRun(type, _store, method, call, invocation: null, shared).Run(arguments)
+                : new FailedCall(EntityOutcomes.RefuseArgument(flaw));
+        }).Commit();
+        return flaw is not null ? Misfit(flaw) : outcome.IsDone ? null : MessageFailure.Of(outcome, Outbox.IsNoRoom(outcome));
+
+        // The sender's group may have gone over to a new build first.
+        MessageFailure Misfit(string reason) =>
+            new($"The receiver's build cannot run {type.Class.Name}.{message.Method}. {reason}", IsTemporary: true);
+    }
+
     public Footprint FootprintOf(Invocation invocation) =>
         invocation.Operation.KeyParameters.Count == 0 ? Queries.FootprintOf(invocation)
         : invocation.Operation.Access == OperationAccess.Read ? Footprint.Read(invocation[0].AsString())
@@ -90,19 +119,34 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public void Restore(ReadOnlyMemory<byte> snapshot) => Use(EntityStore.Read(snapshot), original: null);
 
-    public IEnumerable<StateItem> CaptureItems() => _store.Copy().ListItems("", null);
+    public IEnumerable<StateItem> CaptureItems() => ListItems(_store.Copy(), "", null);
 
-    public IEnumerable<StateItem> ItemsIn(string from, string? to) => _store.ListItems(from, to);
+    public IEnumerable<StateItem> ItemsIn(string from, string? to) => ListItems(_store, from, to);
 
-    public void Take(StateItem item) => _store.Take(item);
+    public void Take(StateItem item)
+    {
+        if (!Outbox.TryTake(item))
+        {
+            _store.Take(item);
+        }
+    }
 
-    public void Forget(string key) => _store.Forget(key);
+    public void Forget(string key)
+    {
+        _store.Forget(key);
+        Outbox.RemoveAfter(key, 0);
+    }
 
     public void Succeed(IStateMachine former) => _store.Succeed(((EntityMachine)former)._store);
 
     public ReadOnlyMemory<byte> Save(Invocation invocation, in ApplyContext context)
     {
         var (key, saved) = (invocation[0].AsString(), new WireWriter());
+        if (context.Level >= Levels.SendsMessages)
+        {
+            OutboxCodec.WriteMark(key, _store.States.Revision, saved);
+        }
+
         saved.String(key);
         saved.Raw(_store.ListItems(key, $"{key}\0").FirstOrDefault(static item => item.Key is not null).Body.Span);
         return saved.ToArray();
@@ -110,6 +154,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public void PutBack(ReadOnlyMemory<byte> saved)
     {
+        saved = Outbox.RollBack(saved);
         var reader = new WireReader(saved);
         var key = reader.String();
         _store.Forget(key);
@@ -135,13 +180,16 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public string? FindRename(IStateMachineType next) => ReadFrom("").Any() ? (next as EntityType)?.FindRename(type) : null;
 
+    private static IEnumerable<StateItem> ListItems(EntityStore store, string from, string? to) =>
+        store.Outbox.MergeItems(store.ListItems(from, to), from, to);
+
     private void Use(EntityStore store, StoreQueries? original)
     {
         _store = store;
         _queries = type.Queries.Over(store.States, original);
     }
 
-    // A refusal ends a later call. After a defect it stays, because nobody else would repeat it.
+    // A refusal ends a later call. After a defect or a full outbox it stays, because nobody else would repeat it.
     private Outcome RunLaterCall(string key, long id, in ApplyContext context)
     {
         var all = _store.LaterCalls.Find(key);
@@ -165,7 +213,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
             throw Defect(outcome.Message);
         }
 
-        if (!outcome.IsDone || method.IsRead)
+        if ((!outcome.IsDone && !Outbox.IsNoRoom(outcome)) || method.IsRead)
         {
             _store.LaterCalls.Set(key, others);
         }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Csmr.Messages;
 using Csmr.Services;
 using Csmr.Services.KeyValue;
 using Csmr.UserCode.States;
@@ -12,11 +13,13 @@ namespace Csmr.UserCode.Entities;
 /// A snapshot is the format, the later calls, and the snapshot of the <c>kv</c>. Format 2 has <see cref="IsStrict"/> and the notes behind
 /// its number. An item is the later calls of a key and its item of the <c>kv</c>. In front of them may stand a mark and the key's notes.
 /// The item without a key has that mark if the store is strict. A store is written in the oldest form that can say it.
+/// If there are messages, format 3 and the outbox stand in front of the snapshot.
 /// </remarks>
 internal sealed class EntityStore
 {
     private const byte Format = 1;
     private const byte FormatWithNotes = 2;
+    private const byte FormatWithOutbox = 3;
 
     // No entity has so many later calls.
     private const ulong NotesMark = 10_000;
@@ -32,6 +35,9 @@ internal sealed class EntityStore
 
     public LaterCalls LaterCalls { get; }
 
+    /// <summary>The messages. They outlive their sender, so the methods for an entity's item leave them alone.</summary>
+    public Outbox Outbox { get; private set; } = new();
+
     /// <summary>Whether its first call came at <see cref="Levels.ExactValues"/> or later. Then no call may lose a value.</summary>
     public bool IsStrict { get; set; }
 
@@ -41,7 +47,14 @@ internal sealed class EntityStore
     public static EntityStore Read(ReadOnlyMemory<byte> snapshot)
     {
         var reader = new WireReader(snapshot);
-        var hasNotes = snapshot.Span is [FormatWithNotes, ..];
+        var outbox = new Outbox();
+        if (snapshot.Span is [FormatWithOutbox, ..])
+        {
+            reader.Byte();
+            outbox = OutboxCodec.Read(ref reader);
+        }
+
+        var hasNotes = snapshot.Span[reader.Position..] is [FormatWithNotes, ..];
         SnapshotFormat.Require(ref reader, hasNotes ? FormatWithNotes : Format);
         var isStrict = hasNotes && reader.Bool();
         var notes = new OrderedMap<OrdinalKey, byte[]>();
@@ -51,12 +64,14 @@ internal sealed class EntityStore
         }
 
         var store = new EntityStore(new EntityStore().States, LaterCalls.ReadAll(ref reader)) { IsStrict = isStrict, _notes = notes };
+        store.Outbox = outbox;
         store.States.Restore(snapshot[reader.Position..]);
         return store;
     }
 
     /// <summary>Copies the store in constant time.</summary>
-    public EntityStore Copy() => new((KvMachine)States.Copy(), LaterCalls.Copy()) { IsStrict = IsStrict, _notes = _notes.Copy() };
+    public EntityStore Copy() =>
+        new((KvMachine)States.Copy(), LaterCalls.Copy()) { IsStrict = IsStrict, _notes = _notes.Copy(), Outbox = Outbox.Copy() };
 
     /// <summary>Returns a stored entity; null if there is none.</summary>
     public EntityBytes? Find(string key) =>
@@ -74,6 +89,15 @@ internal sealed class EntityStore
         }
     }
 
+    /// <summary>Stores the messages of a key, also without room. Each takes the machine's next number.</summary>
+    public void Send(string key, IReadOnlyList<Message> messages, long nowMs)
+    {
+        for (var i = 0; i < messages.Count; i++)
+        {
+            Outbox.Add(new StoredMessage(key, ++States.Revision, nowMs, messages[i]));
+        }
+    }
+
     /// <summary>Goes on behind the store that a restore has replaced.</summary>
     public void Succeed(EntityStore former)
     {
@@ -83,6 +107,12 @@ internal sealed class EntityStore
 
     public void Write(IBufferWriter<byte> output)
     {
+        if (Outbox.Count > 0)
+        {
+            output.Write([FormatWithOutbox]);
+            Outbox.Write(output);
+        }
+
         if (IsStrict || _notes.Count > 0)
         {
             WriteNotes(output);

@@ -14,7 +14,7 @@ internal sealed record LaterCall(long Id, long AtMs, string Method, (string Name
     public int Bytes =>
         24 + Method.Length + Arguments.Sum(static one => one.Name.Length + (one.Value.IsNull ? 0 : one.Value.AsJson().Length));
 
-    public Value Find(string name) => Array.Find(Arguments, argument => argument.Name == name).Value;
+    public Value Find(string name) => GivenArguments.Find(Arguments, name);
 }
 
 /// <summary>The later calls of all entities of a machine. Those of a key are sorted by time, then by number.</summary>

@@ -1,0 +1,18 @@
+namespace Csmr.Messages;
+
+/// <summary>
+/// A machine whose calls leave messages. It stores its outbox with its snapshots and items, and begins the result of
+/// <see cref="IUndoableStateMachine.Save"/> with <see cref="OutboxCodec.WriteMark"/>. Its group does the rest.
+/// </summary>
+internal interface IMessageSender : IUndoableStateMachine
+{
+    Outbox Outbox { get; }
+}
+
+/// <summary>A machine that takes messages.</summary>
+internal interface IMessageReceiver : IStateMachine
+{
+    /// <summary>Executes a message, and writes only its key. After a failure or an exception, nothing has changed.</summary>
+    /// <returns>Null if the message is delivered.</returns>
+    MessageFailure? Receive(Message message, in ApplyContext context);
+}

@@ -1,0 +1,51 @@
+namespace Csmr.Messages;
+
+/// <summary>The entity or queue that gets a message.</summary>
+/// <param name="Machine">The name of its machine. The manifest chooses the service.</param>
+/// <param name="Key">The entity's key, or the queue's name.</param>
+internal readonly record struct Receiver(string Machine, string Key)
+{
+    /// <summary>The machine that gets jobs.</summary>
+    public const string Queue = "queue";
+}
+
+/// <summary>What a call leaves for another key.</summary>
+/// <param name="To">The receiver.</param>
+/// <param name="Method">The receiver's method; empty for a job.</param>
+/// <param name="Body">JSON: the arguments by name, or the job.</param>
+internal sealed record Message(Receiver To, string Method, byte[] Body)
+{
+    /// <summary>The room that it takes in an outbox.</summary>
+    public int Bytes => 64 + To.Key.Length + Method.Length + Body.Length;
+
+    public static Message Read(ref WireReader reader) =>
+        new(new Receiver(reader.String(), reader.String()), reader.String(), reader.Bytes().ToArray());
+
+    public static Message[] ReadAll(ref WireReader reader)
+    {
+        var messages = new Message[reader.Count(4)];
+        for (var i = 0; i < messages.Length; i++)
+        {
+            messages[i] = Read(ref reader);
+        }
+
+        return messages;
+    }
+
+    public static void WriteAll(IReadOnlyList<Message> messages, WireWriter writer)
+    {
+        writer.VarUInt((uint)messages.Count);
+        foreach (var message in messages)
+        {
+            message.Write(writer);
+        }
+    }
+
+    public void Write(WireWriter writer)
+    {
+        writer.String(To.Machine);
+        writer.String(To.Key);
+        writer.String(Method);
+        writer.Bytes(Body);
+    }
+}

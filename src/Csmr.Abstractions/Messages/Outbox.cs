@@ -1,0 +1,148 @@
+namespace Csmr.Messages;
+
+/// <summary>The waiting and the dead messages of a machine. Each belongs to its sender's key, even if that key has no state.</summary>
+internal sealed class Outbox
+{
+    /// <summary>The code of the refusal of a call whose messages have no room (MS5).</summary>
+    public const string Full = "outbox-full";
+
+    /// <summary>The most bytes of the messages of one call.</summary>
+    public const int CallBytesMax = 1 << 20;
+
+    // With its state, a key stays small enough for a move.
+    private const long KeyBytesMax = 2 << 20;
+    private const long BytesMax = 128 << 20;
+
+    private OrderedMap<(OrdinalKey Sender, long Number), StoredMessage> _all = new();
+    private OrderedMap<(OrdinalKey Sender, long Number), StoredMessage> _failed = new();
+    private OrderedMap<(MessageLine Line, long Number), StoredMessage> _waiting = new();
+    private OrderedMap<(long DueAtMs, long Number, OrdinalKey Sender), StoredMessage> _firsts = new();
+    private OrderedMap<OrdinalKey, long> _bytesByKey = new();
+    private long _bytes;
+
+    public static Outcome NoRoom { get; } = Outcome.Refused(
+        Full, "The sender's outbox is full. Nothing was changed. Try again later. 'csmr messages' shows what waits, and what is dead.");
+
+    public int Count => _all.Count;
+
+    public int WaitingCount => _waiting.Count;
+
+    /// <summary>The earliest time at which a message is due; <see cref="long.MaxValue"/> if none waits.</summary>
+    public long DueAtMs => _firsts.TryFirst(out var first, out _) ? first.DueAtMs : long.MaxValue;
+
+    /// <summary>The first waiting message of each line, in the order in which they are due.</summary>
+    public IEnumerable<StoredMessage> Firsts => _firsts.All().Select(static pair => pair.Value);
+
+    /// <summary>A user's machine may refuse with the same code. That stays an ordinary refusal.</summary>
+    public static bool IsNoRoom(Outcome outcome) => outcome.Code == Full && outcome.Message == NoRoom.Message;
+
+    /// <summary>Returns the refusal if messages need more than the room from <see cref="FindRoom"/>; else null.</summary>
+    public static Outcome? Refuse(IReadOnlyList<Message> messages, long room) =>
+        messages.Sum(static message => message.Bytes) > room ? NoRoom : null;
+
+    /// <summary>The bytes that a key may still send.</summary>
+    public long FindRoom(string sender) => Math.Max(0, Math.Min(KeyBytesMax - CountBytes(sender), BytesMax - _bytes));
+
+    /// <summary>Copies it in constant time.</summary>
+    public Outbox Copy() => new()
+    {
+        _all = _all.Copy(),
+        _failed = _failed.Copy(),
+        _waiting = _waiting.Copy(),
+        _firsts = _firsts.Copy(),
+        _bytesByKey = _bytesByKey.Copy(),
+        _bytes = _bytes,
+    };
+
+    public StoredMessage? Find(string sender, long number) => _all.TryGet((sender, number), out var message) ? message : null;
+
+    /// <summary>Lists the messages behind a place, by sender and number.</summary>
+    public IEnumerable<StoredMessage> ListAfter(string sender, long number) =>
+        _all.From((sender, number + 1)).Select(static pair => pair.Value);
+
+    /// <summary>Lists those of them that are dead, or wait for a retry.</summary>
+    public IEnumerable<StoredMessage> ListFailedAfter(string sender, long number) =>
+        _failed.From((sender, number + 1)).Select(static pair => pair.Value);
+
+    /// <summary>Lists the messages of a line that can be delivered now, in their order.</summary>
+    public IEnumerable<StoredMessage> ListDue(MessageLine line, long nowMs)
+    {
+        foreach (var (place, message) in _waiting.From((line, 0)))
+        {
+            if (place.Line != line || message.DueAtMs > nowMs)
+            {
+                yield break;
+            }
+
+            yield return message;
+        }
+    }
+
+    public void Add(StoredMessage message)
+    {
+        _all.Set((message.Sender, message.Number), message);
+        AddBytes(message.Sender, message.Message.Bytes);
+        if (message.Failures > 0)
+        {
+            _failed.Set((message.Sender, message.Number), message);
+        }
+
+        if (message.IsDead)
+        {
+            return;
+        }
+
+        var first = FindFirst(message.Line);
+        _waiting.Set((message.Line, message.Number), message);
+        if (first?.Number < message.Number)
+        {
+            return;
+        }
+
+        _firsts.Set(ToTurn(message), message);
+        if (first is not null)
+        {
+            _firsts.Remove(ToTurn(first));
+        }
+    }
+
+    public void Remove(StoredMessage message)
+    {
+        _all.Remove((message.Sender, message.Number));
+        _failed.Remove((message.Sender, message.Number));
+        _waiting.Remove((message.Line, message.Number));
+        AddBytes(message.Sender, -message.Message.Bytes);
+        if (_firsts.Remove(ToTurn(message)) && FindFirst(message.Line) is { } next)
+        {
+            _firsts.Set(ToTurn(next), next);
+        }
+    }
+
+    /// <summary>Removes the messages of a key that have higher numbers than a given one.</summary>
+    public void RemoveAfter(string sender, long number)
+    {
+        if (Count > 0)
+        {
+            ListAfter(sender, number).TakeWhile(message => message.Sender == sender).ToList().ForEach(Remove);
+        }
+    }
+
+    private static (long, long, OrdinalKey) ToTurn(StoredMessage message) => (message.DueAtMs, message.Number, message.Sender);
+
+    private StoredMessage? FindFirst(MessageLine line) => ListDue(line, long.MaxValue).FirstOrDefault();
+
+    private long CountBytes(string sender) => _bytesByKey.TryGet(sender, out var bytes) ? bytes : 0;
+
+    private void AddBytes(string sender, long bytes)
+    {
+        _bytes += bytes;
+        if (CountBytes(sender) + bytes is > 0 and var sum)
+        {
+            _bytesByKey.Set(sender, sum);
+        }
+        else
+        {
+            _bytesByKey.Remove(sender);
+        }
+    }
+}
