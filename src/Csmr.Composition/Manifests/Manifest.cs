@@ -93,6 +93,9 @@ public sealed record ServiceNode
     /// <summary>The number of further groups that begin empty. The balancer moves keys into them.</summary>
     public Located<int>? Spares { get; init; }
 
+    /// <summary>The services or compositions that get its messages, if several have a receiver's machine.</summary>
+    public IReadOnlyList<Located<string>> SendsTo { get; init; } = [];
+
     /// <summary>The number of threads that prepare the calls of a replica.</summary>
     public Located<int>? Threads { get; init; }
 

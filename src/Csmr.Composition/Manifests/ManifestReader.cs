@@ -185,6 +185,7 @@ internal sealed class ManifestReader
             Settings = service.Map("settings")?.Entries ?? [],
             Spares = service.Integer("spares", 0, SparesMax),
             Threads = service.Integer("threads", 1, ThreadsMax),
+            SendsTo = service.NameList("sendsTo") ?? [],
             Lanes = service.Integer("lanes", 1, LanesMax),
             Partitions = partitions is null ? null : _partitions.ReadGroups(partitions),
         };
