@@ -184,7 +184,7 @@ public static class DefinitionRules
     private static IEnumerable<string> FindDuplicates(IEnumerable<string> names) =>
         names.GroupBy(static name => name, StringComparer.Ordinal).Where(static group => group.Count() > 1).Select(static group => group.Key);
 
-    private static bool IsName(string name) =>
+    internal static bool IsName(string name) =>
         name.Length > 0 && char.IsAsciiLetterLower(name[0])
         && name.All(static character => char.IsAsciiLetterLower(character) || char.IsAsciiDigit(character) || character == '-');
 }

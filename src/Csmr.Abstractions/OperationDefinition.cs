@@ -70,6 +70,9 @@ public sealed record ParameterDefinition(string Name, ValueType Type, string Sum
     /// <summary>Checks a client's value of any type, as <see cref="CheckText"/> checks a text.</summary>
     internal Func<Value, string?>? CheckValue { get; init; }
 
+    /// <summary>Whether it takes a state from an earlier step (<see cref="OperationDefinition.PassesStates"/>).</summary>
+    internal bool IsState { get; init; }
+
     /// <inheritdoc cref="FieldDefinition.Schema"/>
     public string? Schema { get; init; }
 
@@ -118,8 +121,11 @@ public sealed record OperationDefinition
     /// <summary>Null if its arguments are logged by position. Otherwise they are logged by name (<see cref="NamedCalls"/>).</summary>
     internal string? Signature { get; init; }
 
-    /// <summary>The level that an internal read of an entity needs. <see cref="Since"/> cannot say it: entities have one version.</summary>
+    /// <summary>The level that an operation of an entity needs. <see cref="Since"/> cannot say it: entities have one version.</summary>
     internal int Level { get; init; } = Levels.First;
+
+    /// <summary>Whether its fields behind the result are states of entities. They are bytes, which only later steps get.</summary>
+    internal bool PassesStates { get; init; }
 
     /// <summary>Whether it stores <see cref="ApplyContext.Trace"/>. The commands of other calls carry no trace.</summary>
     internal bool KeepsTrace { get; init; }

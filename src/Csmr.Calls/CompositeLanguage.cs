@@ -95,6 +95,9 @@ public sealed class CompositeLanguage : ICompositeLanguage
 
         public StepResult Judge(int step, StepResult result) => run.Program.Steps[step].Require is null ? result : ToResult(run.Judge(step, ToEnd(result)));
 
+        public StepResult ToAnswer(int step, StepResult result) =>
+            result.Outcome is { } outcome ? StepResult.Of(PassedStates.Hide(run.Program.Steps[step], outcome)) : result;
+
         public bool? FindVote(int group) => run.FindVote(group);
 
         public void Decide(bool isKept) => run.Decide(isKept);

@@ -73,7 +73,11 @@ internal static class StepReplies
         call.Plan.Level >= Levels.RefusalsTellAnswers && call.Run.Ending is not null ? ToldAnswers.Read(call.Plan, call.Run) : null;
 
     private static bool IsNamed(OperationPlan plan, StepPlan step) =>
-        step.RefuseAs is not null || (plan.Steps.Count > 1 && plan.ApiVersion.Has(Levels.StepsNameRefusals) && !plan.IsSpread);
+        step.RefuseAs is not null
+        || (plan.Steps.Count > 1 && plan.ApiVersion.Has(Levels.StepsNameRefusals) && !plan.IsSpread && !IsMethod(plan, step));
+
+    // The author of a C# method has written no steps.
+    private static bool IsMethod(OperationPlan plan, StepPlan step) => step.Operation.PassesStates && step.Id == plan.Name;
 
     // Several steps can be refused. The code shows the one whose refusal is the answer.
     private static string FindEndingCode(Call call, StepPlan step, Outcome refusal) =>
@@ -85,7 +89,7 @@ internal static class StepReplies
         var answer = WireWriter.Begin();
         if (trace.Outcome is { IsDone: true } outcome)
         {
-            OutcomeJson.Write(step.Operation.Fields, outcome, answer);
+            OutcomeJson.Write(step.Operation.PassesStates ? [step.Operation.Fields[0]] : step.Operation.Fields, outcome, answer);
         }
 
         return new StepReply

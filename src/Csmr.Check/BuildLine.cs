@@ -1,25 +1,29 @@
 using Csmr.Composition.Findings;
 using Csmr.UserCode;
 using Csmr.UserCode.Checks;
+using Csmr.UserCode.Operations;
 
 namespace Csmr.Check;
 
 /// <summary>A finding in the form that MSBuild and editors read: <c>Account.cs(12): error CSMR0203: …</c>.</summary>
 internal sealed record BuildLine(string Origin, bool IsError, string Text)
 {
-    /// <summary>Loads the entities of an assembly as a server does.</summary>
+    /// <summary>Loads the entities and operations of an assembly as a server does.</summary>
     public static List<BuildLine> Find(string assembly) => Catch(assembly, () =>
     {
-        var entities = MachineAssemblies.ListEntities(MachineAssemblies.Load(assembly));
-        return entities.SelectMany(entity => Find(assembly, entity));
+        var loaded = MachineAssemblies.Load(assembly);
+        var ofEntities = MachineAssemblies.ListEntities(loaded)
+            .SelectMany(entity => Find(assembly, () => MachineAssemblies.ReadEntity(entity).Code.Findings));
+        var ofOperations = OperationClasses.List(loaded).SelectMany(one => Find(assembly, () => OperationClasses.Read(one).Findings));
+        return ofEntities.Concat(ofOperations);
     });
 
     public override string ToString() => IsError
         ? $"{Origin}: error {FindingCodes.BadAssembly.Id}: {Text}"
         : $"{Origin}: warning {FindingCodes.MayDiffer.Id}: {Text}";
 
-    private static List<BuildLine> Find(string assembly, Type entity) =>
-        Catch(assembly, () => MachineAssemblies.ReadEntity(entity).Code.Findings.Select(finding => Of(assembly, finding)));
+    private static List<BuildLine> Find(string assembly, Func<IEnumerable<CodeFinding>> check) =>
+        Catch(assembly, () => check().Select(finding => Of(assembly, finding)));
 
     private static BuildLine Of(string assembly, CodeFinding finding) =>
         new(finding.Line is var (file, number) ? $"{file}({number})" : assembly, finding.IsError, $"{finding.Method} {finding.Text}");

@@ -25,7 +25,8 @@ internal static class PlanFile
         try
         {
             var catalog = ShippedMachines.Catalog.With(entities.Select(MachineAssemblies.GetEntity));
-            return Compile(ManifestSource.FromText("entities", ManifestSources.WriteDefault("entities", entities)), catalog);
+            var yaml = ManifestSources.WriteDefault("entities", entities);
+            return Compile(ManifestSources.FromText("entities", yaml, static () => []), catalog);
         }
         catch (MachineCatalogException flaw)
         {

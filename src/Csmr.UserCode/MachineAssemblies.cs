@@ -101,7 +101,7 @@ public static class MachineAssemblies
     }
 
     // A program may have types that need frameworks which this process lacks.
-    private static IEnumerable<Type> ListTypes(Assembly assembly)
+    internal static IEnumerable<Type> ListTypes(Assembly assembly)
     {
         try
         {

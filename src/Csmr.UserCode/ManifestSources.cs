@@ -1,9 +1,11 @@
 using System.Reflection;
 using System.Text.Json;
 using Csmr.Composition.Manifests;
+using Csmr.Composition.Methods;
 using Csmr.Composition.Yaml;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Entities;
+using Csmr.UserCode.Operations;
 
 namespace Csmr.UserCode;
 
@@ -21,8 +23,14 @@ public static class ManifestSources
         Create(name, path => path == name ? yaml : null, program, excuses);
 
     /// <summary>Writes the manifest of entities that have none: each is one exposed service that clients can follow.</summary>
-    public static string WriteDefault(string program, IEnumerable<Type> entities)
+    /// <param name="program">The name of the program.</param>
+    /// <param name="entities">The entities.</param>
+    /// <param name="assemblies">Further assemblies with operations. A class of operations is exposed if all its entities are given.</param>
+    public static string WriteDefault(string program, IReadOnlyCollection<Type> entities, params IEnumerable<Assembly> assemblies)
     {
+        var classes = entities.Select(static entity => entity.Assembly).Union(assemblies).SelectMany(OperationClasses.List)
+            .Where(operations => OperationClasses.ListEntities(operations).All(entities.Contains))
+            .Select(static operations => JsonSerializer.Serialize(OperationClasses.GetName(operations)));
         var words = JsonNamingPolicy.KebabCaseLower.ConvertName(program).Select(static one => char.IsAsciiLetterOrDigit(one) ? one : ' ');
         var name = string.Join('-', string.Concat(words).Split(' ', StringSplitOptions.RemoveEmptyEntries)).TrimStart([.. "0123456789-"]);
         var services = entities.Select(static entity => JsonSerializer.Serialize(EntityType.GetName(entity))).ToArray();
@@ -31,7 +39,7 @@ public static class ManifestSources
             kind: Composition
             metadata: {name: "{{(name.Length is > 0 and <= 40 ? name : "entities")}}"}
             services: { {{string.Join(", ", services.Select(static service => $"{service}: {{machine: {service}}}"))}} }
-            expose: [{{string.Join(", ", services)}}]
+            expose: [{{string.Join(", ", services.Union(classes))}}]
             changes: [{{string.Join(", ", services)}}]
             """;
     }
@@ -42,8 +50,19 @@ public static class ManifestSources
             AddAssembly = (catalog, assembly) => MachineAssemblies.Add(catalog, assembly, excuses),
             FindMissing = static assembly => [.. AssemblyFiles.FindMissing(assembly, Open).Except(Libraries.ListOfAspNetCore())],
             FindMachine = name => MachineAssemblies.Find(program(), name, excuses),
+            ListClasses = catalog => ListClasses(catalog, program),
             FindDoubts = static machine => (machine as EntityType)?.Code.DescribeFindings() ?? [],
         };
+
+    private static IEnumerable<OperationClass> ListClasses(MachineCatalog catalog, Func<IEnumerable<Assembly>> program)
+    {
+        // A manifest without entities loads no assembly for this.
+        var entities = catalog.Machines.OfType<EntityType>().Select(static entity => entity.Code.Written).ToHashSet();
+        var assemblies = entities.Count == 0 ? [] : entities.Select(static entity => entity.Assembly).Union(program());
+        return assemblies.SelectMany(OperationClasses.List)
+            .Where(operations => OperationClasses.ListEntities(operations).ToArray() is var own && (own is [] || entities.Overlaps(own)))
+            .Select(OperationClasses.Describe);
+    }
 
     private static string? ReadText(string path)
     {

@@ -1,5 +1,6 @@
 using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
+using Csmr.Composition.Methods;
 using Csmr.Composition.Plans;
 
 namespace Csmr.Composition.Compiling;
@@ -30,6 +31,9 @@ internal sealed class CompilationContext(FindingList findings)
 
     /// <summary>Builds a composition. The builder sets it once.</summary>
     public Func<CompositionNode, CompiledService> Build { get; set; } = static _ => throw new InvalidOperationException("No builder is set.");
+
+    /// <summary>The classes with operations; null in a transaction.</summary>
+    public ClassServices? Classes { get; set; }
 
     public void Add(CompiledService service) => _services[service.Name] = service;
 
@@ -94,6 +98,11 @@ internal sealed class CompilationContext(FindingList findings)
             return Build(composition);
         }
 
+        if (Classes?.Build(name) is { } ofClass)
+        {
+            return ofClass;
+        }
+
         if (MayLackNames)
         {
             return null;
@@ -103,7 +112,7 @@ internal sealed class CompilationContext(FindingList findings)
             FindingCodes.UnknownService,
             name.Position,
             $"there is no service or composition '{Suggestion.Shown(name.Value)}'",
-            Suggestion.Among(name.Value, "there are", _services.Keys.Concat(_compositions.Keys)));
+            Suggestion.Among(name.Value, "there are", _services.Keys.Concat(_compositions.Keys).Union(Classes?.Names ?? [])));
         return null;
     }
 }

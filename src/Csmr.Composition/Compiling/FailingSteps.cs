@@ -1,3 +1,4 @@
+using Csmr.Composition.Methods;
 using Csmr.Composition.Plans;
 
 namespace Csmr.Composition.Compiling;
@@ -11,6 +12,9 @@ internal static class FailingSteps
     public static OperationPlan Mark(OperationPlan plan, CompilationContext context) =>
         context.Version.Has(Levels.FaultsTakeStepsBack)
         && plan is { TakesStepsBack: true, Access: OperationAccess.Update, Steps.Count: > 1 }
-            ? plan with { Steps = [.. plan.Steps.Select(step => context.IsOfUser(step) ? step with { MayFail = true } : step)] }
+            ? plan with { Steps = [.. plan.Steps.Select(step => RunsCodeOfUser(step, context) ? step with { MayFail = true } : step)] }
             : plan;
+
+    private static bool RunsCodeOfUser(StepPlan step, CompilationContext context) =>
+        context.IsOfUser(step) && !EntitySteps.IsStore(step.Operation);
 }

@@ -1,5 +1,6 @@
 using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
+using Csmr.Composition.Methods;
 using Csmr.Composition.Plans;
 
 namespace Csmr.Composition.Compiling;
@@ -83,7 +84,9 @@ public static class ManifestCompiler
 
         var groups = services.Build(root, out var nodes);
         context.Groups = groups;
+        context.Classes = new ClassServices(context, loader.Classes);
         var operations = Compose(loader.Files, root, context);
+        context.Classes.CheckUse(loader.Files);
         if (!findings.HasError)
         {
             PlanChecks.CheckDurability(groups, operations, loader.Files, findings);

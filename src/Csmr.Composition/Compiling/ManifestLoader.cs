@@ -1,5 +1,6 @@
 using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
+using Csmr.Composition.Methods;
 
 namespace Csmr.Composition.Compiling;
 
@@ -27,6 +28,9 @@ internal sealed class ManifestLoader(ManifestSource source, MachineCatalog catal
 
     /// <summary>Whether an assembly could not be loaded. An unknown machine may then be one of it.</summary>
     public bool LacksAssembly { get; private set; }
+
+    /// <summary>The classes with operations that the manifest can name.</summary>
+    public IReadOnlyList<OperationClass> Classes => field ??= [.. source.ListClasses?.Invoke(Catalog) ?? []];
 
     public void Load()
     {

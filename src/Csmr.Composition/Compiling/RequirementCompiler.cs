@@ -1,5 +1,6 @@
 using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
+using Csmr.Composition.Methods;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Yaml;
 
@@ -87,7 +88,8 @@ internal sealed class RequirementCompiler(StepScope scope, OperationPromise prom
             return false;
         }
 
-        if (callee.Steps[^1].When is not null && step.Require is not YamlScalar { Bool: true })
+        var last = callee.Steps.Last(static own => !EntitySteps.IsStore(own.Operation));
+        if (last.When is not null && step.Require is not YamlScalar { Bool: true })
         {
             findings.Add(
                 FindingCodes.BadRequire,

@@ -1,5 +1,6 @@
 using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
+using Csmr.Composition.Methods;
 using Csmr.Composition.Plans;
 
 namespace Csmr.Composition.Compiling;
@@ -56,11 +57,15 @@ internal sealed class StepScope(IReadOnlyList<ParameterDefinition> parameters, I
     public void Unname(string id) => _answers.Remove(id);
 
     /// <summary>Gives the last step a condition that must hold when it has ended, beside those that it has.</summary>
-    public void Require(Expression condition, bool isUnnamed) => _steps[^1] = _steps[^1] with
+    public void Require(Expression condition, bool isUnnamed)
     {
-        Require = StepInliner.Both(_steps[^1].Require, condition),
-        HasUnnamedRequire = _steps[^1].HasUnnamedRequire || isUnnamed,
-    };
+        var last = _steps.FindLastIndex(static step => !EntitySteps.IsStore(step.Operation));
+        _steps[last] = _steps[last] with
+        {
+            Require = StepInliner.Both(_steps[last].Require, condition),
+            HasUnnamedRequire = _steps[last].HasUnnamedRequire || isUnnamed,
+        };
+    }
 
     /// <summary>Records a passed value.</summary>
     public void Pass(PassedValue passed) => _passed.Add(passed);

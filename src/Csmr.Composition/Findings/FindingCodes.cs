@@ -64,6 +64,7 @@ public static class FindingCodes
     public static readonly FindingCode TooComplex = Error("CSMR1105", "An operation has too many steps, or compositions nest too deeply");
     public static readonly FindingCode AtomicBroken = Error("CSMR1107", "An independent operation calls an atomic one");
     public static readonly FindingCode NotFollowable = Error("CSMR1108", "Clients cannot follow the changes of this service");
+    public static readonly FindingCode NoServiceOfEntity = Error("CSMR1109", "An operation in C# finds no single service for an entity");
 
     // ---- Partitions ----
     public static readonly FindingCode Overlap = Error("CSMR1201", "Partitions overlap");

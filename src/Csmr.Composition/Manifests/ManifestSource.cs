@@ -1,3 +1,5 @@
+using Csmr.Composition.Methods;
+
 namespace Csmr.Composition.Manifests;
 
 /// <summary>Provides the files of a manifest. The compiler itself never reads files, so that the host decides how to read them.</summary>
@@ -28,6 +30,9 @@ public sealed class ManifestSource(string path, Func<string, string?> readText)
 
     /// <summary>Returns a sentence for each place in a machine's code at which replicas could differ.</summary>
     public Func<IStateMachineType, IEnumerable<string>>? FindDoubts { get; init; }
+
+    /// <summary>Lists the classes with operations that belong to the machines of a manifest, or to the host's own program.</summary>
+    public Func<MachineCatalog, IEnumerable<OperationClass>>? ListClasses { get; init; }
 
     /// <summary>Creates the source of a manifest with a single file.</summary>
     /// <param name="path">The name for findings.</param>

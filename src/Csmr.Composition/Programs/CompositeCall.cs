@@ -98,6 +98,7 @@ public sealed class CompositeCall
             MayFail = step.MayFail,
             Store = step.Store,
             TellsAnswer = step.TellsAnswer,
+            PassesStates = step.Operation.PassesStates,
             Location = location.Epoch > 0 ? location : null,
             NamesItsState = (step.Operation.KeyParameters.Count > 0 ? keys.Select(key => arguments[key]) : arguments).All(IsConstant),
         };

@@ -112,6 +112,11 @@ public sealed record ProgramStep
     /// <inheritdoc cref="StepPlan.TellsAnswer"/>
     public bool TellsAnswer { get; init; }
 
+    /// <inheritdoc cref="OperationDefinition.PassesStates"/>
+    public bool PassesStates { get; init; }
+
+    internal bool HasAdditions => Store is not null || TellsAnswer || PassesStates;
+
     internal OrderedStep Ordering => new(Arguments.Select(static argument => argument.Expression), When, MayEnd) { Require = Require };
 
     /// <summary>Whether the step waits for no other step, and no step waits for its result.</summary>

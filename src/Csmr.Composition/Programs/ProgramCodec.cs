@@ -13,7 +13,7 @@ internal static class ProgramCodec
     // Of a program that is undoable. Only groups at Levels.TakesStepsBack get one.
     private const byte UndoableVersion = 2;
 
-    // Added to the version: the steps are followed by the stores, and by the store and the mark TellsAnswer of each step.
+    // Added to the version: the steps are followed by the stores, and by the store and the marks of each step.
     private const byte HasAdditions = 8;
 
     [Flags]
@@ -40,6 +40,15 @@ internal static class ProgramCodec
     }
 
     [Flags]
+    private enum StepMarks : byte
+    {
+        None = 0,
+        TellsAnswer = 1,
+        PassesStates = 2,
+        All = TellsAnswer | PassesStates,
+    }
+
+    [Flags]
     private enum ArgumentFlags : byte
     {
         None = 0,
@@ -55,7 +64,7 @@ internal static class ProgramCodec
     public static byte[] Write(CompositeProgram program)
     {
         var writer = WireWriter.Begin();
-        var hasAdditions = program.Steps.Any(static step => step.Store is not null || step.TellsAnswer);
+        var hasAdditions = program.Steps.Any(static step => step.HasAdditions);
         writer.Byte((byte)((program.IsUndoable ? UndoableVersion : Version) | (hasAdditions ? HasAdditions : 0)));
         writer.VarUInt((uint)program.GroupCount);
         writer.VarUInt((uint)program.Steps.Count);
@@ -112,7 +121,7 @@ internal static class ProgramCodec
         foreach (var step in steps)
         {
             writer.VarUInt((uint)(Array.IndexOf(stores, step.Store) + 1));
-            writer.Bool(step.TellsAnswer);
+            writer.Byte((byte)(Flag(step.TellsAnswer, StepMarks.TellsAnswer) | Flag(step.PassesStates, StepMarks.PassesStates)));
         }
     }
 
@@ -129,11 +138,17 @@ internal static class ProgramCodec
             var store = reader.Number() is var index && index < stores.Length
                 ? stores[index]
                 : throw new WireFormatException("no such store");
-            steps[i] = steps[i] with { Store = store, TellsAnswer = reader.Bool() };
+            var marks = (StepMarks)reader.Byte() is var read and <= StepMarks.All ? read : throw new WireFormatException("unknown marks");
+            steps[i] = steps[i] with
+            {
+                Store = store,
+                TellsAnswer = marks.HasFlag(StepMarks.TellsAnswer),
+                PassesStates = marks.HasFlag(StepMarks.PassesStates),
+            };
         }
 
         // Replicas of earlier releases cannot read the additions, so the steps must show that they need a newer level.
-        if (!Array.Exists(steps, static step => step.Store is not null || step.TellsAnswer))
+        if (!Array.Exists(steps, static step => step.HasAdditions))
         {
             throw new WireFormatException("a program has empty additions");
         }

@@ -6,10 +6,7 @@ namespace Csmr.Composition.Programs;
 internal static class ProgramLevels
 {
     /// <summary>Finds the highest level that any call of an operation can need.</summary>
-    public static int Of(IEnumerable<StepPlan> steps) => steps.Aggregate(
-        Levels.First,
-        static (level, step) =>
-            Math.Max(level, Math.Max(OfStep(step.When, step.Require, step.MayFail, step.Store, step.TellsAnswer), OfAll(step.Arguments))));
+    public static int Of(IEnumerable<StepPlan> steps) => steps.Aggregate(Levels.First, static (level, step) => Math.Max(level, Of(step)));
 
     /// <summary>Each replica asks this for each atomic call, so constants need no allocation.</summary>
     public static int Of(IReadOnlyList<ProgramStep> steps)
@@ -18,6 +15,7 @@ internal static class ProgramLevels
         for (var i = 0; i < steps.Count; i++)
         {
             level = Math.Max(level, OfStep(steps[i].When, steps[i].Require, steps[i].MayFail, steps[i].Store, steps[i].TellsAnswer));
+            level = Math.Max(level, steps[i].PassesStates ? Levels.JoinsEntities : Levels.First);
             for (var argument = 0; argument < steps[i].Arguments.Count; argument++)
             {
                 level = Math.Max(level, Of(steps[i].Arguments[argument].Expression));
@@ -26,6 +24,9 @@ internal static class ProgramLevels
 
         return level;
     }
+
+    private static int Of(StepPlan step) => Math.Max(
+        OfStep(step.When, step.Require, step.MayFail, step.Store, step.TellsAnswer), Math.Max(step.Operation.Level, OfAll(step.Arguments)));
 
     private static int OfStep(Expression? when, Expression? require, bool mayFail, StoreGroups? store, bool tellsAnswer) => Math.Max(
         Math.Max(Math.Max(Of(when), Of(require)), mayFail ? Levels.FaultsTakeStepsBack : Levels.First),

@@ -1,4 +1,5 @@
 using Csmr.Composition.Json;
+using Csmr.Composition.Methods;
 using Csmr.Composition.Plans;
 
 namespace Csmr.Composition.Programs;
@@ -306,12 +307,18 @@ public sealed class ProgramRun(CompositeProgram program) : IEvaluationScope
                 return new StepTurn(index, [], StepEnd.Skipped);
             }
 
+            if (PassedStates.AreTooMany(this, index))
+            {
+                return new StepTurn(index, [], StepEnd.Of(EntitySteps.TooManyBytes));
+            }
+
             var arguments = new Value[step.Arguments.Count];
             for (var i = 0; i < arguments.Length; i++)
             {
                 var (expression, parameter) = step.Arguments[i];
                 arguments[i] = expression.Evaluate(this);
-                if (parameter is not null && ArgumentBounds.FindInStep(parameter, arguments[i]) is { } problem)
+                if (parameter is not null && !PassedStates.IsState(Program, expression)
+                    && ArgumentBounds.FindInStep(parameter, arguments[i]) is { } problem)
                 {
                     return Refuse(index, InvalidArgument, $"cannot call {step.Service}.{step.Operation}: {problem.Message}");
                 }

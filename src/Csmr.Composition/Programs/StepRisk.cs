@@ -40,7 +40,8 @@ internal readonly record struct StepRisk
         var mayMissKeys = plan.HasMovableKeys && !NamesOneKey(plan.Operation, arguments);
         var mayBeRefused = mayMissKeys
             || when?.MayRefuse() == true
-            || arguments.Any(static argument => argument.Parameter is { } parameter && MayNotFit(parameter, argument.Expression))
+            || arguments.Any(static argument =>
+                argument.Parameter is { IsState: false } parameter && MayNotFit(parameter, argument.Expression))
             || MayDecline(plan, arguments);
         return new StepRisk
         {

@@ -45,9 +45,9 @@ internal sealed class BuildCheck(GroupClient groups, TimeProvider clock)
                 return refusal;
             }
 
-            // Each build has the internal operations.
-            bool Fits(BuildStatus code) =>
-                operation.Signature is null || operation.IsInternal || NamedCalls.IsOffered(code.Signatures, operation.Name, given);
+            // Each build has the internal operations, but only its own methods.
+            bool Fits(BuildStatus code) => operation is { Signature: null } or { IsInternal: true, PassesStates: false }
+                || NamedCalls.IsOffered(code.Signatures, operation.Name, given);
         }
 
         return null;

@@ -77,7 +77,7 @@ internal static class PlanReader
             throw new StartException(StartException.Usage, flaw.Message, flaw);
         }
 
-        var text = ManifestSources.WriteDefault(program.Name, entities);
+        var text = ManifestSources.WriteDefault(program.Name, entities, program.Assemblies);
         return (ManifestSources.FromText(program.Name, text, () => program.Assemblies, excuses), $"the entities of {program.Name}");
     }
 

@@ -175,7 +175,8 @@ internal sealed class Composite : OrderedOperation
 
     public bool HasPromised(int group) => (Unpromised & (1UL << group)) == 0 || Cleared[group];
 
-    public Outcome PackOwnResults() => MulticastCall.PackResults(OwnResults);
+    public Outcome PackOwnResults() =>
+        MulticastCall.PackResults(OwnResults.Select(settled => settled with { Result = Run.ToAnswer(settled.Step, settled.Result) }));
 
     public void Settle(int step, StepResult result, Slot slot)
     {

@@ -79,6 +79,9 @@ public interface ICompositeRun
     /// <returns>The result that counts: the same, or a refusal.</returns>
     StepResult Judge(int step, StepResult result) => result;
 
+    /// <summary>Returns the result of a step without the fields that only other steps may see.</summary>
+    StepResult ToAnswer(int step, StepResult result) => result;
+
     /// <summary>The vote of a group with steps of the first phase.</summary>
     /// <param name="group">The group.</param>
     /// <returns>Yes if none of its first-phase steps ended the operation, no if one did; null while one of them is not settled.</returns>

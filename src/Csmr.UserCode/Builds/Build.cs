@@ -60,7 +60,7 @@ public sealed record Build
         }
 
         var build = Known.GetValue(assembly, static assembly => new Build(assembly.Location));
-        return machine is EntityType { Code.Check.ComparesTexts: true } ? build with { TextOrder = TextOrders.OfServer } : build;
+        return machine is EntityType { Code.ComparesTexts: true } ? build with { TextOrder = TextOrders.OfServer } : build;
     }
 
     /// <summary>Loads another build from its folder, to compare it with the running one.</summary>

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.Loader;
-using Csmr.Entities;
 using Csmr.UserCode.Counting;
+using Csmr.UserCode.Entities;
 
 namespace Csmr.UserCode.Builds;
 
@@ -57,7 +57,7 @@ internal sealed class BuildLoader : AssemblyLoadContext
             return null;
         }
 
-        var trusted = entity.GetCustomAttribute<EntityAttribute>()!.TrustedAssemblies;
+        var trusted = CodeRules.Of(entity).TrustedAssemblies;
         var rules = new CopyRules(path, trusted, [.. initializers.Select(static method => method.MetadataToken)]);
         var folder = Path.GetDirectoryName(path)!;
         var source = (GetLoadContext(entity.Assembly) as BuildLoader)?._source ?? new BuildSource(folder, folder);

@@ -3,10 +3,13 @@ using Csmr.Entities;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Json;
+using Csmr.UserCode.Operations;
 
 namespace Csmr.UserCode.Checks;
 
-/// <summary>Reads all code that an entity can run, and finds where replicas could differ. It runs none of that code.</summary>
+/// <summary>
+/// Reads all code that an entity or a class of operations can run, and finds where replicas could differ. It runs none of that code.
+/// </summary>
 internal sealed class CodeCheck
 {
     private static readonly Cure StoredHash = new(false, "Hash codes differ between processes. Give the field [JsonIgnore].");
@@ -22,25 +25,30 @@ internal sealed class CodeCheck
     private readonly MethodBase[] _roots;
     private readonly MethodBase[] _ofAttributes;
 
-    public CodeCheck(Type entity)
+    public CodeCheck(Type type)
     {
-        _attribute = entity.GetCustomAttribute<EntityAttribute>()!;
+        var isEntity = EntityType.IsEntity(type);
+        Type[] entities = isEntity ? [type] : [.. OperationClasses.ListEntities(type)];
+        _attribute = CodeRules.Of(type);
         _code = new ReachableCode(_attribute.TrustedAssemblies);
-        _methods = [.. EntityMethod.ListMethods(entity)];
-        _stored = SerializedTypes.OfState(entity);
+        _methods = [.. isEntity ? EntityMethod.ListMethods(type) : OperationClasses.ListMethods(type)];
+        _stored = [.. entities.SelectMany(SerializedTypes.OfState)];
         var later = _code.From(_methods).SelectMany(static facts => facts.LaterCalls).ToHashSet();
         var called = Array.FindAll(_methods, method => method.IsPublic || later.Contains(method.Name));
         _results = new SerializedTypes(called.Select(static method => method.ReturnType));
         var arguments = new SerializedTypes(called.SelectMany(static method => EntityMethod.ListTypes(method).SkipLast(1)));
-        Type[] settings = _attribute.Settings is { } given ? [given] : [];
-        var carried = new SerializedTypes([.. arguments.All, .. _results.All, .. _stored.Except([entity]), .. settings]);
-        _roots = [StateJson.FindConstructor(entity)!, .. _methods, .. ImpliedCalls.ListVirtual(entity), .. carried.ListMembers()];
-        _ofAttributes = [.. carried.ListCodeOfAttributes(), .. SerializedTypes.ListCode(SerializedTypes.ListAttributes(entity))];
-        Initializers = ModuleInitializers.ListNeeded(entity.Module, _code, _code.From([.. _roots, .. _ofAttributes]));
+        var settings = entities.Select(static entity => CodeRules.Of(entity).Settings).OfType<Type>();
+        var carried = new SerializedTypes([.. arguments.All, .. _results.All, .. _stored.Except(entities), .. settings]);
+        var constructors = entities.Select(StateJson.FindConstructor).OfType<MethodBase>();
+        _roots = [.. constructors, .. _methods, .. entities.SelectMany(ImpliedCalls.ListVirtual), .. carried.ListMembers()];
+        var attributes = entities.Union([type]).SelectMany(SerializedTypes.ListAttributes);
+        _ofAttributes = [.. carried.ListCodeOfAttributes(), .. SerializedTypes.ListCode(attributes)];
+        Initializers = ModuleInitializers.ListNeeded(type.Module, _code, _code.From([.. _roots, .. _ofAttributes]));
         Reached = _code.From([.. _roots, .. _ofAttributes, .. Initializers]);
         ComparesTexts = Reached.Exists(static facts => facts.ComparesTexts is not null) || arguments.All.Any(TextComparisons.SortsTexts);
         _staticChanges = FindStaticChanges();
-        var findings = FindFlaws().Where(flaw => !IsTrusted(flaw.Member)).Select(flaw => Describe(flaw, entity.Assembly));
+        var findings = FindFlaws().Concat(isEntity ? [] : new UncheckedArguments(_code).Find(_methods))
+            .Where(flaw => !IsTrusted(flaw.Member)).Select(flaw => Describe(flaw, type.Assembly));
         Findings = [.. findings.Distinct().OrderBy(static finding => !finding.IsError)];
     }
 

@@ -1,7 +1,6 @@
-using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
-using Csmr.Entities;
+using Csmr.UserCode.Entities;
 
 namespace Csmr.UserCode.Counting;
 
@@ -42,7 +41,7 @@ internal sealed record CallLimits(long Steps, long Bytes)
 
     public static CallLimits Of(Type entity)
     {
-        var attribute = entity.GetCustomAttribute<EntityAttribute>()!;
+        var attribute = CodeRules.Of(entity);
         return new CallLimits(attribute.StepsMax, attribute.BytesMax);
     }
 

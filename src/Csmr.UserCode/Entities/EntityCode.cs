@@ -1,9 +1,8 @@
 using System.Reflection;
-using Csmr.UserCode.Builds;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Json;
-using Csmr.UserCode.States;
+using Csmr.UserCode.Operations;
 
 namespace Csmr.UserCode.Entities;
 
@@ -32,8 +31,12 @@ public sealed class EntityCode
         try
         {
             Check = new CodeCheck(written);
-            _findings.AddRange(Check.Findings);
-            Statics = [.. Check.Statics];
+            Operations = OperationClasses.ReadOf(written);
+            var ofOperations = Operations.Where(code => code.ListRunBy(written).Any()).SelectMany(static code => code.Findings);
+            _findings.AddRange(Check.Findings.Union(ofOperations).OrderBy(static finding => !finding.IsError));
+
+            // An operation may put a static object into the state.
+            Statics = [.. Check.Statics.Union(Operations.SelectMany(static code => code.Check.Statics))];
             UseCountedCopy();
         }
         catch (Exception cause) when (Explain(cause) is { } flaw)
@@ -50,6 +53,12 @@ public sealed class EntityCode
     public bool HasErrors => _findings.Exists(static finding => finding.IsError);
 
     internal CodeCheck Check { get; }
+
+    /// <summary>The classes of its assembly whose operations take it.</summary>
+    internal OperationCode[] Operations { get; }
+
+    /// <inheritdoc cref="CodeCheck.ComparesTexts"/>
+    internal bool ComparesTexts => Check.ComparesTexts || Array.Exists(Operations, static code => code.Check.ComparesTexts);
 
     internal Type Running { get; private set; }
 
@@ -73,6 +82,14 @@ public sealed class EntityCode
         return new MachineCatalogException($"Entity {Written.Name} cannot be used. {string.Join(' ', Shorten([.. all.Distinct()]))}");
     }
 
+    /// <summary>Returns the same class in the copy of other code.</summary>
+    internal EntityCode In(CountedCopy copy)
+    {
+        var code = (EntityCode)MemberwiseClone();
+        code.Use(copy);
+        return code;
+    }
+
     internal string[] DescribeFindings() => Shorten([.. _findings.Select(static finding => finding.ToString())]);
 
     private static string[] Shorten(string[] all) =>
@@ -80,19 +97,8 @@ public sealed class EntityCode
 
     private void UseCountedCopy()
     {
-        if (BuildLoader.Count(Written, Check.Initializers) is not { } loader)
-        {
-            return;
-        }
-
-        // A library that cannot be rewritten must fail now, and not in a call.
-        foreach (var library in Check.Reached.Select(static facts => facts.Method.Module.Assembly).Distinct())
-        {
-            loader.Find(library.GetName());
-        }
-
-        var copies = Array.ConvertAll(Statics, field => loader.Find(field.DeclaringType!).GetField(field.Name, ImpliedCalls.All)!);
-        if (FindFilledByProgram(copies) is { } filled)
+        var copy = new CountedCopy(Written, Check);
+        if (copy.FindFilledByProgram() is { } filled)
         {
             var text = $"reads the static field {CodeNames.Of(filled)}, which the program has changed. So its calls have no limits, "
                 + "and the next build replays them without these data. Fill the field in its initializer, or use settings.";
@@ -100,18 +106,12 @@ public sealed class EntityCode
             return;
         }
 
-        Running = loader.Find(Written);
-        Statics = copies;
+        Use(copy);
     }
 
-    private FieldInfo? FindFilledByProgram(FieldInfo[] copies)
+    private void Use(CountedCopy copy)
     {
-        if (HasErrors || !Libraries.IsOfProgram(Written.Assembly.Location))
-        {
-            return null;
-        }
-
-        using var culture = new InvariantCulture();
-        return Statics.Where((field, at) => !Check.MayChange(field) && StaticValues.Differ(field, copies[at])).FirstOrDefault();
+        Running = copy.Find(Written);
+        Statics = Array.ConvertAll(Statics, copy.Find);
     }
 }

@@ -6,10 +6,11 @@ using Csmr.Entities;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Json;
+using Csmr.UserCode.Operations;
 
 namespace Csmr.UserCode.Entities;
 
-/// <summary>A method of an entity. A public one is an operation.</summary>
+/// <summary>A method of an entity, or a static one over several. A public one is an operation.</summary>
 internal sealed class EntityMethod
 {
     public const string Key = "key";
@@ -78,7 +79,7 @@ internal sealed class EntityMethod
         : method.ReturnType.GetMethod(nameof(Task.GetAwaiter)) is not null ? $"returns a task. {Cures.Threads.Text}"
         : ListTypes(method).FirstOrDefault(IsNoData) is { } type
         ? $"takes or returns a {type.Name}, which cannot be sent as JSON. Use a type that holds data, or make the method private."
-        : method.IsPublic && ListParameters(method).Any(static parameter => EntityParameter.GetName(parameter) == Key)
+        : method.IsPublic && !method.IsStatic && ListParameters(method).Any(static parameter => EntityParameter.GetName(parameter) == Key)
         ? "has a parameter 'key', which is the name of the entity's own key. Rename it. EntityContext.Key has the entity's key."
         : null;
 
@@ -114,23 +115,36 @@ internal sealed class EntityMethod
 
     public Value Invoke(object entity, object?[] arguments, EntityCall context, bool isAnswered)
     {
+        AddContext(arguments, context);
+        var answer = Invoke(entity, arguments, isAnswered, out var loss);
+        context.NoteLoss(loss);
+        return answer;
+    }
+
+    /// <summary>Fills the places that <see cref="Parameters"/> leave.</summary>
+    public void AddContext(object?[] arguments, object context)
+    {
         for (int position = 0, next = 0; position < arguments.Length; position++)
         {
             var isGiven = next < Parameters.Length && Parameters[next].Position == position;
             (next, arguments[position]) = isGiven ? (next + 1, arguments[position]) : (next, context);
         }
+    }
 
+    public Value Invoke(object? entity, object?[] arguments, bool isAnswered, out ValueLoss? loss)
+    {
         var result = _invoker.Invoke(entity, arguments.AsSpan());
         CallLosses.Reset();
         var answer = isAnswered ? _json.Write(result, Method.ReturnType, Definition.Fields[0].Type) : Value.Null;
-        context.NoteLoss(CallLosses.Take(_resultPlace));
+        loss = CallLosses.Take(_resultPlace);
         return answer;
     }
 
-    private static IEnumerable<ParameterInfo> ListParameters(MethodInfo method) =>
-        method.GetParameters().Where(static parameter => parameter.ParameterType != typeof(EntityContext));
+    private static IEnumerable<ParameterInfo> ListParameters(MethodInfo method) => method.GetParameters()
+        .Where(static parameter => parameter.ParameterType != typeof(EntityContext) && !KeyParameter.IsFilledByCluster(parameter));
 
     private static bool IsNoData(Type type) => type.IsByRef || type.IsByRefLike || type.IsPointer || type == typeof(CancellationToken)
+        || type == typeof(OperationContext)
         || type.IsAssignableTo(typeof(Delegate)) || type.IsAssignableTo(typeof(MemberInfo)) || type.IsAssignableTo(typeof(Stream));
 
     private static FieldDefinition DefineResult(MethodInfo method, DeclaredTypes types, XmlComments comments)

@@ -1,5 +1,7 @@
 using Csmr.Comparing;
+using Csmr.Composition.Methods;
 using Csmr.UserCode.Counting;
+using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
 
@@ -10,7 +12,7 @@ internal static class EntityOutcomes
     public const int BytesMax = 1 << 20;
 
     private const string InvalidArgument = "entity.invalid-argument";
-    private const string TooLarge = "entity.too-large";
+    private const string TooLarge = EntitySteps.TooLarge;
 
     // No result can say that nothing has changed, because 'false' may be the new state. So a second value, which no field names, says it.
     public static Outcome Answer(Value result, bool hasChanged) => hasChanged ? Outcome.Done(result) : Outcome.Done(result, Value.Null);
@@ -25,6 +27,13 @@ internal static class EntityOutcomes
     }.Take(isRead ? 1 : 2);
 
     public static Outcome RefuseArgument(string flaw) => Outcome.Refused(InvalidArgument, flaw);
+
+    /// <summary>Returns null if the entity fits.</summary>
+    public static Outcome? RefuseSize(EntityBytes state, LaterCall[] laterCalls)
+    {
+        var bytes = state.Json.Length + state.Notes.Length + laterCalls.Sum(static later => later.Bytes);
+        return bytes > BytesMax ? RefuseSize(bytes) : null;
+    }
 
     public static Outcome RefuseSize(int bytes) => Outcome.Refused(
         TooLarge, $"The entity would have {bytes} bytes, and may have {BytesMax}. Spread its data over more keys.");

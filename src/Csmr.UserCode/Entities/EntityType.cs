@@ -3,11 +3,13 @@ using System.ComponentModel;
 using System.Reflection;
 using System.Text.Json;
 using Csmr.Comparing;
+using Csmr.Composition.Methods;
 using Csmr.Entities;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Json;
+using Csmr.UserCode.Operations;
 using Csmr.UserCode.Queries;
 using Csmr.UserCode.States;
 
@@ -18,6 +20,7 @@ public sealed class EntityType : IStateMachineType
 {
     private readonly Dictionary<string, EntityMethod> _byOperation = [];
     private readonly Dictionary<string, EntityMethod> _byName = [];
+    private readonly Dictionary<string, OperationMethod> _statics = [];
     private readonly List<EntityMethod> _calledLater = [];
     private readonly ConcurrentDictionary<ValueLoss, bool> _warned = new();
 
@@ -53,7 +56,7 @@ public sealed class EntityType : IStateMachineType
 
         Queries = new EntityQueries(this);
         flaws.AddRange(Queries.Flaws);
-        operations.AddRange([.. Queries.Define(), .. StateOperations.All]);
+        operations.AddRange([.. Queries.Define(), .. StateOperations.All, .. EntitySteps.All, .. ReadStatics()]);
         flaws.AddRange(operations.CountBy(static operation => operation.Name).Where(static named => named.Value > 1).Select(named =>
             $"Two operations of {entity.Name} would be named '{named.Key}'. Rename a method."));
         if (flaws.Count > 0)
@@ -94,6 +97,8 @@ public sealed class EntityType : IStateMachineType
     internal EntitySettings Settings { get; }
 
     internal EntityQueries Queries { get; }
+
+    internal byte[] MemberHashes => field ??= Operations.MemberHashes.Of(StoredNames.OfState(Class, Exact.Types));
 
     internal CallLimits Limits { get; }
 
@@ -146,6 +151,18 @@ public sealed class EntityType : IStateMachineType
     /// <summary>Finds a public or private method by its name in C#.</summary>
     internal EntityMethod? FindMethod(string name, int level) => At(level, _byName.GetValueOrDefault(name));
 
+    /// <summary>Finds the method over several entities that a step runs.</summary>
+    internal OperationMethod? FindStatic(string operation) => _statics.GetValueOrDefault(operation);
+
+    private IEnumerable<OperationDefinition> ReadStatics()
+    {
+        foreach (var method in Code.Operations.SelectMany(code => code.ListRunBy(Code.Written)))
+        {
+            _statics[method.Definition.Run.Name] = method;
+            yield return method.Definition.Run;
+        }
+    }
+
     private EntityMethod? At(int level, EntityMethod? method) =>
         level >= Levels.ExactValues ? method : method?.ForEarlierLevels(EarlierCalls);
 
@@ -196,14 +213,16 @@ public sealed class EntityType : IStateMachineType
         var reached = Code.Check.Reached;
         flaws.AddRange(reached.SelectMany(static facts => facts.LaterCalls).Where(name => !_byName.ContainsKey(name)).Select(name =>
             $"CallLater names '{name}', but {Class.Name} has no single instance method of that name. Use nameof(Method)."));
-        if (operations.Count == 0 && flaws.Count == 0)
+        if (operations.Count == 0 && Code.Operations.Length == 0 && flaws.Count == 0)
         {
             flaws.Add("It has no public instance method. Add one for each operation.");
         }
 
         if (flaws.Count == 0)
         {
-            _calledLater.AddRange(reached.SelectMany(static facts => facts.LaterCalls).Distinct().Select(name => _byName[name]));
+            var callers = reached.Concat(Code.Operations.SelectMany(static code => code.Check.Reached));
+            var named = callers.SelectMany(static facts => facts.LaterCalls).Intersect(_byName.Keys);
+            _calledLater.AddRange(named.Select(name => _byName[name]));
             using var culture = new InvariantCulture();
             using var apart = Meter.BeginInitializer();
             Exact.Statics = new StaticObjects(Code.Statics);

@@ -95,40 +95,8 @@ internal readonly struct MethodRun(
         ValueLoss? loss = null;
         var written = call.IsDeleted ? default(EntityBytes)
             : method.IsRead || !IsExact ? new EntityBytes(WriteJson(entity), call.Stored?.Notes ?? default)
-            : WriteExactly(entity, out loss);
+            : ExactWrite.Write(type, entity, call.IsStrict, out loss);
         return written is { } state ? new ComputedCall(type, store, method, invocation, call, result, state, IsOther(state)) : Fail(loss!);
-    }
-
-    /// <summary>Returns null if the call must fail.</summary>
-    private EntityBytes? WriteExactly(object entity, out ValueLoss? loss)
-    {
-        var state = type.Exact.Write(entity, mayLend: call.IsStrict, out loss);
-        if (state is null || loss is null)
-        {
-            return state;
-        }
-
-        if (call.IsStrict || (loss.Kind == LossKind.Comparer && !CouldBeWrittenEarlier(entity)))
-        {
-            return null;
-        }
-
-        type.WarnOnce(loss);
-        return state;
-    }
-
-    // A group from below level 9 goes on with what it could store there, and with nothing more.
-    private bool CouldBeWrittenEarlier(object entity)
-    {
-        try
-        {
-            type.State.Write(entity);
-            return true;
-        }
-        catch (InvalidOperationException)
-        {
-            return false;
-        }
     }
 
     private bool IsOther(EntityBytes state)

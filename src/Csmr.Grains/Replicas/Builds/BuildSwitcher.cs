@@ -52,7 +52,7 @@ internal sealed class BuildSwitcher(
         IsSwitching = IsWanted && HasLevel && (Refusal ?? _obstacle) is null,
         Obstacle = !IsWanted ? null : HasLevel ? Refusal ?? _obstacle : "the upgrade of the cluster is not finished",
         Signatures = execution.Build is ({ } code, true)
-            ? [.. code.Type.Definition.Offered.Select(static operation => operation.Signature).OfType<string>()]
+            ? [.. code.Type.Definition.Operations.Select(static operation => operation.Signature).OfType<string>()]
             : [],
     };
 

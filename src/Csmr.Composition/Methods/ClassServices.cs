@@ -1,0 +1,143 @@
+using Csmr.Composition.Compiling;
+using Csmr.Composition.Findings;
+using Csmr.Composition.Manifests;
+using Csmr.Composition.Plans;
+
+namespace Csmr.Composition.Methods;
+
+/// <summary>Offers each <see cref="OperationClass"/> under its name, over the services that the manifest has for its entities.</summary>
+internal sealed class ClassServices(CompilationContext context, IReadOnlyList<OperationClass> classes)
+{
+    public IEnumerable<string> Names => Placed.Select(static one => one.Name);
+
+    /// <summary>The classes whose entities all have services.</summary>
+    private IEnumerable<OperationClass> Placed => classes.Where(one => one.Machines.All(machine => ListServices(machine).Length > 0));
+
+    /// <summary>Compiles the class with a name; null if there is none.</summary>
+    public CompiledService? Build(Located<string> name)
+    {
+        if (classes.Where(one => one.Name == name.Value).ToArray() is not [var found, .. var namesakes])
+        {
+            return null;
+        }
+
+        var service = new CompiledService(name.Value) { Title = $"class '{name.Value}'" };
+        context.Add(service);
+        service.IsBroken = !CheckName(name, isUnique: namesakes.Length == 0) || !AddMethods(service, found, name.Position);
+        return service;
+    }
+
+    /// <summary>Reports classes whose operations no caller could reach.</summary>
+    public void CheckUse(IReadOnlyList<ManifestFile> files)
+    {
+        var defined = files.SelectMany(static file =>
+            file.Services.Select(static one => one.Name).Concat(file.Compositions.Select(static one => one.Name)));
+        foreach (var name in Names)
+        {
+            if (defined.FirstOrDefault(one => one.Value == name) is { } hiding)
+            {
+                CheckName(hiding, isUnique: false);
+            }
+            else if (!context.IsUsed(name) && files[0].Expose is [var first, ..])
+            {
+                context.Findings.Add(
+                    FindingCodes.UnusedComposition, first.Position, $"the operations of class '{name}' are not used", $"expose '{name}'");
+            }
+        }
+    }
+
+    private bool CheckName(Located<string> name, bool isUnique)
+    {
+        if (!isUnique)
+        {
+            context.Findings.Add(
+                FindingCodes.DefinedTwice,
+                name.Position,
+                $"a class with [Operations] shares the name '{name.Value}' with a service, a composition or another class",
+                "give it another name: [Operations(\"name\")]");
+        }
+
+        return isUnique;
+    }
+
+    private bool AddMethods(CompiledService service, OperationClass found, Position position)
+    {
+        MethodDefinition[] methods;
+        try
+        {
+            methods = [.. found.Load()];
+        }
+        catch (MachineCatalogException flaw)
+        {
+            context.Findings.Add(FindingCodes.BadAssembly, position, flaw.Message.ReplaceLineEndings(" "));
+            return false;
+        }
+
+        var reads = methods.SelectMany(static method => method.Entities).DistinctBy(GetStore)
+            .ToDictionary(GetStore, place => FindRead(found.Name, place, position));
+        if (reads.ContainsValue(null))
+        {
+            return false;
+        }
+
+        foreach (var method in methods)
+        {
+            StepPlan[] ofMethod = [.. method.Entities.Select(place => reads[GetStore(place)]!)];
+            CheckApart(method, ofMethod, position);
+            service.Set(new MethodPlan(method, ofMethod).Compile(found.Name));
+        }
+
+        return true;
+
+        static (string, string?) GetStore(EntityPlace place) => (place.Machine, place.Service);
+    }
+
+    // OP1: the method tells its entities apart by service and key.
+    private void CheckApart(MethodDefinition method, StepPlan[] reads, Position position)
+    {
+        var names = method.Entities.Zip(reads)
+            .SelectMany(static one => one.Second.Router.Groups.Select(group => (group, one.First.Service)));
+        if (names.Distinct().CountBy(static one => one.group).FirstOrDefault(static one => one.Value > 1) is { Value: > 1 } shared)
+        {
+            context.Findings.Add(
+                FindingCodes.NoServiceOfEntity,
+                position,
+                $"operation '{method.Offered.Name}' reaches group '{shared.Key}' under two names",
+                "give its parameters of that class the same [InService]");
+        }
+    }
+
+    /// <summary>Finds the step that reads an entity by its key; null if there is an error, which is reported.</summary>
+    private StepPlan? FindRead(string owner, EntityPlace place, Position position)
+    {
+        var services = place.Service is { } named ? [named] : ListServices(place.Machine);
+        var needs = $"'{owner}' takes a '{place.Machine}' as '{place.Parameter}'";
+        if (services is not [var name])
+        {
+            return services.Length > 0
+                ? Report($"{needs}, and several services have that machine", $"choose one at the parameter: [InService(\"{services[0]}\")]")
+                : context.Findings.HasError ? null
+                : Report($"{needs}, but no service has that machine", $"add a service with 'machine: {place.Machine}'");
+        }
+
+        if (context.Require(new Located<string>(name, position)) is not { IsBroken: false } service)
+        {
+            return null;
+        }
+
+        var read = $"read-{place.Machine}";
+        return service.Find(read) is { } plan && SingleStepPlans.IsPlain(plan) && plan.Steps[0].Operation.Name == read
+            ? plan.Steps[0]
+            : Report($"{needs}, but '{name}' does not find these by their keys alone", $"name a service that offers '{read}' unchanged");
+
+        StepPlan? Report(string message, string remedy)
+        {
+            context.Findings.Add(FindingCodes.NoServiceOfEntity, position, message, remedy);
+            return null;
+        }
+    }
+
+    private string[] ListServices(string machine) =>
+        [.. context.Groups.Where(group => group.Definition is { IsEntity: true } its && its.Name == machine)
+            .Select(static group => group.Service).Distinct()];
+}

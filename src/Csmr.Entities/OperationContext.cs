@@ -1,0 +1,27 @@
+namespace Csmr.Entities;
+
+/// <summary>
+/// The surroundings of one call of an <see cref="OperationsAttribute">operation</see>, the same at every replica. The method gets it as a
+/// parameter of this type. Do not keep it.
+/// </summary>
+public abstract class OperationContext
+{
+    /// <inheritdoc cref="EntityContext.Now"/>
+    public DateTimeOffset Now => Home.Now;
+
+    /// <inheritdoc cref="EntityContext.Random"/>
+    public Random Random => Home.Random;
+
+    /// <summary>The context of the entity whose group runs the operation (<see cref="HomeAttribute"/>).</summary>
+    protected abstract EntityContext Home { get; }
+
+    /// <summary>Returns the context of one of the operation's entities, with its key. Pass it to that entity's methods.</summary>
+    /// <param name="entity">An object that the operation has got as an argument.</param>
+    /// <returns>The context.</returns>
+#pragma warning disable CA1716 // Entities are written in C#, where this is no keyword.
+    public abstract EntityContext For(object entity);
+#pragma warning restore CA1716
+
+    /// <inheritdoc cref="EntityContext.NewGuid"/>
+    public Guid NewGuid() => Home.NewGuid();
+}

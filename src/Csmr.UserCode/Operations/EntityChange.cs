@@ -1,0 +1,45 @@
+using Csmr.Changes;
+using Csmr.UserCode.Entities;
+using Csmr.UserCode.States;
+
+namespace Csmr.UserCode.Operations;
+
+/// <summary>What an operation has made of one entity. Its group stores this without running any code of the user.</summary>
+/// <param name="State">Null if it stays as it is, or is deleted.</param>
+/// <param name="IsDeleted">Whether it is deleted.</param>
+/// <param name="LaterCalls">All its later calls. New ones have the number 0, because only its own group can give them one.</param>
+internal sealed record EntityChange(EntityBytes? State, bool IsDeleted, LaterCall[] LaterCalls)
+{
+    public static EntityChange Read(Value packed)
+    {
+        var reader = new WireReader(packed.AsJson());
+        return new EntityChange(TakenEntity.ReadState(ref reader), reader.Bool(), Entities.LaterCalls.Read(ref reader));
+    }
+
+    public Value Pack()
+    {
+        var writer = new WireWriter();
+        TakenEntity.WriteState(State, writer);
+        writer.Bool(IsDeleted);
+        Entities.LaterCalls.Write(LaterCalls, writer);
+        return Value.OfJson(writer.ToArray());
+    }
+
+    public void Store(EntityStore store, string key)
+    {
+        store.IsStrict = store.RefusesLosses;
+        var laterCalls = Array.ConvertAll(LaterCalls, later => later.Id == 0 ? later with { Id = ++store.States.Revision } : later);
+        if (IsDeleted)
+        {
+            store.States.Remove(key, ChangeKind.Delete, out _);
+            store.SetNotes(key, default);
+        }
+        else if (State is var (json, notes))
+        {
+            store.States.Write(key, json.ToArray(), expiry: null, nowMs: 0);
+            store.SetNotes(key, notes);
+        }
+
+        store.LaterCalls.Set(key, laterCalls);
+    }
+}

@@ -1,0 +1,79 @@
+using Csmr.UserCode.Entities;
+using Csmr.UserCode.States;
+
+namespace Csmr.UserCode.Operations;
+
+/// <summary>The object of one entity while an operation runs.</summary>
+internal sealed class LoadedEntity
+{
+    // The stored JSON may be that of another build, and differ without a change.
+    private readonly byte[] _jsonBefore;
+
+    /// <exception cref="System.Text.Json.JsonException">The class cannot read the state.</exception>
+    public LoadedEntity(EntityType type, TakenEntity taken, EntityCall call)
+    {
+        Type = type;
+        Taken = taken;
+        Call = call;
+        Object = Load(out var lent);
+        Lent = lent ?? [];
+        _jsonBefore = type.Exact.WriteJson(Object);
+    }
+
+    public EntityType Type { get; }
+
+    public TakenEntity Taken { get; }
+
+    public EntityCall Call { get; }
+
+    public object Object { get; }
+
+    /// <summary>The static objects of its state that the method could change.</summary>
+    public List<StaticInstance> Lent { get; }
+
+    /// <summary>Writes the entity after the method. Returns null, or the outcome that ends the call.</summary>
+    /// <param name="change">Null if the method has left the entity as it was. Then a new one is not made.</param>
+    public Outcome? TryFinish(out EntityChange? change)
+    {
+        change = null;
+        var loss = Call.Loss;
+        var written = loss is not null ? null
+            : Call.IsDeleted ? default(EntityBytes)
+            : ExactWrite.Write(Type, Object, Call.IsStrict, out loss);
+        if (written is not { } state)
+        {
+            return EntityOutcomes.LosesValue(loss!);
+        }
+
+        if (EntityOutcomes.RefuseSize(state, Call.LaterCalls) is { } refusal)
+        {
+            return refusal;
+        }
+
+        var hasOtherCalls = !Call.LaterCalls.SequenceEqual(Taken.LaterCalls);
+        var isWritten = !Call.IsDeleted && (IsOther(state) || (Call.IsNew && hasOtherCalls));
+        if (isWritten || hasOtherCalls || (Call.IsDeleted && !Call.IsNew))
+        {
+            var stored = Taken.LaterCalls.ToHashSet(ReferenceEqualityComparer.Instance);
+            var laterCalls = Array.ConvertAll(Call.LaterCalls, later => stored.Contains(later) ? later : later with { Id = 0 });
+            change = new EntityChange(isWritten ? state : null, Call.IsDeleted, laterCalls);
+        }
+
+        return null;
+    }
+
+    private object Load(out List<StaticInstance>? lent) =>
+        Taken.Stored is { } stored ? Type.Exact.Read(stored, out lent) : Type.Exact.Create(out lent);
+
+    private bool IsOther(EntityBytes state)
+    {
+        if (!state.Json.Span.SequenceEqual(_jsonBefore))
+        {
+            return true;
+        }
+
+        return !HasNotesOf(Taken.Stored) && !HasNotesOf(Type.Exact.Write(Load(out _), mayLend: Call.IsStrict, out _));
+
+        bool HasNotesOf(EntityBytes? other) => other is { } known && state.Notes.Span.SequenceEqual(known.Notes.Span);
+    }
+}

@@ -1,0 +1,83 @@
+using Csmr.UserCode.Entities;
+using Csmr.UserCode.States;
+
+namespace Csmr.UserCode.Operations;
+
+/// <summary>All that an operation needs to treat an entity as its own group would (OP4).</summary>
+internal sealed record TakenEntity
+{
+    public required string Key { get; init; }
+
+    /// <summary>Null if the entity is new.</summary>
+    public required EntityBytes? Stored { get; init; }
+
+    public required LaterCall[] LaterCalls { get; init; }
+
+    /// <inheritdoc cref="EntityCall.IsStrict"/>
+    public required bool IsStrict { get; init; }
+
+    /// <summary>The time of its group.</summary>
+    public required long TimeMs { get; init; }
+
+    /// <summary>Its <see cref="MemberHashes"/>.</summary>
+    public required ReadOnlyMemory<byte> Members { get; init; }
+
+    public required Dictionary<string, Value> Settings { get; init; }
+
+    public static TakenEntity Read(Value packed)
+    {
+        var reader = new WireReader(packed.AsJson());
+        return new TakenEntity
+        {
+            Key = reader.String(),
+            Stored = ReadState(ref reader),
+            LaterCalls = Entities.LaterCalls.Read(ref reader),
+            IsStrict = reader.Bool(),
+            TimeMs = reader.Number(),
+            Members = reader.Bytes(),
+            Settings = ReadSettings(ref reader),
+        };
+    }
+
+    public static EntityBytes? ReadState(ref WireReader reader) => reader.Bool() ? new EntityBytes(reader.Bytes(), reader.Bytes()) : null;
+
+    public static void WriteState(EntityBytes? state, WireWriter writer)
+    {
+        writer.Bool(state is not null);
+        if (state is var (json, notes))
+        {
+            writer.Bytes(json.Span);
+            writer.Bytes(notes.Span);
+        }
+    }
+
+    public Value Pack()
+    {
+        var writer = new WireWriter();
+        writer.String(Key);
+        WriteState(Stored, writer);
+        Entities.LaterCalls.Write(LaterCalls, writer);
+        writer.Bool(IsStrict);
+        writer.VarUInt((ulong)TimeMs);
+        writer.Bytes(Members.Span);
+        writer.VarUInt((uint)Settings.Count);
+        foreach (var (name, value) in Settings)
+        {
+            writer.String(name);
+            writer.Value(value);
+        }
+
+        return Value.OfJson(writer.ToArray());
+    }
+
+    private static Dictionary<string, Value> ReadSettings(ref WireReader reader)
+    {
+        var settings = new Dictionary<string, Value>();
+        for (var left = reader.Count(2); left > 0; left--)
+        {
+            settings[reader.String()] = reader.Value();
+        }
+
+        return settings;
+    }
+}
