@@ -36,7 +36,7 @@ internal static class ProgramLevels
     {
         null or ConstantExpression or FieldExpression => Levels.First,
         CastExpression or MemberExpression { IsUndeclared: true } => Math.Max(Levels.StepsReadMembers, OfAll(expression.Parts())),
-        GatherExpression => Math.Max(Levels.SpreadsOperations, OfAll(expression.Parts())),
+        GatherExpression gather => Math.Max(gather.Level, OfAll(expression.Parts())),
         ArithmeticExpression { NamesFraction: true } or ComparisonExpression { NamesFraction: true } => Levels.ExactNumbers,
         ArithmeticExpression { Operator: Arithmetic.Times } => Math.Max(Levels.StepsMultiply, OfAll(expression.Parts())),
         _ => OfAll(expression.Parts()),

@@ -12,17 +12,6 @@ namespace Csmr.UserCode.Entities;
 /// <summary>A parameter of an entity's method. Gateways check clients' values with it, and replicas check all.</summary>
 internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
 {
-    private static readonly Dictionary<Type, string> Forms = new()
-    {
-        [typeof(DateTimeOffset)] = "\"2030-01-31T12:00:00Z\", or with an offset such as +01:00",
-        [typeof(DateTime)] = "\"2030-01-31T12:00:00Z\"",
-        [typeof(DateOnly)] = "\"2030-01-31\"",
-        [typeof(TimeOnly)] = "\"12:00:00\"",
-        [typeof(Guid)] = "\"0f8fad5b-d9cb-469f-a165-70867728950e\"",
-        [typeof(decimal)] = "a JSON number with at most 28 digits, such as 9.99",
-        [typeof(byte[])] = "a text in base64",
-    };
-
     private readonly ValidationAttribute[] _rules = [.. parameter.GetCustomAttributes<ValidationAttribute>()];
     private readonly NullabilityInfo _nullability = new NullabilityInfoContext().Create(parameter);
     private readonly object? _default = DeclaredTypes.GetDefault(parameter);
@@ -121,10 +110,7 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
         {
             var type = DeclaredTypes.Plain(parameter.ParameterType);
             return flaw.Path is { Length: > 1 } path ? $"has a wrong or missing value at '{path[1..].TrimStart('.')}'."
-                : type.IsEnum ? $"must be one of {string.Join(", ", Enum.GetNames(type).Select(JsonNamingPolicy.CamelCase.ConvertName))}."
-                : type == typeof(TimeSpan) ? "is no TimeSpan. Write 90 seconds as \"00:01:30\", and two days as \"2.00:00:00\"."
-                : json.Exact is not null && Forms.TryGetValue(type, out var form) ? $"is no {type.Name}. Write it as {form}."
-                : $"is no {type.Name.Split('`')[0]}.";
+                : ValueForms.Explain(type, hasExamples: json.Exact is not null);
         }
         catch (Exception cause) when (cause is ArgumentException or FormatException or NotSupportedException or InvalidOperationException)
         {
