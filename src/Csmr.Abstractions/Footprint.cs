@@ -9,19 +9,28 @@ public readonly record struct FootprintItem(string From, string? To, bool IsWrit
     /// <summary>The end of a range without an end. It is behind every key, also behind a key that starts with this character.</summary>
     public const string End = "\uffff";
 
+    /// <summary>
+    /// Not null for a part of the key's outbox, in place of its state. It meets only the same part, and a written range such as that
+    /// of a move. So calls and lists of the key go on while its messages are delivered (MS5).
+    /// </summary>
+    internal string? Part { get; init; }
+
     /// <summary>Whether one of the two writes keys that the other reads or writes.</summary>
     /// <param name="other">The other item.</param>
     /// <returns>Whether they conflict.</returns>
-    public bool ConflictsWith(in FootprintItem other) => (IsWrite || other.IsWrite) && Overlaps(other);
+    public bool ConflictsWith(in FootprintItem other) => (IsWrite || other.IsWrite) && Overlaps(other) && MeetsPart(other);
 
     /// <summary>Whether this item contains all keys of the other one, and writes them if the other one does.</summary>
     /// <param name="other">The other item.</param>
     /// <returns>Whether it is.</returns>
-    public bool Covers(in FootprintItem other) => (IsWrite || !other.IsWrite) && (To is null
+    public bool Covers(in FootprintItem other) => (IsWrite || !other.IsWrite) && Part == other.Part && (To is null
         ? other.To is null && string.Equals(From, other.From, StringComparison.Ordinal)
         : other.To is null
             ? Contains(other.From)
             : string.CompareOrdinal(From, other.From) <= 0 && (string.Equals(To, other.To, StringComparison.Ordinal) || IsBefore(other.To, To)));
+
+    private bool MeetsPart(in FootprintItem other) =>
+        Part == other.Part || (IsWrite && To is not null) || (other.IsWrite && other.To is not null);
 
     private bool Overlaps(in FootprintItem other)
     {

@@ -54,6 +54,9 @@ internal enum NotExecutedReason : byte
 
     /// <summary>The group's replicas differ, and the request could bring a wrong value to another place.</summary>
     Undecided,
+
+    /// <summary>The request's messages have no room in their sender's outbox.</summary>
+    OutboxFull,
 }
 
 /// <summary>What a caller learns of one request to one group.</summary>
@@ -123,6 +126,7 @@ internal readonly record struct GroupResult(GroupResultKind Kind)
         CommandReplyKind.Superseded => NotExecuted(NotExecutedReason.Superseded),
         CommandReplyKind.IdReused => NotExecuted(NotExecutedReason.IdReused),
         CommandReplyKind.SessionsFull => NotExecuted(NotExecutedReason.Full),
+        CommandReplyKind.OutboxFull => NotExecuted(NotExecutedReason.OutboxFull),
         CommandReplyKind.MustBeOrdered => NotExecuted(NotExecutedReason.NeedsOrder),
         CommandReplyKind.Moved => NotExecuted(reply.Moved is null ? NotExecutedReason.KeysMoving : NotExecutedReason.KeysMoved),
         CommandReplyKind.Blocked => NotExecuted(NotExecutedReason.Blocked) with { WaitsFor = reply.WaitsFor },

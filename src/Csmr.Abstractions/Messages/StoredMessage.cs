@@ -13,6 +13,10 @@ internal readonly record struct MessageLine(string Sender, Receiver To) : ICompa
 /// <param name="IsTemporary">Whether it mostly ends by itself, as a full queue or a rollout does.</param>
 internal sealed record MessageFailure(string Reason, bool IsTemporary)
 {
+    private const int ReasonCharsMax = 300;
+
+    public string Reason { get; } = string.Concat(Reason.EnumerateRunes().Take(ReasonCharsMax));
+
     public static MessageFailure Of(Outcome outcome, bool isTemporary) => new($"{outcome.Code}: {outcome.Message}", isTemporary);
 }
 
@@ -26,7 +30,6 @@ internal sealed record StoredMessage(string Sender, long Number, long SentAtMs, 
     private const long RetriesMs = 15_000;
     private const long TemporaryRetriesMs = 3_600_000;
     private const int PauseDoublingsMax = 4;
-    private const int ReasonCharsMax = 300;
 
     public int Failures { get; private init; }
 
@@ -65,7 +68,7 @@ internal sealed record StoredMessage(string Sender, long Number, long SentAtMs, 
         return this with
         {
             Failures = Failures + 1,
-            Reason = string.Concat(failure.Reason.EnumerateRunes().Take(ReasonCharsMax)),
+            Reason = failure.Reason,
             DueAtMs = isDead ? long.MaxValue : nowMs + (1000L << Math.Min(Failures, PauseDoublingsMax)),
         };
     }

@@ -128,6 +128,7 @@ internal sealed class PreviousGroups(IReadOnlyDictionary<GroupId, GroupConnectio
     private readonly record struct Answer(GroupResult Result, CommandReply? Kept, bool IsSilent)
     {
         /// <summary>The command waits for other groups, or may yet be void: the group is asked again.</summary>
-        public bool IsOpen => Kept?.Kind is CommandReplyKind.Waiting or CommandReplyKind.Moved or CommandReplyKind.Blocked;
+        public bool IsOpen =>
+            Kept?.Kind is CommandReplyKind.Waiting or CommandReplyKind.Moved or CommandReplyKind.Blocked or CommandReplyKind.OutboxFull;
     }
 }

@@ -87,9 +87,9 @@ internal sealed class KeyLocations(GroupId self, Func<IStateMachine> create, lon
 
         for (var i = 0; i < items.Length; i++)
         {
-            var (from, to, isWrite) = items[i];
-            items[i] = new FootprintItem(
-                $"\0{originalGroup}\0{from}", to is null ? null : string.Equals(to, FootprintItem.End, StringComparison.Ordinal) ? $"\0{originalGroup}\u0001" : $"\0{originalGroup}\0{to}", isWrite);
+            var (from, to, _) = items[i];
+            var end = to is null ? null : to == FootprintItem.End ? $"\0{originalGroup}\u0001" : $"\0{originalGroup}\0{to}";
+            items[i] = items[i] with { From = $"\0{originalGroup}\0{from}", To = end };
         }
 
         return Footprint.Of(items);

@@ -181,6 +181,9 @@ public enum CommandReplyKind : byte
 
     /// <summary>The request would have to wait for <see cref="CommandReply.WaitsFor"/>. This try is executed in no group.</summary>
     Blocked = 11,
+
+    /// <summary>The command's messages have no room. It has changed nothing and is not remembered, so it can be sent again.</summary>
+    OutboxFull = 12,
 }
 
 /// <summary>A group's answer to one command or read.</summary>

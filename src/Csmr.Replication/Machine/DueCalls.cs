@@ -1,3 +1,4 @@
+using Csmr.Messages;
 using Csmr.Replication.Keys;
 
 namespace Csmr.Replication.Machine;
@@ -22,6 +23,11 @@ internal readonly struct DueCalls(GroupId self, IStateMachine own, KeyLocations 
 
         return earliest;
     }
+
+    /// <summary>The same for messages.</summary>
+    public long FindMessageTime() => own is not IMessageSender sender ? long.MaxValue
+        : locations.IsEmpty ? sender.Outbox.DueAtMs
+        : locations.ReceivedMachines.Append(own).Min(static machine => ((IMessageSender)machine).Outbox.DueAtMs);
 
     /// <summary>Packs the updates that are due, at most <paramref name="countMax"/> of each machine.</summary>
     /// <param name="isBlocked">Tells which ones must wait. They would take the place of all later ones.</param>

@@ -1,3 +1,4 @@
+using Csmr.Replication.Messages;
 using Csmr.Replication.Preparing;
 
 namespace Csmr.Replication.Machine;
@@ -10,11 +11,18 @@ internal sealed partial class Executor
 
     public PreparedCalls PrepareWith(IPreparingThreads threads) => Prepared = new PreparedCalls(threads, FindCall, Running);
 
+    private Outcome Deliver(IStateMachine machine, Invocation step, in ApplyContext context)
+    {
+        Prepared?.DropAll();
+        return new MessageSteps(this, machine, context).Execute(step);
+    }
+
     private (IStateMachine, Invocation)? FindCall(ReadOnlyMemory<byte> packed)
     {
         var invocation = Read(packed, out var originalGroup);
         _reader.Forget();
-        return invocation is not null && !IsGroupOperation(invocation) && FindMachine(invocation, originalGroup) is { } machine
+        return invocation is not null && !IsGroupOperation(invocation) && !MessageOperations.Has(invocation)
+            && FindMachine(invocation, originalGroup) is { } machine
             ? (machine, invocation)
             : null;
     }

@@ -1,6 +1,7 @@
 using Csmr.Changes;
 using Csmr.Replication.Changes;
 using Csmr.Replication.Keys;
+using Csmr.Replication.Messages;
 using Csmr.Replication.Multicast;
 using Csmr.Replication.Ports;
 
@@ -54,6 +55,8 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
 
     public KeyLocations Locations { get; } = new(self, factory.Create, retentionMs);
 
+    public IEnumerable<(GroupId OriginalGroup, IStateMachine Machine)> Machines => Locations.Received.Prepend((self, _machine));
+
     /// <summary>Whether a restore has replaced the machine's state since the last call.</summary>
     public bool TakeStateReplaced()
     {
@@ -72,6 +75,11 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         if (invocation is null && isRead && packed.Span.SequenceEqual(TransferOperations.UsageQuery.Span))
         {
             return _transfer.ReadUsage(_machine, Locations);
+        }
+
+        if (invocation is null && isRead && IndexQuestion.IsPacked(packed.Span))
+        {
+            return IndexQuestion.Answer(packed.Span, Locations.ReceivedMachines.Append(_machine));
         }
 
         if (invocation is null || (isRead && invocation.Operation.Access != OperationAccess.Read))
@@ -116,6 +124,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         {
             return IsGroupOperation(invocation) ? ExecuteGroupOperation(invocation, context)
                 : factory.AwaitsBuild ? NamedCalls.Refuse(factory.Definition.Name)
+                : MessageOperations.IsList(invocation) ? new GroupOutboxes(this).List(invocation)
                 : originalGroup == KeyLocations.AllHeld ? ApplyToHeld(packed, invocation, context)
                 : (AsksForRemainingKeys(packed, invocation, originalGroup) ? _machine : FindMachine(invocation, originalGroup))
                     is { } machine
@@ -134,13 +143,14 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         try
         {
             var entry = ToEntry(context);
-            if (Prepared is not null)
+            var isDelivery = MessageOperations.Has(call);
+            if (Prepared is not null && !isDelivery)
             {
                 return Prepared.Apply(packed, machine, call, entry);
             }
 
             using var running = Running?.Enter(call, packed);
-            return machine.Apply(call, entry);
+            return isDelivery ? Deliver(machine, call, entry) : machine.Apply(call, entry);
         }
         finally
         {
@@ -174,7 +184,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         Failed?.Invoke(operation, exception);
     }
 
-    private Outcome Fail(string operation, Exception exception)
+    public Outcome Fail(string operation, Exception exception)
     {
         NoteFault(operation, exception);
         return Outcome.Fault(
@@ -191,8 +201,9 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         try
         {
             // A user's machine may return null although the compiler forbids it. Then it cannot tell.
-            return !IsGroupOperation(invocation) ? Locations.QualifyFootprint(originalGroup, _machine.FootprintOf(invocation) ?? Footprint.Everything)
-                : TransferOperations.IsMove(invocation.Operation.Name) ? Locations.GetRangeFootprint(new GroupId(invocation[0].AsString()), invocation[1].AsString(), ToText(invocation[2]))
+            return MessageOperations.Has(invocation) ? Locations.QualifyFootprint(originalGroup, MessageOperations.FootprintOf(invocation))
+                : !IsGroupOperation(invocation) ? Locations.QualifyFootprint(originalGroup, _machine.FootprintOf(invocation) ?? Footprint.Everything)
+                : TransferOperations.IsMove(invocation.Operation.Name) ? Locations.GetFootprint(invocation)
                 : StateTransfer.GetFootprint(invocation);
         }
         catch (Exception exception) when (IsAtEveryReplica(exception))
@@ -294,7 +305,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         }
     }
 
-    private bool IsAtEveryReplica(Exception exception) =>
+    public bool IsAtEveryReplica(Exception exception) =>
         exception is not (InvariantBrokenException or OutOfMemoryException or MissingBuildException) && !IsMissingAssembly(exception);
 
     /// <summary>Whether an exception may occur at this replica alone, because it lacks an assembly that others have.</summary>
@@ -303,22 +314,9 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
 
     private static bool IsGroupOperation(Invocation invocation) => invocation.Operation.Name[0] == '$';
 
-    private static string? ToText(Value text) => text.IsNull ? null : text.AsString();
-
-    private Outcome ExecuteGroupOperation(Invocation invocation, in ApplyContext context) => invocation.Operation.Name switch
-    {
-        TransferOperations.Locate => Locations.Locate(new GroupId(invocation[0].AsString()), invocation[1].AsString(), ToText(invocation[2]), _machine),
-        TransferOperations.Export => WithSlot(context.Slot, Locations.Export(
-            new GroupId(invocation[0].AsString()), invocation[1].AsString(), ToText(invocation[2]), new GroupId(invocation[3].AsString()),
-                _machine, context.TimeMs)),
-        TransferOperations.Import => Locations.Import(new GroupId(invocation[0].AsString()), invocation[3], _machine),
-        TransferOperations.Note => Locations.Note(KeyRangeLocation.FromValue(invocation[0])),
-        TransferOperations.Release => Locations.Release(new GroupId(invocation[0].AsString()), invocation[3], invocation[4], _machine),
-        var other => Transfer(invocation, context.Slot, string.Equals(other, TransferOperations.Commit, StringComparison.Ordinal)),
-    };
-
-    private Outcome WithSlot(Slot slot, Outcome exported) =>
-        factory.Level >= Levels.SpreadsOperations ? Outcome.Done([.. exported.Fields, Value.Of(slot.Number)]) : exported;
+    private Outcome ExecuteGroupOperation(Invocation invocation, in ApplyContext context) =>
+        Locations.TryExecute(invocation, _machine, context, factory.Level)
+        ?? Transfer(invocation, context.Slot, isCommit: invocation.Operation.Name == TransferOperations.Commit);
 
     private Outcome Transfer(Invocation invocation, Slot slot, bool isCommit)
     {
@@ -337,5 +335,5 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     public static string? GetKey(Invocation invocation) =>
         invocation.Operation.KeyParameters is [var only] && invocation[only] is { IsNull: false } key ? key.ToString() : null;
 
-    private Invocation? Read(ReadOnlyMemory<byte> packed, out GroupId originalGroup) => _reader.Read(packed, out originalGroup);
+    public Invocation? Read(ReadOnlyMemory<byte> packed, out GroupId originalGroup) => _reader.Read(packed, out originalGroup);
 }

@@ -1,4 +1,5 @@
 using Csmr.Replication.Keys;
+using Csmr.Replication.Messages;
 
 namespace Csmr.Replication.Machine;
 
@@ -35,6 +36,12 @@ internal sealed class InvocationReader(MachineFactory factory, GroupId self)
             {
                 // V2: below its level, an operation is as unknown as it is to an older release.
                 return invocation.Operation.Level <= factory.Level ? invocation : null;
+            }
+
+            reader = new WireReader(packed);
+            if (factory.Level >= Levels.SendsMessages && Invocation.Read(ref reader, MessageOperations.Definition) is { } step)
+            {
+                return step;
             }
 
             reader = new WireReader(packed);

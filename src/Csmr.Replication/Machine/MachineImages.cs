@@ -50,6 +50,15 @@ internal sealed class MachineImages(MachineFactory factory)
         }
     }
 
+    /// <summary>Returns what the machine has saved in an image of the kind <see cref="ImageKind.Own"/>.</summary>
+    public static ReadOnlyMemory<byte> GetSaved(ReadOnlyMemory<byte> image)
+    {
+        var reader = new WireReader(image);
+        reader.Byte();
+        reader.Number();
+        return image[reader.Position..];
+    }
+
     public void PutBack(IStateMachine machine, ReadOnlyMemory<byte> image)
     {
         var reader = new WireReader(image);

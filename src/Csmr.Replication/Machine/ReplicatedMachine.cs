@@ -115,6 +115,8 @@ public sealed class ReplicatedMachine
 
     internal Executor Executor => _executor;
 
+    internal IEnumerable<SavedState> UndecidedSteps => _multicast.Pending.SelectMany(static call => call.Images);
+
     /// <summary>
     /// The answers of requests that were answered <see cref="CommandReplyKind.Waiting"/> before and were released by the entry
     /// applied last.

@@ -1,3 +1,4 @@
+using Csmr.Messages;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast.Resets;
@@ -185,7 +186,7 @@ internal sealed class AtomicMulticast : IOrderedActions
         }
 
         command.Reply = _executor.ServesKeyOf(command.Command.Invocation, out var originalGroup, out var range)
-            ? _entry.Answer(_steps.Execute(command.Command, command.Command.Invocation))
+            ? Answer(_steps.Execute(command.Command, command.Command.Invocation))
             : MovedKeys.MakeReply(originalGroup, range);
         _sessions.OnExecuted(command.Command.Id, _entry.Slot);
     }
@@ -238,6 +239,9 @@ internal sealed class AtomicMulticast : IOrderedActions
     private bool IsFullWithout((int Count, long Bytes) part) =>
         _order.All.Count - part.Count >= _sessions.Limits.PendingMax || PendingBytes - part.Bytes >= _sessions.Limits.PendingBytesMax;
 
+    private CommandReply Answer(Outcome outcome) =>
+        Outbox.IsNoRoom(outcome) ? CommandReply.Of(CommandReplyKind.OutboxFull) : _entry.Answer(outcome);
+
     private CommandReply ExecuteNow(in Command command)
     {
         if (!_executor.ServesKeyOf(command.Invocation, out var originalGroup, out var range))
@@ -246,6 +250,11 @@ internal sealed class AtomicMulticast : IOrderedActions
         }
 
         var outcome = _steps.Execute(command, command.Invocation);
+        if (Outbox.IsNoRoom(outcome))
+        {
+            return Answer(outcome);
+        }
+
         _sessions.OnExecuted(command.Id, _entry.Slot);
         _sessions.Keep(command, _entry.Slot, outcome);
         return _entry.Answer(outcome);

@@ -95,10 +95,10 @@ internal sealed class OrderSnapshot(GroupId self, Executor executor, StepExecuto
         foreach (var item in footprint.Items)
         {
             writer.String(item.From);
-            writer.Bool(item.To is not null);
-            if (item.To is not null)
+            writer.Byte((byte)(item.To is not null ? ItemKind.Range : item.Part is not null ? ItemKind.Part : ItemKind.Key));
+            if ((item.To ?? item.Part) is { } text)
             {
-                writer.String(item.To);
+                writer.String(text);
             }
 
             writer.Bool(item.IsWrite);
@@ -111,10 +111,20 @@ internal sealed class OrderSnapshot(GroupId self, Executor executor, StepExecuto
         var items = new FootprintItem[reader.Count(3)];
         for (var i = 0; i < items.Length; i++)
         {
-            items[i] = new FootprintItem(reader.String(), reader.Bool() ? reader.String() : null, reader.Bool());
+            var (from, kind) = (reader.String(), (ItemKind)reader.Byte());
+            SnapshotRules.Require(kind <= ItemKind.Part, "a footprint has an unknown kind of item");
+            var part = kind == ItemKind.Part ? reader.String() : null;
+            items[i] = new FootprintItem(from, kind == ItemKind.Range ? reader.String() : null, reader.Bool()) { Part = part };
         }
 
         SnapshotRules.Require(!isEverything || items.Length == 0, "everything is touched, and parts of it are told");
         return isEverything ? Footprint.Everything : Footprint.Of(items);
+    }
+
+    private enum ItemKind : byte
+    {
+        Key = 0,
+        Range = 1,
+        Part = 2,
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Csmr.Messages;
 using Csmr.Services.Leases;
 
 namespace Csmr.Services.Queues;
@@ -14,7 +15,7 @@ public sealed class QueueMachineType : IStateMachineType
 }
 
 internal sealed class QueueMachine(MachineSettings settings)
-    : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IAgingStateMachine, IMeasuredStateMachine
+    : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IAgingStateMachine, IMeasuredStateMachine, IMessageReceiver
 {
     // In the copy that Save makes: the queue whose changes are recorded.
     private JobQueue? _tried;
@@ -34,6 +35,13 @@ internal sealed class QueueMachine(MachineSettings settings)
     public bool MayMeetEnded(Invocation read, long nowMs) => Version >= Levels.QueuesEndOnTime;
 
     public Outcome Apply(Invocation invocation, in ApplyContext context) => QueueOperations.Table.Apply(this, invocation, context);
+
+    public MessageFailure? Receive(Message message, in ApplyContext context)
+    {
+        var enqueue = QueueOperations.Machine.Find("enqueue")!;
+        var outcome = Apply(new Invocation(enqueue, [Value.Of(message.To.Key), Value.OfJson(message.Body), default, default]), context);
+        return outcome.IsDone ? null : MessageFailure.Of(outcome, isTemporary: outcome.Code == QueueOperations.Full);
+    }
 
     public Footprint FootprintOf(Invocation invocation) => QueueOperations.Table.FootprintOf(invocation);
 

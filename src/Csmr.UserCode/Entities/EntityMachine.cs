@@ -16,7 +16,7 @@ namespace Csmr.UserCode.Entities;
 /// </summary>
 internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     : IDivisibleStateMachine, ITimedStateMachine, IFollowableStore, IHeirStateMachine, IParallelStateMachine,
-        IMessageSender, IMessageReceiver
+        IIndexedStateMachine, IMessageSender, IMessageReceiver
 {
     // A later call that throws is tried again after 1, 2, 4 … seconds, and then each 68 minutes. A new build may mend it.
     private const int RetryDoublingsMax = 12;
@@ -109,6 +109,8 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         invocation.Operation.KeyParameters.Count == 0 ? Queries.FootprintOf(invocation)
         : invocation.Operation.Access == OperationAccess.Read ? Footprint.Read(invocation[0].AsString())
         : Footprint.Write(invocation[0].AsString());
+
+    public bool IsBuilding(string operation) => Queries.IsBuilding(operation);
 
     public IEnumerable<Invocation> FindDue(long nowMs) => _store.LaterCalls.FindDue(nowMs)
         .Select(static due => new Invocation(StateOperations.RunLaterCall, [Value.Of(due.Key), Value.Of(due.Id)]));

@@ -1,0 +1,32 @@
+using Csmr.Replication.Machine;
+
+namespace Csmr.Replication.Keys;
+
+/// <summary>Reads the arguments of the operations that find and move keys.</summary>
+internal static class MoveSteps
+{
+    /// <summary>Executes such an operation; null if it is another one.</summary>
+    public static Outcome? TryExecute(this KeyLocations locations, Invocation step, IStateMachine own, in ApplyContext at, int level) =>
+        step.Operation.Name switch
+        {
+            TransferOperations.Locate => locations.Locate(ToGroup(step[0]), step[1].AsString(), ToText(step[2]), own),
+            TransferOperations.Export => Export(locations, step, own, at, level),
+            TransferOperations.Import => locations.Import(ToGroup(step[0]), step[3], own),
+            TransferOperations.Note => locations.Note(KeyRangeLocation.FromValue(step[0])),
+            TransferOperations.Release => locations.Release(ToGroup(step[0]), step[3], step[4], own),
+            _ => null,
+        };
+
+    public static Footprint GetFootprint(this KeyLocations locations, Invocation step) =>
+        locations.GetRangeFootprint(ToGroup(step[0]), step[1].AsString(), ToText(step[2]));
+
+    private static Outcome Export(KeyLocations locations, Invocation step, IStateMachine own, in ApplyContext at, int level)
+    {
+        var exported = locations.Export(ToGroup(step[0]), step[1].AsString(), ToText(step[2]), ToGroup(step[3]), own, at.TimeMs);
+        return level >= Levels.SpreadsOperations ? Outcome.Done([.. exported.Fields, Value.Of(at.Slot.Number)]) : exported;
+    }
+
+    private static GroupId ToGroup(Value name) => new(name.AsString());
+
+    private static string? ToText(Value text) => text.IsNull ? null : text.AsString();
+}
