@@ -86,7 +86,7 @@ internal static class OutboxCodec
     public static ReadOnlyMemory<byte> RollBack(this Outbox outbox, ReadOnlyMemory<byte> saved)
     {
         var reader = new WireReader(saved);
-        if (reader.Byte() != 0)
+        if (saved.IsEmpty || reader.Byte() != 0)
         {
             return saved;
         }

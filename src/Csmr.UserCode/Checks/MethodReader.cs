@@ -95,7 +95,7 @@ internal static class MethodReader
         {
             MessageSites.Note(site, called);
         }
-        else if (called.DeclaringType == typeof(EntityContext))
+        else if (called.DeclaringType == typeof(EntityContext) || called.DeclaringType == typeof(OperationContext))
         {
             facts.NeedsEntry |= called.Name is "get_Now" or "get_Random" or nameof(EntityContext.NewGuid);
             if (called.Name == nameof(EntityContext.CallLater) && Instructions.FindText(facts.Code, at, later: 2) is { } later)

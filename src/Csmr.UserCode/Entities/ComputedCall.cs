@@ -55,13 +55,7 @@ internal sealed class ComputedCall(
 
     private Outcome Store(long taken)
     {
-        var bytes = state.Json.Length + state.Notes.Length + call.LaterCalls.Sum(static later => later.Bytes);
-        if (bytes > EntityOutcomes.BytesMax)
-        {
-            return EntityOutcomes.RefuseSize(bytes);
-        }
-
-        if (call.Messages.Count > 0 && RefuseMessages() is { } refusal)
+        if ((EntityOutcomes.RefuseSize(state, call.LaterCalls) ?? RefuseMessages()) is { } refusal)
         {
             return refusal;
         }
@@ -90,8 +84,9 @@ internal sealed class ComputedCall(
         return EntityOutcomes.Answer(result, isOtherState || areOtherCalls || call.Messages.Count > 0);
     }
 
-    private Outcome? RefuseMessages() =>
-        call.Entry.Level < Levels.SendsMessages ? CannotSendYet : Outbox.Refuse(call.Messages, store.Outbox.FindRoom(call.Key));
+    private Outcome? RefuseMessages() => call.Messages.Count == 0 ? null
+        : call.Entry.Level < Levels.SendsMessages ? CannotSendYet
+        : Outbox.Refuse(call.Messages, store.Outbox.FindRoom(call.Key));
 
     private LaterCall[] Renumber(LaterCall[] storedCalls, long taken)
     {

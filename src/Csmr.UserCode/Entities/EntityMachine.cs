@@ -2,10 +2,12 @@ using System.Buffers;
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Csmr.Changes;
+using Csmr.Composition.Methods;
 using Csmr.Messages;
 using Csmr.Services;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Messages;
+using Csmr.UserCode.Operations;
 using Csmr.UserCode.Queries;
 
 namespace Csmr.UserCode.Entities;
@@ -51,6 +53,11 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public Outcome Apply(Invocation invocation, in ApplyContext context)
     {
+        if (OperationSteps.Has(invocation.Operation))
+        {
+            return new OperationSteps(type, settings, _store).Apply(invocation, context);
+        }
+
         if (type.FindOperation(invocation.Operation.Name, context.Level) is not { } method)
         {
             return invocation.Operation.Name == StateOperations.ListLaterCalls.Name
@@ -143,6 +150,11 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public ReadOnlyMemory<byte> Save(Invocation invocation, in ApplyContext context)
     {
+        if (ReferenceEquals(invocation.Operation, EntitySteps.Take))
+        {
+            return default;
+        }
+
         var (key, saved) = (invocation[0].AsString(), new WireWriter());
         if (context.Level >= Levels.SendsMessages)
         {
@@ -156,6 +168,11 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public void PutBack(ReadOnlyMemory<byte> saved)
     {
+        if (saved.IsEmpty)
+        {
+            return;
+        }
+
         saved = Outbox.RollBack(saved);
         var reader = new WireReader(saved);
         var key = reader.String();
