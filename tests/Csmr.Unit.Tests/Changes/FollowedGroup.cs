@@ -3,6 +3,7 @@ using Csmr.Grains.Replicas;
 using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
+using Csmr.Replication.Ports;
 
 namespace Csmr.Unit.Tests.Changes;
 
@@ -10,11 +11,13 @@ namespace Csmr.Unit.Tests.Changes;
 internal sealed class FollowedGroup
 {
     private readonly GroupPlan _plan;
+    private readonly IBuilds? _builds;
     private readonly ReplicatedMachine[] _replicas;
 
-    public FollowedGroup(GroupPlan plan, long timeMs = 1_000_000)
+    public FollowedGroup(GroupPlan plan, long timeMs = 1_000_000, IBuilds? builds = null)
     {
         (_plan, TimeMs) = (plan, timeMs);
+        _builds = builds;
         _replicas = [Create(1 << 20), Create(48), Create(0)];
         Apply(Entry.Read(Entry.Pack(TimeMs, GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(Levels.Newest, MachineDefinition.FirstVersion))));
     }
@@ -56,7 +59,7 @@ internal sealed class FollowedGroup
 
     private ReplicatedMachine Create(int changeBytes)
     {
-        var machine = new ReplicatedMachine(_plan.Machine, _plan.Settings, null, _plan.Id, new CompositeLanguage());
+        var machine = new ReplicatedMachine(_plan.Machine, _plan.Settings, _plan.Id, new CompositeLanguage(), _builds);
         machine.Writes.Changes = changeBytes > 0 ? new ChangeHistory(changeBytes) : null;
         return machine;
     }
