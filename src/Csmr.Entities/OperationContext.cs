@@ -24,4 +24,10 @@ public abstract class OperationContext
 
     /// <inheritdoc cref="EntityContext.NewGuid"/>
     public Guid NewGuid() => Home.NewGuid();
+
+    /// <inheritdoc cref="EntityContext.Send"/>
+    public void Send<TEntity>(string key, string method, params object?[] arguments) => Home.Send<TEntity>(key, method, arguments);
+
+    /// <inheritdoc cref="EntityContext.Enqueue"/>
+    public void Enqueue(string queue, object body) => Home.Enqueue(queue, body);
 }

@@ -1,4 +1,5 @@
 using Csmr.Changes;
+using Csmr.Messages;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.States;
 
@@ -8,12 +9,14 @@ namespace Csmr.UserCode.Operations;
 /// <param name="State">Null if it stays as it is, or is deleted.</param>
 /// <param name="IsDeleted">Whether it is deleted.</param>
 /// <param name="LaterCalls">All its later calls. New ones have the number 0, because only its own group can give them one.</param>
-internal sealed record EntityChange(EntityBytes? State, bool IsDeleted, LaterCall[] LaterCalls)
+/// <param name="Messages">The messages that it sends.</param>
+internal sealed record EntityChange(EntityBytes? State, bool IsDeleted, LaterCall[] LaterCalls, IReadOnlyList<Message> Messages)
 {
     public static EntityChange Read(Value packed)
     {
         var reader = new WireReader(packed.AsJson());
-        return new EntityChange(TakenEntity.ReadState(ref reader), reader.Bool(), Entities.LaterCalls.Read(ref reader));
+        return new EntityChange(
+            TakenEntity.ReadState(ref reader), reader.Bool(), Entities.LaterCalls.Read(ref reader), Message.ReadAll(ref reader));
     }
 
     public Value Pack()
@@ -22,10 +25,11 @@ internal sealed record EntityChange(EntityBytes? State, bool IsDeleted, LaterCal
         TakenEntity.WriteState(State, writer);
         writer.Bool(IsDeleted);
         Entities.LaterCalls.Write(LaterCalls, writer);
+        Message.WriteAll(Messages, writer);
         return Value.OfJson(writer.ToArray());
     }
 
-    public void Store(EntityStore store, string key)
+    public void Store(EntityStore store, string key, long timeMs)
     {
         store.IsStrict = store.RefusesLosses;
         var laterCalls = Array.ConvertAll(LaterCalls, later => later.Id == 0 ? later with { Id = ++store.States.Revision } : later);
@@ -41,5 +45,6 @@ internal sealed record EntityChange(EntityBytes? State, bool IsDeleted, LaterCal
         }
 
         store.LaterCalls.Set(key, laterCalls);
+        store.Send(key, Messages, timeMs);
     }
 }

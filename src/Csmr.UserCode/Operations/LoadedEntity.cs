@@ -1,3 +1,4 @@
+using Csmr.Messages;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.States;
 
@@ -50,13 +51,18 @@ internal sealed class LoadedEntity
             return refusal;
         }
 
+        if (Call.Messages.Count > 0 && Outbox.Refuse(Call.Messages, Taken.OutboxRoom) is { } overload)
+        {
+            return overload;
+        }
+
         var hasOtherCalls = !Call.LaterCalls.SequenceEqual(Taken.LaterCalls);
         var isWritten = !Call.IsDeleted && (IsOther(state) || (Call.IsNew && hasOtherCalls));
-        if (isWritten || hasOtherCalls || (Call.IsDeleted && !Call.IsNew))
+        if (isWritten || hasOtherCalls || Call.Messages.Count > 0 || (Call.IsDeleted && !Call.IsNew))
         {
             var stored = Taken.LaterCalls.ToHashSet(ReferenceEqualityComparer.Instance);
             var laterCalls = Array.ConvertAll(Call.LaterCalls, later => stored.Contains(later) ? later : later with { Id = 0 });
-            change = new EntityChange(isWritten ? state : null, Call.IsDeleted, laterCalls);
+            change = new EntityChange(isWritten ? state : null, Call.IsDeleted, laterCalls, Call.Messages);
         }
 
         return null;

@@ -13,7 +13,7 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
     public Outcome Apply(Invocation step, in ApplyContext entry)
     {
         var key = step[0].AsString();
-        return EntitySteps.IsStore(step.Operation) ? Store(key, step[1])
+        return EntitySteps.IsStore(step.Operation) ? Store(key, step[1], entry.TimeMs)
             : type.FindStatic(step.Operation.Name) is { } method ? Run(method, step, entry)
             : Outcome.Done(Value.Null, Take(key, entry).Pack());
     }
@@ -32,16 +32,17 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
             LaterCalls = store.LaterCalls.Find(key),
             IsStrict = store.RefusesLosses,
             TimeMs = entry.StepsAtMs > 0 ? entry.StepsAtMs : entry.TimeMs,
+            OutboxRoom = store.Outbox.FindRoom(key),
             Members = type.MemberHashes,
             Settings = type.Definition.Settings.ToDictionary(static setting => setting.Name, setting => given[setting.Name]),
         };
     }
 
-    private Outcome Store(string key, Value change)
+    private Outcome Store(string key, Value change, long timeMs)
     {
         if (!change.IsNull)
         {
-            EntityChange.Read(change).Store(store, key);
+            EntityChange.Read(change).Store(store, key, timeMs);
         }
 
         return Outcome.Done(Value.Of(!change.IsNull));
@@ -64,13 +65,13 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
         var limit = method.Code.Limits.Run(() => (run = new OperationRun(method, taken, entry, revision)).Run(step), out var outcome);
         return limit switch
         {
-            Limit.None => outcome!.IsDone && step.Operation.Access == OperationAccess.Update ? Commit(run, own.Key, outcome) : outcome,
+            Limit.None => outcome!.IsDone && step.Operation.Access == OperationAccess.Update ? Commit(run, own, outcome) : outcome,
             Limit.Shared => EntityOutcomes.LosesValue(method.Code.Exact.DescribeChange(run.Shared!.Changed!)),
             _ => EntityOutcomes.MeetsLimit(limit, method.Title, method.Code.Limits),
         };
     }
 
-    private Outcome Commit(OperationRun run, string key, Outcome answer)
+    private Outcome Commit(OperationRun run, TakenEntity own, Outcome answer)
     {
         // The result travels to the other groups with their changes.
         var count = Array.FindLastIndex(run.Changes, static change => change is not null) + 1;
@@ -82,7 +83,7 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
 
         store.IsStrict = store.RefusesLosses;
         store.States.Revision = run.Revision;
-        run.Changes[0]?.Store(store, key);
+        run.Changes[0]?.Store(store, own.Key, own.TimeMs);
         return Outcome.Done(fields);
     }
 }

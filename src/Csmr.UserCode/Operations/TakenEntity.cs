@@ -19,6 +19,9 @@ internal sealed record TakenEntity
     /// <summary>The time of its group.</summary>
     public required long TimeMs { get; init; }
 
+    /// <summary>How much its outbox can still take.</summary>
+    public required long OutboxRoom { get; init; }
+
     /// <summary>Its <see cref="MemberHashes"/>.</summary>
     public required ReadOnlyMemory<byte> Members { get; init; }
 
@@ -34,6 +37,7 @@ internal sealed record TakenEntity
             LaterCalls = Entities.LaterCalls.Read(ref reader),
             IsStrict = reader.Bool(),
             TimeMs = reader.Number(),
+            OutboxRoom = reader.VarInt(),
             Members = reader.Bytes(),
             Settings = ReadSettings(ref reader),
         };
@@ -59,6 +63,7 @@ internal sealed record TakenEntity
         Entities.LaterCalls.Write(LaterCalls, writer);
         writer.Bool(IsStrict);
         writer.VarUInt((ulong)TimeMs);
+        writer.VarInt(OutboxRoom);
         writer.Bytes(Members.Span);
         writer.VarUInt((uint)Settings.Count);
         foreach (var (name, value) in Settings)
