@@ -12,11 +12,16 @@ using Csmr.Unit.Tests.Composition;
 namespace Csmr.Unit.Tests.Changes;
 
 /// <summary>A store of two groups and a spare one. Calls, moves and the messages between the groups arrive in any order.</summary>
-internal sealed class MovingStore(Random random) : IKeyLocations
+internal sealed class MovingStore(Random random, Plan composition) : IKeyLocations
 {
     private readonly List<(FollowedGroup To, byte[] Proposal)> _underWay = [];
     private readonly List<(PlanRun Run, RequestId Id, Action<Outcome> Check)> _awaited = [];
     private ulong _requests;
+
+    public MovingStore(Random random)
+        : this(random, Plan)
+    {
+    }
 
     public static Plan Plan { get; } = ShippedCompiler.CompileText("""
         apiVersion: csmr/v3
@@ -48,7 +53,7 @@ internal sealed class MovingStore(Random random) : IKeyLocations
 
     /// <summary>The groups of the store in their order, and then the other one.</summary>
     public FollowedGroup[] Groups { get; } =
-        [.. Store.Holders.Append(new GroupId("other")).Select(static id => new FollowedGroup(Plan.Group(id)!))];
+        [.. composition.Followed[0].All.Holders.Append(new GroupId("other")).Select(id => new FollowedGroup(composition.Group(id)!))];
 
     public bool IsEmpty => false;
 
@@ -64,7 +69,7 @@ internal sealed class MovingStore(Random random) : IKeyLocations
     /// <summary>Sends a call once. The check gets its answer, unless a move has made it void.</summary>
     public void Call(string operation, object arguments, Action<Outcome>? check = null)
     {
-        var plan = Plan.Operations.Single(known => known.Name == operation);
+        var plan = composition.Operations.Single(known => known.Name == operation);
         Assert.True(ArgumentBinder.TryBind(plan.Parameters, JsonSerializer.SerializeToUtf8Bytes(arguments), out var values, out _));
         var run = new PlanRun(plan, values, this);
         var id = Send(run.Call.Destinations, run.Call.Program, run.Call.Destinations, isTentative: random.Next(2) == 0);
@@ -87,7 +92,7 @@ internal sealed class MovingStore(Random random) : IKeyLocations
     /// <summary>Lets one group execute an entry with some of the calls and messages for it.</summary>
     public void Step(FollowedGroup? only = null)
     {
-        var group = only ?? Groups[random.Next(Store.Holders.Count)];
+        var group = only ?? Groups[random.Next(Groups.Length - 1)];
         var arrived = _underWay.Where(sent => sent.To == group && (only is not null || random.Next(3) > 0)).ToList();
         _underWay.RemoveAll(arrived.Contains);
         var senders = Groups.Where(other => other != group && (only is not null || random.Next(3) > 0));
@@ -158,7 +163,8 @@ internal sealed class MovingStore(Random random) : IKeyLocations
                 : result.Kind == StepResultKind.Skipped ? StepEnd.Skipped : StepEnd.Undone);
         }
 
-        call.Check(call.Run.Result());
+        // A gateway sends a plain call as a single command, so its run has no result.
+        call.Check(call.Run.Trace is [{ Outcome: { } only }] ? only : call.Run.Result());
         return true;
     }
 }
