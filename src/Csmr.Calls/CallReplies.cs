@@ -2,6 +2,7 @@ using Csmr.Client;
 using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
+using Csmr.Messages;
 
 namespace Csmr.Calls;
 
@@ -94,7 +95,9 @@ internal static class CallReplies
             };
         }
 
-        var reply = outcome.IsDone ? Done(call, outcome) : Failed(call, outcome);
+        var reply = outcome.IsDone ? Done(call, outcome)
+            : Outbox.IsNoRoom(outcome) && !call.HasEffects ? NoRoom(isKept: call.Identity.IsRepeatable)
+            : Failed(call, outcome);
         return reply with
         {
             RequestId = call.Identity.Text,
@@ -187,6 +190,7 @@ internal static class CallReplies
         NotExecutedReason.Overloaded => Overloaded($"Group '{group}' has more waiting than it takes. Try again after a while."),
         NotExecutedReason.Full =>
             Overloaded($"Group '{group}' holds as many results and open operations as it may. Try again after a while."),
+        NotExecutedReason.OutboxFull => NoRoom(isKept: false),
         NotExecutedReason.IdReused => NotDone(
             CallStatus.KeyReused,
             "key-reused",
@@ -236,6 +240,10 @@ internal static class CallReplies
             ? $"Group '{group}' did not say in time what became of the request. Retry it with the same key to learn it."
             : $"Group '{group}' did not say in time what became of the request, and without an idempotency key nobody can ask: "
                 + "look at what it would have changed.");
+
+    // The groups of an atomic call keep each refusal of a step for repetitions.
+    private static CallReply NoRoom(bool isKept) =>
+        Overloaded($"{Outbox.NoRoom.Message}{(isKept ? " Use a new idempotency key." : "")}", RetryLaterMs) with { Code = Outbox.Full };
 
     private static CallReply Overloaded(string message, int retryAfterMs = RetrySoonMs) =>
         NotDone(CallStatus.Overloaded, "overloaded", message) with { RetryAfterMs = retryAfterMs };
