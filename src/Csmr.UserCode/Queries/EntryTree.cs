@@ -96,7 +96,9 @@ internal sealed class EntryTree
         node.Count++;
         if (node.Children is not { } children)
         {
-            node.Page.Insert(~node.Page.Search(entry), entry);
+            var place = ~node.Page.Search(entry);
+            Invariant.Require(place >= 0, "IX1");
+            node.Page.Insert(place, entry);
             return;
         }
 
@@ -116,7 +118,9 @@ internal sealed class EntryTree
         node.Count--;
         if (node.Children is not { } children)
         {
-            node.Page.RemoveAt(node.Page.Search(entry));
+            var place = node.Page.Search(entry);
+            Invariant.Require(place >= 0, "IX1");
+            node.Page.RemoveAt(place);
             return;
         }
 

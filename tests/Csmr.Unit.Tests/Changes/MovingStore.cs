@@ -12,7 +12,7 @@ using Csmr.Unit.Tests.Composition;
 namespace Csmr.Unit.Tests.Changes;
 
 /// <summary>A store of two groups and a spare one. Calls, moves and the messages between the groups arrive in any order.</summary>
-internal sealed class MovingStore(Random random, Plan composition) : IKeyLocations
+internal sealed class MovingStore(Random random, Plan composition, IBuilds? builds = null) : IKeyLocations
 {
     private readonly List<(FollowedGroup To, byte[] Proposal)> _underWay = [];
     private readonly List<(PlanRun Run, RequestId Id, Action<Outcome> Check)> _awaited = [];
@@ -53,7 +53,12 @@ internal sealed class MovingStore(Random random, Plan composition) : IKeyLocatio
 
     /// <summary>The groups of the store in their order, and then the other one.</summary>
     public FollowedGroup[] Groups { get; } =
-        [.. composition.Followed[0].All.Holders.Append(new GroupId("other")).Select(id => new FollowedGroup(composition.Group(id)!))];
+    [
+        .. composition.Followed[0].All.Holders.Append(new GroupId("other"))
+            .Select(id => new FollowedGroup(composition.Group(id)!, builds: builds)),
+    ];
+
+    public Plan GatewayPlan { get; set; } = composition;
 
     public bool IsEmpty => false;
 
@@ -69,7 +74,7 @@ internal sealed class MovingStore(Random random, Plan composition) : IKeyLocatio
     /// <summary>Sends a call once. The check gets its answer, unless a move has made it void.</summary>
     public void Call(string operation, object arguments, Action<Outcome>? check = null)
     {
-        var plan = composition.Operations.Single(known => known.Name == operation);
+        var plan = GatewayPlan.Operations.Single(known => known.Name == operation);
         Assert.True(ArgumentBinder.TryBind(plan.Parameters, JsonSerializer.SerializeToUtf8Bytes(arguments), out var values, out _));
         var run = new PlanRun(plan, values, this);
         var id = Send(run.Call.Destinations, run.Call.Program, run.Call.Destinations, isTentative: random.Next(2) == 0);
@@ -87,6 +92,14 @@ internal sealed class MovingStore(Random random, Plan composition) : IKeyLocatio
         {
             Send(both, TransferPrograms.Move(home, from, to, Array.IndexOf(both, source), into, source), [source], isTentative: false);
         }
+    }
+
+    /// <summary>Has a group execute a command at once.</summary>
+    public void Submit(FollowedGroup group, byte[] invocation)
+    {
+        var id = new RequestId(new SessionId(1, ++_requests), 1, 0);
+        group.Apply(FollowedGroup.Pack(new Command(id, 2_000_000, 0, false, invocation)));
+        Assert.True(group.Leader.FindAwaited(id)?.Outcome is { IsDone: true }, $"{group.Leader.FindAwaited(id)?.Outcome}");
     }
 
     /// <summary>Lets one group execute an entry with some of the calls and messages for it.</summary>
