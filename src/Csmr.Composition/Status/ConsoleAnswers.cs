@@ -96,13 +96,29 @@ public sealed record CallerAnswer(
     IEnumerable<DataStore> Stores);
 
 /// <summary>A service, or a partition of services with one machine. <c>Homes</c> are its groups without the spare ones.</summary>
-public sealed record DataStore(string Name, string Machine, bool? IsEntity, IEnumerable<string> Groups, IEnumerable<string> Homes);
+public sealed record DataStore(string Name, string Machine, bool? IsEntity, IEnumerable<string> Groups, IEnumerable<string> Homes)
+{
+    /// <summary>The indexes of an entity; null if it has none.</summary>
+    public IEnumerable<DataIndex>? Indexes { get; init; }
+}
+
+/// <summary>An index with the names of its two operations, and the arguments that choose entities.</summary>
+public sealed record DataIndex(string Name, string Find, string Count, IEnumerable<FilterArgument> Arguments);
+
+/// <summary><c>Schema</c> is the text of a JSON Schema, if the type alone does not say all.</summary>
+public sealed record FilterArgument(string Name, string Type, string Summary, bool IsOptional, string? Schema);
 
 public sealed record ServersAnswer(
     IEnumerable<ServerLoad> Servers, int SlowMsMin, IEnumerable<PastCall> Calls, IReadOnlyDictionary<string, long> DeadJobs)
 {
     public JobTrouble? Jobs { get; init; }
+
+    /// <summary>Null if no message is dead or late.</summary>
+    public MessageTrouble? Messages { get; init; }
 }
+
+/// <summary>The number of dead messages, and the groups in which one has waited for more than a minute.</summary>
+public sealed record MessageTrouble(long Dead, IEnumerable<string> LateGroups);
 
 /// <summary>The dead jobs of a cluster, and those that no worker takes. <c>Queues</c> are the worst of <c>QueueCount</c>.</summary>
 public sealed record JobTrouble(long Dead, long Untaken, int QueueCount, IEnumerable<QueueTrouble> Queues);
