@@ -3,6 +3,7 @@ using System.Text.Json;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Methods;
 using Csmr.Composition.Yaml;
+using Csmr.Messages;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Operations;
@@ -26,20 +27,24 @@ public static class ManifestSources
     /// <param name="program">The name of the program.</param>
     /// <param name="entities">The entities.</param>
     /// <param name="assemblies">Further assemblies with operations. A class of operations is exposed if all its entities are given.</param>
+    /// <exception cref="MachineCatalogException">A class cannot be used.</exception>
     public static string WriteDefault(string program, IReadOnlyCollection<Type> entities, params IEnumerable<Assembly> assemblies)
     {
         var classes = entities.Select(static entity => entity.Assembly).Union(assemblies).SelectMany(OperationClasses.List)
             .Where(operations => OperationClasses.ListEntities(operations).All(entities.Contains))
-            .Select(static operations => JsonSerializer.Serialize(OperationClasses.GetName(operations)));
+            .Select(OperationClasses.Describe).ToArray();
         var words = JsonNamingPolicy.KebabCaseLower.ConvertName(program).Select(static one => char.IsAsciiLetterOrDigit(one) ? one : ' ');
         var name = string.Join('-', string.Concat(words).Split(' ', StringSplitOptions.RemoveEmptyEntries)).TrimStart([.. "0123456789-"]);
         var services = entities.Select(static entity => JsonSerializer.Serialize(EntityType.GetName(entity))).ToArray();
+        var receivers = entities.SelectMany(static entity => MachineAssemblies.ReadEntity(entity).Definition.Receivers)
+            .Concat(classes.SelectMany(static one => one.Load()).SelectMany(static method => method.Receivers));
+        string[] all = receivers.Contains(Receiver.Queue) ? [.. services, Receiver.Queue] : services;
         return $$"""
             apiVersion: csmr/v3
             kind: Composition
             metadata: {name: "{{(name.Length is > 0 and <= 40 ? name : "entities")}}"}
-            services: { {{string.Join(", ", services.Select(static service => $"{service}: {{machine: {service}}}"))}} }
-            expose: [{{string.Join(", ", services.Union(classes))}}]
+            services: { {{string.Join(", ", all.Select(static service => $"{service}: {{machine: {service}}}"))}} }
+            expose: [{{string.Join(", ", all.Union(classes.Select(static one => JsonSerializer.Serialize(one.Name))))}}]
             changes: [{{string.Join(", ", services)}}]
             """;
     }

@@ -88,6 +88,7 @@ public static class FindingCodes
     public static readonly FindingCode BadSpares = Error("CSMR1310", "A service has spare groups, but its keys cannot be moved");
     public static readonly FindingCode BadBalance = Error("CSMR1311", "The balancer cannot do what the manifest says");
     public static readonly FindingCode TooManyLanes = Error("CSMR1312", "A service has more lanes than replicas that can lead");
+    public static readonly FindingCode NoReceiver = Error("CSMR1313", "The messages of a service have no receiver, or several");
 
     // ---- Warnings ----
     public static readonly FindingCode UnusedService = Warning("CSMR2001", "A service is not used");
@@ -113,6 +114,7 @@ public static class FindingCodes
     public static readonly FindingCode NeverRight = Warning("CSMR2018", "A constant is no member of its enum, or no fitting decimal");
 
     public static readonly FindingCode MayDiffer = Warning("CSMR2019", "The code of an entity may give replicas different results");
+    public static readonly FindingCode HiddenQueue = Warning("CSMR2020", "No worker can take the jobs that an entity adds");
 
     /// <summary>All types, in order.</summary>
     public static IReadOnlyList<FindingCode> All => Codes;

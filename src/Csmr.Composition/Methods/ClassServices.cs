@@ -8,6 +8,8 @@ namespace Csmr.Composition.Methods;
 /// <summary>Offers each <see cref="OperationClass"/> under its name, over the services that the manifest has for its entities.</summary>
 internal sealed class ClassServices(CompilationContext context, IReadOnlyList<OperationClass> classes)
 {
+    private readonly List<(GroupId Sender, string Machine)> _receivers = [];
+
     public IEnumerable<string> Names => Placed.Select(static one => one.Name);
 
     /// <summary>The classes whose entities all have services.</summary>
@@ -26,6 +28,13 @@ internal sealed class ClassServices(CompilationContext context, IReadOnlyList<Op
         service.IsBroken = !CheckName(name, isUnique: namesakes.Length == 0) || !AddMethods(service, found, name.Position);
         return service;
     }
+
+    /// <summary>Lists the machines to which the used operations may send in the name of a service's entities.</summary>
+    public IEnumerable<string> ListReceivers(string service) =>
+        from own in context.Groups
+        where own.Service == service
+        join receiver in _receivers on own.Id equals receiver.Sender
+        select receiver.Machine;
 
     /// <summary>Reports classes whose operations no caller could reach.</summary>
     public void CheckUse(IReadOnlyList<ManifestFile> files)
@@ -84,6 +93,8 @@ internal sealed class ClassServices(CompilationContext context, IReadOnlyList<Op
         {
             StepPlan[] ofMethod = [.. method.Entities.Select(place => reads[GetStore(place)]!)];
             CheckApart(method, ofMethod, position);
+            var senders = ofMethod.SelectMany(static read => read.Router.Groups).Distinct();
+            _receivers.AddRange(senders.SelectMany(_ => method.Receivers, static (sender, machine) => (sender, machine)));
             service.Set(new MethodPlan(method, ofMethod).Compile(found.Name));
         }
 

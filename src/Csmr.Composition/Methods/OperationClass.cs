@@ -13,7 +13,9 @@ public sealed record OperationClass(string Name, IReadOnlyList<string> Machines,
 /// and the state of each other entity. It answers the result, and the change of each other entity.
 /// </param>
 /// <param name="Entities">All entities that a call can have. A list has one for each possible item.</param>
-public sealed record MethodDefinition(OperationDefinition Offered, OperationDefinition Run, IReadOnlyList<EntityPlace> Entities);
+/// <param name="Receivers">The machines to which it sends messages, besides those to which its entities' methods do.</param>
+public sealed record MethodDefinition(
+    OperationDefinition Offered, OperationDefinition Run, IReadOnlyList<EntityPlace> Entities, IReadOnlyList<string> Receivers);
 
 /// <summary>Says how a call finds one of its entities.</summary>
 /// <param name="Machine">The entity's machine.</param>

@@ -71,14 +71,13 @@ internal static class PlanReader
         {
             // The author has no manifest whose lines a finding could name.
             _ = ShippedMachines.Catalog.With(entities.Select(entity => MachineAssemblies.GetEntity(entity, excuses)));
+            var text = ManifestSources.WriteDefault(program.Name, entities, program.Assemblies);
+            return (ManifestSources.FromText(program.Name, text, () => program.Assemblies, excuses), $"the entities of {program.Name}");
         }
         catch (MachineCatalogException flaw)
         {
             throw new StartException(StartException.Usage, flaw.Message, flaw);
         }
-
-        var text = ManifestSources.WriteDefault(program.Name, entities, program.Assemblies);
-        return (ManifestSources.FromText(program.Name, text, () => program.Assemblies, excuses), $"the entities of {program.Name}");
     }
 
     private static GroupPlan AddBuild(GroupPlan group, string? data) => FindBuild(group.Machine) is { } build

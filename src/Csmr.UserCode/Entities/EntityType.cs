@@ -5,10 +5,12 @@ using System.Text.Json;
 using Csmr.Comparing;
 using Csmr.Composition.Methods;
 using Csmr.Entities;
+using Csmr.Messages;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Json;
+using Csmr.UserCode.Messages;
 using Csmr.UserCode.Operations;
 using Csmr.UserCode.Queries;
 using Csmr.UserCode.States;
@@ -68,6 +70,7 @@ public sealed class EntityType : IStateMachineType
         Definition = new MachineDefinition(name, summary ?? $"One {entity.Name} for each key.", operations, Settings!.Definitions)
         {
             IsEntity = true,
+            Receivers = MessageSites.ListReceivers(code.Check.Reached),
         };
     }
 
@@ -123,7 +126,7 @@ public sealed class EntityType : IStateMachineType
     public IEnumerable<(string Key, string? Flaw)> CheckItems(IEnumerable<StateItem> items)
     {
         var store = new EntityStore { States = { Revision = long.MaxValue } };
-        foreach (var item in items.Where(static item => item.Key is not null))
+        foreach (var item in items.Where(static item => item.Key is not null && !OutboxCodec.IsMessage(item)))
         {
             store.Take(item);
             var lost = Array.Find(store.LaterCalls.Find(item.Key!), call =>

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Csmr.Composition.Methods;
 using Csmr.UserCode.Entities;
+using Csmr.UserCode.Messages;
 
 namespace Csmr.UserCode.Operations;
 
@@ -17,7 +18,8 @@ internal sealed class OperationMethod
         KeyParameter[] ordered = [home, .. Keys.Where(key => key != home)];
         Places = [.. ordered.SelectMany(key => Enumerable.Repeat(key, GetCountMax(key)))];
         EntityPlace[] entities = [.. ordered.SelectMany(key => Enumerable.Range(0, GetCountMax(key)).Select(key.Place))];
-        Definition = new MethodDefinition(DefineOffered(comments), DefineRun(entities), entities);
+        var own = code.Check.From(call.Method.Name).FindAll(static facts => !EntityType.IsEntity(facts.Method.DeclaringType!));
+        Definition = new MethodDefinition(DefineOffered(comments), DefineRun(entities), entities, MessageSites.ListReceivers(own));
     }
 
     public OperationCode Code { get; }
