@@ -9,7 +9,7 @@ namespace Csmr.Architecture.Tests;
 internal static class ProjectFiles
 {
     /// <summary>The projects of <c>src</c> that the short tests do not build. The job <c>packages</c> tests them.</summary>
-    public static IReadOnlyList<string> OnlyPacked { get; } = ["Csmr.Aspire", "Csmr.Check", "Csmr.Templates"];
+    public static IReadOnlyList<string> OnlyPacked { get; } = ["Csmr.Aspire", "Csmr.Check", "Csmr.Generator", "Csmr.Templates"];
 
     /// <summary>The names of the projects under one folder of the root (<c>src</c>, <c>tests</c>, ...).</summary>
     public static IEnumerable<string> Projects(string folder)

@@ -34,6 +34,7 @@ public sealed partial class ReferenceTableTests
             "Csmr.Abstractions", "Csmr.Calls", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Entities", "Csmr.Gateway",
             "Csmr.Grains", "Csmr.Replication", "Csmr.Services", "Csmr.Storage", "Csmr.UserCode",
         ],
+        ["Csmr.Generator"] = [],
         ["Csmr.Check"] = ["Csmr.Abstractions", "Csmr.Composition", "Csmr.Entities", "Csmr.Services", "Csmr.UserCode"],
         ["Csmr.Templates"] = [],
         ["Csmr.Aspire"] = [],

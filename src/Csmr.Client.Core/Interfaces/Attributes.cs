@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Text.Json;
 
 namespace Csmr.Client;
 
@@ -20,4 +21,16 @@ public sealed class CsmrNameAttribute(string name) : Attribute
 {
     /// <summary>The name in the composition.</summary>
     public string Name { get; } = name;
+}
+
+/// <summary>
+/// Marks the interface that <c>Csmr.Generator</c> makes of an entity or a class of operations. Its names and values have the form that the
+/// server gives that class.
+/// </summary>
+/// <param name="name">The name of the class, in C# or in manifests.</param>
+[AttributeUsage(AttributeTargets.Interface, Inherited = false)]
+public sealed class CsmrClassAttribute(string name) : Attribute
+{
+    /// <summary>The name of the class in manifests.</summary>
+    public string Name { get; } = JsonNamingPolicy.KebabCaseLower.ConvertName(name);
 }

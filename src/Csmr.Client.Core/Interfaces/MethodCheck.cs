@@ -23,7 +23,7 @@ internal sealed class MethodCheck
         OperationMethod method, string? service, string name, ILookup<string, DescribedOperation> operations, JsonSerializerOptions format)
     {
         (_format, Operations) = (format, operations);
-        if (Find(service, name) is { } operation)
+        if (Find(service ?? FindService(method.Class), name) is { } operation)
         {
             Service = operation.Service;
             CheckArguments(method, operation);
@@ -69,6 +69,14 @@ internal sealed class MethodCheck
             _ => null,
         },
     };
+
+    /// <summary>Finds the only service of a class. That of an entity has its read, and that of operations has the class's name.</summary>
+    private string? FindService(string? owner)
+    {
+        var named = Operations.SelectMany(static all => all).Where(one => one.Service == owner);
+        var own = owner is null ? [] : Operations.Contains($"read-{owner}") ? Operations[$"read-{owner}"] : named;
+        return own.Select(static one => one.Service).Distinct().ToArray() is [var only] ? only : null;
+    }
 
     private DescribedOperation? Find(string? service, string name)
     {

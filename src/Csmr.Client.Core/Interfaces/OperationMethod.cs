@@ -20,7 +20,9 @@ internal sealed class OperationMethod
         var parameters = method.GetParameters();
         _options = Array.FindIndex(parameters, static parameter => parameter.ParameterType == typeof(CallOptions));
         _token = Array.FindIndex(parameters, static parameter => parameter.ParameterType == typeof(CancellationToken));
-        Operation = method.GetCustomAttribute<CsmrNameAttribute>()?.Name ?? ToOperation(method.Name);
+        Class = method.DeclaringType.GetCustomAttribute<CsmrClassAttribute>()?.Name;
+        var name = method.GetCustomAttribute<CsmrNameAttribute>()?.Name ?? ToOperation(method.Name);
+        Operation = Class is null ? name : JsonNamingPolicy.KebabCaseLower.ConvertName(name);
         Arguments = [.. parameters.Where(parameter => parameter.Position != _options && parameter.Position != _token).Select(ReadArgument)];
         if (FindProblem(method) is { } problem)
         {
@@ -35,6 +37,9 @@ internal sealed class OperationMethod
 
     /// <summary>The names of the interface and of the method, for messages.</summary>
     public string Title { get; }
+
+    /// <summary>The entity or class of operations of which the method was generated; null if a person has written it.</summary>
+    public string? Class { get; }
 
     public string Operation { get; }
 
@@ -59,8 +64,11 @@ internal sealed class OperationMethod
 
     public CancellationToken GetToken(object?[] values) => _token < 0 ? default : (CancellationToken)values[_token]!;
 
-    private static (string Name, int Position, Type Type) ReadArgument(ParameterInfo parameter) =>
-        (parameter.GetCustomAttribute<CsmrNameAttribute>()?.Name ?? parameter.Name!, parameter.Position, parameter.ParameterType);
+    private (string Name, int Position, Type Type) ReadArgument(ParameterInfo parameter)
+    {
+        var name = parameter.GetCustomAttribute<CsmrNameAttribute>()?.Name ?? parameter.Name!;
+        return (Class is null ? name : JsonNamingPolicy.CamelCase.ConvertName(name), parameter.Position, parameter.ParameterType);
+    }
 
     private string? FindProblem(MethodInfo method) =>
         method.IsSpecialName ? "It belongs to a property or an event. Write a method."

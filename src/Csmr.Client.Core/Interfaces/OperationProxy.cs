@@ -23,8 +23,6 @@ internal class OperationProxy : DispatchProxy
     private string? _service;
     private IReadOnlyDictionary<string, string>? _names;
 
-    private JsonSerializerOptions Format => InterfaceFormat.Of(_caller);
-
     public static T Create<T>(ICsmrCaller caller, string? service, IReadOnlyDictionary<string, string>? names)
         where T : class
     {
@@ -63,7 +61,8 @@ internal class OperationProxy : DispatchProxy
 
     private async Task<object?> CallAsync(OperationMethod method, object?[] values)
     {
-        var (options, cancellationToken, format) = (method.GetOptions(values) ?? CallOptions.None, method.GetToken(values), Format);
+        var (options, cancellationToken) = (method.GetOptions(values) ?? CallOptions.None, method.GetToken(values));
+        var format = GetFormat(method);
         var arguments = new Dictionary<string, object?>(StringComparer.Ordinal);
         foreach (var (name, position, type) in method.Arguments)
         {
@@ -127,9 +126,12 @@ internal class OperationProxy : DispatchProxy
             return check;
         }
 
-        check = new MethodCheck(method, service, key.Operation, operations, Format);
+        check = new MethodCheck(method, service, key.Operation, operations, GetFormat(method));
         return check.Problem is null ? checks[key] = check : check;
     }
+
+    private JsonSerializerOptions GetFormat(OperationMethod method) =>
+        method.Class is null ? InterfaceFormat.Of(_caller) : InterfaceFormat.OfClasses;
 
     private string GetName(OperationMethod method) => _names?.GetValueOrDefault(method.Operation) ?? method.Operation;
 

@@ -1,6 +1,6 @@
 using System.ComponentModel.DataAnnotations;
-using System.Reflection;
 using System.Text.Json.Serialization.Metadata;
+using Csmr.Comparing;
 
 namespace Csmr.UserCode.Json;
 
@@ -17,7 +17,8 @@ internal static class UnsettableMembers
         {
             if (member is { Set: null, Get: not null, AssociatedParameter: null })
             {
-                member.Set = FindSetter(member.AttributeProvider) ?? ((owner, value) => (_given ??= []).Add((owner, member, value)));
+                member.Set = HiddenSetters.Find(member.AttributeProvider)
+                    ?? ((owner, value) => (_given ??= []).Add((owner, member, value)));
             }
         }
     }
@@ -38,14 +39,4 @@ internal static class UnsettableMembers
             }
         }
     }
-
-    private static Action<object, object?>? FindSetter(ICustomAttributeProvider? member) => member switch
-    {
-        FieldInfo field => field.SetValue,
-        PropertyInfo { SetMethod: { } setter } => (owner, value) =>
-            setter.Invoke(owner, BindingFlags.DoNotWrapExceptions, null, [value], null),
-        PropertyInfo property when property.DeclaringType!
-            .GetField($"<{property.Name}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic) is { } field => field.SetValue,
-        _ => null,
-    };
 }

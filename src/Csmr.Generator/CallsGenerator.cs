@@ -1,0 +1,42 @@
+using Microsoft.CodeAnalysis;
+
+namespace Csmr.Generator;
+
+/// <summary>Adds an interface for each entity and each class of operations that a project with a client can see.</summary>
+[Generator(LanguageNames.CSharp)]
+public sealed class CallsGenerator : IIncrementalGenerator
+{
+    /// <inheritdoc/>
+    public void Initialize(IncrementalGeneratorInitializationContext context)
+    {
+        var files = context.CompilationProvider.SelectMany(static (compilation, _) => ListFiles(compilation));
+        context.RegisterSourceOutput(files, static (output, file) => output.AddSource($"{file.Name}.g.cs", file.Text));
+    }
+
+    private static IEnumerable<(string Name, string Text)> ListFiles(Compilation compilation)
+    {
+        if (compilation.GetTypeByMetadataName("Csmr.Client.CsmrClassAttribute") is null)
+        {
+            return [];
+        }
+
+        // A project that this one refers to may have the interface already.
+        return
+            from assembly in compilation.SourceModule.ReferencedAssemblySymbols.Prepend(compilation.Assembly)
+            where assembly.Modules.Any(static module => module.ReferencedAssemblies.Any(static one => one.Name == "Csmr.Entities"))
+            from type in ListTypes(assembly.GlobalNamespace)
+            where (type.IsEntity() || type.Has(Symbols.Operations)) && !type.IsGenericType && !type.IsFileLocal && IsVisible(type)
+            let calls = new CallsInterface(type)
+            where compilation.GetTypesByMetadataName(calls.FullName).Count(IsVisible) != 1
+            select (calls.FullName, calls.Write());
+
+        bool IsVisible(ISymbol symbol) => compilation.IsSymbolAccessibleWithin(symbol, compilation.Assembly);
+    }
+
+    private static IEnumerable<INamedTypeSymbol> ListTypes(INamespaceOrTypeSymbol owner)
+    {
+        var types = owner.GetTypeMembers();
+        var namespaces = (owner as INamespaceSymbol)?.GetNamespaceMembers() ?? [];
+        return types.Concat(types.SelectMany(ListTypes)).Concat(namespaces.SelectMany(ListTypes));
+    }
+}

@@ -1,0 +1,79 @@
+using Microsoft.CodeAnalysis;
+
+namespace Csmr.Generator;
+
+/// <summary>Writes the two methods of an index, and the record of its members.</summary>
+internal sealed class IndexCalls(INamedTypeSymbol type, string entity, string[] members, string? givenName)
+{
+    private static readonly string[] Reserved = ["from", "to", "isNull", "descending", "after", "limit"];
+
+    private static readonly CallParameter[] Paging =
+        [new("bool", "descending", isOptional: true), new("string", "after", isOptional: true), new("int", "limit", isOptional: true)];
+
+    private string Name => givenName
+        ?? string.Join("-and-", members.Take(Math.Max(1, members.Length - 1)).Select(static one => one.TrimStart('_').Replace('_', '-')));
+
+    public static IEnumerable<string> WriteAll(INamedTypeSymbol type, string entity) =>
+        from index in type.WithBases().SelectMany(static owner => owner.Find("Csmr.Entities.Indexes.IndexAttribute"))
+        from list in index.ConstructorArguments
+        where list is { Kind: TypedConstantKind.Array, IsNull: false, Values.Length: > 0 }
+        let members = list.Values.Select(static member => $"{member.Value}").Distinct(StringComparer.Ordinal).ToArray()
+        let calls = new IndexCalls(type, entity, members, index.NamedArguments.FirstOrDefault().Value.Value as string)
+        group calls by calls.Name into named
+        select named.First().Write();
+
+    private static string WithFirst(string name, Func<char, char> convert) =>
+        string.Concat(name.TrimStart('_').Select((letter, position) => position == 0 ? convert(letter) : letter));
+
+    private static string Capitalize(string name) => WithFirst(name, char.ToUpperInvariant);
+
+    private static string NameArgument(string member)
+    {
+        // The client makes "url" of "URL".
+        var name = member.TrimStart('_').Take(2).All(char.IsUpper) ? member.TrimStart('_') : WithFirst(member, char.ToLowerInvariant);
+        return Reserved.Contains(name, StringComparer.Ordinal) ? $"{name}Equals" : name;
+    }
+
+    private string Write()
+    {
+        var by = $"By{string.Concat(Name.Split('-').Select(Capitalize))}";
+        var values = members.Select(member => $"{FindType(member)?.ToCode() ?? "global::System.Text.Json.JsonElement"} {Capitalize(member)}");
+        CallParameter[] filter = [.. ListFilter()];
+        return $"""
+                /// <summary>Finds a page of entities by {string.Join(" and ", members)}.</summary>
+                [global::Csmr.Client.CsmrName({CallsInterface.Quote($"find-{entity}-by-{Name}")})]
+                {CallsInterface.Task}<global::Csmr.Client.IndexPage<{by}>> Find{by}Async({CallParameter.WriteAll([.. filter, .. Paging])});
+
+                /// <summary>Counts entities by {string.Join(" and ", members)}.</summary>
+                [global::Csmr.Client.CsmrName({CallsInterface.Quote($"count-{entity}-by-{Name}")})]
+                {CallsInterface.Task}<long> Count{by}Async({CallParameter.WriteAll(filter)});
+
+                /// <summary>The members of that index.</summary>
+                public sealed record {by}({string.Join(", ", values)});
+            """;
+    }
+
+    private IEnumerable<CallParameter> ListFilter()
+    {
+        var last = members[members.Length - 1];
+        foreach (var member in members)
+        {
+            yield return Define(member, NameArgument(member), isOptional: member == last || FindType(member)?.IsNullable() != false);
+        }
+
+        yield return Define(last, "from", isOptional: true);
+        yield return Define(last, "to", isOptional: true);
+        if (FindType(last)?.IsNullable() == true)
+        {
+            yield return new CallParameter("bool", "isNull", isOptional: true);
+        }
+    }
+
+    private CallParameter Define(string member, string name, bool isOptional) => new(FindType(member)?.ToCode() ?? "object", name, isOptional);
+
+    /// <summary>Returns null if the interface cannot name the type. The compiler sees no private member of another project.</summary>
+    private ITypeSymbol? FindType(string member) => type.WithBases()
+        .SelectMany(owner => owner.GetMembers(member))
+        .Select(static found => (found as IPropertySymbol)?.Type ?? (found as IFieldSymbol)?.Type)
+        .FirstOrDefault(static found => found?.IsPublic() == true);
+}
