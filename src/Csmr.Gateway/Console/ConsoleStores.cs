@@ -40,5 +40,21 @@ internal static class ConsoleStores
         groups[0].Machine.Definition.Name,
         groups[0].Definition.IsEntity ? true : null,
         groups.Select(static group => group.Id.Name),
-        groups.Where(static group => !group.IsSpare).Select(static group => group.Id.Name));
+        groups.Where(static group => !group.IsSpare).Select(static group => group.Id.Name))
+    {
+        Indexes = groups[0].Definition.IsEntity && ListIndexes(groups[0].Definition).ToArray() is [_, ..] indexes ? indexes : null,
+    };
+
+    // A method may have such a name too, but it has a key.
+    private static IEnumerable<DataIndex> ListIndexes(MachineDefinition entity)
+    {
+        var start = $"count-{entity.Name}-by-";
+        foreach (var count in entity.Offered.Where(one => one.KeyParameters is [] && one.Name.StartsWith(start, StringComparison.Ordinal)))
+        {
+            var name = count.Name[start.Length..];
+            var arguments = count.Parameters
+                .Select(static one => new FilterArgument(one.Name, one.Type.Name, one.Summary, one.IsOptional, one.Schema));
+            yield return new DataIndex(name, $"find-{entity.Name}-by-{name}", count.Name, arguments);
+        }
+    }
 }

@@ -3,6 +3,7 @@ import { html, nothing, repeat } from './lit.js';
 import { makeAddress } from './address.js';
 import { read, uniqueName } from './api.js';
 import { Exposed } from './exposed.js';
+import { findIndexes } from './filter.js';
 import { showName } from './json.js';
 import { findOperations } from './lists.js';
 import { Part, head, setTitle } from './parts.js';
@@ -35,7 +36,8 @@ class Data extends Part {
       const names = new Set(me.direct);
       const direct = operations.filter(operation => names.has(uniqueName(operation)));
       const views = me.stores.map(store => ({ store, reader: new Reader(me, operations, store), exposed: new Exposed(me, direct, store) }))
-        .filter(({ store, reader }) => reader.readsGroups || [...Object.values(findOperations(store)), 'peek', 'dead'].some(own => reader.can(own)));
+        .filter(({ store, reader }) => reader.readsGroups || findIndexes(reader).length
+          || [...Object.values(findOperations(store)), 'peek', 'dead'].some(own => reader.can(own)));
       this.views = views.map(view => ({ ...view, isPart: isPart(view.store, views.map(other => other.store), direct) }));
     } catch (cause) {
       this.fault = cause.message;

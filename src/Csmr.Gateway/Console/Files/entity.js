@@ -17,8 +17,9 @@ export function findColumns(items) {
   return [...hasNumbers].slice(0, columnsMax).map(([name, isRight]) => ({ name, label: showName(name), look: isRight ? 'number' : '' }));
 }
 
-export const showHeads = columns => html`<th scope="col">Key</th>
-  ${columns.map(({ label, look }) => html`<th scope="col" class=${look} title=${label}>${label}</th>`)}<th scope="col">Version</th>`;
+export const showHeads = (columns, hasVersion) => html`<th scope="col">Key</th>
+  ${columns.map(({ label, look }) => html`<th scope="col" class=${look} title=${label}>${label}</th>`)}
+  ${hasVersion ? html`<th scope="col">Version</th>` : nothing}`;
 
 export function showCells(columns, item) {
   const values = new Map(membersOf(item.value));

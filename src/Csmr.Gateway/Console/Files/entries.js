@@ -3,9 +3,10 @@ import { html, nothing, repeat } from './lit.js';
 import { makeAddress } from './address.js';
 import { uniqueName } from './api.js';
 import { findColumns, showCells, showHeads } from './entity.js';
+import { Filter, findIndexes, showIndexes } from './filter.js';
 import { brief, show, showName, sizeOf } from './json.js';
 import { Listing, idOf } from './listing.js';
-import { countKeys, readItem } from './lists.js';
+import { countKeys, findOperations, readItem } from './lists.js';
 import { describeLease } from './lock.js';
 import { count, facts, size, some } from './parts.js';
 import { ask } from './question.js';
@@ -32,6 +33,9 @@ class Entries extends Listing {
 
   #opened = 0;
 
+  /** Undefined if the list is by key. @type {Filter | undefined} */
+  #filter;
+
   get #kind() {
     return this.store.isEntity ? 'entity' : this.store.machine;
   }
@@ -40,10 +44,41 @@ class Entries extends Listing {
     return this.querySelector('csmr-editor, csmr-lock');
   }
 
+  get mayList() {
+    return Boolean(this.#filter) || super.mayList;
+  }
+
+  get #mayReadStates() {
+    return Object.values(findOperations(this.store)).some(own => this.reader.can(own));
+  }
+
+  addressOf(...parts) {
+    return makeAddress(['data', this.store.name, ...parts], { by: this.#filter?.index.name, find: this.find });
+  }
+
+  readItems(find, last) {
+    return this.#filter ? this.#filter.readPage(last && this.items.at(-1).cursor) : super.readItems(find, last);
+  }
+
+  /** Takes the filter of the address. Returns whether it has another index. */
+  #chooseIndex() {
+    const indexes = findIndexes(this.reader);
+    const index = indexes.find(one => one.name === this.address.query.get('by')) ?? (this.#mayReadStates ? undefined : indexes[0]);
+    const isOther = index !== this.#filter?.index;
+    this.#filter = index && new Filter(this.reader, index, this.find);
+    return isOther;
+  }
+
   async open(isNewSearch) {
+    // The rows of one filter must not stand under another one.
+    const isNewFilter = this.#chooseIndex() || (this.#filter && isNewSearch);
+    if (isNewFilter) {
+      Object.assign(this, { items: [], more: false, found: undefined, total: undefined, readAt: undefined });
+    }
+
     const [[key], number] = [this.parts, ++this.#opened];
-    const listed = this.items.find(item => String(item.key) === key);
-    if (isNewSearch) {
+    const listed = this.#filter ? undefined : this.items.find(item => String(item.key) === key);
+    if (isNewSearch || isNewFilter) {
       this.load();
     }
 
@@ -62,7 +97,9 @@ class Entries extends Listing {
   }
 
   async #readChosen(key, number) {
-    const item = await readItem(this.reader, key).then(found => found ?? { key, isGone: true }, cause => ({ key, isGone: true, fault: cause.message }));
+    const refusal = `You may find entities, but not read their states. A role with ${findOperations(this.store).one} allows it.`;
+    const read = this.#mayReadStates ? readItem(this.reader, key) : Promise.reject(new Error(refusal));
+    const item = await read.then(found => found ?? { key, isGone: true }, cause => ({ key, isGone: true, fault: cause.message }));
     this.chosen = number === this.#opened ? item : this.chosen;
   }
 
@@ -70,11 +107,11 @@ class Entries extends Listing {
     const { find } = this;
     await super.load(isNext);
 
-    // A count reads all keys, so it is not repeated for each change.
-    if (this.more && this.found === find && this.total?.find !== find) {
-      this.total = { find };
-      const total = await countKeys(this.reader, find);
-      this.total = this.total?.find === find ? { ...total, find } : this.total;
+    // A count without an index reads all keys, so it is not repeated for each change.
+    if (this.more && this.found === find && (this.#filter || this.total?.find !== find)) {
+      const asked = this.total = { ...this.#filter && this.total, find };
+      const total = await (this.#filter ? this.#filter.count() : countKeys(this.reader, find));
+      this.total = this.total === asked ? { ...total, find } : this.total;
     }
   }
 
@@ -93,17 +130,22 @@ class Entries extends Listing {
     const columns = this.store.isEntity ? findColumns(this.items) : [];
     const longest = Math.max(0, ...this.items.map(item => String(item.key).length));
     const add = makeAddress(['data', this.store.name], { find: this.find, add: 'key' });
-    const empty = !this.mayList ? `You may not list ${this.store.name}. Enter a ${thing} to read it.`
+    const empty = this.#filter ? this.#filter.explainEmpty()
+      : !this.mayList ? `You may not list ${this.store.name}. Enter a ${thing} to read it.`
       : this.find && this.#kind !== 'log' ? `No ${thing} begins with “${showName(this.find)}”. Capitals count.` : 'There is nothing here yet.';
     return html`${this.showRefresh()}<div class="panel data">
       <div class="listed">
-        <div class="tools">${this.showStores()}
-          ${this.#kind === 'log' ? this.showSearch(things, 'Go to entry', true) : this.showSearch(things, `The whole ${thing}`)}
+        <div class="tools">${this.showStores()}${showIndexes(this.reader, this.#filter?.index, this.#mayReadStates)}
+          ${this.#filter ? nothing
+            : this.#kind === 'log' ? this.showSearch(things, 'Go to entry', true) : this.showSearch(things, `The whole ${thing}`)}
           <small class="quiet total">${this.#total(thing)}</small>
-          ${this.#mayAdd ? html`<button class="last" @click=${() => this.#go(add)}>Add a key</button>` : nothing}</div>
+          ${this.#mayAdd ? html`<button class="last" @click=${() => this.#go(add)}>Add a key</button>` : nothing}
+          ${this.#filter?.showForm(() => this.refresh(true))}</div>
         <div class="rows">
-          <table class="list ${this.#kind} ${longest > 34 ? 'long' : longest > 18 ? 'medium' : ''} ${this.fault ? 'stale' : ''}">
-            <thead><tr>${columns.length ? showHeads(columns) : heads.map(text => html`<th scope="col">${text}</th>`)}</tr></thead>
+          <table class="list ${this.#kind} ${longest > 34 ? 'long' : longest > 18 ? 'medium' : ''} ${this.fault ? 'stale' : ''}
+            ${this.#filter ? 'filtered' : ''}">
+            <thead><tr>${columns.length || this.#filter ? showHeads(columns, !this.#filter)
+              : heads.map(text => html`<th scope="col">${text}</th>`)}</tr></thead>
             <tbody data-rows>${repeat(this.items, idOf, item => this.#row(item, cells(item), columns))}</tbody></table>
           ${this.mayList ? this.showEnd(empty) : html`<p class="empty">${empty}</p>`}</div>
       </div>
@@ -124,7 +166,7 @@ class Entries extends Listing {
     return html`<tr class=${this.fresh.has(idOf(item)) ? 'fresh' : ''} aria-selected=${this.#isChosen(item) ? 'true' : 'false'} @click=${choose}>
       <th scope="row"><button class="plain code" title=${name}><span>${name}</span></button></th>
       ${columns.length ? showCells(columns, item) : html`<td class="code quiet">${content}</td>`}
-      ${last === undefined ? nothing : html`<td class="quiet">${last}</td>`}</tr>`;
+      ${last === undefined || this.#filter ? nothing : html`<td class="quiet">${last}</td>`}</tr>`;
   }
 
   #isChosen(item) {
@@ -132,7 +174,7 @@ class Entries extends Listing {
   }
 
   #show(chosen) {
-    const item = this.items.find(one => this.#isChosen(one)) ?? chosen;
+    const item = this.#filter ? chosen : this.items.find(one => this.#isChosen(one)) ?? chosen;
     const title = html`<h2 class="name">${this.#kind === 'log' ? 'Entry ' : ''}${showName(String(item.key))}</h2>`;
     return item.fault ? html`${title}<p class="bad" role="alert">${item.fault}</p>`
       : this.#kind === 'kv' ? html`<csmr-editor .item=${item} .view=${this.view}></csmr-editor>`
@@ -150,8 +192,8 @@ class Entries extends Listing {
 
   /** An entity is changed by its methods. Each link opens the form of one, with the key filled in. */
   #methods({ key }) {
-    const { machine } = this.store;
-    const methods = this.exposed.operations.filter(({ steps: [step] }) => ![`list-${machine}`, `read-${machine}`].includes(step.operation));
+    const reads = [...Object.values(findOperations(this.store)), ...(this.store.indexes ?? []).flatMap(one => [one.find, one.count])];
+    const methods = this.exposed.operations.filter(({ steps: [step] }) => !reads.includes(step.operation));
     return methods.length ? html`<h3>Call a method</h3><div class="actions">${methods.map(method => html`
       <a class="button code" href=${makeAddress(['composition', uniqueName(method)], { key })}>${method.name}</a>`)}</div>` : nothing;
   }

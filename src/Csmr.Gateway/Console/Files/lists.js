@@ -64,18 +64,18 @@ async function readFrom(reader, range, group, prefix, from, at) {
   return { items: result.filter(item => item.key.startsWith(prefix)).map(item => ({ ...item, group, at })), isMore: next?.startsWith(prefix) ?? false };
 }
 
-/** If keys of the group were moved, each group with the same machine may have some. */
-async function readParts(reader, group, prefix, last) {
+/** If keys of the group were moved, each group with the same machine may have some. @param {(at?: string) => Promise<any>} read */
+export async function readParts(reader, group, read) {
   try {
-    return [await readPart(reader, group, prefix, last)];
+    return [await read()];
   } catch (cause) {
     if (!isMoved(cause) || !reader.readsGroups) {
       throw cause;
     }
 
     const alike = new Set(reader.me.stores.filter(other => other.machine === reader.store.machine).flatMap(other => other.groups));
-    return Promise.all([...alike].map(at =>
-      readPart(reader, group, prefix, last, at).catch(other => at !== group && isMoved(other) ? { items: [] } : Promise.reject(other))));
+    const parts = [...alike].map(at => read(at).catch(other => at !== group && isMoved(other) ? [] : Promise.reject(other)));
+    return (await Promise.all(parts)).flat();
   }
 }
 
@@ -91,12 +91,17 @@ export async function readPage(reader, prefix, last) {
     return { items: tails.flatMap(tail => tail.items), isMore: tails.length === 1 && tails[0].isMore };
   }
 
-  const parts = (await Promise.all(groups.map(group => readParts(reader, group, prefix, last)))).flat();
+  const parts = await Promise.all(groups.map(group => readParts(reader, group, at => readPart(reader, group, prefix, last, at))));
+  return mergePages(parts.flat(), 'key');
+}
 
-  // A part with more items is only known up to its last key.
-  const end = parts.filter(part => part.isMore && part.items.length).map(part => part.items.at(-1).key).sort()[0];
-  const found = parts.flatMap(part => part.items).filter(item => end === undefined || item.key <= end)
-    .sort((one, other) => one.key < other.key ? -1 : one.key > other.key ? 1 : 0);
+/** Makes the first page of all parts. @param {{ items: any[], isMore: boolean }[]} parts @param {string} by the member that sorts them */
+export function mergePages(parts, by, isDescending = false) {
+  const compare = (one, other) => (one[by] < other[by] ? -1 : one[by] > other[by] ? 1 : 0) * (isDescending ? -1 : 1);
+
+  // A part with more items is only known up to its last one.
+  const end = parts.filter(part => part.isMore && part.items.length).map(part => part.items.at(-1)).sort(compare)[0];
+  const found = parts.flatMap(part => part.items).filter(item => end === undefined || compare(item, end) <= 0).sort(compare);
   return { items: found.slice(0, pageOf), isMore: found.length > pageOf || end !== undefined };
 }
 
