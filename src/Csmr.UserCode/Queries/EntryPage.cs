@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace Csmr.UserCode.Queries;
 
 /// <summary>Sorted strings of bytes in one array. So a million entries are few objects for the garbage collector.</summary>
@@ -8,12 +6,12 @@ internal sealed class EntryPage
     private const int StepBytes = 512;
 
     // The start of each entry, and the end of the last one.
-    private readonly List<int> _starts = [0];
+    private int[] _starts = [0];
     private byte[] _bytes = [];
 
-    public int Count => _starts.Count - 1;
+    public int Count { get; private set; }
 
-    public int Bytes => _starts[^1];
+    public int Bytes => _starts[Count];
 
     public ReadOnlySpan<byte> this[int at] => _bytes.AsSpan(_starts[at].._starts[at + 1]);
 
@@ -43,7 +41,12 @@ internal sealed class EntryPage
             Array.Resize(ref _bytes, Bytes + entry.Length + StepBytes);
         }
 
-        _starts.Insert(at, _starts[at]);
+        if (++Count == _starts.Length)
+        {
+            Array.Resize(ref _starts, 2 * Count);
+        }
+
+        _starts.AsSpan(at..Count).CopyTo(_starts.AsSpan(at + 1));
         Move(at + 1, entry.Length);
         entry.CopyTo(_bytes.AsSpan(_starts[at]));
     }
@@ -51,7 +54,8 @@ internal sealed class EntryPage
     public void RemoveAt(int at)
     {
         Move(at + 1, -this[at].Length);
-        _starts.RemoveAt(at);
+        _starts.AsSpan(at + 1, Count - at).CopyTo(_starts.AsSpan(at));
+        Count--;
         if (Bytes + StepBytes < _bytes.Length / 2)
         {
             Array.Resize(ref _bytes, Bytes);
@@ -60,11 +64,10 @@ internal sealed class EntryPage
 
     public EntryPage Copy(int from, int to)
     {
-        var copy = new EntryPage { _bytes = _bytes[_starts[from].._starts[to]] };
-        copy._starts.Capacity = to - from + 1;
-        for (var at = from + 1; at <= to; at++)
+        var copy = new EntryPage { _bytes = _bytes[_starts[from].._starts[to]], _starts = _starts[from..(to + 1)], Count = to - from };
+        foreach (ref var start in copy._starts.AsSpan())
         {
-            copy._starts.Add(_starts[at] - _starts[from]);
+            start -= _starts[from];
         }
 
         return copy;
@@ -73,7 +76,7 @@ internal sealed class EntryPage
     private void Move(int first, int distance)
     {
         _bytes.AsSpan(_starts[first]..Bytes).CopyTo(_bytes.AsSpan(_starts[first] + distance));
-        foreach (ref var start in CollectionsMarshal.AsSpan(_starts)[first..])
+        foreach (ref var start in _starts.AsSpan(first..(Count + 1)))
         {
             start += distance;
         }

@@ -109,8 +109,7 @@ internal sealed class EntryTree
             at = node.FindChild(entry);
         }
 
-        children[at] = Own(children[at]);
-        Add(children[at], entry);
+        Add(OwnChild(children, at), entry);
     }
 
     private void Remove(Node node, ReadOnlySpan<byte> entry)
@@ -132,8 +131,7 @@ internal sealed class EntryTree
             return;
         }
 
-        children[at] = Own(children[at]);
-        Remove(children[at], entry);
+        Remove(OwnChild(children, at), entry);
     }
 
     private void Split(Node parent, int at)
@@ -148,6 +146,8 @@ internal sealed class EntryTree
         parent.Children[at] = new Node(_owner, page.Copy(0, middle), children?[..right]);
         parent.Children.Insert(at + 1, new Node(_owner, page.Copy(right, page.Count), children?[right..]));
     }
+
+    private Node OwnChild(List<Node> children, int at) => children[at].Owner == _owner ? children[at] : children[at] = Own(children[at]);
 
     private Node Own(Node node) => node.Owner == _owner ? node : new Node(_owner, node.Page.Copy(0, node.Page.Count), node.Children?[..]);
 

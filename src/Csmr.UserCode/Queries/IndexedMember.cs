@@ -80,12 +80,28 @@ internal sealed class IndexedMember
         }
 
         // An earlier build may have stored the member of an enum as a number.
-        var value = JsonSerializer.Deserialize(json, _reading);
+        var value = TryReadUsual(json) ?? JsonSerializer.Deserialize(json, _reading);
         foreach (var choice in _choices)
         {
             json = choice.Value.Equals(value) ? choice.Json : json;
         }
 
         return value;
+    }
+
+    // Each write reads the old and the new value, and the serializer takes longer to start than to read one.
+    private object? TryReadUsual(ReadOnlySpan<byte> json)
+    {
+        var reader = new Utf8JsonReader(json);
+        reader.Read();
+        var hasOffset = json is [.., (byte)'+' or (byte)'-', _, _, (byte)':', _, _, (byte)'"'];
+        return reader.TokenType switch
+        {
+            JsonTokenType.String when Type == typeof(string) => reader.GetString(),
+            JsonTokenType.String when Type == typeof(DateTimeOffset) && hasOffset && reader.TryGetDateTimeOffset(out var time) => time,
+            JsonTokenType.Number when Type == typeof(long) && reader.TryGetInt64(out var number) => number,
+            JsonTokenType.Number when Type == typeof(int) && reader.TryGetInt32(out var number) => number,
+            _ => null,
+        };
     }
 }

@@ -76,7 +76,7 @@ internal static class SortKeys
     {
         Span<byte> bytes = stackalloc byte[16];
         BinaryPrimitives.WriteInt128BigEndian(bytes, number);
-        var digits = bytes.TrimStart(number < 0 ? byte.MaxValue : byte.MinValue);
+        var digits = bytes[((int)Int128.LeadingZeroCount(number < 0 ? ~number : number) / 8)..];
         output.Byte((byte)(number < 0 ? 0x7f - digits.Length : 0x80 + digits.Length));
         output.Raw(digits);
     }
