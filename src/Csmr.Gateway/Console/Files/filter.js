@@ -91,7 +91,7 @@ export class Filter {
     };
     return html`<form class="filter" aria-label="Filter" @submit=${send}>
       ${repeat(this.fields, field => `${this.index.name} ${field.name}`, field => showField(field, sorting))}
-      <label class="field">Order<select name="descending"><option value="" .selected=${!this.descending}>Ascending</option>
+      <label class="field">Sorted<select name="descending"><option value="" .selected=${!this.descending}>Ascending</option>
         <option value="true" .selected=${this.descending}>Descending</option></select></label>
       <button>Find</button></form>`;
   }
