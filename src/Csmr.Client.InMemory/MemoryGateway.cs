@@ -1,14 +1,21 @@
 using System.Diagnostics;
 using Csmr.Calls;
+using Csmr.Calls.Messages;
 using Csmr.Composition.Plans;
 using Csmr.Replication.Changes;
+using Csmr.Replication.Messages;
 
 namespace Csmr.Client.InMemory;
 
 /// <summary>Executes calls with the binder and the runner of a server's gateway. Not thread-safe.</summary>
 internal sealed class MemoryGateway
 {
+    // Entities may send each other messages for ever.
+    private const int HopsMax = 100;
+
     private readonly Plan _plan;
+    private readonly TimeProvider _clock;
+    private readonly DeliveryPlanner _deliveries;
     private readonly MemoryGroups _groups;
     private readonly CallBinder _binder;
     private readonly StepRunner _steps;
@@ -18,6 +25,8 @@ internal sealed class MemoryGateway
         (_plan, _groups) = (plan, new MemoryGroups(plan, clock));
         _binder = new CallBinder(plan, locations: null, CallLimits.Default with { ArgumentsBytesMax = int.MaxValue }, clock);
         _steps = new StepRunner(_groups);
+        _clock = clock;
+        _deliveries = new DeliveryPlanner(plan, locations: null);
     }
 
     /// <summary>The exception of a state machine in the last call.</summary>
@@ -31,6 +40,8 @@ internal sealed class MemoryGateway
     {
         hasWritten = false;
         _groups.Advance();
+        DeliverMessages();
+        _groups.Fault = null;
         if (request.Operation == ChangeRequest.OperationName)
         {
             return ReadChanges(request.Arguments);
@@ -46,16 +57,33 @@ internal sealed class MemoryGateway
         do
         {
             call = request.WaitWhile is { } tag ? bound.BeginTry(tag, tries++) : bound;
-            var running = _steps.RunAsync(call);
-#pragma warning disable VSTHRD002 // The task is complete.
-            reply = running.IsCompleted ? running.Result : throw new UnreachableException("Groups in memory answer at once.");
-#pragma warning restore VSTHRD002
+            reply = Run(call);
         }
         while (reply.IsUnwanted && call.Try!.IsReplayed);
 
         hasWritten = call.Run.Trace.Zip(operation.Steps)
             .Any(static step => step.First is { State: StepState.Done, Outcome: { } answer } && step.Second.Operation.HasChanged(answer));
         return reply;
+    }
+
+    private CallReply Run(Call call)
+    {
+        var running = _steps.RunAsync(call);
+#pragma warning disable VSTHRD002 // The task is complete.
+        return running.IsCompleted ? running.Result : throw new UnreachableException("Groups in memory answer at once.");
+#pragma warning restore VSTHRD002
+    }
+
+    private void DeliverMessages()
+    {
+        for (var hops = 0; hops < HopsMax && _groups.Senders.Any(); hops++)
+        {
+            foreach (var round in _groups.Senders.SelectMany(sender => _deliveries.Begin(GroupOutboxes.Capture(sender), sender.TimeMs)))
+            {
+                round.Batches.ForEach(batch => Run(MessagePlans.Bind(round.ToPlan(batch), locations: null, _clock)));
+                _deliveries.End(round);
+            }
+        }
     }
 
     private CallReply ReadChanges(byte[] arguments)

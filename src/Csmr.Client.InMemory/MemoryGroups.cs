@@ -1,6 +1,7 @@
 using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Messages;
 
 namespace Csmr.Client.InMemory;
 
@@ -19,8 +20,12 @@ internal sealed class MemoryGroups : IGroups
         _groups = plan.Groups.ToDictionary(static group => group.Id, group => new MemoryGroup(group, NowMs, (_, cause) => Fault = cause));
     }
 
-    /// <summary>The last exception of a state machine since <see cref="Advance"/>.</summary>
-    public Exception? Fault { get; private set; }
+    /// <summary>The last exception of a state machine.</summary>
+    public Exception? Fault { get; set; }
+
+    /// <summary>The groups with messages that are due.</summary>
+    public IEnumerable<ReplicatedMachine> Senders =>
+        _groups.Values.Select(static group => group.Machine).Where(static group => GroupOutboxes.FindDueTime(group) <= group.TimeMs);
 
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -36,8 +41,6 @@ internal sealed class MemoryGroups : IGroups
                 // The next updates may be due too.
             }
         }
-
-        Fault = null;
     }
 
     public GroupResult Read(GroupId group, byte[] question) => GroupResult.Of(_groups[group].Read(question));

@@ -122,7 +122,7 @@ internal sealed class PendingRequest(in Command command, ResultRetention retenti
             return;
         }
 
-        if (reply.Kind == CommandReplyKind.Blocked)
+        if (reply.Kind is CommandReplyKind.Blocked or CommandReplyKind.OutboxFull)
         {
             // The group has given up the tries that it had in its order. Only a try without any reply may still be on its way.
             _mayHaveRun = _hasLostTry;

@@ -69,6 +69,9 @@ internal sealed class ExecutionQueue(
     /// <summary>The earliest time at which the state machine has work without a call.</summary>
     public long DueAtMs { get; private set; } = long.MaxValue;
 
+    /// <inheritdoc cref="ExecutionResult.MessagesAtMs"/>
+    public long MessagesAtMs { get; private set; } = long.MaxValue;
+
     /// <summary>Whether it executes something, or needs ticks.</summary>
     public bool HasWork => _hasWaitingWriters || MissingBuild is not null || _deliveries.Count > 0 || _restore is not null || _isSending;
 
@@ -218,6 +221,7 @@ internal sealed class ExecutionQueue(
             span?.Stop();
             (Build, MissingBuild) = (result.Build, result.MissingBuild);
             TimeMs = result.TimeMs;
+            MessagesAtMs = result.MessagesAtMs;
             Oldest = result.Oldest;
             LastReset = result.LastReset;
             (AppliedUpTo, KeptBytes, DueAtMs, _hasWaitingWriters) = (result.AppliedUpTo, result.KeptBytes, result.DueAtMs, result.HasWaitingWriters);

@@ -2,6 +2,7 @@ using Csmr.Grains.Groups;
 using Csmr.Grains.Routing;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Messages;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
 using Csmr.Replication.Verifying;
@@ -52,6 +53,10 @@ internal interface IReplicaGrain : IGrainWithStringKey
     /// <summary>Captures the queues for the metrics. Another thread can read them while this grain goes on executing.</summary>
     [Alias("CaptureFigures")]
     Task<CapturedFigures> CaptureFiguresAsync(long nowMs);
+
+    /// <summary>Captures the messages. Another thread can read them while this grain goes on executing.</summary>
+    [Alias("CaptureOutboxes"), ResponseTimeout("00:05:00")]
+    Task<CapturedOutboxes> CaptureOutboxesAsync();
 }
 
 /// <summary>A batch of work for the replica grain. Both grains are in one silo, so it is passed by reference and never serialized.</summary>
@@ -134,6 +139,10 @@ internal sealed class ExecutionResult
     [Id(5)]
     public long DueAtMs { get; set; } = long.MaxValue;
 
+    /// <inheritdoc cref="GroupOutboxes.FindDueTime"/>
+    [field: NonSerialized]
+    public long MessagesAtMs { get; set; } = long.MaxValue;
+
     /// <summary>The arrival of the oldest pending atomic call, and of the oldest one that is not overdue; null if there is none.</summary>
     [field: NonSerialized]
     public (long? PendingMs, long? WaitMs) Oldest { get; set; }
@@ -173,6 +182,14 @@ internal sealed class CapturedKeys
 {
     [field: NonSerialized]
     public required KeySurvey Survey { get; init; }
+}
+
+/// <summary>The messages of a replica at one slot. Passed by reference within one silo.</summary>
+[GenerateSerializer, Immutable, Alias("csmr.CapturedOutboxes")]
+internal sealed class CapturedOutboxes
+{
+    [field: NonSerialized]
+    public required GroupOutboxes Outboxes { get; init; }
 }
 
 /// <summary>The queues of a replica at one slot. Passed by reference within one silo.</summary>

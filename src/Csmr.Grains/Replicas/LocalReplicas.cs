@@ -209,6 +209,14 @@ internal sealed partial class LocalReplicas
         }
     }
 
+    public void ReportNoDelivery(GroupId group, Exception cause)
+    {
+        if (!IsStopping)
+        {
+            LogNoDelivery(Silo, group.Name, cause);
+        }
+    }
+
     private (GroupPlan Group, ReplicaPlan? Planned) Claim(string part, string key)
     {
         if (!ReplicaKey.TryRead(key, out var silo, out var id) || !string.Equals(silo, Silo, StringComparison.Ordinal))
@@ -243,6 +251,9 @@ internal sealed partial class LocalReplicas
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Group {Group} has removed {Replica}. Its data at {Silo} are deleted")]
     private partial void LogFreed(ReplicaId replica, string group, string silo);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Silo} could not deliver messages of group {Group}, and tries again")]
+    private partial void LogNoDelivery(string silo, string group, Exception cause);
 
     [LoggerMessage(Message = "Group {Group} at {Silo} {News}")]
     private partial void LogBuild(LogLevel level, string group, string silo, string news);

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
+using Csmr.Grains.Messages;
 using Csmr.Grains.Replicas.Membership;
 using Csmr.Grains.Replicas.Snapshots;
 using Csmr.Grains.Routing;
@@ -22,7 +23,7 @@ namespace Csmr.Grains.Replicas;
 [GrainType(ReplicaKey.LogGrainType), Pinned, GrainDirectory(PinnedDirectory.Name), Reentrant, KeepAlive, Immovable]
 internal sealed class PaxosLogGrain(
     LocalReplicas local, SiloMap silos, GroupClient groups, Ticker ticker, TimeProvider clock, AgreedLevels levels,
-    FormationMonitor monitor, ISiloLevel level) : SiloOnlyGrain, IPaxosLogGrain
+    FormationMonitor monitor, ISiloLevel level, MessageCalls messages) : SiloOnlyGrain, IPaxosLogGrain
 {
     // Elections at the same time disturb each other. So the first ones of a silo's groups are spread, and each group adds to that time.
     private const int FirstElectionTicksMin = 8;
@@ -230,7 +231,10 @@ internal sealed class PaxosLogGrain(
         var node = await LongWork.RunAsync(() => MakeNode(MakeOptions(self, isWitness, ticket), records));
         var executor = GrainFactory.GetGrain<IReplicaGrain>(this.GetPrimaryKeyString());
         _tick ??= ticker.AddTurns(Tick);
-        _replica = new RunningReplica(node, executor, _group, _formation, _tick, local, silos, groups, levels, GrainFactory, clock, Fail);
+        _replica = new RunningReplica(node, executor, _group, _formation, _tick, local, silos, groups, levels, GrainFactory, clock, Fail)
+        {
+            Courier = new MessageCourier(executor, messages, cause => local.ReportNoDelivery(_group.Id, cause), clock),
+        };
     }
 
     /// <summary>Ends a removed replica, because another one joins.</summary>

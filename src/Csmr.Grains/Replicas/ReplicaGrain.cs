@@ -5,6 +5,7 @@ using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
 using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Messages;
 using Csmr.Replication.Ports;
 using Csmr.Replication.Preparing;
 using Microsoft.Extensions.Logging;
@@ -126,6 +127,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         result.AppliedUpTo = _machine.AppliedUpTo.Number;
         (result.TimeMs, result.DueAtMs) = (_machine.TimeMs, _machine.FindDueTime());
         result.Oldest = (_machine.FindOldestPendingMs(), _machine.FindOldestWaitMs());
+        result.MessagesAtMs = GroupOutboxes.FindDueTime(_machine);
         result.LastReset = _machine.LastReset;
         result.Suspicion = _machine.Suspicion;
         result.HasManyResults = _machine.HasManyResults;
@@ -163,6 +165,9 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
 
     public Task<CapturedFigures> CaptureFiguresAsync(long nowMs) =>
         Task.FromResult(new CapturedFigures { Queues = _machine.CaptureFigures(nowMs) });
+
+    public Task<CapturedOutboxes> CaptureOutboxesAsync() =>
+        Task.FromResult(new CapturedOutboxes { Outboxes = GroupOutboxes.Capture(_machine) });
 
     private void Begin()
     {

@@ -1,5 +1,6 @@
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
+using Csmr.Grains.Messages;
 using Csmr.Grains.Replicas.Builds;
 using Csmr.Grains.Replicas.Hangs;
 using Csmr.Grains.Replicas.Lanes;
@@ -106,6 +107,8 @@ internal sealed class RunningReplica
 
     public ILogNode Node { get; }
 
+    public required MessageCourier Courier { get; init; }
+
     public HangWatch Hangs { get; }
 
     public ReplicaWaits Waits { get; }
@@ -148,7 +151,8 @@ internal sealed class RunningReplica
         || Hangs.LongCalls.Length > 0 || Trust.IsWrong;
 
     private bool HasLeaderWork => _outboxes.HasWork || _stuck.HasWork || _placement.WantsMove || _levelRaiser.IsBehind
-        || _switcher is { HasWork: true } || Node.TimeMs + (2_000L * _local.Options.BeatSeconds) >= _execution.DueAtMs;
+        || _switcher is { HasWork: true }
+        || Node.TimeMs + (2_000L * _local.Options.BeatSeconds) >= Math.Min(_execution.DueAtMs, _execution.MessagesAtMs);
 
     public void Wake() => _pace.Wake();
 
@@ -272,6 +276,7 @@ internal sealed class RunningReplica
     public void Stop()
     {
         IsStopped = true;
+        Courier.Stop();
         _pace.End();
         _runner.Stop();
         _execution.Stop();
@@ -327,6 +332,7 @@ internal sealed class RunningReplica
         _stuck.Tick(_isServing, node.TimeMs);
         _execution.Tick();
         _due.Tick();
+        Courier.Tick(_isServing && !IsStopped, node.TimeMs, _execution.MessagesAtMs);
         _members.Tick();
         _levelRaiser.Tick();
         _switcher?.Tick();

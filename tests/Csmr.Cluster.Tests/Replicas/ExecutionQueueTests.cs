@@ -81,6 +81,8 @@ public sealed class ExecutionQueueTests
 
         public Task<CapturedKeys> SurveyKeysAsync() => throw new NotSupportedException();
 
+        public Task<CapturedOutboxes> CaptureOutboxesAsync() => throw new NotSupportedException();
+
         public Task<CapturedFigures> CaptureFiguresAsync(long nowMs) => throw new NotSupportedException();
     }
 }

@@ -61,6 +61,7 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
                 .Select(static code => $"Refused {code}"),
             .. Enum.GetNames<CommandReplyKind>().Except([nameof(CommandReplyKind.SendAgain), nameof(CommandReplyKind.Tentative)])
                 .Where(kind => kind != nameof(CommandReplyKind.Blocked) || release.Level >= Levels.GivesCallsUp)
+                .Where(kind => kind != nameof(CommandReplyKind.OutboxFull) || release.Level >= Levels.SendsMessages)
                 .Select(static kind => $"reply {kind}"),
             "cut", "restored", "moved", "members changed", "damaged", "Refused keys-moved", "Refused restore.not-staged", "Refused restore.bad-state", "Refused step.overflow", "Fault bad-invocation",
             .. release.Level > Levels.First ? OfLevel7 : [],

@@ -1,0 +1,81 @@
+using System.Collections.Concurrent;
+using Csmr.Composition.Plans;
+using Csmr.Replication.Messages;
+
+namespace Csmr.Calls.Messages;
+
+/// <summary>
+/// Chooses the next batches of a group's leader. Only progress depends on it, so a new leader begins with a new one. One thread at a
+/// time begins rounds, and any thread may end them.
+/// </summary>
+internal sealed class DeliveryPlanner(Plan plan, IKeyLocations? locations)
+{
+    private const long TroubleMs = 30_000;
+
+    private readonly Dictionary<GroupId, string> _services = plan.Groups.ToDictionary(static one => one.Id, static one => one.Service);
+    private readonly ConcurrentDictionary<DeliveryWay, bool> _busy = new();
+    private readonly ConcurrentDictionary<RoutedKey, long> _troubledAtMs = new();
+    private long _nowMs;
+
+    /// <summary>Begins a round for each way that has due messages and no round. MS5: no way waits for another one.</summary>
+    public List<DeliveryRound> Begin(GroupOutboxes outboxes, long nowMs)
+    {
+        Volatile.Write(ref _nowMs, nowMs);
+        foreach (var old in _troubledAtMs.Where(one => nowMs - one.Value > TroubleMs))
+        {
+            _troubledAtMs.TryRemove(old);
+        }
+
+        var busy = _busy.Keys.ToHashSet();
+        var lines = outboxes.ListDue(nowMs).Select(line => (Line: line, To: Route(line)));
+        var rounds = new List<DeliveryRound>();
+        foreach (var way in lines.GroupBy(one => FindWay(one.To)).Where(way => !busy.Contains(way.Key)))
+        {
+            rounds.Add(new DeliveryRound(way.Key));
+            foreach (var (line, to) in way.GroupBy(static one => one.To).SelectMany(static same => same))
+            {
+                rounds[^1].Add(line, to);
+            }
+        }
+
+        rounds.ForEach(round => _busy[round.Way] = true);
+        return rounds;
+    }
+
+    /// <summary>Ends the first batch. One blocked key fails a whole batch, so each of its receivers then gets its own.</summary>
+    public void EndBatch(DeliveryRound round, bool isDone)
+    {
+        var batch = round.Batches[0];
+        round.Batches.RemoveAt(0);
+        foreach (var part in batch)
+        {
+            if (isDone)
+            {
+                _troubledAtMs.TryRemove(part.To, out _);
+            }
+            else
+            {
+                _troubledAtMs[part.To] = Volatile.Read(ref _nowMs);
+            }
+        }
+
+        if (!isDone)
+        {
+            round.Batches.RemoveAll(later => !round.Way.IsTroubled || later[0].To == batch[0].To);
+        }
+    }
+
+    public void End(DeliveryRound round) => _busy.TryRemove(round.Way, out _);
+
+    private RoutedKey Route(DueLine line)
+    {
+        var router = plan.Receivers.GetValueOrDefault((_services.GetValueOrDefault(line.OriginalGroup, ""), line.Machine));
+        return new RoutedKey(router?.Route([Value.Of(line.Receiver)]) ?? default, line.Receiver);
+    }
+
+    private DeliveryWay FindWay(RoutedKey to)
+    {
+        var group = to.Group == default || locations is null ? to.Group : locations.Find(to.Group, to.Key).Group;
+        return new DeliveryWay(group, _troubledAtMs.ContainsKey(to));
+    }
+}
