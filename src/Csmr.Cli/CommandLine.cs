@@ -79,6 +79,7 @@ public static class CommandLine
             VerifyEmptyCommand.Create(screen),
             VerifyCommand.Create(screen),
             ResetCommand.Create(screen),
+            MessageCommands.Create(screen),
             BalanceCommands.Show(screen),
             BalanceCommands.Drain(screen),
             GroupCommands.Move(screen),

@@ -169,6 +169,25 @@ tests:
           - exp_labels: {severity: warning, namespace: shop, job: csmr, group: audit}
             exp_annotations: {summary: 'The state of group audit has 1GiB; at 2 GiB no snapshot can be taken.'}
 
+  - name: the messages of one group are dead, and those of another one wait
+    interval: 1m
+    input_series:
+      - {series: 'csmr_outbox_dead_messages{namespace="shop", job="csmr", group="orders", silo="n1"}', values: '2x20'}
+      - {series: 'csmr_outbox_dead_messages{namespace="shop", job="csmr", group="stock", silo="n1"}', values: '0x20'}
+      - {series: 'csmr_outbox_oldest_message_age_seconds{namespace="shop", job="csmr", group="orders", silo="n1"}', values: '15x20'}
+      - {series: 'csmr_outbox_oldest_message_age_seconds{namespace="shop", job="csmr", group="stock", silo="n1"}', values: '0+60x20'}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: CsmrDeadMessages
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, job: csmr, group: orders}
+            exp_annotations: {summary: 'The entities of group orders have 2 dead messages.'}
+      - eval_time: 10m
+        alertname: CsmrMessagesOld
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, job: csmr, group: stock}
+            exp_annotations: {summary: 'A message of group stock has waited for more than a minute.'}
+
   - name: the workers of one queue and of one schedule have stopped, and the others keep up
     interval: 1m
     input_series:

@@ -132,6 +132,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'A job of group {{ $labels.group }} has been due for more than an hour.'
+      - alert: CsmrDeadMessages
+        expr: max by (namespace, job, group) (csmr_outbox_dead_messages) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The entities of group {{ $labels.group }} have {{ $value }} dead messages.'
+      - alert: CsmrMessagesOld
+        expr: max by (namespace, job, group) (csmr_outbox_oldest_message_age_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A message of group {{ $labels.group }} has waited for more than a minute.'
       - alert: CsmrScheduleLate
         expr: max by (namespace, job, group) (csmr_schedule_lateness_seconds) > 600
         for: 5m

@@ -21,7 +21,7 @@ internal sealed class Outbox
     private long _bytes;
 
     public static Outcome NoRoom { get; } = Outcome.Refused(
-        Full, "The sender's outbox is full. Nothing was changed. Try again later. 'csmr messages' shows what waits, and what is dead.");
+        Full, "The sender's outbox is full. Nothing was changed. Try again later. 'csmr messages list' shows why messages wait.");
 
     public int Count => _all.Count;
 

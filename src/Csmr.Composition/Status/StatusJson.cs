@@ -47,6 +47,8 @@ public sealed class UntypedAttribute : Attribute;
 [JsonSerializable(typeof(BalanceAnswer))]
 [JsonSerializable(typeof(DrainAnswer))]
 [JsonSerializable(typeof(ResetAnswer))]
+[JsonSerializable(typeof(MessagesAnswer))]
+[JsonSerializable(typeof(MessageCountAnswer))]
 [JsonSerializable(typeof(OperationsAnswer))]
 [JsonSerializable(typeof(ReplicationSetAnswer))]
 [JsonSerializable(typeof(CheckpointsAnswer))]

@@ -20,6 +20,7 @@ internal static class ConsoleAnswers
     private const int CallsMax = 50;
     private const int FragileNamedMax = 4;
     private const int QueuesNamedMax = 5;
+    private const long LateMessageMs = 60_000;
 
     public static OverviewAnswer Overview(Plan plan, ClusterDiagnosis now, string silo, TimeSpan age, int skip, int limit) => new(
         plan.Name,
@@ -86,6 +87,7 @@ internal static class ConsoleAnswers
         CountDead(reports))
     {
         Jobs = FindTrouble(reports, showsNames),
+        Messages = FindMessageTrouble(reports),
     };
 
     public static LengthsAnswer Lengths(IReadOnlyList<QueueLength> lengths) =>
@@ -146,6 +148,15 @@ internal static class ConsoleAnswers
         .Concat(reports.SelectMany(static one => one.Dead).OrderByDescending(static dead => dead.AtMs))
         .DistinctBy(static dead => dead.Group, StringComparer.Ordinal)
         .ToDictionary(static dead => dead.Group, static dead => dead.Count, StringComparer.Ordinal);
+
+    private static MessageTrouble? FindMessageTrouble(IReadOnlyList<SiloReport> reports)
+    {
+        var groups = reports.SelectMany(static one => one.Outboxes).GroupBy(static one => one.Group, StringComparer.Ordinal)
+            .Select(static same => same.MaxBy(static one => one.AtMs)!).ToArray();
+        var dead = groups.Sum(static one => one.Dead);
+        var late = groups.Where(static one => one.WaitMs > LateMessageMs).Select(static one => one.Group).ToArray();
+        return dead > 0 || late.Length > 0 ? new MessageTrouble(dead, late.Order(StringComparer.Ordinal)) : null;
+    }
 
     private static JobTrouble FindTrouble(IReadOnlyList<SiloReport> reports, bool showsNames)
     {

@@ -98,6 +98,11 @@ public static class CsmrRestExtensions
             UpkeepRoutes.Map(app, plan, upkeep);
         }
 
+        if (app.Services.GetService<IClusterMessages>() is { } messages)
+        {
+            MessageRoutes.Map(app, plan, messages);
+        }
+
         var (moves, checkpoints) = (app.Services.GetRequiredService<IKeyMoves>(), app.Services.GetRequiredService<IClusterCheckpoints>());
         MoveRoutes.Map(app, plan, moves);
         CheckpointRoutes.Map(app, checkpoints, app.Services.GetRequiredService<ICheckpoints>());

@@ -6,8 +6,8 @@ using Csmr.Grains.Silos;
 
 namespace Csmr.Grains.Administration;
 
-/// <summary>Measures the queues of one group while this silo leads it. This writes no log entry, and wakes no idle group.</summary>
-internal sealed class ServiceWatch(LocalReplicas local, GroupId group, bool hasSchedules, IGrainFactory grains, TimeProvider clock)
+/// <summary>Measures the queues or outboxes of a group that this silo leads. It writes no log entry, and wakes no idle group.</summary>
+internal sealed class ServiceWatch(LocalReplicas local, GroupId group, Measured kind, IGrainFactory grains, TimeProvider clock)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
 
@@ -17,8 +17,9 @@ internal sealed class ServiceWatch(LocalReplicas local, GroupId group, bool hasS
 
     /// <summary>Returns the watch of a group; null if its machine has no figures.</summary>
     public static ServiceWatch? For(LocalReplicas local, GroupPlan group, IGrainFactory grains, TimeProvider clock) =>
-        group.Machine.Definition.IsPartOfPlatform && group.Machine.Create(group.Settings) is IMeasuredStateMachine machine
-            ? new ServiceWatch(local, group.Id, machine.HasSchedules, grains, clock)
+        group.Definition.IsEntity ? new ServiceWatch(local, group.Id, Measured.Messages, grains, clock)
+        : group.Machine.Definition.IsPartOfPlatform && group.Machine.Create(group.Settings) is IMeasuredStateMachine machine
+            ? new ServiceWatch(local, group.Id, machine.HasSchedules ? Measured.Schedules : Measured.Jobs, grains, clock)
             : null;
 
     /// <summary>Takes the status of this silo's replica; null if it does not answer.</summary>
@@ -40,13 +41,8 @@ internal sealed class ServiceWatch(LocalReplicas local, GroupId group, bool hasS
     {
         try
         {
-            var captured = await grains.GetGrain<IReplicaGrain>(ReplicaKey.Of(local.Silo, group)).CaptureFiguresAsync(nowMs);
-            await Task.Run(() => ServiceGauges.Note(local.Silo, group.Name, hasSchedules, captured.Queues));
-            if (!hasSchedules)
-            {
-                var inspection = _inspection ??= new QueueInspection(group, clock);
-                local.Queues[group] = await Task.Run(() => inspection.Inspect(captured.Queues));
-            }
+            var replica = grains.GetGrain<IReplicaGrain>(ReplicaKey.Of(local.Silo, group));
+            await (kind == Measured.Messages ? MeasureOutboxesAsync(replica, nowMs) : MeasureQueuesAsync(replica, nowMs));
         }
         catch (Exception)
         {
@@ -55,10 +51,30 @@ internal sealed class ServiceWatch(LocalReplicas local, GroupId group, bool hasS
         }
     }
 
+    private async Task MeasureQueuesAsync(IReplicaGrain replica, long nowMs)
+    {
+        var captured = await replica.CaptureFiguresAsync(nowMs);
+        await Task.Run(() => ServiceGauges.Note(local.Silo, group.Name, kind, captured.Queues));
+        if (kind == Measured.Jobs)
+        {
+            var inspection = _inspection ??= new QueueInspection(group, clock);
+            local.Queues[group] = await Task.Run(() => inspection.Inspect(captured.Queues));
+        }
+    }
+
+    private async Task MeasureOutboxesAsync(IReplicaGrain replica, long nowMs)
+    {
+        var captured = await replica.CaptureOutboxesAsync();
+        var figures = await Task.Run(() => captured.Outboxes.Measure(nowMs));
+        ServiceGauges.Note(local.Silo, group.Name, kind, [figures]);
+        local.Outboxes[group] = new OutboxReport(group.Name, nowMs, figures.Failed, figures.WaitMs);
+    }
+
     private void Forget()
     {
         _inspection = null;
         ServiceGauges.Forget(local.Silo, group.Name);
         local.Queues.TryRemove(group, out _);
+        local.Outboxes.TryRemove(group, out _);
     }
 }

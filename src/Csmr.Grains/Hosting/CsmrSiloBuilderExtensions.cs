@@ -89,6 +89,7 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton<GatewayStart>();
         services.TryAddSingleton<CallRunner>();
         services.TryAddSingleton<MessageCalls>();
+        services.TryAddSingleton<IClusterMessages, ClusterMessages>();
         services.TryAddSingleton<IInvoker>(static provider => provider.GetRequiredService<CallRunner>());
         services.TryAddSingleton<IServiceReader>(static provider => provider.GetRequiredService<CallRunner>());
         services.TryAddSingleton<IClusterAdmin, ClusterAdmin>();

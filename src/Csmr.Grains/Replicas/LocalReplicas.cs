@@ -59,6 +59,9 @@ internal sealed partial class LocalReplicas
     /// <summary>The newest reports on the groups with queues that this silo leads.</summary>
     public ConcurrentDictionary<GroupId, QueueReport> Queues { get; } = new();
 
+    /// <summary>The same for the groups with entities.</summary>
+    public ConcurrentDictionary<GroupId, OutboxReport> Outboxes { get; } = new();
+
     /// <summary>The times and limits.</summary>
     public ReplicaOptions Options { get; }
 

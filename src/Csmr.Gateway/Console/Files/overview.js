@@ -3,6 +3,7 @@ import { html, nothing } from './lit.js';
 import { makeAddress } from './address.js';
 import { Poll, isGone, read, send } from './api.js';
 import { describeJob } from './jobs.js';
+import { nameMessageTrouble, showMessages } from './messages.js';
 import { Part, count, head, list, listSome, mark, measure, moment, setTitle, size, some } from './parts.js';
 import { tell } from './question.js';
 import { showCalls, showServers } from './servers.js';
@@ -143,6 +144,7 @@ class Overview extends Part {
       <div role="status">${head(title, text + age, kind, this.trouble ? html`<button @click=${() => this.state.now()}>Try now</button>` : nothing)}</div>
       <div class=${this.trouble ? 'stale' : ''}>
         ${showTrouble(this.servers?.jobs, this.me)}
+        ${showMessages(this.servers?.messages, this.me)}
         ${this.calls ? html`<div class=${this.areCallsOld && !this.trouble ? 'stale' : ''}>${this.#charts()}</div>` : nothing}
         ${this.calls && this.areCallsOld && !this.trouble
           ? html`<p class="warn">The charts end at ${moment(this.calls.endsAtMs)}, because newer figures cannot be read.</p>` : nothing}
@@ -177,7 +179,7 @@ class Overview extends Part {
       return ['The cluster serves', this.hasAskedServers ? `${text} The state of the jobs cannot be read.` : text, ''];
     }
 
-    const trouble = nameTrouble(this.servers.jobs);
+    const trouble = [nameMessageTrouble(this.servers.messages), nameTrouble(this.servers.jobs)].filter(Boolean).join(', and ');
     return trouble ? [trouble, text, 'warn'] : [title, text, ''];
   }
 

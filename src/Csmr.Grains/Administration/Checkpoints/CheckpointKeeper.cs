@@ -161,6 +161,7 @@ internal sealed class CheckpointKeeper(
         calls.Lengths.CountDead())
     {
         Queues = [.. local?.Queues.Values ?? []],
+        Outboxes = [.. local?.Outboxes.Values ?? []],
     };
 
     private byte[] Read(string id, string? sha256, long offset)

@@ -60,7 +60,13 @@ public sealed record SiloReport(string Silo, Space Memory, Space? Disk, IReadOnl
 {
     /// <summary>The groups with queues that it leads. Silos of older releases name none.</summary>
     public IReadOnlyList<QueueReport> Queues { get; init; } = [];
+
+    /// <summary>The groups with entities that it leads. Silos of older releases name none.</summary>
+    public IReadOnlyList<OutboxReport> Outboxes { get; init; } = [];
 }
+
+/// <summary>The number of a group's dead messages, and the age of its oldest waiting one, at a time of the group.</summary>
+public sealed record OutboxReport(string Group, long AtMs, long Dead, long WaitMs);
 
 /// <summary>The jobs of a group that need a person.</summary>
 /// <param name="Dead">Its dead jobs.</param>

@@ -1,0 +1,74 @@
+using System.Buffers.Text;
+using Csmr.Calls.Messages;
+using Csmr.Client;
+using Csmr.Composition.Plans;
+using Csmr.Composition.Status;
+using Csmr.Grains.Calls;
+using Csmr.Grains.Routing;
+using Csmr.Replication.Messages;
+
+namespace Csmr.Grains.Messages;
+
+/// <summary>Joins the failed messages of all groups. They are sorted by original group, so a move does not change the pages.</summary>
+internal sealed class ClusterMessages(Plan plan, MessageCalls calls) : IClusterMessages
+{
+    public async Task<MessagesAnswer?> ListAsync(string? after, int limit)
+    {
+        if (ReadPlace(after) is not var (group, key, number))
+        {
+            return null;
+        }
+
+        Value[] query = [Value.Of(group), Value.Of(key), Value.Of(number), Value.Of(limit + 1)];
+        var pages = await Task.WhenAll(plan.Groups.Where(static one => one.Definition.IsEntity).Select(one => AskAsync(one.Id, query)));
+        var failed = pages.SelectMany(static page => page.Failed)
+            .DistinctBy(static one => (one.OriginalGroup, one.Sender, one.Number))
+            .OrderBy(static one => (new OrdinalKey(one.OriginalGroup.Name), new OrdinalKey(one.Sender), one.Number))
+            .ToArray();
+        return new MessagesAnswer(
+            [.. pages.Select(static page => page.Counts)],
+            [.. failed.Take(limit).Select(Describe)],
+            failed.Length > limit ? WritePlace(failed[limit - 1]) : null);
+    }
+
+    public async Task<(InvocationReply Reply, long Count)> EndDeadAsync(GroupId group, string key, long? number, bool sendsAgain)
+    {
+        var operation = sendsAgain ? MessageOperations.Resend : MessageOperations.Drop;
+        var chosen = number is { } one ? Value.Of(one) : Value.Null;
+        var (reply, count) = await calls.RunAsync(MessagePlans.Single(group, operation, Value.Of(key), chosen));
+        return (reply.ToInvocationReply(), count.IsNull ? 0 : count.AsLong());
+    }
+
+    private static string WritePlace(FailedMessage last)
+    {
+        var writer = new WireWriter();
+        writer.String(last.OriginalGroup.Name);
+        writer.String(last.Sender);
+        writer.VarUInt((ulong)last.Number);
+        return Base64Url.EncodeToString(writer.Written);
+    }
+
+    private static (string Group, string Key, long Number)? ReadPlace(string? after)
+    {
+        try
+        {
+            var reader = new WireReader(Base64Url.DecodeFromChars(after));
+            return after is null ? ("", "", 0) : (reader.String(), reader.String(), reader.Number());
+        }
+        catch (Exception flaw) when (flaw is FormatException or WireFormatException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<(GroupMessages Counts, IReadOnlyList<FailedMessage> Failed)> AskAsync(GroupId group, Value[] query)
+    {
+        var (reply, packed) = await calls.RunAsync(MessagePlans.Single(group, MessageOperations.List, query));
+        var page = packed.IsNull ? null : OutboxPage.Read(packed);
+        return (new GroupMessages(group.Name, page?.Waiting, page?.Dead, page is null ? reply.Message : null), page?.Failed ?? []);
+    }
+
+    private ListedMessage Describe(FailedMessage one) => new(
+        plan.Group(one.OriginalGroup)?.Service ?? one.OriginalGroup.Name, one.Sender, one.Number, one.Machine, one.Receiver,
+        one.Method.Length > 0 ? one.Method : null, one.Body, one.SentAtMs, one.Attempts, one.Reason, one.IsDead);
+}
