@@ -1,3 +1,4 @@
+using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
 using Csmr.Replication.Machine;
@@ -39,11 +40,14 @@ internal static class TransferPrograms
     /// <param name="source">The position of the group that has them, 0 or 1.</param>
     /// <param name="into">The group that gets them.</param>
     /// <param name="sourceName">The group that has them, for followers; null below <see cref="Levels.SpreadsOperations"/>.</param>
+    /// <param name="level">The lower level of both groups.</param>
     /// <returns>The program.</returns>
-    public static CompositeProgram Move(GroupId home, string from, string? to, int source, GroupId into, GroupId? sourceName = null)
+    public static CompositeProgram Move(
+        GroupId home, string from, string? to, int source, GroupId into, GroupId? sourceName = null, int level = Levels.First)
     {
         var range = (Value[])[Value.Of(home.Name), Value.Of(from), Value.Of(to)];
-        var packed = new ProgramArgument(new FieldExpression(0, 0, ValueType.Json), new ParameterDefinition("packed", ValueType.Json, "") { IsOptional = true });
+        var items = new ParameterDefinition(level >= Levels.SendsMessages ? ArgumentBounds.RawBytes : "packed", ValueType.Json, "");
+        var packed = new ProgramArgument(new FieldExpression(0, 0, ValueType.Json), items with { IsOptional = true });
         var isTaken = new ProgramArgument(new FieldExpression(1, 0, ValueType.Bool), new ParameterDefinition("taken", ValueType.Bool, "") { IsOptional = true });
         var release = Step(home.Name, source, TransferOperations.Release, mayBeRefused: false, range);
         var import = Step(home.Name, 1 - source, TransferOperations.Import, mayBeRefused: true, range);

@@ -11,12 +11,15 @@ public static class ArgumentBounds
     /// </summary>
     public const int StepDepthMax = 56;
 
+    /// <summary>The name of a step's parameter whose bytes are no JSON, so they have no nesting. Groups know it from level 9 on.</summary>
+    public const string RawBytes = "$bytes";
+
     /// <summary>Checks the value of a step's argument, including its nesting, because a manifest may have composed it.</summary>
     /// <param name="parameter">The parameter.</param>
     /// <param name="value">The value, which must have the right type.</param>
     /// <returns>The problem; null if there is none.</returns>
     public static ArgumentProblem? FindInStep(ParameterDefinition parameter, Value value) =>
-        value.Kind == ValueKind.Json && IsTooDeep(value.AsJson())
+        value.Kind == ValueKind.Json && parameter.Name != RawBytes && IsTooDeep(value.AsJson())
             ? new ArgumentProblem(ArgumentCodes.TooDeep, parameter.Name, $"argument '{parameter.Name}' is nested deeper than {StepDepthMax} levels")
             : Find(parameter, value);
 

@@ -46,7 +46,8 @@ internal sealed class TransferClient(GroupClient groups, TimeProvider clock)
     {
         GroupId[] destinations = [.. new[] { source, into }.OrderBy(static group => group.Name, StringComparer.Ordinal)];
         GroupId? told = groups[into].Leaders.Level >= Levels.SpreadsOperations ? source : null;
-        var program = TransferPrograms.Move(originalGroup, from, to, Array.IndexOf(destinations, source), into, told);
+        var level = destinations.Min(groups.FindLevel);
+        var program = TransferPrograms.Move(originalGroup, from, to, Array.IndexOf(destinations, source), into, told, level);
 
         // Only the group that has the keys gets the request. It takes part when no other operation under way needs them, and tells the other group.
         var steps = await MulticastAsync(destinations, id, program, [source]);
