@@ -15,11 +15,17 @@ internal readonly record struct Receiver(string Machine, string Key)
 /// <param name="Body">JSON: the arguments by name, or the job.</param>
 internal sealed record Message(Receiver To, string Method, byte[] Body)
 {
+    /// <summary>The trace of the sender's call, for the job at the end of a chain of messages; null for none.</summary>
+    public string? Trace { get; init; }
+
     /// <summary>The room that it takes in an outbox.</summary>
     public int Bytes => 64 + To.Key.Length + Method.Length + Body.Length;
 
     public static Message Read(ref WireReader reader) =>
-        new(new Receiver(reader.String(), reader.String()), reader.String(), reader.Bytes().ToArray());
+        new(new Receiver(reader.String(), reader.String()), reader.String(), reader.Bytes().ToArray())
+        {
+            Trace = reader.String() is { Length: > 0 } trace ? trace : null,
+        };
 
     public static Message[] ReadAll(ref WireReader reader)
     {
@@ -47,5 +53,6 @@ internal sealed record Message(Receiver To, string Method, byte[] Body)
         writer.String(To.Key);
         writer.String(Method);
         writer.Bytes(Body);
+        writer.String(Trace ?? "");
     }
 }

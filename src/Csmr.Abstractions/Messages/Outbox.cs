@@ -9,7 +9,7 @@ internal sealed class Outbox
     /// <summary>The most bytes of the messages of one call.</summary>
     public const int CallBytesMax = 1 << 20;
 
-    // With its state, a key stays small enough for a move.
+    // A move takes 4 MiB of one key, with its state.
     private const long KeyBytesMax = 2 << 20;
     private const long BytesMax = 128 << 20;
 

@@ -56,7 +56,7 @@ internal readonly struct MessageSteps(Executor executor, IStateMachine machine, 
     {
         try
         {
-            return ((IMessageReceiver)machine).Receive(message, entry);
+            return ((IMessageReceiver)machine).Receive(message, entry with { Trace = message.Trace });
         }
         catch (Exception cause) when (executor.IsAtEveryReplica(cause))
         {

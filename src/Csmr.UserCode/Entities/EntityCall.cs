@@ -148,7 +148,7 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
         }
 
         _messageBytes += message.Bytes;
-        (_messages ??= []).Add(message);
+        (_messages ??= []).Add(message with { Trace = entry.Trace });
     }
 
     private void RequireUpdate()

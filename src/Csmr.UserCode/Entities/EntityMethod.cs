@@ -44,6 +44,7 @@ internal sealed class EntityMethod
                 ?? $"Calls {method.ReflectedType!.Name}.{method.Name}.",
             Access = IsRead && !NeedsEntry ? OperationAccess.Read : OperationAccess.Update,
             ChangesNothing = IsRead && NeedsEntry,
+            KeepsTrace = reached.Exists(static facts => facts.Receivers.Count > 0),
             ChangesNothingIf = EntityOutcomes.IsUnchanged,
             Parameters = [StateOperations.Key, .. parameters],
             Fields = [DefineResult(method, types, comments)],

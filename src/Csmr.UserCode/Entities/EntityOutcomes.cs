@@ -32,11 +32,10 @@ internal static class EntityOutcomes
     public static Outcome? RefuseSize(EntityBytes state, LaterCall[] laterCalls)
     {
         var bytes = state.Json.Length + state.Notes.Length + laterCalls.Sum(static later => later.Bytes);
-        return bytes > BytesMax ? RefuseSize(bytes) : null;
+        return bytes > BytesMax
+            ? Outcome.Refused(TooLarge, $"The entity would have {bytes} bytes, and may have {BytesMax}. Spread its data over more keys.")
+            : null;
     }
-
-    public static Outcome RefuseSize(int bytes) => Outcome.Refused(
-        TooLarge, $"The entity would have {bytes} bytes, and may have {BytesMax}. Spread its data over more keys.");
 
     public static Outcome MeetsLimit(Limit limit, string method, CallLimits limits) => limit switch
     {
