@@ -83,6 +83,7 @@ public sealed class RestHost : IAsyncLifetime
         if (Cluster is not null)
         {
             builder.Services.AddSingleton(Cluster.ServicesOf(Silo).GetRequiredService<IClusterUpkeep>());
+            builder.Services.AddSingleton(Cluster.ServicesOf(Silo).GetRequiredService<IClusterMessages>());
         }
 
         AddServices?.Invoke(builder.Services);

@@ -1,0 +1,51 @@
+using Csmr.Composition.Plans;
+using Csmr.Grains.Replicas;
+using Csmr.Replication.Machine;
+using Csmr.Replication.Paxos;
+
+namespace Csmr.Unit.Tests.Entities.Messages;
+
+/// <summary>Two replicas on one log. Only the leader is asked for messages, and a new leader comes from a snapshot.</summary>
+internal sealed class PeerGroup
+{
+    private readonly ReplicatedMachine _follower;
+
+    public PeerGroup(GroupPlan plan, int level)
+    {
+        Plan = plan;
+        (Leader, _follower) = (Create(), Create());
+        var raised = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(level, MachineDefinition.FirstVersion);
+        Apply(Entry.Read(Entry.Pack(1, raised)));
+    }
+
+    public GroupPlan Plan { get; }
+
+    public ReplicatedMachine Leader { get; private set; }
+
+    public bool IsDown { get; set; }
+
+    /// <summary>The proposals that are on their way to it.</summary>
+    public List<byte[]> Coming { get; } = [];
+
+    public List<StateCut> Cuts { get; } = [];
+
+    public List<byte[]> Apply(Entry entry)
+    {
+        var replies = new List<byte[]>();
+        Leader.Apply(Leader.AppliedUpTo.Next, entry, replies);
+        _follower.Apply(Leader.AppliedUpTo, entry, replies: null);
+        Cuts.AddRange(Leader.TakeCuts());
+        return replies;
+    }
+
+    public void Restart()
+    {
+        var snapshot = new WireWriter();
+        Leader.Capture().Write(snapshot);
+        Leader = Create();
+        Leader.Restore(snapshot.ToArray());
+        Assert.Equal(_follower.Digest(), Leader.Digest());
+    }
+
+    private ReplicatedMachine Create() => new(Plan.Machine, Plan.Settings, limits: null, Plan.Id, new CompositeLanguage());
+}
