@@ -99,7 +99,7 @@ internal sealed class MovingStore(Random random, Plan composition, IBuilds? buil
     {
         var id = new RequestId(new SessionId(1, ++_requests), 1, 0);
         group.Apply(FollowedGroup.Pack(new Command(id, 2_000_000, 0, false, invocation)));
-        Assert.True(group.Leader.FindAwaited(id)?.Outcome is { IsDone: true }, $"{group.Leader.FindAwaited(id)?.Outcome}");
+        Assert.True(group.Leader.FindAwaited(id)?.Outcome is { IsDone: true }, group.Leader.FindAwaited(id)?.Outcome?.Message);
     }
 
     /// <summary>Lets one group execute an entry with some of the calls and messages for it.</summary>

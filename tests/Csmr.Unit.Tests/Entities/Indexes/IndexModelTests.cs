@@ -1,4 +1,5 @@
 using Csmr.Replication.Machine;
+using Csmr.Replication.Paxos;
 using Csmr.TestKit.Simulation;
 using Csmr.Unit.Tests.Changes;
 
@@ -67,6 +68,25 @@ public sealed class IndexModelTests
 
         builds.SwitchAll("5");
         Assert.Equal("entity.other-cursor", builds.Store.Execute("find-lot-by-stage", new { stage = "open", after }).Code);
+    }
+
+    [Theory]
+    [InlineData(Levels.IndexesEntities - 1, "not-enabled")]
+    [InlineData(Levels.IndexesEntities, "")]
+    public void Query_NeedsItsLevel_ButAListDoesNot(int level, string code)
+    {
+        var plan = new LotBuilds(new Random(1)).Store.GatewayPlan;
+        var group = plan.Groups[0];
+        var machine = new ReplicatedMachine(group.Machine, group.Settings, group.Id, language: null, builds: null);
+        var raised = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(level, MachineDefinition.FirstVersion);
+        machine.Apply(machine.AppliedUpTo.Next, Entry.Read(Entry.Pack(1, raised)), replies: null);
+        var reads = new WireWriter();
+        CommandBatch.WriteReads(
+            [TransferOperations.Pack("count-lot-by-stage(stage)", Value.Of("open")), TransferOperations.Pack("list-lot()")], reads);
+
+        Assert.Equal([code, ""], CommandBatch.ReadReplies(machine.Read(reads.ToArray()), 2).Select(static reply => reply.Outcome!.Code));
+        Assert.Equal(Levels.IndexesEntities, plan.Operations.Single(static one => one.Name == "count-lot-by-stage").Level);
+        Assert.Equal(Levels.SpreadsOperations, plan.Operations.Single(static one => one.Name == "list-lot").Level);
     }
 
     private static bool IsBuilding(FollowedGroup group, string operation) =>

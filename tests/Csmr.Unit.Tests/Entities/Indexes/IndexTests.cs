@@ -47,6 +47,23 @@ public sealed class IndexTests
     }
 
     [Fact]
+    public async Task Transaction_FindsItsOwnWrite_AndAWaitingCountSeesOnlyAKeptOne()
+    {
+        var none = await Cluster.InvokeAsync("count-postcard-by-sender");
+        var waiting = Cluster.InvokeAsync("count-postcard-by-sender", options: new CallOptions { WaitWhile = none.Tag });
+        await Assert.ThrowsAnyAsync<CsmrException>(() => PostAsync(expected: 0));
+        Assert.False(waiting.IsCompleted);
+        await PostAsync(expected: 1);
+        Assert.Equal(1, (await waiting).ResultAs<int>());
+
+        Task PostAsync(int expected) => CallAsync("$transaction", JsonElement.Parse($$"""
+            {"steps": [
+              {"call": "post", "with": {"key": "a", "from": "anna"} },
+              {"id": "all", "call": "count-postcard-by-sender", "require": {"equals": ["$all.count", {{expected}}]} }]}
+            """));
+    }
+
+    [Fact]
     public async Task LongTexts_AreFoundExactly_AndTheirPagesEndAtAMebibyte()
     {
         var (start, keys) = (new string('x', 400_000), Enumerable.Range(10, 12).Select(static number => $"{number}").ToArray());
