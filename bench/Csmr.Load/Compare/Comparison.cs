@@ -24,7 +24,7 @@ public sealed class Comparison
 
     /// <summary>The parts that a quick look leaves out.</summary>
     public static IReadOnlyList<string> LongParts { get; } =
-        ["entities", "composite", .. SmallMachines.Parts, "research", .. UpkeepFigures.Parts];
+        ["entities", "operations", "composite", .. SmallMachines.Parts, "research", .. UpkeepFigures.Parts];
 
     /// <summary>The parts.</summary>
     public static IReadOnlyList<string> Parts { get; } =
@@ -88,6 +88,7 @@ public sealed class Comparison
         "rabbitmq" => RabbitAsync(),
         "orleans" => OrleansAsync(),
         "sizes" => Sizes.MeasureAsync(_contest.Options, _results, _log, _cancellation),
+        "operations" => new OperationFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
         "entities" => new EntityFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
         "composite" => CompositeFigures.MeasureAsync(_contest.Options, _results, _log, _cancellation),
         "research" => new ResearchFigures(_contest.Options, _results, _log, _cancellation).MeasureAsync(),

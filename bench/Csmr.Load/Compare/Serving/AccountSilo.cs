@@ -52,7 +52,7 @@ public static class AccountSilo
     public static async Task<int> RunAsync(int[] ports, string connection, CancellationToken cancellation)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.UseOrleans(silo => AddStorage(silo.UseLocalhostClustering(ports[0], ports[1]), connection));
+        builder.UseOrleans(silo => AddStorage(silo.UseLocalhostClustering(ports[0], ports[1]).UseTransactions(), connection));
         using var host = builder.Build();
         await host.RunAsync(cancellation);
         return 0;
