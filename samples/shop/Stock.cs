@@ -30,8 +30,8 @@ public sealed class Stock
     public DateTimeOffset Reserve(EntityContext context, string customer, [Range(1, 100)] int count, [Range(1, 3600)] int seconds = 600)
     {
         Release(context, customer);
-        _available -= count;
-        _reserved[customer] = _available >= 0 ? count : throw new RefusedException("out-of-stock", $"Only {_available + count} are left.");
+        Remove(count);
+        _reserved[customer] = count;
         context.CallLater(nameof(Release), TimeSpan.FromSeconds(seconds), customer);
         return context.Now.AddSeconds(seconds);
     }
@@ -55,6 +55,22 @@ public sealed class Stock
     /// <summary>Counts the pieces.</summary>
     [Read]
     public Counts Count() => new(_available, _reserved.Values.Sum(), _sold, _shipped);
+
+    internal Sale Take(int count)
+    {
+        Remove(count);
+        _sold += count;
+        return new Sale(count, count * _price);
+    }
+
+    internal void GiveBack(int count)
+    {
+        _sold -= count;
+        _available += count;
+    }
+
+    private void Remove(int count) =>
+        _available -= count <= _available ? count : throw new RefusedException("out-of-stock", $"Only {_available} are left.");
 
     private void Release(EntityContext context, string customer)
     {

@@ -69,6 +69,7 @@ public sealed partial class NamedRouteTests(RestHost host) : IClassFixture<RestH
         .. ShippedMachines.All.SelectMany(static machine => machine.Definition.Operations).Select(static operation => operation.Name),
         .. Repository.Files().Where(static file => file.StartsWith("samples/", StringComparison.Ordinal) && file.EndsWith(".cs", StringComparison.Ordinal))
             .SelectMany(static file => Declared().Matches(File.ReadAllText(Repository.At(file)))).Select(static name => name.Groups["name"].Value),
+        "find-order-by-status", "count-order-by-status", // of the shop's index
         .. Directory.EnumerateFiles(Repository.At("samples/shop"), "*.cs")
             .SelectMany(static file => Method().Matches(File.ReadAllText(file)))
             .Select(static name => JsonNamingPolicy.KebabCaseLower.ConvertName(name.Groups["name"].Value)),
@@ -89,6 +90,6 @@ public sealed partial class NamedRouteTests(RestHost host) : IClassFixture<RestH
     private static partial Regex Declared();
 
     // Of an entity.
-    [GeneratedRegex(@"^    public \S+ (?<name>\w+)\(", RegexOptions.ExplicitCapture | RegexOptions.Multiline)]
+    [GeneratedRegex(@"^    public (static )?\S+ (?<name>\w+)\(", RegexOptions.ExplicitCapture | RegexOptions.Multiline)]
     private static partial Regex Method();
 }

@@ -1,0 +1,51 @@
+using System.ComponentModel.DataAnnotations;
+using Csmr.Entities;
+
+namespace Shop;
+
+/// <summary>What a customer has paid, and what is left.</summary>
+public sealed record Receipt(long Cents, long Balance);
+
+/// <summary>Each method changes all its entities or none, whichever server crashes.</summary>
+[Operations("shop")]
+public static class Checkout
+{
+    /// <summary>Moves money from one account to another, and returns what is left.</summary>
+    public static long Transfer(Account from, Account to, [Range(1, 1_000_000)] long amount)
+    {
+        from.Withdraw(amount);
+        to.Deposit(amount);
+        return from.Balance;
+    }
+
+    /// <summary>Pays for the reserved pieces of an item, and has them shipped.</summary>
+    public static Receipt Order(OperationContext context, Account customer, Stock item, [FixedKey("shop")] Account shop)
+    {
+        var buyer = context.For(customer).Key;
+        var sale = item.Sell(context.For(item), buyer);
+        var purchase = new Purchase(buyer, context.For(item).Key, sale.Count, sale.Cents);
+        context.Send<CustomerOrder>($"{context.NewGuid()}", nameof(CustomerOrder.OpenAsPaid), purchase);
+        return new Receipt(sale.Cents, Transfer(customer, shop, sale.Cents));
+    }
+
+    /// <summary>Orders pieces that the customer pays for later. If that takes too long, the order expires and gives them back.</summary>
+    public static Purchase Place(
+        OperationContext context,
+        CustomerOrder order,
+        [Home] Stock item,
+        [Length(1, 100)] string customer,
+        [Range(1, 100)] int count,
+        [Range(1, 3600)] int seconds = 600)
+    {
+        var purchase = new Purchase(customer, context.For(item).Key, count, item.Take(count).Cents);
+        order.Open(context.For(order), purchase, TimeSpan.FromSeconds(seconds));
+        return purchase;
+    }
+
+    /// <summary>Pays for an open order, and has it shipped.</summary>
+    public static Receipt Pay(OperationContext context, CustomerOrder order, Account customer, [FixedKey("shop")] Account shop)
+    {
+        var cents = order.MarkPaid(context.For(order));
+        return new Receipt(cents, Transfer(customer, shop, cents));
+    }
+}

@@ -1,0 +1,71 @@
+using Csmr.Entities;
+using Csmr.Entities.Indexes;
+
+namespace Shop;
+
+/// <summary>How far an order has come.</summary>
+public enum OrderStatus
+{
+    Open,
+    Paid,
+    Shipped,
+    Expired,
+}
+
+/// <summary>Who buys what, and its price.</summary>
+public sealed record Purchase(string Customer, string Item, int Count, long Cents);
+
+/// <summary>One order. Only operations and messages can call its internal methods.</summary>
+[Entity("order")]
+[Index(nameof(Status), nameof(PlacedAt))]
+public sealed class CustomerOrder
+{
+    public OrderStatus Status { get; private set; }
+
+    public DateTimeOffset PlacedAt { get; private set; }
+
+    public Purchase? Purchase { get; private set; }
+
+    /// <summary>Notes that the parcel of a paid order has left.</summary>
+    public void MarkShipped() => Advance(OrderStatus.Paid, OrderStatus.Shipped);
+
+    internal void Open(EntityContext context, Purchase purchase, TimeSpan timeToPay)
+    {
+        Begin(context, purchase);
+        context.CallLater(nameof(Expire), timeToPay);
+    }
+
+    internal void OpenAsPaid(EntityContext context, Purchase purchase)
+    {
+        Begin(context, purchase);
+        MarkPaid(context);
+    }
+
+    /// <summary>Returns the price.</summary>
+    internal long MarkPaid(EntityContext context)
+    {
+        var purchase = Advance(OrderStatus.Open, OrderStatus.Paid);
+        context.CancelCalls(nameof(Expire));
+        context.Enqueue("parcels", new Parcel(purchase.Customer, purchase.Item, purchase.Count, context.Key));
+        return purchase.Cents;
+    }
+
+    private void Expire(EntityContext context)
+    {
+        var purchase = Advance(OrderStatus.Open, OrderStatus.Expired);
+        context.Send<Stock>(purchase.Item, nameof(Stock.GiveBack), purchase.Count);
+    }
+
+    private void Begin(EntityContext context, Purchase purchase)
+    {
+        Purchase = context.IsNew ? purchase : throw new RefusedException("order-exists", "Another order has this key.");
+        PlacedAt = context.Now;
+    }
+
+    private Purchase Advance(OrderStatus from, OrderStatus to)
+    {
+        var purchase = Purchase ?? throw new RefusedException("no-order", "There is no such order.");
+        Status = Status == from ? to : throw new RefusedException("wrong-status", $"The order is {Status}, not {from}.");
+        return purchase;
+    }
+}
