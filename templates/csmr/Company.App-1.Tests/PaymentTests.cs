@@ -9,31 +9,31 @@ public sealed class PaymentTests
 {
     private readonly InMemoryCluster _cluster = InMemoryCluster.FromManifest("csmr.yaml");
 
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    private IAccountCalls Accounts => _cluster.Service<IAccountCalls>();
+
     [Fact]
     public async Task Pay_WithEnoughMoney_LeavesAJob()
     {
-        await CallAsync("deposit", new { key = "anna", amount = 50 });
+        await Accounts.DepositAsync("anna", 50, cancellationToken: Cancellation);
 
-        Assert.Equal(30, await CallAsync("pay", new { from = "anna", to = "ben", amount = 20 }));
+        Assert.Equal(30, await Accounts.PayAsync("anna", "ben", 20, cancellationToken: Cancellation));
         Assert.Equal(new Payment("ben", 20), (await TakeJobAsync())?.Body.Deserialize<Payment>(JsonSerializerOptions.Web));
     }
 
     [Fact]
     public async Task Pay_WithTooLittleMoney_ChangesNothing()
     {
-        await CallAsync("deposit", new { key = "anna", amount = 5 });
+        await Accounts.DepositAsync("anna", 5, cancellationToken: Cancellation);
 
         var refusal = await Assert.ThrowsAsync<CsmrRefusedException>(
-            () => CallAsync("pay", new { from = "anna", to = "ben", amount = 20 }));
+            () => Accounts.PayAsync("anna", "ben", 20, cancellationToken: Cancellation));
 
         Assert.Equal("no-funds", refusal.Code);
-        Assert.Equal(5, await CallAsync("get-balance", new { key = "anna" }));
+        Assert.Equal(5, await Accounts.GetBalanceAsync("anna", cancellationToken: Cancellation));
         Assert.Null(await TakeJobAsync());
     }
 
-    private async Task<long> CallAsync(string operation, object arguments) =>
-        (await _cluster.InvokeAsync(operation, arguments, cancellationToken: TestContext.Current.CancellationToken)).ResultAs<long>();
-
-    private Task<TakenJob?> TakeJobAsync() =>
-        _cluster.Service<IJobQueue>("jobs").TakeAsync("payments", cancellationToken: TestContext.Current.CancellationToken);
+    private Task<TakenJob?> TakeJobAsync() => _cluster.Service<IJobQueue>("jobs").TakeAsync("payments", cancellationToken: Cancellation);
 }

@@ -48,7 +48,7 @@ public sealed class RouteTests : IClassFixture<WebApplicationFactory<Program>>
     }
 
     [Fact]
-    public Task Interface_FitsTheManifest() => _cluster.CheckServiceAsync<IAccounts>("api", cancellationToken: Cancellation);
+    public Task Manifest_ExposesAllCallsOfAccounts() => _cluster.CheckServiceAsync<IAccountCalls>(cancellationToken: Cancellation);
 
     private Task<long> GetBalanceAsync(string name) => _http.GetFromJsonAsync<long>($"/accounts/{name}", Cancellation);
 

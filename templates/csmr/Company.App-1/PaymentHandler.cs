@@ -2,9 +2,6 @@ using Csmr.Client;
 
 namespace Company.App_1;
 
-/// <summary>The job that the operation <c>pay</c> leaves.</summary>
-public sealed record Payment(string To, long Amount);
-
 /// <summary>Gives the money to its receiver. The job ends in the same transaction, so no crash pays twice.</summary>
 public sealed class PaymentHandler : IJobHandler<Payment>
 {

@@ -5,7 +5,7 @@ using Csmr.Client;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.AddCsmr();
-builder.Services.AddCsmrService<IAccounts>("api");
+builder.Services.AddCsmrService<IAccountCalls>(); // The compiler makes this interface of the class Account.
 builder.Services.AddCsmrWorker<Payment, PaymentHandler>("payments", worker => worker.UsesQueueLease = true);
 builder.Services.AddHealthChecks().AddCsmr();
 builder.Services.AddProblemDetails().AddExceptionHandler<FailedCalls>();
@@ -14,12 +14,12 @@ var app = builder.Build();
 app.UseExceptionHandler();
 app.MapHealthChecks("/health");
 
-app.MapGet("/accounts/{name}", (string name, IAccounts accounts) => accounts.GetBalanceAsync(name));
+app.MapGet("/accounts/{name}", (string name, IAccountCalls accounts) => accounts.GetBalanceAsync(name));
 
-app.MapPost("/accounts/{name}/deposits", (string name, Deposit deposit, IAccounts accounts, HttpRequest request) =>
+app.MapPost("/accounts/{name}/deposits", (string name, Deposit deposit, IAccountCalls accounts, HttpRequest request) =>
     accounts.DepositAsync(name, deposit.Amount, Once(request, "deposit", name)));
 
-app.MapPost("/accounts/{name}/payments", (string name, Payment payment, IAccounts accounts, HttpRequest request) =>
+app.MapPost("/accounts/{name}/payments", (string name, Payment payment, IAccountCalls accounts, HttpRequest request) =>
     accounts.PayAsync(name, payment.To, payment.Amount, Once(request, "pay", name)));
 
 app.Run();

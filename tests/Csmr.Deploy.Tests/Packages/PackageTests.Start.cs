@@ -17,14 +17,12 @@ public sealed partial class PackageTests
         await RunShownCallsAsync(solution, blocks["console"].First(), logged: "is ready");
 
         string[] code = [.. blocks["csharp"]];
-        string[] lines = [.. code[2].Split('\n').Where(static line => line.EndsWith(';'))];
+        string[] lines = [.. code[3].Split('\n').Where(static line => line.EndsWith(';'))];
         var account = await File.ReadAllTextAsync(solution.At("Bank.Entities/Account.cs"), TestContext.Current.CancellationToken);
-        solution.Edit("Bank.Entities/Account.cs", Regex.Match(account, "public long Withdraw[^;]*;").Value, code[0]);
-        solution.Edit("Bank/csmr.yaml", "      pay:", $"{blocks["yaml"].Single()}\n      pay:");
-        solution.Write("Bank/MailHandler.cs", code[1]);
-        solution.Edit("Bank/IAccounts.cs", "}", $"{lines[0]}}}");
-        solution.Edit("Bank/Program.cs", "var app =", $"{lines[1]} var app =");
-        solution.Edit("Bank/Program.cs", "app.Run();", $"{lines[2]} app.Run();");
+        solution.Edit("Bank.Entities/Account.cs", Regex.Match(account, "public long Withdraw[^;]*;").Value, code[0] + code[1]);
+        solution.Write("Bank/MailHandler.cs", code[2]);
+        solution.Edit("Bank/Program.cs", "var app =", $"{lines[0]} var app =");
+        solution.Edit("Bank/Program.cs", "app.Run();", $"{lines[1]} app.Run();");
         await solution.PublishAsync();
         await RunShownCallsAsync(solution, blocks["console"].ElementAt(1), logged: "Mail to anna");
     }
