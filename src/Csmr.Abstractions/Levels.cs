@@ -209,6 +209,6 @@ public static class Levels
     /// <summary>A method can leave messages for other entities, and jobs for queues.</summary>
     public const int SendsMessages = 9;
 
-    /// <summary>Entities can be found by their members, and listed over partitions and after moves.</summary>
+    /// <summary>Entities can be found by their members.</summary>
     public const int IndexesEntities = 9;
 }

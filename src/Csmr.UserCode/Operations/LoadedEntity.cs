@@ -10,6 +10,7 @@ internal sealed class LoadedEntity
     // The stored JSON may be that of another build, and differ without a change.
     private readonly byte[] _jsonBefore;
 
+    /// <summary>Makes a new object of the taken state.</summary>
     /// <exception cref="System.Text.Json.JsonException">The class cannot read the state.</exception>
     public LoadedEntity(EntityType type, TakenEntity taken, EntityCall call)
     {

@@ -14,6 +14,7 @@ public sealed class OperationCode
     private readonly Type _written;
     private readonly CountedCopy _copy;
 
+    /// <summary>Checks the class, and loads its copy.</summary>
     /// <exception cref="MachineCatalogException">The class cannot be used. The message has each reason with its cure.</exception>
     internal OperationCode(Type written)
     {
