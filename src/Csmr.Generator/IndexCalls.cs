@@ -5,6 +5,8 @@ namespace Csmr.Generator;
 /// <summary>Writes the two methods of an index, and the record of its members.</summary>
 internal sealed class IndexCalls(INamedTypeSymbol type, string entity, string[] members, string? givenName)
 {
+    private const string AnyJson = "global::System.Text.Json.JsonElement";
+
     private static readonly string[] Reserved = ["from", "to", "isNull", "descending", "after", "limit"];
 
     private static readonly CallParameter[] Paging =
@@ -37,7 +39,7 @@ internal sealed class IndexCalls(INamedTypeSymbol type, string entity, string[] 
     private string Write()
     {
         var by = $"By{string.Concat(Name.Split('-').Select(Capitalize))}";
-        var values = members.Select(member => $"{FindType(member)?.ToCode() ?? "global::System.Text.Json.JsonElement"} {Capitalize(member)}");
+        var values = members.Select(member => $"{FindType(member)?.ToCode() ?? AnyJson} {Capitalize(member)}");
         CallParameter[] filter = [.. ListFilter()];
         return $"""
                 /// <summary>Finds a page of entities by {string.Join(" and ", members)}.</summary>
@@ -69,7 +71,8 @@ internal sealed class IndexCalls(INamedTypeSymbol type, string entity, string[] 
         }
     }
 
-    private CallParameter Define(string member, string name, bool isOptional) => new(FindType(member)?.ToCode() ?? "object", name, isOptional);
+    private CallParameter Define(string member, string name, bool isOptional) =>
+        new(FindType(member)?.ToCode() ?? "object", name, isOptional);
 
     /// <summary>Returns null if the interface cannot name the type. The compiler sees no private member of another project.</summary>
     private ITypeSymbol? FindType(string member) => type.WithBases()

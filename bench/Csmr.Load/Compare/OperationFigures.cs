@@ -93,7 +93,7 @@ internal sealed class OperationFigures(Contest contest, Results results, Action<
         await contest.MeasureAsync(Part, Deposit, Clients, sides);
 
         // Messages that pile up would be delivered in the time of the other sides.
-        await ClosedLoop.RunAsync(Clients, contest.Options.Time, (number, random) => Deposit.Call(sides[0].Target, number, random), seed: 0);
+        await ClosedLoop.RunAsync(Clients, contest.Options.Time, (_, _) => new(LeaveJobAsync(client, HotKey)), seed: 0);
         var queue = await client.InvokeAsync("stats", new { queue = "by-message" }, cancellationToken: cancellation);
         Note("messages on their way at the end of a round", _jobs - queue.ResultAs<long>());
     }

@@ -16,7 +16,10 @@ public readonly record struct StepRefusal(string Code, int Argument, long BytesM
     public static IReadOnlyList<StepRefusal> Of(OperationDefinition operation, MachineSettings? settings) =>
     [
         .. operation.Refusals.Select(refusal => refusal.OnlyAbove is { } limit && settings is not null
-            ? new StepRefusal(refusal.Code, operation.IndexOf(limit.Parameter), settings[limit.BytesMaxSetting].AsLong()) { Since = refusal.Since }
+            ? new StepRefusal(refusal.Code, operation.IndexOf(limit.Parameter), settings[limit.BytesMaxSetting].AsLong())
+            {
+                Since = refusal.Since,
+            }
             : new StepRefusal(refusal.Code, -1, 0) { Since = refusal.Since }),
     ];
 

@@ -30,7 +30,8 @@ internal sealed class UncheckedArguments(ReachableCode code)
             select Describe(site, origin, rule);
     }
 
-    private static bool IsOfEntity(MethodBase method) => method is { IsStatic: false, DeclaringType: { } type } && EntityType.IsEntity(type);
+    private static bool IsOfEntity(MethodBase method) =>
+        method is { IsStatic: false, DeclaringType: { } type } && EntityType.IsEntity(type);
 
     private static Flaw Describe(Site site, Origin origin, ValidationAttribute rule)
     {
@@ -47,7 +48,7 @@ internal sealed class UncheckedArguments(ReachableCode code)
     };
 
     private static double? ToNumber(object bound) =>
-        double.TryParse(Convert.ToString(bound, CultureInfo.InvariantCulture), CultureInfo.InvariantCulture, out var number) ? number : null;
+        double.TryParse(FormattableString.Invariant($"{bound}"), CultureInfo.InvariantCulture, out var number) ? number : null;
 
     // The rule of a record's member stands at the parameter of its constructor.
     private static Origin GetMember(Origin owner, MemberInfo member)

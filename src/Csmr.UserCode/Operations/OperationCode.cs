@@ -55,7 +55,7 @@ public sealed class OperationCode
 
     internal OperationMethod[] Methods { get; }
 
-    /// <summary>Its entities, by their classes in its copy. They are read at the first call, because each of them reads this class.</summary>
+    /// <summary>Its entities, by their classes in its copy. The first call reads them, because each of them reads this class.</summary>
     internal FrozenDictionary<Type, EntityType> Entities =>
         field ??= OperationClasses.ListEntities(_written).ToFrozenDictionary(_copy.Find, ReadEntity);
 

@@ -84,7 +84,8 @@ internal sealed class ShopCustomers(ICsmrCaller client, TimeSpan limit, Cancella
     }
 
     private async Task<IEnumerable<string>> FindAsync(string status) =>
-        (await ListAsync("find-order-by-status", after => new { status, after })).Select(static one => one.Key).Order(StringComparer.Ordinal);
+        (await ListAsync("find-order-by-status", after => new { status, after }))
+            .Select(static one => one.Key).Order(StringComparer.Ordinal);
 
     private async Task<List<Listed>> ListAsync(string operation, Func<string?, object> askFrom)
     {

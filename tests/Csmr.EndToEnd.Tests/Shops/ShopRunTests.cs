@@ -110,8 +110,8 @@ public sealed class ShopRunTests(ITestOutputHelper output)
     {
         var wanted = _customers.Rounds + 8;
         var failure = Task.WhenAny(_buying).Unwrap();
-        var hasEnded = await Wait.UntilAsync(Limit, () => Task.FromResult(failure.IsCompleted || _customers.Rounds >= wanted), Cancellation);
-        Assert.True(hasEnded, _cluster.Tails());
+        var isOver = await Wait.UntilAsync(Limit, () => Task.FromResult(failure.IsCompleted || _customers.Rounds >= wanted), Cancellation);
+        Assert.True(isOver, _cluster.Tails());
         await (failure.IsCompleted ? failure : Task.CompletedTask);
     }
 

@@ -110,7 +110,8 @@ public sealed record HTTPLocker : Compartment
     public DateTimeOffset? OpenedAt { get; private set; }
 
     [SuppressMessage("Style", "IDE1006", Justification = "The server converts such names.")]
-    public (LockerLabel Label, string Text) Echo(string? @event, EntityContext context, LockerLabel label, (int, string) options, string URL)
+    public (LockerLabel Label, string Text) Echo(
+        string? @event, EntityContext context, LockerLabel label, (int, string) options, string URL)
     {
         (Size, OpenedAt) = (label.Size, context.Now);
         return (label.Stamp(), $"{@event}{options.Item1}{options.Item2}{URL}");

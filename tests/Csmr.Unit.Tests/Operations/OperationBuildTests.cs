@@ -28,7 +28,7 @@ public sealed class OperationBuildTests
     [Fact]
     public void Member_ThatTheRunningBuildLacks_Stays()
     {
-        var store = Start(ofJars: Compile("public long N; public string Note = \"\"; public long Add(long n) { Note += n; return N += n; }"));
+        var store = Start(ofJars: Compile("public long N; string Note = \"\"; public long Add(long n) { Note += n; return N += n; }"));
         Assert.True(Move(store).IsDone);
         var state = Read(store);
         Assert.Equal((4, "5"), (state.GetProperty("n").GetInt32(), state.GetProperty("note").GetString()));
@@ -52,7 +52,8 @@ public sealed class OperationBuildTests
 
     private static Outcome Move(MovingStore store) => store.Execute("move", new { till = "t", from = "a", to = "b" });
 
-    private static JsonElement Read(MovingStore store) => JsonElement.Parse(store.Execute("read-jar", new { key = "a" }).Fields[0].AsJson());
+    private static JsonElement Read(MovingStore store) =>
+        JsonElement.Parse(store.Execute("read-jar", new { key = "a" }).Fields[0].AsJson());
 
     /// <summary>The gateway has the build of the jars.</summary>
     private static MovingStore Start(Plan ofJars)

@@ -36,6 +36,8 @@ public sealed class OperationTests
 
     public OperationTests() => _cluster = InMemoryCluster.FromText(Manifest, _time);
 
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
     [Fact]
     public async Task Transfer_ChangesBothEntities_OrNone()
     {
@@ -58,7 +60,7 @@ public sealed class OperationTests
     public async Task Entities_WithoutAManifest_OfferTheirOperations()
     {
         var cluster = InMemoryCluster.FromEntities([typeof(Coffer)]);
-        var result = await cluster.InvokeAsync("transfer", new { from = "a", to = "a", amount = 5 }, null, TestContext.Current.CancellationToken);
+        var result = await cluster.InvokeAsync("transfer", new { from = "a", to = "a", amount = 5 }, null, Token);
         Assert.Equal(Coffer.Opening, result.ResultAs<int>());
     }
 
@@ -107,7 +109,7 @@ public sealed class OperationTests
     {
         var arguments = new { one = "a", other = "b", deed = "ids" };
         var transaction = _cluster.NewTransaction().Call("first", "act", arguments).Call("second", "act", arguments);
-        var answers = (await transaction.RunAsync(null, TestContext.Current.CancellationToken)).Result.EnumerateObject();
+        var answers = (await transaction.RunAsync(null, Token)).Result.EnumerateObject();
         Assert.Equal(4, answers.SelectMany(static one => one.Value.GetProperty("result").GetString()!.Split(' ')).Distinct().Count());
     }
 
@@ -188,21 +190,23 @@ public sealed class OperationTests
         var transaction = _cluster.NewTransaction()
             .Call("first", "transfer", new { from = "a", to = "b", amount = 50 })
             .Call("second", "transfer", new { from = "b", to = "c", amount = second });
-        var failure = await Record.ExceptionAsync(() => transaction.RunAsync(null, TestContext.Current.CancellationToken));
+        var failure = await Record.ExceptionAsync(() => transaction.RunAsync(null, Token));
         Assert.Equal(second > 150 ? "no-funds" : null, (failure as CsmrException)?.Code);
         Assert.Equal<decimal>([a, b, c], [await GetBalanceAsync("a"), await GetBalanceAsync("b"), await GetBalanceAsync("c")]);
     }
 
     private Task<CallResult> InvokeAsync(string operation, object arguments, CallOptions? options = null) =>
-        _cluster.InvokeAsync(operation, arguments, options, TestContext.Current.CancellationToken);
+        _cluster.InvokeAsync(operation, arguments, options, Token);
 
-    private async Task<string> CallAsync(string operation, object arguments) => (await InvokeAsync(operation, arguments)).Result.GetRawText();
+    private async Task<string> CallAsync(string operation, object arguments) =>
+        (await InvokeAsync(operation, arguments)).Result.GetRawText();
 
     private Task<string> ActAsync(string deed) => CallAsync("act", new { one = "a", other = "b", deed });
 
     private async Task<string> ReadAsync(string key) => (await InvokeAsync("read-coffer", new { key })).ToString();
 
-    private async Task<decimal> GetBalanceAsync(string key) => (await InvokeAsync("total", new { all = new[] { key } })).ResultAs<decimal>();
+    private async Task<decimal> GetBalanceAsync(string key) =>
+        (await InvokeAsync("total", new { all = new[] { key } })).ResultAs<decimal>();
 
     private Task<CsmrException> FailAsync(string operation, object arguments) =>
         Assert.ThrowsAnyAsync<CsmrException>(() => InvokeAsync(operation, arguments));
