@@ -92,18 +92,16 @@ internal sealed class Outbox
             return;
         }
 
-        var first = FindFirst(message.Line);
-        _waiting.Set((message.Line, message.Number), message);
-        if (first?.Number < message.Number)
+        if (!_waiting.TryFloor((message.Line, message.Number), out var before, out _) || before.Line != message.Line)
         {
-            return;
+            _firsts.Set(ToTurn(message), message);
+            if (FindFirst(message.Line) is { } passed)
+            {
+                _firsts.Remove(ToTurn(passed));
+            }
         }
 
-        _firsts.Set(ToTurn(message), message);
-        if (first is not null)
-        {
-            _firsts.Remove(ToTurn(first));
-        }
+        _waiting.Set((message.Line, message.Number), message);
     }
 
     public void Remove(StoredMessage message)

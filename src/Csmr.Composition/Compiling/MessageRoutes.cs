@@ -97,8 +97,8 @@ internal sealed class MessageRoutes(Plan plan, CompilationContext context)
             return ($"'{name}' has no single place for each key", "name a service in 'sendsTo' that is partitioned only by its key");
         }
 
-        var own = plan.Groups.Where(group => group.Service == sender);
-        if (!own.All(group => router.Groups.All(other => group.ForgetsWith(plan.Group(other)!))))
+        var joined = plan.Groups.Where(group => group.Service == sender || router.Groups.Contains(group.Id)).ToList();
+        if (!joined.TrueForAll(joined[0].ForgetsWith))
         {
             return ($"its groups and those of '{name}' lose their data at different times", "give both 'durability: fsync'");
         }

@@ -67,9 +67,9 @@ internal readonly struct MessageSteps(Executor executor, IStateMachine machine, 
     // It answers null, so it wakes no waiting call.
     private Value Settle(string sender, Value packed)
     {
-        for (var receipt = StepBytes.Open(packed); receipt.Remaining > 0;)
+        // From the end, the line gets a new first message only once.
+        foreach (var (number, failure) in Receipt.Read(packed).Reverse())
         {
-            var (number, failure) = Receipt.Read(ref receipt);
             if (Outbox.Find(sender, number) is not { IsDead: false } stored)
             {
                 continue;

@@ -24,8 +24,13 @@ public static class Receipt
         }
     }
 
-    internal static (long Number, MessageFailure? Failure) Read(ref WireReader receipt) =>
-        (receipt.Number(), receipt.Bool() ? new MessageFailure(receipt.String(), receipt.Bool()) : null);
+    internal static IEnumerable<(long Number, MessageFailure? Failure)> Read(Value packed)
+    {
+        for (var receipt = StepBytes.Open(packed); receipt.Remaining > 0;)
+        {
+            yield return (receipt.Number(), receipt.Bool() ? new MessageFailure(receipt.String(), receipt.Bool()) : null);
+        }
+    }
 }
 
 /// <summary>Bytes as the value of a step; null for none.</summary>

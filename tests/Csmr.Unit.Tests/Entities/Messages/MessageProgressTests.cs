@@ -23,6 +23,8 @@ public sealed class MessageProgressTests
         }
 
         Assert.Contains(_cluster.Groups[1].Leader.Pending, static call => !call.IsGivenUp);
+        var list = _cluster.Groups[1].Plan.Definition.Find("list-peer")!;
+        Assert.False(_cluster.Execute(_cluster.Groups[1].Plan.Id, list, new Value[list.Parameters.Count]).IsNull);
         _cluster.Groups[0].IsDown = false;
         _cluster.Settle();
         Assert.Equal(8, _cluster.Execute("stats", new { queue = "work" }).Outcome!.Fields[0].AsLong());
