@@ -88,6 +88,7 @@ public sealed class IndexTests
             },
             "each replica has a new snapshot");
         await Task.WhenAll(cluster.Plan.Nodes.Select(cluster.KillSiloAsync));
+        Assert.Equal(CallStatus.Unavailable, (await cluster.CallAsync("count-runner-by-seconds", "{}", timeoutMs: 300)).Status);
         await Task.WhenAll(cluster.Plan.Nodes.Select(cluster.StartSiloAsync));
         await cluster.UntilReadyAsync();
 
