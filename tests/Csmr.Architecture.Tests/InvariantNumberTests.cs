@@ -30,9 +30,9 @@ public sealed partial class InvariantNumberTests
             .Distinct()
             .Except(Rows.Select(static row => row.Groups["number"].Value)));
 
-    [GeneratedRegex(@"^\| (?<number>[A-Z]\d+)(?<mark> ●)? \| ", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"^\| (?<number>[A-Z]+\d+)(?<mark> ●)? \| ", RegexOptions.ExplicitCapture)]
     private static partial Regex Row();
 
-    [GeneratedRegex(@"Invariant\.Require\([^;]*""(?<number>[A-Z]\d+)""", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"Invariant\.Require\([^;]*""(?<number>[A-Z]+\d+)""", RegexOptions.ExplicitCapture)]
     private static partial Regex Required();
 }
