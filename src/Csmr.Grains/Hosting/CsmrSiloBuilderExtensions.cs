@@ -10,7 +10,6 @@ using Csmr.Grains.Calls;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting.Compatibility;
-using Csmr.Grains.Messages;
 using Csmr.Grains.Moves;
 using Csmr.Grains.Replicas;
 using Csmr.Grains.Replicas.Membership;
@@ -88,7 +87,7 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton<ClientWaits>();
         services.TryAddSingleton<GatewayStart>();
         services.TryAddSingleton<CallRunner>();
-        services.TryAddSingleton<MessageCalls>();
+        services.TryAddSingleton<IMessageCalls, MessageCalls>();
         services.TryAddSingleton<IClusterMessages, ClusterMessages>();
         services.TryAddSingleton<IInvoker>(static provider => provider.GetRequiredService<CallRunner>());
         services.TryAddSingleton<IServiceReader>(static provider => provider.GetRequiredService<CallRunner>());

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
-using Csmr.Grains.Messages;
 using Csmr.Grains.Replicas.Membership;
 using Csmr.Grains.Replicas.Snapshots;
 using Csmr.Grains.Routing;
@@ -23,7 +22,7 @@ namespace Csmr.Grains.Replicas;
 [GrainType(ReplicaKey.LogGrainType), Pinned, GrainDirectory(PinnedDirectory.Name), Reentrant, KeepAlive, Immovable]
 internal sealed class PaxosLogGrain(
     LocalReplicas local, SiloMap silos, GroupClient groups, Ticker ticker, TimeProvider clock, AgreedLevels levels,
-    FormationMonitor monitor, ISiloLevel level, MessageCalls messages) : SiloOnlyGrain, IPaxosLogGrain
+    FormationMonitor monitor, ISiloLevel level, IMessageCalls messages) : SiloOnlyGrain, IPaxosLogGrain
 {
     // Elections at the same time disturb each other. So the first ones of a silo's groups are spread, and each group adds to that time.
     private const int FirstElectionTicksMin = 8;

@@ -1,6 +1,5 @@
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
-using Csmr.Grains.Messages;
 using Csmr.Grains.Replicas.Builds;
 using Csmr.Grains.Replicas.Hangs;
 using Csmr.Grains.Replicas.Lanes;

@@ -10,6 +10,7 @@ using Csmr.Hosting.Silos;
 using Csmr.TestKit.Checking;
 using Csmr.TestKit.Documents;
 using Csmr.TestKit.Security;
+using Csmr.UserCode;
 
 namespace Csmr.Cluster.Tests.Metrics;
 
@@ -30,9 +31,9 @@ public sealed partial class MetricsTests
     {
         var plan = Plans.Store() with { Balance = new BalanceSettings() };
         var measured = SamplePlan.OfText("""
-            {apiVersion: csmr/v2, kind: Composition, metadata: {name: measured}, expose: [work, times],
-             services: {work: {machine: queue}, times: {machine: schedule}}}
-            """).Groups;
+            {apiVersion: csmr/v3, kind: Composition, metadata: {name: measured}, expose: [work, times, boxes],
+             services: {work: {machine: queue}, times: {machine: schedule}, boxes: {machine: letterbox}}}
+            """, MachineAssemblies.GetEntity(typeof(Calls.MessageTests.Letterbox))).Groups;
         await using var cluster = await SiloCluster.StartAsync(
             plan with { Groups = [.. plan.Groups, plan.Groups[^1] with { Id = new GroupId("kv.spare0"), IsSpare = true }, .. measured] },
             static silo => silo.Configure<UpkeepOptions>(static options => options.Period = TimeSpan.FromMilliseconds(250)));

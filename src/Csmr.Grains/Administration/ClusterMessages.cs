@@ -4,13 +4,14 @@ using Csmr.Client;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Status;
 using Csmr.Grains.Calls;
+using Csmr.Grains.Groups;
 using Csmr.Grains.Routing;
 using Csmr.Replication.Messages;
 
-namespace Csmr.Grains.Messages;
+namespace Csmr.Grains.Administration;
 
 /// <summary>Joins the failed messages of all groups. They are sorted by original group, so a move does not change the pages.</summary>
-internal sealed class ClusterMessages(Plan plan, MessageCalls calls) : IClusterMessages
+internal sealed class ClusterMessages(Plan plan, IMessageCalls calls) : IClusterMessages
 {
     public async Task<MessagesAnswer?> ListAsync(string? after, int limit)
     {

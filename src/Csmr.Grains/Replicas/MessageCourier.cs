@@ -1,11 +1,11 @@
 using Csmr.Calls.Messages;
-using Csmr.Grains.Replicas;
+using Csmr.Grains.Groups;
 
-namespace Csmr.Grains.Messages;
+namespace Csmr.Grains.Replicas;
 
 /// <summary>Delivers the messages of a group while this replica leads. It works outside the grain's turns, which are for Paxos.</summary>
 /// <param name="failed">Is told of each exception. The messages stay due.</param>
-internal sealed class MessageCourier(IReplicaGrain replica, MessageCalls calls, Action<Exception> failed, TimeProvider clock)
+internal sealed class MessageCourier(IReplicaGrain replica, IMessageCalls calls, Action<Exception> failed, TimeProvider clock)
 {
     // A search also reads the lines that wait for a group that is down. The pause keeps that at a tenth of a processor.
     private const int PausesPerSearch = 9;

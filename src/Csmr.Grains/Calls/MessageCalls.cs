@@ -1,22 +1,20 @@
 using Csmr.Calls;
 using Csmr.Calls.Messages;
 using Csmr.Composition.Plans;
-using Csmr.Grains.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Replication.Ports;
 
-namespace Csmr.Grains.Messages;
+namespace Csmr.Grains.Calls;
 
-/// <summary>Runs the calls of <see cref="MessagePlans"/>. They do not count as calls of clients. Thread-safe.</summary>
+/// <inheritdoc cref="IMessageCalls"/>
 internal sealed class MessageCalls(
-    Plan plan, GroupClient groups, KnownLocations locations, ISiloLevel level, GatewayStart start, TimeProvider clock)
+    Plan plan, GroupClient groups, KnownLocations locations, ISiloLevel level, GatewayStart start, TimeProvider clock) : IMessageCalls
 {
     private readonly StepRunner _steps = new(groups);
     private readonly LevelCheck _levels = new(groups, level, start, clock);
 
     public DeliveryPlanner CreatePlanner() => new(plan, locations);
 
-    /// <summary>Returns the reply, and the result of the last step if the call is done.</summary>
     public async Task<(CallReply Reply, Value Result)> RunAsync(OperationPlan operation)
     {
         var call = MessagePlans.Bind(operation, locations, clock);
