@@ -31,7 +31,7 @@ public sealed class BucketTests
         await File.WriteAllTextAsync(place.Sub("access.yaml"), $$$"""
             apiVersion: csmr/v1
             kind: Access
-            roles: {clerk: {call: [shop.*]}, operator: {administer: [checkpoints, metrics]}}
+            roles: {clerk: {call: [shop.*, accounts.*]}, operator: {administer: [checkpoints, metrics]}}
             principals:
               clerk: {roles: [clerk], keys: [{sha256: {{{Hash(Clerk)}}}}]}
               operator: {roles: [clerk, operator], keys: [{sha256: {{{Hash(Operator)}}}}]}
