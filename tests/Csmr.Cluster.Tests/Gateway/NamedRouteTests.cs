@@ -42,6 +42,7 @@ public sealed partial class NamedRouteTests(RestHost host) : IClassFixture<RestH
         UpgradeRoutes.Map(upgrade, null!, null!);
         BackupRoutes.Map(upgrade, null!);
         UpkeepRoutes.Map(upgrade, null!, null!);
+        MessageRoutes.Map(upgrade, host.Plan, null!);
         ConsoleRoutes.Map(upgrade, host.Plan, null!, null!, null!, null!, new RestOptions(), TimeProvider.System);
         DataRoutes.Map(upgrade, host.Plan, null!, null!, new RestOptions());
         return host.Endpoints.Concat(upgrade.DataSources.SelectMany(static source => source.Endpoints)).OfType<RouteEndpoint>()
