@@ -62,10 +62,9 @@ public sealed class ClientWaitTests(ClientWaitTests.Shared shared) : IClassFixtu
         });
         await using var client = new CsmrClient(silo);
         var jobs = client.Service<IJobQueue>();
-        await UntilWaitingAsync(queue);
-        gone.IsThere = false;
-        await jobs.EnqueueAsync(queue, "work");
         Assert.Equal(7, await gone.Asked.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken));
+        await jobs.EnqueueAsync(queue, "work");
+        gone.MayAnswer.SetResult();
         Assert.True((await waiting).IsUnwanted);
         Assert.Equal(1, (await jobs.TakeAsync(queue, options: Patient))!.Attempt);
     }
@@ -128,18 +127,14 @@ public sealed class ClientWaitTests(ClientWaitTests.Shared shared) : IClassFixtu
     {
         public TaskCompletionSource<long> Asked { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        /// <summary>The silo asks each second. If it were gone at once, the call might end before the test sees it wait.</summary>
-        public bool IsThere { get; set; } = true;
+        /// <summary>The job comes while the silo asks, so the silo's next try would take it.</summary>
+        public TaskCompletionSource MayAnswer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public Task<bool> IsWaitingAsync(long wait)
+        public async Task<bool> IsWaitingAsync(long wait)
         {
-            if (IsThere)
-            {
-                return Task.FromResult(true);
-            }
-
             Asked.TrySetResult(wait);
-            return isAnswered ? Task.FromResult(false) : new TaskCompletionSource<bool>().Task;
+            await (isAnswered ? MayAnswer : new TaskCompletionSource()).Task;
+            return false;
         }
     }
 }
