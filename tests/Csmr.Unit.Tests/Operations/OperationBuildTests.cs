@@ -30,8 +30,7 @@ public sealed class OperationBuildTests
     {
         var store = Start(ofJars: Compile("public long N; string Note = \"\"; public long Add(long n) { Note += n; return N += n; }"));
         Assert.True(Move(store).IsDone);
-        var state = Read(store);
-        Assert.Equal((4, "5"), (state.GetProperty("n").GetInt32(), state.GetProperty("note").GetString()));
+        Assert.Equal(["n 4", "note 5"], Read(store).EnumerateObject().Select(static member => $"{member.Name} {member.Value}"));
     }
 
     [Fact]
