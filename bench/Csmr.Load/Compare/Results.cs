@@ -34,7 +34,15 @@ public sealed record SideResult(string Name, List<Sample> Samples)
 
     /// <summary>Seconds of the servers' processor time for 1,000 operations, over all measurements.</summary>
     [JsonIgnore]
-    public double ServerCpuPer1000 => 1_000 * Samples.Sum(static sample => sample.ServerCpuSeconds) / Samples.Sum(static sample => sample.Operations);
+    public double ServerCpuPer1000
+    {
+        get
+        {
+            // A process that ends takes its time along, as those of PostgreSQL for idle connections do. Such a round is left out.
+            var whole = Samples.FindAll(static sample => sample.ServerCpuSeconds >= 0);
+            return 1_000 * whole.Sum(static sample => sample.ServerCpuSeconds) / whole.Sum(static sample => sample.Operations);
+        }
+    }
 
     /// <summary>The same of the load generator.</summary>
     [JsonIgnore]
