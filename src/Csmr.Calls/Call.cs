@@ -15,6 +15,7 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
     private readonly long _begunAt = isExplained ? clock.GetTimestamp() : 0;
     private int _updates;
     private int _replays;
+    private bool _hasNewAnswer;
 
     public OperationPlan Plan => plan;
 
@@ -45,6 +46,9 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
 
     /// <summary>Whether every changing step was executed by an earlier call, not by this one.</summary>
     public bool IsReplayed => Identity.IsRepeatable && _updates > 0 && _replays == _updates;
+
+    /// <summary>Whether all answers, refusals too, are those that the groups have kept of an earlier call.</summary>
+    public bool HasOnlyKeptAnswers => Identity.IsRepeatable && !_hasNewAnswer;
 
     /// <summary>A step whose kept answer has a lease that has ended; null if there is none.</summary>
     public StepPlan? EndedLease { get; private set; }
@@ -87,6 +91,7 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
         _slots[step] = outcome is null ? 0 : slot.Number;
         AgeMs = Math.Max(AgeMs, result.AgeMs);
         Try?.IsReplayed |= result.IsReplayed;
+        _hasNewAnswer |= !result.IsReplayed;
         if (isExplained)
         {
             var answeredAt = result.AnsweredAt > 0 ? result.AnsweredAt : clock.GetTimestamp();

@@ -96,7 +96,7 @@ internal static class CallReplies
         }
 
         var reply = outcome.IsDone ? Done(call, outcome)
-            : Outbox.IsNoRoom(outcome) && !call.HasEffects ? NoRoom(isKept: call.Identity.IsRepeatable)
+            : Outbox.IsNoRoom(outcome) && !call.HasEffects ? NoRoomForSteps(call)
             : Failed(call, outcome);
         return reply with
         {
@@ -190,7 +190,7 @@ internal static class CallReplies
         NotExecutedReason.Overloaded => Overloaded($"Group '{group}' has more waiting than it takes. Try again after a while."),
         NotExecutedReason.Full =>
             Overloaded($"Group '{group}' holds as many results and open operations as it may. Try again after a while."),
-        NotExecutedReason.OutboxFull => NoRoom(isKept: false),
+        NotExecutedReason.OutboxFull => NoRoom(),
         NotExecutedReason.IdReused => NotDone(
             CallStatus.KeyReused,
             "key-reused",
@@ -241,9 +241,18 @@ internal static class CallReplies
             : $"Group '{group}' did not say in time what became of the request, and without an idempotency key nobody can ask: "
                 + "look at what it would have changed.");
 
-    // The groups of an atomic call keep each refusal of a step for repetitions.
-    private static CallReply NoRoom(bool isKept) =>
-        Overloaded($"{Outbox.NoRoom.Message}{(isKept ? " Use a new idempotency key." : "")}", RetryLaterMs) with { Code = Outbox.Full };
+    // The groups of an atomic call keep each refusal of a step. If one forgot it, a late copy of the command could begin the call again.
+    // Clients retry an overloaded call with the same key, so a repetition gets a refusal, which ends their retries.
+    private static CallReply NoRoomForSteps(Call call) => call.HasOnlyKeptAnswers
+        ? NotDone(
+            CallStatus.Refused,
+            Outbox.Full,
+            "The sender's outbox was full, and the call's idempotency key keeps this answer. Nothing was changed. "
+            + "Call again later, with a new key. 'csmr messages list' shows why messages wait.")
+        : NoRoom(call.Identity.IsRepeatable ? " If you have given an idempotency key, use a new one." : "");
+
+    private static CallReply NoRoom(string advice = "") =>
+        Overloaded(Outbox.NoRoom.Message + advice, RetryLaterMs) with { Code = Outbox.Full };
 
     private static CallReply Overloaded(string message, int retryAfterMs = RetrySoonMs) =>
         NotDone(CallStatus.Overloaded, "overloaded", message) with { RetryAfterMs = retryAfterMs };

@@ -47,7 +47,26 @@ public sealed class OperationMessageTests
         Assert.Equal([large.Length, large.Length, 1], await Trays.GetLengthsAsync("in", cancellationToken: Token));
     }
 
-    private Task<int> PassAsync(string text) => _cluster.Service<IClerksCalls>().PassAsync("d", "s", text, cancellationToken: Token);
+    [Fact]
+    public async Task FullOutbox_IsAnOverloadFirst_AndThenARefusal_WhichClientsDoNotRetry()
+    {
+        var large = new string('x', 900_000);
+        await Trays.CloseAsync("in", true, cancellationToken: Token);
+        await PassAsync(large);
+        await PassAsync(large);
+        var first = await Assert.ThrowsAsync<CsmrUnavailableException>(() => PassAsync(large, key: "one"));
+        Assert.Contains("use a new one", first.Message, StringComparison.Ordinal);
+
+        await Trays.CloseAsync("in", false, cancellationToken: Token);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        var again = await Assert.ThrowsAsync<CsmrRefusedException>(() => PassAsync(large, key: "one"));
+        Assert.Equal(("outbox-full", Certainty.NotDone), (again.Code, again.Certainty));
+        Assert.Contains("with a new key", again.Message, StringComparison.Ordinal);
+        Assert.Equal(3, await PassAsync(large, key: "two"));
+    }
+
+    private Task<int> PassAsync(string text, string? key = null) =>
+        _cluster.Service<IClerksCalls>().PassAsync("d", "s", text, new CallOptions { IdempotencyKey = key }, Token);
 }
 
 [Entity]
