@@ -118,6 +118,9 @@ public sealed record OperationDefinition
     /// <summary>The name by which manifests and clients call the operation.</summary>
     public string OfferedName => Replaces ?? Name;
 
+    /// <summary>The name in faults and logs. For the step that runs an operation in C#, it is the name of that method.</summary>
+    internal string Title { get => field ?? Name; init; }
+
     /// <summary>Null if its arguments are logged by position. Otherwise they are logged by name (<see cref="NamedCalls"/>).</summary>
     internal string? Signature { get; init; }
 

@@ -133,7 +133,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         }
         catch (Exception exception) when (isRead ? exception is not InvariantBrokenException : IsAtEveryReplica(exception))
         {
-            return Fail(invocation.Operation.Name, exception);
+            return Fail(invocation.Operation.Title, exception);
         }
     }
 

@@ -63,6 +63,7 @@ internal sealed class OperationMethod
         var run = Call.Definition with
         {
             Name = $"{owner}--{Call.Definition.Name}--{Convert.ToHexStringLower(layout, 0, 4)}",
+            Title = Title,
             IsInternal = true,
             Level = Levels.JoinsEntities,
             PassesStates = true,

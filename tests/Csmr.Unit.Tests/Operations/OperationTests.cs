@@ -126,6 +126,12 @@ public sealed class OperationTests
     }
 
     [Fact]
+    public async Task Fault_NamesTheMethod() => Assert.Contains(
+        "Operation 'Tellers.Act' of machine 'coffer' failed",
+        (await FailAsync("act", new { one = "a", other = "b", deed = "throw" })).Message,
+        StringComparison.Ordinal);
+
+    [Fact]
     public async Task Read_SeesAllEntities_AndMayChangeNone()
     {
         Assert.Equal("6400", await CallAsync("total", new { all = Enumerable.Range(0, 64).Select(static key => $"k{key}") }));

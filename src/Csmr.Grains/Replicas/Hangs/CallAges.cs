@@ -65,7 +65,7 @@ internal sealed class CallAges(string node, TimeSpan limit, TimeProvider clock)
     {
         Node = node,
         Number = ++_lastNumber,
-        Operation = call.Operation.Name,
+        Operation = call.Operation.Title,
         Key = call.Key is { } key ? Shorten(key) : null,
         Build = call.Build.Length > 0 ? call.Build : null,
         ReadDigest = call.Operation.Access == OperationAccess.Read ? LongReads.Digest(call.Packed) : null,
