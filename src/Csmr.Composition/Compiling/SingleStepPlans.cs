@@ -12,7 +12,23 @@ public static class SingleStepPlans
     /// <param name="router">Finds the group.</param>
     /// <param name="hasKeys">Whether the machine has keys.</param>
     /// <returns>The plan.</returns>
-    public static OperationPlan Of(string service, OperationDefinition operation, MachineSettings settings, Router router, bool hasKeys) => new()
+    public static OperationPlan Of(string service, OperationDefinition operation, MachineSettings settings, Router router, bool hasKeys)
+    {
+        var step = new StepPlan
+        {
+            Id = operation.OfferedName,
+            Service = service,
+            Operation = operation,
+            Arguments = [.. operation.Parameters.Select(static (parameter, index) => new ArgumentExpression(index, parameter.Type))],
+            Router = router,
+            HasMovableKeys = hasKeys,
+            Refusals = StepRefusal.Of(operation, settings),
+        };
+        return Offer(service, operation, [step]);
+    }
+
+    /// <summary>Creates an atomic plan that callers see as an operation's definition describes it.</summary>
+    internal static OperationPlan Offer(string service, OperationDefinition operation, IReadOnlyList<StepPlan> steps) => new()
     {
         Name = operation.OfferedName,
         Service = service,
@@ -23,19 +39,7 @@ public static class SingleStepPlans
         Refusals = operation.Refusals,
         Example = operation.Example,
         Consistency = Consistency.Atomic,
-        Steps =
-        [
-            new StepPlan
-            {
-                Id = operation.OfferedName,
-                Service = service,
-                Operation = operation,
-                Arguments = [.. operation.Parameters.Select(static (parameter, index) => new ArgumentExpression(index, parameter.Type))],
-                Router = router,
-                HasMovableKeys = hasKeys,
-                Refusals = StepRefusal.Of(operation, settings),
-            },
-        ],
+        Steps = steps,
     };
 
     /// <summary>Whether a plan has a single step that receives the client's arguments unchanged and whose answer is returned unchanged.</summary>

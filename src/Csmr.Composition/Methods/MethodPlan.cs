@@ -1,3 +1,4 @@
+using Csmr.Composition.Compiling;
 using Csmr.Composition.Plans;
 
 namespace Csmr.Composition.Methods;
@@ -18,20 +19,15 @@ internal sealed class MethodPlan(MethodDefinition method, IReadOnlyList<StepPlan
     /// <summary>The position of the step that runs the method.</summary>
     private int Running => _taken.Length;
 
-    public OperationPlan Compile(string service) => new()
+    public OperationPlan Compile(string service)
     {
-        Name = _offered.Name,
-        Service = service,
-        Summary = _offered.Summary,
-        Access = _offered.Access,
-        Parameters = _offered.Parameters,
-        Fields = _offered.Fields,
-        Refusals = _offered.Refusals,
-        Consistency = Consistency.Atomic,
-        OnRefusal = UndoRule.Undo,
-        Steps = [.. _taken.Select(Take), Run(), .. IsRead ? [] : _taken.Select(Store)],
-        Return = [new FieldExpression(Running, 0, _offered.Fields[0].Type)],
-    };
+        StepPlan[] steps = [.. _taken.Select(Take), Run(), .. IsRead ? [] : _taken.Select(Store)];
+        return SingleStepPlans.Offer(service, _offered, steps) with
+        {
+            OnRefusal = UndoRule.Undo,
+            Return = [new FieldExpression(Running, 0, _offered.Fields[0].Type)],
+        };
+    }
 
     private StepPlan Take(int entity) => Carry("take", entity, IsRead ? EntitySteps.Look : EntitySteps.Take, []);
 
