@@ -111,6 +111,9 @@ internal sealed class ClockedGateway : IDisposable
         /// <summary>Whether its answers to commands and reads are lost.</summary>
         public bool IsSendAgain { get; set; }
 
+        /// <summary>If it is set, it gets the next batch of commands in the group's place, and the gateway gets a time-out.</summary>
+        public TaskCompletionSource<byte[]>? Delayed { get; set; }
+
         public int Level { get; set; } = Levels.Newest;
 
         public int Batches => Volatile.Read(ref _batches);
@@ -122,13 +125,8 @@ internal sealed class ClockedGateway : IDisposable
         public override Task<ReplicaStatus> StatusAsync(bool withDigest) =>
             Task.FromResult(new ReplicaStatus { Replica = 0, Role = "leader", IsServing = true, Level = Level, TimeMs = NowMs });
 
-        public override Task<GroupReply> ProposeAsync(byte[] batch) => AnswerAsync(() =>
-        {
-            var (replies, written) = (group.Apply(batch), _written);
-            _written = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            written.SetResult(GroupReply.Answered([], NowMs));
-            return replies;
-        });
+        public override Task<GroupReply> ProposeAsync(byte[] batch) =>
+            Delayed?.TrySetResult(batch) == true ? throw new TimeoutException() : AnswerAsync(() => Apply(batch));
 
         public override Task<GroupReply> ReadAsync(byte[] batch) => AnswerAsync(() => group.Machine.Read(batch, NowMs));
 
@@ -142,6 +140,14 @@ internal sealed class ClockedGateway : IDisposable
         }
 
         public override Task<GroupReply> AwaitTurnAsync(byte[] watch, long waitedMs, CancellationToken gone) => WatchAsync(watch);
+
+        private byte[] Apply(byte[] batch)
+        {
+            var (replies, written) = (group.Apply(batch), _written);
+            _written = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            written.SetResult(GroupReply.Answered([], NowMs));
+            return replies;
+        }
 
         private Task<GroupReply> AnswerAsync(Func<byte[]> execute)
         {
