@@ -249,10 +249,9 @@ internal static class CallReplies
             Outbox.Full,
             "The sender's outbox was full, and the call's idempotency key keeps this answer. Nothing was changed. "
             + "Call again later, with a new key. 'csmr messages list' shows why messages wait.")
-        : NoRoom(call.Identity.IsRepeatable ? " If you have given an idempotency key, use a new one." : "");
+        : NoRoom();
 
-    private static CallReply NoRoom(string advice = "") =>
-        Overloaded(Outbox.NoRoom.Message + advice, RetryLaterMs) with { Code = Outbox.Full };
+    private static CallReply NoRoom() => Overloaded(Outbox.NoRoom.Message, RetryLaterMs) with { Code = Outbox.Full };
 
     private static CallReply Overloaded(string message, int retryAfterMs = RetrySoonMs) =>
         NotDone(CallStatus.Overloaded, "overloaded", message) with { RetryAfterMs = retryAfterMs };

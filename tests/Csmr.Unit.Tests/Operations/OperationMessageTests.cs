@@ -55,7 +55,7 @@ public sealed class OperationMessageTests
         await PassAsync(large);
         await PassAsync(large);
         var first = await Assert.ThrowsAsync<CsmrUnavailableException>(() => PassAsync(large, key: "one"));
-        Assert.Contains("use a new one", first.Message, StringComparison.Ordinal);
+        Assert.Equal(("outbox-full", Certainty.NotDone), (first.Code, first.Certainty));
 
         await Trays.CloseAsync("in", false, cancellationToken: Token);
         _time.Advance(TimeSpan.FromSeconds(1));
