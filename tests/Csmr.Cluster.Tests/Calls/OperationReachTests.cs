@@ -114,7 +114,8 @@ public sealed class OperationReachTests(OperationReachTests.Served served) : ICl
         Assert.Equal(new Pumped(Left: 40), await pumps.PumpAsync($"a-{name}", to, 30, once));
         await RequireFailureAsync("empty", pumps.PumpAsync($"a-{name}", to, 30));
         await Assert.ThrowsAsync<CsmrInvalidCallException>(() => pumps.PumpAsync($"a-{name}", [.. to, .. to], 1));
-        Assert.Equal(130, (await client.InvokeAsync("read-tank", new { key = to[0] }, null, Token)).Result.GetProperty("litres").GetInt32());
+        var filled = await client.InvokeAsync("read-tank", new { key = to[0] }, null, Token);
+        Assert.Equal(130, filled.Result.GetProperty("litres").GetInt32());
     }
 
     private static async Task RequireFailureAsync(string code, Task call)
