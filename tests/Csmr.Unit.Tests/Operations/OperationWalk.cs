@@ -28,9 +28,6 @@ internal sealed class OperationWalk
 
     private static readonly string[] Keys = ["a", "b", "c", "d", "e", "f"];
 
-    private static readonly Plan Plan = ManifestCompiler
-        .Compile(ManifestSources.FromText("walk", Manifest, static () => [typeof(Coffer).Assembly]), ShippedMachines.Catalog).Plan!;
-
     private readonly Random _random;
     private readonly MovingStore _store;
     private readonly Dictionary<string, Coffer> _plain = Keys.ToDictionary(static key => key, static _ => new Coffer());
@@ -42,6 +39,9 @@ internal sealed class OperationWalk
         _random = new Random(seed);
         _store = new MovingStore(_random, Plan);
     }
+
+    public static Plan Plan { get; } = ManifestCompiler
+        .Compile(ManifestSources.FromText("walk", Manifest, static () => [typeof(Coffer).Assembly]), ShippedMachines.Catalog).Plan!;
 
     public int Sent { get; private set; }
 

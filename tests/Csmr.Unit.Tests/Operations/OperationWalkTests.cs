@@ -1,3 +1,5 @@
+using Csmr.Unit.Tests.Changes;
+
 namespace Csmr.Unit.Tests.Operations;
 
 public sealed class OperationWalkTests
@@ -18,6 +20,17 @@ public sealed class OperationWalkTests
         var walks = Run(firstSeed, count, movesKeys: true);
         Assert.InRange(walks.Count(static walk => walk.HasMovedKeys), count / 2, count);
         Assert.InRange(walks.Sum(static walk => walk.Done), 15 * count, int.MaxValue);
+    }
+
+    /// <summary>OP6.</summary>
+    [Fact]
+    public void States_PastTheirLimitTogether_AreRefused_AfterTheMethodAndBeforeIt()
+    {
+        var store = new MovingStore(new Random(1), OperationWalk.Plan);
+        string[] all = ["a", "b", "c", "d", "e"];
+        Assert.Equal("entity.too-large", store.Execute("fill-all", new { all, bytes = 1_000_000 }).Code);
+        Assert.All(all, key => Assert.True(store.Execute("fill", new { key, bytes = 1_000_000 }).IsDone));
+        Assert.Equal("entity.too-large", store.Execute("fill-all", new { all, bytes = 1 }).Code);
     }
 
     private static List<OperationWalk> Run(int firstSeed, int count, bool movesKeys)
