@@ -23,6 +23,8 @@ public sealed partial class MutantTests
     private static readonly Dictionary<Assembly, Lazy<MutantSet>> Sets = All.GroupBy(ProjectOf)
         .ToDictionary(static mutants => mutants.Key, static mutants => new Lazy<MutantSet>(() => MakeSet(mutants.Key, [.. mutants])));
 
+    private static readonly MutantTable Table = new();
+
     public static TheoryData<string> Names => [.. All.Select(static mutant => mutant.Name)];
 
     [Theory]
@@ -35,6 +37,10 @@ public sealed partial class MutantTests
         {
             Assert.True(Run(project, mutant, means.Means) is not null, $"{name} was not caught by {means.Means}");
         }
+
+        var tests = mutant.Catches.Select(static means => string.Join('.', means.Means.Split('.')[^2..]));
+        Table.Add(name, mutant.Description, string.Join("; ", tests));
+        Table.Write("services", All.Count);
     }
 
     /// <summary>The control: with all mutants switched off, each project passes every test that catches one.</summary>
