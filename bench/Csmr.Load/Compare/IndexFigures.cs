@@ -42,11 +42,13 @@ internal sealed class IndexFigures(Contest contest, Results results, Action<stri
         await contest.PrepareAsync(plain, WarmUp, Loads.Put);
         await contest.PrepareAsync(indexed, WarmUp, Loads.Put);
 
+        // The writes come first, because a snapshot of the large group would fall into the rounds of one side.
+        await contest.MeasureAsync("indexes", Loads.Put with { Name = "write" }, 64, [new(indexed, csmr), new(plain, csmr)]);
+
         var count = IsQuick ? 50_000 : IndexedReplica.Many;
         var many = new Orders(FormattableString.Invariant($"{count:N0} orders"), "many", client);
         var options = new ParallelOptions { MaxDegreeOfParallelism = 256, CancellationToken = cancellation };
         await Parallel.ForAsync(0, count, options, (key, _) => many.PutAsync(0, key, 0));
-        await contest.MeasureAsync("indexes", Loads.Put with { Name = "write" }, 64, [new(indexed, csmr), new(plain, csmr)]);
 
         var parted = new Orders("10,000 orders in 4 partitions", "parted", client);
         await contest.PrepareAsync(parted, WarmUp, Loads.Get);
