@@ -42,6 +42,39 @@ public static class Checkout
         return purchase;
     }
 
+    /// <summary>Orders pieces that are paid by card. A workflow fulfils the order.</summary>
+    public static Purchase Buy(
+        OperationContext context,
+        CustomerOrder order,
+        [Home] Stock item,
+        [Length(1, 100)] string customer,
+        [Range(1, 100)] int count,
+        [Length(1, 100)] string card)
+    {
+        var purchase = new Purchase(customer, context.For(item).Key, count, item.Take(count).Cents);
+        order.OpenWithCard(context.For(order), purchase, card);
+        return purchase;
+    }
+
+    /// <summary>Ships an order that is packed, and returns true. Any other order by card is cancelled, and gives its pieces back.</summary>
+    public static bool ShipOrCancel(OperationContext context, CustomerOrder order, [Home] Stock item)
+    {
+        var purchase = order.Close();
+        if (purchase.Item != context.For(item).Key)
+        {
+            throw new RefusedException("wrong-item", "The order has another item.");
+        }
+
+        if (order.Status == OrderStatus.Shipped)
+        {
+            item.Ship(purchase.Count);
+            return true;
+        }
+
+        item.GiveBack(purchase.Count);
+        return false;
+    }
+
     /// <summary>Pays for an open order, and has it shipped.</summary>
     public static Receipt Pay(OperationContext context, CustomerOrder order, Account customer, [FixedKey("shop")] Account shop)
     {

@@ -10,16 +10,26 @@ public enum OrderStatus
     Paid,
     Shipped,
     Expired,
+    Charging,
+    Charged,
+    Packed,
+    Cancelled,
 }
 
 /// <summary>Who buys what, and its price.</summary>
 public sealed record Purchase(string Customer, string Item, int Count, long Cents);
+
+/// <summary>What the workflow of an order must know.</summary>
+public sealed record Payment(string Order, string Item, string Card, long Cents);
 
 /// <summary>One order. Only operations and messages can call its internal methods.</summary>
 [Entity("order")]
 [Index(nameof(Status), nameof(PlacedAt))]
 public sealed class CustomerOrder
 {
+    /// <summary>The event for the order's workflow.</summary>
+    public const string Packed = "packed";
+
     public OrderStatus Status { get; private set; }
 
     public DateTimeOffset PlacedAt { get; private set; }
@@ -28,6 +38,31 @@ public sealed class CustomerOrder
 
     /// <summary>Notes that the parcel of a paid order has left.</summary>
     public void MarkShipped() => Advance(OrderStatus.Paid, OrderStatus.Shipped);
+
+    /// <summary>Notes that the card is charged, so the warehouse can pack.</summary>
+    public void MarkCharged() => Advance(OrderStatus.Charging, OrderStatus.Charged);
+
+    /// <summary>Notes that the warehouse has packed an order that is paid by card, and tells its workflow.</summary>
+    public void Pack(EntityContext context)
+    {
+        Advance(OrderStatus.Charged, OrderStatus.Packed);
+        context.RaiseEvent(context.Key, Packed);
+    }
+
+    internal void OpenWithCard(EntityContext context, Purchase purchase, string card)
+    {
+        Begin(context, purchase);
+        Status = OrderStatus.Charging;
+        context.StartWorkflow("Fulfil", context.Key, new Payment(context.Key, purchase.Item, card, purchase.Cents));
+    }
+
+    /// <summary>Ends an order that is paid by card. It is shipped if it is packed.</summary>
+    internal Purchase Close() => Status switch
+    {
+        OrderStatus.Packed => Advance(Status, OrderStatus.Shipped),
+        OrderStatus.Charged => Advance(Status, OrderStatus.Cancelled),
+        _ => Advance(OrderStatus.Charging, OrderStatus.Cancelled),
+    };
 
     internal void Open(EntityContext context, Purchase purchase, TimeSpan timeToPay)
     {

@@ -6,5 +6,6 @@ services:
   stock: {machine: stock}
   orders: {machine: order, partitions: {hash: {buckets: 64, groups: 2}}}
   jobs: {machine: queue}
-expose: [shop, accounts, stock, orders, jobs]      # shop is the class Checkout
+  workflows: {machine: workflow, calls: [shop.ship-or-cancel, orders.mark-charged]}
+expose: [shop, accounts, stock, orders, jobs, workflows]      # shop is the class Checkout
 changes: [stock]

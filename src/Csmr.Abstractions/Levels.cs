@@ -211,4 +211,7 @@ public static class Levels
 
     /// <summary>Entities can be found by their members.</summary>
     public const int IndexesEntities = 9;
+
+    /// <summary>The machine <c>workflow</c> exists, and entities can send to it.</summary>
+    public const int RunsWorkflows = 9;
 }

@@ -133,6 +133,12 @@ public sealed record OperationDefinition
     /// <summary>Whether it stores <see cref="ApplyContext.Trace"/>. The commands of other calls carry no trace.</summary>
     internal bool KeepsTrace { get; init; }
 
+    /// <summary>
+    /// Whether it is a read whose answer is only a hint. It covers all keys that its group has, waits for no undecided call, and may see
+    /// steps that are rolled back later. Each write wakes its waiting callers.
+    /// </summary>
+    internal bool IsHint { get; init; }
+
     /// <summary>How the operation works in a store with several groups; null if it has one key, or such a store lacks it.</summary>
     internal SpreadRule? Spread { get; init; }
 

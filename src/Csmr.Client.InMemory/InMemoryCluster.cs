@@ -10,7 +10,7 @@ namespace Csmr.Client.InMemory;
 /// A cluster in the memory of a test. It executes the operations of a manifest with the state machines that servers run, and answers as a cluster does. It has no replicas, no network and no disk.
 /// Thread-safe.
 /// </summary>
-public sealed class InMemoryCluster : ICsmrCaller, IClusterCaller, IHealthCaller
+public sealed class InMemoryCluster : ICsmrCaller, IClusterCaller, IHealthCaller, IWorkflowHost
 {
     private const string NoLeader = "The cluster in memory has no leader.";
 
@@ -46,6 +46,12 @@ public sealed class InMemoryCluster : ICsmrCaller, IClusterCaller, IHealthCaller
 
     /// <inheritdoc/>
     ClusterOperations IClusterCaller.Operations => _operations;
+
+    /// <inheritdoc/>
+    WorkflowService? IWorkflowHost.Workflows => _gateway.Workflows;
+
+    /// <inheritdoc/>
+    TimeProvider IWorkflowHost.Time => _time;
 
     /// <summary>Starts a cluster with the manifest of a server.</summary>
     /// <param name="path">The manifest's file. The assemblies that it names are loaded.</param>
@@ -117,6 +123,13 @@ public sealed class InMemoryCluster : ICsmrCaller, IClusterCaller, IHealthCaller
     Task<string[]> IHealthCaller.FindGroupsWithoutLeaderAsync(TimeSpan wait, CancellationToken cancellationToken) =>
         IsAvailable ? Task.FromResult<string[]>([]) : throw new CsmrUnavailableException(NoLeader);
 
+    /// <inheritdoc/>
+    Task<CallResult> IWorkflowHost.CallAsync(string operation, byte[] arguments, bool waits, CancellationToken cancellationToken) =>
+        RepeatAsync(
+            new CallRequest(operation, arguments) { Service = WorkflowSteps.Service, WaitWhile = waits ? AnswerTag.None : null },
+            Deadline.After(TimeoutDefault, _time),
+            cancellationToken);
+
     internal async Task<CallResult> CallAsync(
         string operation, object? arguments, CallOptions options, Session? session, CancellationToken cancellationToken)
     {
@@ -173,6 +186,7 @@ public sealed class InMemoryCluster : ICsmrCaller, IClusterCaller, IHealthCaller
         for (var tries = 0; !cancellationToken.IsCancellationRequested;)
         {
             Task changed;
+            var next = Deadline.After(LookAgain, _time);
             lock (_lock)
             {
                 var reply = Execute(request, ref tries);
@@ -184,8 +198,9 @@ public sealed class InMemoryCluster : ICsmrCaller, IClusterCaller, IHealthCaller
                 changed = _changed.Task;
             }
 
-            await changed.WaitAsync(deadline.Left is var left && left < LookAgain ? left : LookAgain, _time, cancellationToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // A test may move its clock between the try and the start of the timer.
+            var waiting = changed.WaitAsync(deadline.Left is var left && left < LookAgain ? left : LookAgain, _time, cancellationToken);
+            await (next.IsOver ? Task.CompletedTask : waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         throw new CsmrCanceledException(Certainty.NotDone, cancellationToken);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Csmr.Calls;
 using Csmr.Calls.Messages;
+using Csmr.Client.Hosting;
 using Csmr.Composition.Plans;
 using Csmr.Replication.Changes;
 using Csmr.Replication.Messages;
@@ -19,6 +20,7 @@ internal sealed class MemoryGateway
     private readonly MemoryGroups _groups;
     private readonly CallBinder _binder;
     private readonly StepRunner _steps;
+    private readonly WorkflowBinding? _workflows;
 
     public MemoryGateway(Plan plan, TimeProvider clock)
     {
@@ -27,7 +29,10 @@ internal sealed class MemoryGateway
         _steps = new StepRunner(_groups);
         _clock = clock;
         _deliveries = new DeliveryPlanner(plan, locations: null);
+        _workflows = WorkflowBinding.Of(plan, locations: null, CallLimits.Default, clock);
     }
+
+    public WorkflowService? Workflows => _workflows?.Service;
 
     /// <summary>The exception of a state machine in the last call.</summary>
     public Exception? Fault => _groups.Fault;
@@ -38,17 +43,16 @@ internal sealed class MemoryGateway
     /// <param name="hasWritten">Whether waiting calls are woken, as a replica would wake them.</param>
     public CallReply Execute(in CallRequest request, ref int tries, out bool hasWritten)
     {
-        hasWritten = false;
-        _groups.Advance();
-        DeliverMessages();
+        hasWritten = _groups.Advance() | DeliverMessages();
         _groups.Fault = null;
         if (request.Operation == ChangeRequest.OperationName)
         {
             return ReadChanges(request.Arguments);
         }
 
-        if (!_binder.TryFind(request, out var operation, out var reply)
-            || !_binder.TryBind(operation, request, CancellationToken.None, out var bound, out reply))
+        var binder = request.Service == WorkflowSteps.Service ? _workflows?.Binder ?? _binder : _binder;
+        if (!binder.TryFind(request, out var operation, out var reply)
+            || !binder.TryBind(operation, request, CancellationToken.None, out var bound, out reply))
         {
             return reply;
         }
@@ -61,7 +65,7 @@ internal sealed class MemoryGateway
         }
         while (reply.IsUnwanted && call.Try!.IsReplayed);
 
-        hasWritten = call.Run.Trace.Zip(operation.Steps)
+        hasWritten |= call.Run.Trace.Zip(operation.Steps)
             .Any(static step => step.First is { State: StepState.Done, Outcome: { } answer } && step.Second.Operation.HasChanged(answer));
         return reply;
     }
@@ -74,9 +78,11 @@ internal sealed class MemoryGateway
 #pragma warning restore VSTHRD002
     }
 
-    private void DeliverMessages()
+    /// <summary>Returns whether messages were due.</summary>
+    private bool DeliverMessages()
     {
-        for (var hops = 0; hops < HopsMax && _groups.Senders.Any(); hops++)
+        var hops = 0;
+        for (; hops < HopsMax && _groups.Senders.Any(); hops++)
         {
             foreach (var round in _groups.Senders.SelectMany(sender => _deliveries.Begin(GroupOutboxes.Capture(sender), sender.TimeMs)))
             {
@@ -84,6 +90,9 @@ internal sealed class MemoryGateway
                 _deliveries.End(round);
             }
         }
+
+        // Messages that never end must not keep the waiting calls busy.
+        return hops is > 0 and < HopsMax;
     }
 
     private CallReply ReadChanges(byte[] arguments)

@@ -30,17 +30,20 @@ internal sealed class MemoryGroups : IGroups
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Brings all groups to the clock's time, and executes the updates that are due, as leaders do.</summary>
-    public void Advance()
+    /// <returns>Whether an update has changed something.</returns>
+    public bool Advance()
     {
-        var nowMs = NowMs;
+        var (nowMs, hasChanged) = (NowMs, false);
         foreach (var group in _groups.Values)
         {
             group.Advance(nowMs);
             while (group.Machine.FindDueTime() <= group.Machine.TimeMs && ExecuteDue(group))
             {
-                // The next updates may be due too.
+                hasChanged = true;
             }
         }
+
+        return hasChanged;
     }
 
     public GroupResult Read(GroupId group, byte[] question) => GroupResult.Of(_groups[group].Read(question));

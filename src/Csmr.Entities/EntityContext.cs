@@ -58,4 +58,20 @@ public abstract class EntityContext
     /// <param name="body">The job's content. Workers get its public members as JSON.</param>
     public virtual void Enqueue(string queue, object body) =>
         throw new NotSupportedException($"{GetType().Name} adds no jobs. Override {nameof(Enqueue)}.");
+
+    /// <summary>Starts a workflow soon, once. The start is stored together with the changes of this call.</summary>
+    /// <param name="workflow">The name of the workflow.</param>
+    /// <param name="id">The id of the new instance. If an instance with this id has not ended, the message fails.</param>
+    /// <param name="input">The input. The workflow gets its public members as JSON.</param>
+    public virtual void StartWorkflow(string workflow, string id, object? input = null) =>
+        throw new NotSupportedException($"{GetType().Name} starts no workflows. Override {nameof(StartWorkflow)}.");
+
+    /// <summary>Raises an event of a workflow soon, once. The event is stored together with the changes of this call.</summary>
+    /// <param name="id">The id of the instance.</param>
+    /// <param name="name">The name of the event.</param>
+    /// <param name="data">The payload. The workflow gets its public members as JSON.</param>
+#pragma warning disable CA1030 // It is an event of Durable Task, which has this name for it.
+    public virtual void RaiseEvent(string id, string name, object? data = null) =>
+#pragma warning restore CA1030
+        throw new NotSupportedException($"{GetType().Name} raises no events. Override {nameof(RaiseEvent)}.");
 }

@@ -30,4 +30,12 @@ public abstract class OperationContext
 
     /// <inheritdoc cref="EntityContext.Enqueue"/>
     public void Enqueue(string queue, object body) => Home.Enqueue(queue, body);
+
+    /// <inheritdoc cref="EntityContext.StartWorkflow"/>
+    public void StartWorkflow(string workflow, string id, object? input = null) => Home.StartWorkflow(workflow, id, input);
+
+    /// <inheritdoc cref="EntityContext.RaiseEvent"/>
+#pragma warning disable CA1030 // It is an event of Durable Task, which has this name for it.
+    public void RaiseEvent(string id, string name, object? data = null) => Home.RaiseEvent(id, name, data);
+#pragma warning restore CA1030
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Csmr.Client;
+using Csmr.Client.Hosting;
 using Csmr.Hosting.Applications;
 using Csmr.Hosting.Options;
 using Csmr.Hosting.Silos;
@@ -49,6 +50,7 @@ public static class CsmrApplicationExtensions
             return new CsmrClient(() => server.Cluster, provider, options, host: null, first);
         });
         ProgramServices.AddCaller(services);
+        services.AddSingleton<IWorkflowHost, ApplicationWorkflows>();
         return builder;
     }
 

@@ -1,4 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Methods;
@@ -7,12 +9,15 @@ using Csmr.Messages;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Operations;
+using Csmr.Workflows;
 
 namespace Csmr.UserCode;
 
 /// <summary>Gives the compiler a manifest with its files and machines.</summary>
 public static class ManifestSources
 {
+    private const string WorkflowService = "workflows";
+
     /// <summary>Reads from the disk.</summary>
     /// <param name="path">The root file.</param>
     /// <param name="program">Lists the assemblies whose machines the manifest may name without <c>assemblies</c>.</param>
@@ -39,25 +44,36 @@ public static class ManifestSources
         var receivers = entities.SelectMany(static entity => MachineAssemblies.ReadEntity(entity).Definition.Receivers)
             .Concat(classes.SelectMany(static one => one.Load()).SelectMany(static method => method.Receivers));
         string[] all = receivers.Contains(Receiver.Queue) ? [.. services, Receiver.Queue] : services;
+        var exposed = string.Join(", ", all.Union(classes.Select(static one => JsonSerializer.Serialize(one.Name))));
+        var hasWorkflows = (receivers.Contains(Receiver.Workflow) || Libraries.OfServer.ContainsKey("Csmr.DurableTask"))
+            && !entities.Select(EntityType.GetName).Concat(classes.Select(static one => one.Name)).Any(IsNameOfWorkflows);
+        var workflows = hasWorkflows ? $", {WorkflowService}: {{machine: {Receiver.Workflow}, calls: [{exposed}]}}" : "";
         return $$"""
             apiVersion: csmr/v3
             kind: Composition
             metadata: {name: "{{(name.Length is > 0 and <= 40 ? name : "entities")}}"}
-            services: { {{string.Join(", ", all.Select(static service => $"{service}: {{machine: {service}}}"))}} }
-            expose: [{{string.Join(", ", all.Union(classes.Select(static one => JsonSerializer.Serialize(one.Name))))}}]
+            services: { {{string.Join(", ", all.Select(static service => $"{service}: {{machine: {service}}}"))}}{{workflows}} }
+            expose: [{{exposed}}]
             changes: [{{string.Join(", ", services)}}]
             """;
     }
+
+    private static bool IsNameOfWorkflows(string name) => name is WorkflowService or Receiver.Workflow;
 
     private static ManifestSource Create(string path, Func<string, string?> read, Func<IEnumerable<Assembly>> program, Excuse? excuses) =>
         new(path, read)
         {
             AddAssembly = (catalog, assembly) => MachineAssemblies.Add(catalog, assembly, excuses),
             FindMissing = static assembly => [.. AssemblyFiles.FindMissing(assembly, Open).Except(Libraries.ListOfAspNetCore())],
-            FindMachine = name => MachineAssemblies.Find(program(), name, excuses),
+            FindMachine = name => MachineAssemblies.Find(program(), name, excuses) ?? (name == Receiver.Workflow ? LoadWorkflows() : null),
             ListClasses = catalog => ListClasses(catalog, program),
             FindDoubts = static machine => (machine as EntityType)?.Code.DescribeFindings() ?? [],
         };
+
+    // It is in no catalogue, so a user's machine keeps this name. A server without workflows does not load their assembly.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    [SuppressMessage("Performance", "CA1859", Justification = "The class in the signature would load its assembly.")]
+    private static IStateMachineType LoadWorkflows() => new WorkflowMachineType();
 
     private static IEnumerable<OperationClass> ListClasses(MachineCatalog catalog, Func<IEnumerable<Assembly>> program)
     {

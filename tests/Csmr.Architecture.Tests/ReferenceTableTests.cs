@@ -13,8 +13,11 @@ public sealed partial class ReferenceTableTests
         ["Csmr.Replication"] = ["Csmr.Abstractions"],
         ["Csmr.Composition"] = ["Csmr.Abstractions"],
         ["Csmr.Services"] = ["Csmr.Abstractions"],
+        ["Csmr.Workflows"] = ["Csmr.Abstractions"],
+        ["Csmr.TaskHub"] = ["Csmr.Abstractions", "Csmr.Client.Core", "Csmr.Workflows"],
+        ["Csmr.DurableTask"] = ["Csmr.Abstractions", "Csmr.Client.Core", "Csmr.TaskHub", "Csmr.Workflows"],
         ["Csmr.Entities"] = [],
-        ["Csmr.UserCode"] = ["Csmr.Abstractions", "Csmr.Composition", "Csmr.Entities", "Csmr.Services"],
+        ["Csmr.UserCode"] = ["Csmr.Abstractions", "Csmr.Composition", "Csmr.Entities", "Csmr.Services", "Csmr.Workflows"],
         ["Csmr.Storage"] = ["Csmr.Abstractions", "Csmr.Replication"],
         ["Csmr.Client.Core"] = ["Csmr.Abstractions"],
         ["Csmr.Calls"] = ["Csmr.Abstractions", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Replication"],
@@ -23,7 +26,7 @@ public sealed partial class ReferenceTableTests
         ["Csmr.Client.InMemory"] =
         [
             "Csmr.Abstractions", "Csmr.Calls", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Entities", "Csmr.Replication",
-            "Csmr.Services", "Csmr.UserCode",
+            "Csmr.Services", "Csmr.UserCode", "Csmr.Workflows",
         ],
         ["Csmr.Orleans"] = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core"],
         ["Csmr.Extensions"] = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core"],
@@ -32,7 +35,7 @@ public sealed partial class ReferenceTableTests
         ["Csmr.Hosting"] =
         [
             "Csmr.Abstractions", "Csmr.Calls", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Entities", "Csmr.Gateway",
-            "Csmr.Grains", "Csmr.Replication", "Csmr.Services", "Csmr.Storage", "Csmr.UserCode",
+            "Csmr.Grains", "Csmr.Replication", "Csmr.Services", "Csmr.Storage", "Csmr.TaskHub", "Csmr.UserCode", "Csmr.Workflows",
         ],
         ["Csmr.Generator"] = [],
         ["Csmr.Check"] = ["Csmr.Abstractions", "Csmr.Composition", "Csmr.Entities", "Csmr.Services", "Csmr.UserCode"],
@@ -53,6 +56,7 @@ public sealed partial class ReferenceTableTests
         ["Csmr.Replication"] = [],
         ["Csmr.Composition"] = ["YamlDotNet"],
         ["Csmr.Services"] = ["Cronos"],
+        ["Csmr.Workflows"] = [],
     };
 
     private static readonly string[] ImpureAssemblies =

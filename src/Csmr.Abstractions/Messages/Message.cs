@@ -7,6 +7,9 @@ internal readonly record struct Receiver(string Machine, string Key)
 {
     /// <summary>The machine that gets jobs.</summary>
     public const string Queue = "queue";
+
+    /// <summary>The machine that gets the starts and events of workflows.</summary>
+    public const string Workflow = "workflow";
 }
 
 /// <summary>What a call leaves for another key.</summary>

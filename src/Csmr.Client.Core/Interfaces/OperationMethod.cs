@@ -60,6 +60,20 @@ internal sealed class OperationMethod
 
     public static async Task<T> CastAsync<T>(Task<object?> call) => (T)(await call.ConfigureAwait(false))!;
 
+    public Dictionary<string, object?> ListArguments(object?[] values, JsonSerializerOptions format)
+    {
+        var arguments = new Dictionary<string, object?>(StringComparer.Ordinal);
+        foreach (var (name, position, type) in Arguments)
+        {
+            if (DeclaredValue.ToArgument(values[position], type, format) is { } value)
+            {
+                arguments[name] = value;
+            }
+        }
+
+        return arguments;
+    }
+
     public CallOptions? GetOptions(object?[] values) => _options < 0 ? null : (CallOptions?)values[_options];
 
     public CancellationToken GetToken(object?[] values) => _token < 0 ? default : (CancellationToken)values[_token]!;

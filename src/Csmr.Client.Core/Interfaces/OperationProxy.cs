@@ -63,24 +63,22 @@ internal class OperationProxy : DispatchProxy
     {
         var (options, cancellationToken) = (method.GetOptions(values) ?? CallOptions.None, method.GetToken(values));
         var format = GetFormat(method);
-        var arguments = new Dictionary<string, object?>(StringComparer.Ordinal);
-        foreach (var (name, position, type) in method.Arguments)
-        {
-            if (DeclaredValue.ToArgument(values[position], type, format) is { } value)
-            {
-                arguments[name] = value;
-            }
-        }
-
+        var arguments = method.ListArguments(values, format);
         var service = options.Service ?? _service;
         var check = await CheckAsync(method, service, options, cancellationToken).ConfigureAwait(false);
         var given = options with { Service = check?.Service ?? service };
         var answer = await _caller.InvokeAsync(GetName(method), arguments, given, cancellationToken).ConfigureAwait(false);
-        return method.Result is null || method.Result == typeof(CallResult) ? answer : Read(method, answer, check, format);
+        return Read(method, answer, check, format);
     }
 
-    private static object? Read(OperationMethod method, CallResult answer, MethodCheck? check, JsonSerializerOptions format)
+    /// <summary>Makes the method's result of an answer.</summary>
+    public static object? Read(OperationMethod method, CallResult answer, MethodCheck? check, JsonSerializerOptions format)
     {
+        if (method.Result is null || method.Result == typeof(CallResult))
+        {
+            return answer;
+        }
+
         try
         {
             var isWhole = check?.IsWholeAnswer ?? format.GetContract(method.Result!)

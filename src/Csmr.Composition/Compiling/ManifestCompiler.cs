@@ -50,6 +50,7 @@ public static class ManifestCompiler
             AllowsTransactions = version.Level >= Levels.SecondManifestVersion && root.Transactions != false,
             Operations = [.. operations.Select(operation => operation.ExposeIn(version))],
         };
+        plan = WorkflowCompiler.Apply(plan, loader.Files, context);
         plan = MessageRoutes.Apply(plan, loader.Files, context);
         plan = UpkeepChecks.Apply(plan, loader.Files, findings);
         if (findings.HasError)

@@ -54,6 +54,12 @@ internal sealed class ManifestLoader(ManifestSource source, MachineCatalog catal
     {
         if (Catalog.Find(name.Value) is null && source.FindMachine?.Invoke(name.Value) is { } found)
         {
+            if (_files[0].ApiVersion.Value.GetDefinition(found.Definition).Operations.Count == 0)
+            {
+                Newer = [.. Newer, found];
+                return;
+            }
+
             Catalog = Catalog.With(found);
         }
 

@@ -29,11 +29,12 @@ internal sealed class MessageRoutes(Plan plan, CompilationContext context)
         return plan with { Receivers = routes._routes };
     }
 
-    private static bool CanReceive(GroupPlan group) => group.Machine.Definition is { IsEntity: true } or { Name: Receiver.Queue };
+    private static bool CanReceive(GroupPlan group) =>
+        group.Machine.Definition is { IsEntity: true } or { Name: Receiver.Queue } || WorkflowCompiler.IsWorkflow(group);
 
     private void Add(ServiceNode sender, MachineDefinition definition)
     {
-        if (!definition.IsEntity)
+        if (definition is { IsEntity: false, Receivers: [] })
         {
             if (sender.SendsTo is [var first, ..])
             {
@@ -107,7 +108,7 @@ internal sealed class MessageRoutes(Plan plan, CompilationContext context)
         return null;
     }
 
-    // The key is the first argument of the operations of entities and queues.
+    // The key is the first argument of the operations of entities, queues and workflows.
     private IEnumerable<Router> ListRouters(string service) => context.Built(service)!.Operations
         .Where(static operation => SingleStepPlans.IsPlain(operation) && operation.Steps[0].Operation.KeyParameters.Count == 1)
         .Select(static operation => operation.Steps[0].Router)

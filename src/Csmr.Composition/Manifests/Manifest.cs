@@ -96,6 +96,9 @@ public sealed record ServiceNode
     /// <summary>The services or compositions that get its messages, if several have a receiver's machine.</summary>
     public IReadOnlyList<Located<string>> SendsTo { get; init; } = [];
 
+    /// <summary>The services and operations that its workflows may call.</summary>
+    public IReadOnlyList<Located<string>> Calls { get; init; } = [];
+
     /// <summary>The number of threads that prepare the calls of a replica.</summary>
     public Located<int>? Threads { get; init; }
 

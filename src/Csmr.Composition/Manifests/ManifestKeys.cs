@@ -24,7 +24,7 @@ public static class ManifestKeys
     public static readonly MapKeys Service = new(
         "service", ["machine", "f", "replicas", "witnesses", "placement", "durability", "settings", "partitions"])
     {
-        ThirdVersion = ["spares", "threads", "lanes", "sendsTo"],
+        ThirdVersion = ["spares", "threads", "lanes", "sendsTo", "calls"],
     };
 
     public static readonly MapKeys Placement = new("placement", ["nodes"]);

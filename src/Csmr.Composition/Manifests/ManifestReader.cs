@@ -186,6 +186,7 @@ internal sealed class ManifestReader
             Spares = service.Integer("spares", 0, SparesMax),
             Threads = service.Integer("threads", 1, ThreadsMax),
             SendsTo = service.NameList("sendsTo") ?? [],
+            Calls = service.TextList("calls") ?? [],
             Lanes = service.Integer("lanes", 1, LanesMax),
             Partitions = partitions is null ? null : _partitions.ReadGroups(partitions),
         };

@@ -46,7 +46,7 @@ public static class MoveObstacles
             }
         }
 
-        foreach (var operation in plan.Operations)
+        foreach (var operation in plan.Operations.Concat(plan.Workflows?.Calls ?? []))
         {
             var steps = operation.Steps.Where(step => step.Router.Groups.Contains(home.Id) && !IsAboutOneKey(step)).ToArray();
             if (Array.Find(steps, static step => step.Store is null) is { } step)

@@ -57,6 +57,9 @@ public sealed record Plan
     public IReadOnlyDictionary<(string Service, string Machine), Router> Receivers { get; init; } =
         new Dictionary<(string, string), Router>();
 
+    /// <summary>Null if no service has the machine <c>workflow</c>.</summary>
+    public WorkflowPlan? Workflows { get; init; }
+
     /// <summary>Null if replicas are compared only on demand.</summary>
     public VerifySettings? Verify { get; init; }
 

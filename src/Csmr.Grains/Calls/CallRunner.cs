@@ -70,18 +70,17 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     public QueueWorkers Workers { get; }
 
     public ValueTask<InvocationReply> InvokeAsync(
-        InvocationRequest request, string? caller = null, CancellationToken cancellationToken = default)
-    {
-        if (request.Operation == ChangeRequest.OperationName)
-        {
-            return new(ReadChangesAsync(request, cancellationToken));
-        }
+        InvocationRequest request, string? caller = null, CancellationToken cancellationToken = default) =>
+        request.Operation == ChangeRequest.OperationName
+            ? new(ReadChangesAsync(request, cancellationToken))
+            : InvokeAsync(_binder, request, caller, cancellationToken);
 
-        // Unknown names are not measured: each would be a series of its own.
-        return _binder.TryFind(request.ToCallRequest(caller, _options), out var operation, out var refusal)
-            ? BeginAsync(operation.WithoutSpares(_isNew), request, caller, cancellationToken)
+    /// <summary>Executes one of the operations that a binder knows. Unknown names are not measured: each would be a series.</summary>
+    public ValueTask<InvocationReply> InvokeAsync(
+        CallBinder binder, InvocationRequest request, string? caller, CancellationToken cancellationToken) =>
+        binder.TryFind(request.ToCallRequest(caller, _options), out var operation, out var refusal)
+            ? BeginAsync(binder, operation.WithoutSpares(_isNew), request, caller, cancellationToken)
             : new(refusal.ToInvocationReply());
-    }
 
     public ValueTask<InvocationReply> ReadAsync(
         GroupId group, string operation, byte[] arguments, GroupId? at, CancellationToken cancellationToken = default)
@@ -96,7 +95,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         var since = wanted.Level > Levels.First ? wanted.Level : wanted.Since;
         return _levels.IsBelow(group, wanted)
             ? new(CallReplies.NotEnabled(operation, $"level {since}").ToInvocationReply())
-            : BeginAsync(read, new InvocationRequest { Operation = operation, Arguments = arguments }, caller: null, cancellationToken);
+            : BeginAsync(_binder, read, new() { Operation = operation, Arguments = arguments }, caller: null, cancellationToken);
     }
 
     /// <summary>Measures the queues that may have changed. These reads do not count as calls.</summary>
@@ -133,12 +132,12 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     }
 
     private ValueTask<InvocationReply> BeginAsync(
-        OperationPlan operation, InvocationRequest request, string? caller, CancellationToken cancellationToken)
+        CallBinder binder, OperationPlan operation, InvocationRequest request, string? caller, CancellationToken cancellationToken)
     {
         // If an Orleans client gives up a wait, the try under way still ends. The client hears what the try took, and gives it back.
         var abandoned = request is { WaitWhile: not null, Caller: not null } ? CancellationToken.None : cancellationToken;
         var begunAt = _clock.GetTimestamp();
-        if (!_binder.TryBind(operation, request.ToCallRequest(caller, _options), abandoned, out var call, out var refusal))
+        if (!binder.TryBind(operation, request.ToCallRequest(caller, _options), abandoned, out var call, out var refusal))
         {
             using var span = CallTrace.StartCall(operation, request.TraceParent);
             return new(Report(operation, refusal, begunAt, span));

@@ -1,3 +1,4 @@
+using Csmr.Client.Hosting;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Administration;
 using Csmr.Grains.Administration.Backups;
@@ -89,6 +90,7 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton<CallRunner>();
         services.TryAddSingleton<IMessageCalls, MessageCalls>();
         services.TryAddSingleton<IClusterMessages, ClusterMessages>();
+        services.TryAddSingleton<IWorkflowHost, WorkflowHost>();
         services.TryAddSingleton<IInvoker>(static provider => provider.GetRequiredService<CallRunner>());
         services.TryAddSingleton<IServiceReader>(static provider => provider.GetRequiredService<CallRunner>());
         services.TryAddSingleton<IClusterAdmin, ClusterAdmin>();

@@ -36,7 +36,10 @@ internal sealed class ApplicationServer(
     /// <summary>Completes when <see cref="Cluster"/> takes calls.</summary>
     public Task Started => _started.Task;
 
-    public IClusterClient Cluster => _run!.Silos.Services.GetRequiredService<IClusterClient>();
+    public IClusterClient Cluster => Services.GetRequiredService<IClusterClient>();
+
+    /// <summary>The services of the server's gateway.</summary>
+    public IServiceProvider Services => _run!.Silos.Services;
 
     /// <summary>Runs an action as soon as the silos have started. If it throws, the application does not start.</summary>
     public void WhenStarted(Action<SiloSet> action)

@@ -96,6 +96,11 @@ internal sealed record ServerOptions
     [Description("The port for Orleans clients, such as the .NET client. The first lines of the log name it")]
     public int? GatewayPort { get; init; }
 
+    [Flag("workflow-port", "PORT", Max = IPEndPoint.MaxPort)]
+    [Description("The port for the SDKs of Durable Task, at the hosts of `--urls` and with their TLS. The manifest needs a service with "
+        + "the machine `workflow`. Port 0 is a free port")]
+    public int? WorkflowPort { get; init; }
+
     [Topic("Data")]
     [Flag("data", "DIR", Form = ValueForm.Path)]
     [Description("The directory for logs and snapshots. Each node has a directory of its name below it")]

@@ -4,6 +4,7 @@ using Csmr.Gateway.Access;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Silos;
 using Csmr.Hosting.Options;
+using Csmr.Hosting.Workflows;
 using Csmr.Replication.Ports;
 using Csmr.Storage.Checkpoints;
 using Microsoft.AspNetCore.Builder;
@@ -227,6 +228,12 @@ internal sealed partial class SiloNode : IAsyncDisposable
 
         Settings.Traces?.Invoke(builder.Services);
         builder.UseOrleans(Configure);
+        if (Settings is { WorkflowPort: { } port, Urls: { } urls })
+        {
+            builder.Services.AddSingleton(gateway => new WorkflowPort(gateway, WorkflowPort.ListUrls(urls, port), Settings.TlsDirectory));
+            builder.Services.AddHostedService(static gateway => gateway.GetRequiredService<WorkflowPort>());
+        }
+
         Settings.Services?.Invoke(builder.Services);
     }
 

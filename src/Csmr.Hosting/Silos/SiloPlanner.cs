@@ -71,6 +71,7 @@ internal static class SiloPlanner
             ReplacedBuilds = options.ReplacedBuilds,
             FinishUpgradeAfter = options.FinishUpgradeHours is { } hours ? TimeSpan.FromHours(hours) : null,
             HasOrleansDashboard = options.OrleansDashboard == Toggle.On,
+            WorkflowPort = plan.Nodes.Contains(name) ? null : GetWorkflowPort(options, plan),
             TlsDirectory = options.TlsDirectory,
             SiloTlsDirectory = options.SiloTlsDirectory,
             Urls = plan.Nodes.Contains(name) && options.Role != ServerRole.Replica ? null : GetUrls(options),
@@ -82,6 +83,11 @@ internal static class SiloPlanner
         kept.KeptMax = options.CheckpointsKept;
         kept.KeptDays = options.CheckpointDays;
     }
+
+    private static int? GetWorkflowPort(ServerOptions options, Plan plan) => options.WorkflowPort is null || plan.Workflows is not null
+        ? options.WorkflowPort
+        : throw new StartException(
+            StartException.Usage, "--workflow-port needs workflows. Add a service to the manifest: 'workflows: {machine: workflow}'");
 
     private static Plan AddUpkeep(ServerOptions options, Plan plan) => plan with
     {

@@ -41,6 +41,9 @@ internal sealed record SiloSettings
     /// <summary>The URLs of REST; null if the silo serves none.</summary>
     public string? Urls { get; init; }
 
+    /// <summary>The port for workflows, at the hosts of <see cref="Urls"/>; null for none.</summary>
+    public int? WorkflowPort { get; init; }
+
     /// <summary>The limits and access rules of REST.</summary>
     public RestOptions Rest { get; init; } = new();
 

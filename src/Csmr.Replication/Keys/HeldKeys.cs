@@ -82,7 +82,7 @@ internal readonly struct HeldKeys(StoreGroups store, GroupId self, IStateMachine
         }
     }
 
-    private static Outcome Join(Invocation invocation, Outcome[] answers)
+    public static Outcome Join(Invocation invocation, Outcome[] answers)
     {
         switch (invocation.Operation.Spread?.Kind)
         {

@@ -125,6 +125,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
             return IsGroupOperation(invocation) ? ExecuteGroupOperation(invocation, context)
                 : factory.AwaitsBuild ? NamedCalls.Refuse(factory.Definition.Name)
                 : MessageOperations.IsList(invocation) ? new GroupOutboxes(this).List(invocation)
+                : invocation.Operation.IsHint ? ReadHint(invocation, context)
                 : originalGroup == KeyLocations.AllHeld ? ApplyToHeld(packed, invocation, context)
                 : (AsksForRemainingKeys(packed, invocation, originalGroup) ? _machine : FindMachine(invocation, originalGroup))
                     is { } machine
@@ -163,6 +164,9 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     private Outcome ApplyToHeld(ReadOnlyMemory<byte> packed, Invocation invocation, ApplyContext context) =>
         GetHeld(packed).Execute(invocation, (machine, originalGroup) => Apply(packed, machine, originalGroup, invocation, context));
 
+    private Outcome ReadHint(Invocation hint, ApplyContext context) =>
+        HeldKeys.Join(hint, [.. Machines.Select(one => one.Machine.Apply(hint, context))]);
+
     private HeldKeys GetHeld(ReadOnlyMemory<byte> packed) => new(HeldKeysCall.Read(packed)!.Value.Store, self, _machine, Locations);
 
     /// <summary>Answers a follower (<see cref="FollowedKeys.Read"/>).</summary>
@@ -194,6 +198,10 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     /// <summary>The footprint; nothing if the invocation cannot be executed, everything if the machine cannot tell.</summary>
     public Footprint GetFootprint(ReadOnlyMemory<byte> packed) =>
         Read(packed, out var originalGroup) is { } invocation ? GetFootprint(packed, invocation, originalGroup) : Footprint.None;
+
+    /// <summary>The state whose change may give a call another answer.</summary>
+    public Footprint GetWatched(ReadOnlyMemory<byte> packed) =>
+        Read(packed, out _) is { Operation.IsHint: true } ? Footprint.Everything : GetFootprint(packed);
 
     private Footprint GetFootprint(ReadOnlyMemory<byte> packed, Invocation invocation, GroupId originalGroup)
     {

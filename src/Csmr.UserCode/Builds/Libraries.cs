@@ -16,7 +16,7 @@ internal static class Libraries
     [
         "Csmr.Abstractions", "Csmr.Calls", "Csmr.Client", "Csmr.Client.Core", "Csmr.Client.InMemory", "Csmr.Client.Rest",
         "Csmr.Composition", "Csmr.Entities", "Csmr.Gateway", "Csmr.Grains", "Csmr.Hosting", "Csmr.Replication", "Csmr.Services",
-        "Csmr.Storage", "Csmr.UserCode",
+        "Csmr.Storage", "Csmr.TaskHub", "Csmr.UserCode", "Csmr.Workflows",
     ];
 
     private static readonly ConditionalWeakTable<Assembly, object> Signed = [];

@@ -5,6 +5,7 @@ using Csmr.Entities;
 using Csmr.Messages;
 using Csmr.UserCode.Messages;
 using Csmr.UserCode.States;
+using Csmr.Workflows.Events;
 
 namespace Csmr.UserCode.Entities;
 
@@ -116,6 +117,18 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
     {
         RequireUpdate();
         Add(MessageWriter.Of(type.Calls).WriteJob(queue, body, NoteLoss));
+    }
+
+    public override void StartWorkflow(string workflow, string id, object? input = null)
+    {
+        RequireUpdate();
+        Add(MessageWriter.Of(type.Calls).WriteEvent(id, new(EventTypes.Started) { Name = workflow, Trace = entry.Trace }, input, NoteLoss));
+    }
+
+    public override void RaiseEvent(string id, string name, object? data = null)
+    {
+        RequireUpdate();
+        Add(MessageWriter.Of(type.Calls).WriteEvent(id, new(EventTypes.Raised) { Name = name }, data, NoteLoss));
     }
 
     public void NoteLoss(ValueLoss? loss)

@@ -8,16 +8,18 @@ using Csmr.UserCode.Json;
 
 namespace Csmr.UserCode.Messages;
 
-/// <summary>Checks the calls of <c>Send</c> and <c>Enqueue</c> in users' code, as far as their arguments are known.</summary>
+/// <summary>Checks the calls that leave messages in users' code, as far as their arguments are known.</summary>
 internal static class MessageSites
 {
-    // The context is value 0 of both calls.
+    // The context is value 0 of each call.
     private const int MethodPosition = 2;
     private const int BodyPosition = 2;
     private const int ArgumentsPosition = 3;
+    private const int PayloadPosition = 3;
 
-    /// <summary>Whether it is one of the two methods, of any context.</summary>
-    public static bool Sends(MethodBase called) => called.Name is nameof(EntityContext.Send) or nameof(EntityContext.Enqueue)
+    /// <summary>Whether it is one of these methods, of any context.</summary>
+    public static bool Sends(MethodBase called) =>
+        (called.Name is nameof(EntityContext.Send) or nameof(EntityContext.Enqueue) || IsForWorkflow(called))
         && called.Module == typeof(EntityContext).Module;
 
     /// <summary>Lists the machines to which code sends.</summary>
@@ -32,6 +34,11 @@ internal static class MessageSites
             site.In.Receivers.Add(Receiver.Queue);
             NoteCarried(site.In, [.. GivenTypes.OfLast(site, BodyPosition).OfType<Type>()]);
         }
+        else if (IsForWorkflow(called))
+        {
+            site.In.Receivers.Add(Receiver.Workflow);
+            NoteCarried(site.In, [.. GivenTypes.OfLast(site, PayloadPosition).OfType<Type>()]);
+        }
         else if (called.GetGenericArguments() is [{ ContainsGenericParameters: false } entity])
         {
             site.In.Receivers.AddRange(EntityType.IsEntity(entity) ? [EntityType.GetName(entity)] : []);
@@ -41,6 +48,9 @@ internal static class MessageSites
             }
         }
     }
+
+    private static bool IsForWorkflow(MethodBase called) =>
+        called.Name is nameof(EntityContext.StartWorkflow) or nameof(EntityContext.RaiseEvent);
 
     private static void NoteMethod(Site site, Type entity, string? name)
     {

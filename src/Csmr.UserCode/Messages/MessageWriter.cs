@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using System.Text;
 using Csmr.Comparing;
 using Csmr.Composition.Json;
 using Csmr.Messages;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Json;
+using Csmr.Workflows.Events;
 
 namespace Csmr.UserCode.Messages;
 
@@ -14,6 +16,7 @@ internal sealed class MessageWriter(CallJson json)
 {
     private static readonly ConditionalWeakTable<CallJson, MessageWriter> Made = [];
     private static readonly ParameterDefinition Body = new("body", ValueType.Json, "");
+    private static readonly ParameterDefinition Name = ParameterDefinition.Key("name", "");
 
     private readonly ConcurrentDictionary<(Type Entity, string Name), (string Machine, EntityMethod Method)> _methods = new();
 
@@ -45,10 +48,28 @@ internal sealed class MessageWriter(CallJson json)
     public Message WriteJob(string queue, object body, Action<ValueLoss?> noteLoss)
     {
         ArgumentNullException.ThrowIfNull(body);
+        return Make(new Receiver(Receiver.Queue, queue), method: "", Write(body, "The body of a job", noteLoss));
+    }
+
+    /// <summary>Makes the message for a workflow.</summary>
+    /// <exception cref="ArgumentException">The id, the name or the payload is wrong.</exception>
+    public Message WriteEvent(string id, WorkflowEvent sent, object? payload, Action<ValueLoss?> noteLoss)
+    {
+        if (ArgumentBounds.Find(Name, Value.Of(sent.Name ?? "")) is { } problem)
+        {
+            throw new ArgumentException($"A message to a workflow cannot be sent: {problem.Message}", nameof(sent));
+        }
+
+        var data = payload is null ? null : Encoding.UTF8.GetString(Write(payload, "The payload for a workflow", noteLoss).AsJson());
+        return Make(new Receiver(Receiver.Workflow, id), sent.Type, Value.OfJson((sent with { Data = data }).ToJson()));
+    }
+
+    private Value Write(object value, string what, Action<ValueLoss?> noteLoss)
+    {
         CallLosses.Reset();
-        var written = json.Write(body, body.GetType(), ValueType.Json);
-        noteLoss(CallLosses.Take("The body of a job"));
-        return Make(new Receiver(Receiver.Queue, queue), method: "", written);
+        var written = json.Write(value, value.GetType(), ValueType.Json);
+        noteLoss(CallLosses.Take(what));
+        return written;
     }
 
     private static Message Make(Receiver to, string method, Value body)

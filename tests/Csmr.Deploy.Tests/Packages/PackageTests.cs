@@ -19,8 +19,8 @@ public sealed partial class PackageTests(PackageFeed feed) : IClassFixture<Packa
         string[] expected =
         [
             "Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core", "Csmr.Client.InMemory", "Csmr.Client.Rest", "Csmr.Entities",
-            "Csmr.Aspire", "Csmr.Check", "Csmr.Extensions", "Csmr.Generator", "Csmr.Hosting", "Csmr.Orleans", "Csmr.Server",
-            "Csmr.Templates",
+            "Csmr.Aspire", "Csmr.Check", "Csmr.DurableTask", "Csmr.Extensions", "Csmr.Generator", "Csmr.Hosting", "Csmr.Orleans",
+            "Csmr.Server", "Csmr.Templates",
             "Csmr.TestKit.Machines", "csmr",
         ];
         var files = Directory.GetFiles(feed.Folder);

@@ -41,8 +41,8 @@ public sealed class MessageWalkTests
         foreach (var cut in cluster.Groups[0].Cuts)
         {
             var restored = new PeerCluster(random, ["b"]) { NowMs = cluster.NowMs };
-            var items = cluster.Groups.Skip(1).SelectMany(group => ListItems(group.Cuts.Single(one => one.Id == cut.Id))).ToList();
-            Array.ForEach(restored.Groups, group => Restore(restored, group, group.Plan.Definition.IsEntity ? items : ListItems(cut)));
+            var items = cluster.Groups.Skip(1).SelectMany(group => group.ListItems(cut.Id)).ToList();
+            restored.Restore(cluster, cut.Id);
             Check(restored);
             seen.UnionWith(items.Exists(OutboxCodec.IsMessage) ? ["restored"] : []);
         }
@@ -101,26 +101,6 @@ public sealed class MessageWalkTests
         return outboxes.SelectMany(static one => one.ListFailedAfter("", 0)).Select(static one => one.IsDead ? "dead" : "retried")
             .Concat(outboxes.Skip(1).Any(static one => one.Count > 0) ? ["moved"] : [])
             .Concat(GroupOutboxes.Capture(group).Measure(0).Count < outboxes.Sum(static one => one.WaitingCount) ? ["undecided"] : []);
-    }
-
-    private static IEnumerable<StateItem> ListItems(StateCut cut) =>
-        cut.Parts.Where(static part => !StateCut.IsOriginalGroup(part, out _)).SelectMany(static part => StateCut.ReadItems(part));
-
-    private static void Restore(PeerCluster cluster, PeerGroup group, IEnumerable<StateItem> items)
-    {
-        var (part, id) = (new WireWriter(), Value.Of("id"));
-        foreach (var item in items.Where(one => one.Key is null || (group.Plan.Function?.FindPartition(one.Key) ?? 0) == group.Plan.Part))
-        {
-            StateCut.Write(part, item);
-        }
-
-        byte[][] steps =
-        [
-            TransferOperations.Pack(TransferOperations.Stage, id, Value.Of(group.Leader.Executor.Factory.Version)),
-            TransferOperations.Pack(TransferOperations.Load, id, Value.Of(0), Value.OfJson(part.ToArray())),
-            TransferOperations.Pack(TransferOperations.Commit, id),
-        ];
-        Assert.All(steps, step => Assert.Equal("", cluster.Execute(group.Plan.Id, step).Outcome!.Message));
     }
 
     private static void ResendDead(PeerCluster cluster) => Array.ForEach(

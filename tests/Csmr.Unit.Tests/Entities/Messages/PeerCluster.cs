@@ -28,27 +28,15 @@ internal sealed class PeerCluster : IKeyLocations
 
     /// <summary>The borders divide the keys: <c>["m"]</c> gives two groups.</summary>
     public PeerCluster(Random random, string[] borders, int level = Levels.Newest)
+        : this(random, CompilePeers(borders), level)
+    {
+    }
+
+    /// <summary>Runs other machines in the same way.</summary>
+    public PeerCluster(Random random, Plan plan, int level = Levels.Newest)
     {
         _random = random;
-        var ranges = string.Concat(borders.Select(static border => $"to: {border}}}, {{from: {border}, "));
-        var compiled = Compile($$$"""
-            services:
-              peers: {machine: peer, partitions: {ranges: [{ {{{ranges}}} }]}}
-              jobs: {machine: queue}
-            compose:
-              api:
-                extend: peers
-                operations:
-                  tell-both:
-                    in: {key: string, to: string, isUndone: bool}
-                    steps:
-                      - {id: one, call: peers.tell, with: {key: $in.key, to: $in.to}}
-                      - {id: other, call: peers.tell, with: {key: $in.to, to: $in.key}}
-                      - {call: peers.refuse, with: {key: $in.to}, when: $in.isUndone}
-                    return: $one.result
-            expose: [api, jobs]
-            """);
-        Plan = compiled.Plan ?? throw new InvalidOperationException(string.Join('\n', compiled.Findings));
+        Plan = plan;
         Groups = [.. Plan.Groups.Select(group => new PeerGroup(group, level))];
         _planners = Groups.ToDictionary(static group => group, _ => new DeliveryPlanner(Plan, this));
     }
@@ -149,6 +137,51 @@ internal sealed class PeerCluster : IKeyLocations
     }
 
     public void Settle() => RunUntil(() => IsQuiet, "no message waits");
+
+    /// <summary>Restores a checkpoint of a cluster with the same services. Their partitions may differ.</summary>
+    public void Restore(PeerCluster other, string checkpoint)
+    {
+        foreach (var group in Groups)
+        {
+            var items = other.Groups.Where(one => one.Plan.Service == group.Plan.Service).SelectMany(one => one.ListItems(checkpoint));
+            var (part, id) = (new WireWriter(), Value.Of("id"));
+            foreach (var item in items.Where(one => one.Key is null || (group.Plan.Function?.FindPartition(one.Key) ?? 0) == group.Plan.Part))
+            {
+                StateCut.Write(part, item);
+            }
+
+            byte[][] steps =
+            [
+                TransferOperations.Pack(TransferOperations.Stage, id, Value.Of(group.Leader.Executor.Factory.Version)),
+                TransferOperations.Pack(TransferOperations.Load, id, Value.Of(0), Value.OfJson(part.ToArray())),
+                TransferOperations.Pack(TransferOperations.Commit, id),
+            ];
+            Assert.All(steps, step => Assert.Equal("", Execute(group.Plan.Id, step).Outcome!.Message));
+        }
+    }
+
+    private static Plan CompilePeers(string[] borders)
+    {
+        var ranges = string.Concat(borders.Select(static border => $"to: {border}}}, {{from: {border}, "));
+        var compiled = Compile($$$"""
+            services:
+              peers: {machine: peer, partitions: {ranges: [{ {{{ranges}}} }]}}
+              jobs: {machine: queue}
+            compose:
+              api:
+                extend: peers
+                operations:
+                  tell-both:
+                    in: {key: string, to: string, isUndone: bool}
+                    steps:
+                      - {id: one, call: peers.tell, with: {key: $in.key, to: $in.to}}
+                      - {id: other, call: peers.tell, with: {key: $in.to, to: $in.key}}
+                      - {call: peers.refuse, with: {key: $in.to}, when: $in.isUndone}
+                    return: $one.result
+            expose: [api, jobs]
+            """);
+        return compiled.Plan ?? throw new InvalidOperationException(string.Join('\n', compiled.Findings));
+    }
 
     private PeerGroup Get(GroupId id) => Groups.Single(group => group.Plan.Id == id);
 

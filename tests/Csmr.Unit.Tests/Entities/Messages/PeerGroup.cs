@@ -38,6 +38,10 @@ internal sealed class PeerGroup
         return replies;
     }
 
+    public IEnumerable<StateItem> ListItems(string checkpoint) => Cuts.Single(cut => cut.Id == checkpoint).Parts
+        .Where(static part => !StateCut.IsOriginalGroup(part, out _))
+        .SelectMany(static part => StateCut.ReadItems(part));
+
     public void Restart()
     {
         var snapshot = new WireWriter();

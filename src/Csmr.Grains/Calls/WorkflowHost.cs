@@ -1,0 +1,35 @@
+using Csmr.Calls;
+using Csmr.Client;
+using Csmr.Client.Hosting;
+using Csmr.Composition.Plans;
+using Csmr.Grains.Groups;
+using Csmr.Grains.Hosting;
+using Microsoft.Extensions.Options;
+
+namespace Csmr.Grains.Calls;
+
+/// <inheritdoc cref="IWorkflowHost"/>
+internal sealed class WorkflowHost(Plan plan, CallRunner calls, KnownLocations locations, IOptions<GatewayOptions> options, TimeProvider clock)
+    : IWorkflowHost
+{
+    private readonly WorkflowBinding? _binding = WorkflowBinding.Of(plan, locations, options.Value.Limits, clock);
+
+    public WorkflowService? Workflows => _binding?.Service;
+
+    public TimeProvider Time => clock;
+
+    public async Task<CallResult> CallAsync(string operation, byte[] arguments, bool waits, CancellationToken cancellationToken)
+    {
+        var request = new InvocationRequest
+        {
+            Service = WorkflowSteps.Service,
+            Operation = operation,
+            Arguments = arguments,
+            WaitWhile = waits ? AnswerTag.None : null,
+        };
+        var reply = await calls.InvokeAsync(_binding!.Binder, request, caller: null, cancellationToken);
+        return reply.Status == CallStatus.Done
+            ? new CallResult(reply.Body.AsSpan())
+            : throw new CallFailure { Status = reply.Status, Certainty = reply.Certainty, Code = reply.Code, Message = reply.Message }.ToException();
+    }
+}

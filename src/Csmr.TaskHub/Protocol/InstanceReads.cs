@@ -1,0 +1,131 @@
+using System.Text.Json;
+using Csmr.Client;
+using Csmr.TaskHub.Work;
+using Csmr.Workflows.Events;
+using Csmr.Workflows.Operations;
+using Grpc.Core;
+using Microsoft.DurableTask.Protobuf;
+
+namespace Csmr.TaskHub.Protocol;
+
+/// <summary>Answers the reads of the protocol.</summary>
+internal sealed class InstanceReads(Hub hub)
+{
+    private const int PageDefault = 100;
+    private const int PageMax = 1000;
+
+    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(500);
+
+    public async Task<GetInstanceResponse> GetAsync(GetInstanceRequest request, CancellationToken gone) =>
+        ToResponse((await hub.Machine.CallAsync(ClientOperations.Get, Describe(request), gone)).Result);
+
+    /// <summary>Also waits for an instance that does not exist, because its start may be a message on its way.</summary>
+    /// <param name="condition">The argument of the machine's operation.</param>
+    public async Task<GetInstanceResponse> WaitAsync(GetInstanceRequest request, string condition, CancellationToken gone)
+    {
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(gone, hub.Stopping);
+        while (!over.IsCancellationRequested)
+        {
+            try
+            {
+                if (ToResponse(await hub.Machine.WaitAsync(ClientOperations.Get, Describe(request).Add(condition, true), over.Token)) is { Exists: true } found)
+                {
+                    return found;
+                }
+            }
+            catch (Exception cause) when (cause is OperationCanceledException || (cause is CsmrException failure && MachineCalls.IsTransient(failure)))
+            {
+                await Task.Delay(PauseAfterFailure, over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+
+        throw gone.IsCancellationRequested
+            ? RpcErrors.Of(StatusCode.Cancelled, "The caller waits no longer.")
+            : RpcErrors.Of(StatusCode.Unavailable, "The gateway stops. Wait at another one.");
+    }
+
+    public async Task<QueryInstancesResponse> QueryAsync(InstanceQuery query, CancellationToken gone)
+    {
+        var (answer, statuses) = (new QueryInstancesResponse(), query.RuntimeStatus.ToMachine());
+
+        // The machine's page is empty if it has looked at many instances in vain.
+        for (var next = statuses.Count == 0 && query.RuntimeStatus.Count > 0 ? null : query.ContinuationToken ?? "";
+            next is not null && answer.OrchestrationState.Count == 0;)
+        {
+            var arguments = MachineCalls.Begin()
+                .Add("statuses", MachineCalls.ToList(statuses))
+                .Add("prefix", query.InstanceIdPrefix)
+                .Add("createdFromMs", query.CreatedTimeFrom.ToMs())
+                .Add("createdToMs", query.CreatedTimeTo.ToMs())
+                .Add("from", next)
+                .Add("limit", query.MaxInstanceCount > 0 ? Math.Min(query.MaxInstanceCount, PageMax) : PageDefault)
+                .Add("withData", query.FetchInputsAndOutputs);
+            var page = await hub.Machine.CallAsync(ClientOperations.List, arguments, gone);
+            answer.OrchestrationState.AddRange(page.Result.ListItems().Select(ToState));
+            next = answer.ContinuationToken = page.Json.FindText("next");
+        }
+
+        return answer;
+    }
+
+    public async Task<ListInstanceIdsResponse> ListIdsAsync(ListInstanceIdsRequest request, CancellationToken gone)
+    {
+        var (fromMs, toMs) = (request.CompletedTimeFrom.ToMs(), request.CompletedTimeTo.ToMs());
+        var query = new InstanceQuery { RuntimeStatus = { request.RuntimeStatus }, MaxInstanceCount = request.PageSize };
+        var answer = new ListInstanceIdsResponse { LastInstanceKey = request.LastInstanceKey };
+        do
+        {
+            query.ContinuationToken = answer.LastInstanceKey;
+            var page = await QueryAsync(query, gone);
+            answer.InstanceIds.AddRange(page.OrchestrationState.Where(HasEndedInTime).Select(static state => state.InstanceId));
+            answer.LastInstanceKey = page.ContinuationToken;
+        }
+        while (answer is { InstanceIds.Count: 0, LastInstanceKey: not null });
+        return answer;
+
+        bool HasEndedInTime(OrchestrationState state) =>
+            state.CompletedTimestamp.ToMs() is var endMs && (fromMs is null || endMs >= fromMs) && (toMs is null || endMs <= toMs);
+    }
+
+    public async Task StreamHistoryAsync(StreamInstanceHistoryRequest request, IServerStreamWriter<HistoryChunk> stream, CancellationToken gone)
+    {
+        var execution = request.ExecutionId is "" ? null : request.ExecutionId;
+        for (long? next = 0; next is not null;)
+        {
+            var page = await hub.Machine.ReadHistoryAsync(request.InstanceId, next.Value, gone);
+            var instance = Values.ToInstance(request.InstanceId, page.Execution);
+            if ((execution ??= instance.ExecutionId) != instance.ExecutionId)
+            {
+                throw RpcErrors.Of(StatusCode.NotFound, $"The workflow '{request.InstanceId}' has begun again. Only its last history is kept.");
+            }
+
+            await stream.WriteAsync(new HistoryChunk { Events = { page.Events.Select(one => one.ToProtocol(instance)) } }, gone);
+            next = page.Next;
+        }
+    }
+
+    private static JsonBuilder Describe(GetInstanceRequest request) =>
+        MachineCalls.Begin(request.InstanceId).Add("withData", request.GetInputsAndOutputs);
+
+    private static GetInstanceResponse ToResponse(JsonElement instance) =>
+        instance.ValueKind == JsonValueKind.Null ? new() : new() { Exists = true, OrchestrationState = ToState(instance) };
+
+    private static OrchestrationState ToState(JsonElement instance) => new()
+    {
+        InstanceId = instance.FindText("key"),
+        Name = instance.FindText("name"),
+        Version = instance.FindText("version"),
+        OrchestrationStatus = WorkflowStatuses.Find(instance.FindText("status"))!.Value.ToProtocol(),
+        ExecutionId = Values.ToExecutionId(instance.FindNumber("execution")),
+        ScheduledStartTimestamp = Values.ToTime(instance.FindNumber("startAtMs")),
+        CreatedTimestamp = Values.ToTime(instance.FindNumber("createdAtMs")),
+        LastUpdatedTimestamp = Values.ToTime(instance.FindNumber("updatedAtMs")),
+        CompletedTimestamp = Values.ToTime(instance.FindNumber("endedAtMs")),
+        ParentInstanceId = instance.FindText("parent"),
+        Input = instance.FindText("input"),
+        Output = instance.FindText("output"),
+        CustomStatus = instance.FindText("customStatus"),
+        FailureDetails = Values.ToFailure(instance.FindObject("failure")),
+        Tags = { Values.ToTags(instance.FindObject("tags")) },
+    };
+}

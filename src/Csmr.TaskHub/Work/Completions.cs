@@ -1,0 +1,82 @@
+using Csmr.Client;
+using Csmr.Workflows.Events;
+using Csmr.Workflows.Operations;
+
+namespace Csmr.TaskHub.Work;
+
+/// <summary>What a worker has decided in a turn.</summary>
+internal sealed record TurnResult(IReadOnlyList<WorkflowEvent> Actions, string? CustomStatus = null, string? Span = null)
+{
+    public static TurnResult Fail(string code, string message) =>
+        new([new(EventTypes.Ended) { Status = WorkflowStatus.Failed, Failure = WorkflowEvent.Fail(code, message) }]);
+}
+
+/// <summary>Stores the results of turns and tasks. WF6: if the machine refuses a result, the turn or task fails with that cause.</summary>
+internal sealed class Completions(Hub hub)
+{
+    // The SDK for JavaScript does not repeat a completion, and an activity may have run for an hour.
+    private const int Tries = 5;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    public Task FinishTurnAsync(WorkToken token, TurnResult result, CancellationToken gone)
+    {
+        var turn = hub.Held.End(token);
+        return StoreAsync(result, TurnResult.Fail, stored => StoreTurnAsync(token, stored, turn?.Type), gone);
+    }
+
+    public Task FinishTaskAsync(WorkToken token, WorkflowEvent result, CancellationToken gone)
+    {
+        var task = hub.Held.End(token);
+        return StoreAsync(result, FailTask, stored => StoreTaskAsync(token.Id, stored, task?.TurnType), gone);
+
+        static WorkflowEvent FailTask(string code, string message) => new(EventTypes.TaskFailed) { Failure = WorkflowEvent.Fail(code, message) };
+    }
+
+    private static async Task StoreAsync<T>(T result, Func<string, string, T> fail, Func<T, Task> store, CancellationToken gone)
+    {
+        for (var left = Tries - 1; ; left--)
+        {
+            try
+            {
+                await store(result);
+                return;
+            }
+            catch (CsmrException failure) when (left > 0 && MachineCalls.IsTransient(failure))
+            {
+                await Task.Delay(Pause, gone);
+            }
+            catch (CsmrException failure) when (left > 0)
+            {
+                result = fail(failure.Code, failure.Message);
+            }
+        }
+    }
+
+    private Task StoreTurnAsync(WorkToken token, TurnResult result, WorkType? turnType)
+    {
+        var call = hub.BeginCall();
+        var taken = new JsonBuilder().BeginList();
+        foreach (var task in result.Actions.Where(static action => action is { Type: EventTypes.TaskScheduled, Name: not null, Id: not null }))
+        {
+            if (call.TryReserve(WorkType.OfTask(task)))
+            {
+                taken.Number(task.Id!.Value);
+            }
+        }
+
+        return call.RunAsync(HubOperations.FinishTurn, MachineCalls.Begin(token.Id.Instance)
+            .Add("token", token.Take)
+            .Add("actions", JsonMembers.ToList(result.Actions.Select(static action => action.ToJson())))
+            .Add("customStatus", result.CustomStatus)
+            .Add("span", result.Span)
+            .Add("takesTasks", taken.EndList().ToUtf8())
+            .Add("takesTurn", call.TryReserve(turnType)));
+    }
+
+    private Task StoreTaskAsync(WorkId task, WorkflowEvent result, WorkType? turnType)
+    {
+        var call = hub.BeginCall();
+        return call.RunAsync(HubOperations.FinishTask, MachineCalls.Begin(task).Add("event", result.ToJson()).Add("takesTurn", call.TryReserve(turnType)));
+    }
+}

@@ -1,0 +1,114 @@
+using System.Collections.Concurrent;
+using Csmr.Client;
+using Csmr.Workflows.Events;
+
+namespace Csmr.TaskHub.Work;
+
+/// <summary>The work that this hub's workers are running. WF3: it renews their leases, and gives back what they do not finish.</summary>
+internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvider time)
+{
+    private const int RenewalsPerLease = 3;
+
+    // A turn only computes. If it takes this long, its worker hangs or has lost it.
+    private const int LeasesOfTurnMax = 10;
+
+    private readonly ConcurrentDictionary<WorkId, Held> _held = new();
+
+    /// <summary>Hands taken work to the worker at which a place is reserved for it.</summary>
+    public async Task StartAsync(TakenWork work, WorkerPlace place)
+    {
+        var held = new Held(work, place, time.GetTimestamp());
+        while (!_held.TryAdd(work.Id, held))
+        {
+            // The machine has given the work again, so the earlier take is over.
+            if (_held.TryGetValue(work.Id, out var earlier))
+            {
+                Drop(earlier);
+            }
+        }
+
+        try
+        {
+            await place.Worker.StartAsync(work);
+        }
+        catch (Exception cause) when (cause is CsmrException or OperationCanceledException)
+        {
+            await GiveBackAsync(work.Token);
+        }
+    }
+
+    /// <summary>Frees the place of some work, and stops to renew its lease.</summary>
+    /// <returns>The work; null if this hub does not hold it.</returns>
+    public TakenWork? End(WorkToken token) => _held.TryGetValue(token.Id, out var held) && held.Work.Token == token && Drop(held) ? held.Work : null;
+
+    /// <summary>If the group cannot be told, the work returns at the end of its lease.</summary>
+    public async Task GiveBackAsync(WorkToken token)
+    {
+        End(token);
+        await ((Task)machine.ReleaseAsync(token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    public IReadOnlyList<WorkToken> ListOf(Worker worker) =>
+        [.. _held.Values.Where(held => ReferenceEquals(held.Place.Worker, worker)).Select(static held => held.Work.Token)];
+
+    /// <summary>Renews the lease of work that the machine calls ready; null if this hub does not hold that work.</summary>
+    public Task? RenewIfHeld(WorkId id) => _held.TryGetValue(id, out var held) ? RenewAsync(held) : null;
+
+    /// <summary>Begins the renewals that are due.</summary>
+    public void RenewAll()
+    {
+        foreach (var (_, held) in _held)
+        {
+            if (held.Work.Type.Kind == WorkKind.Turn && time.GetElapsedTime(held.TakenAt) > LeasesOfTurnMax * held.Work.Lease)
+            {
+                _ = GiveBackAsync(held.Work.Token);
+            }
+            else if (held.Renewal.IsCompleted && time.GetElapsedTime(held.RenewedAt) > held.Work.Lease / RenewalsPerLease)
+            {
+                held.Renewal = RenewAsync(held);
+            }
+        }
+    }
+
+    private async Task RenewAsync(Held held)
+    {
+        var begunAt = time.GetTimestamp();
+        try
+        {
+            if (!await machine.RenewAsync(held.Work.Token))
+            {
+                Drop(held);
+            }
+
+            held.RenewedAt = begunAt;
+        }
+        catch (CsmrException)
+        {
+            // The renewal stays due.
+        }
+    }
+
+    private bool Drop(Held held)
+    {
+        var wasHeld = _held.TryRemove(KeyValuePair.Create(held.Work.Id, held));
+        if (wasHeld)
+        {
+            workers.Free(held.Place);
+        }
+
+        return wasHeld;
+    }
+
+    private sealed class Held(TakenWork work, WorkerPlace place, long takenAt)
+    {
+        public TakenWork Work => work;
+
+        public WorkerPlace Place => place;
+
+        public long TakenAt { get; } = takenAt;
+
+        public long RenewedAt { get; set; } = takenAt;
+
+        public Task Renewal { get; set; } = Task.CompletedTask;
+    }
+}

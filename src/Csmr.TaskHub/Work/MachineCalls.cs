@@ -1,0 +1,47 @@
+using System.Text.Json;
+using Csmr.Client;
+using Csmr.Client.Hosting;
+using Csmr.Workflows.Events;
+using Csmr.Workflows.Operations;
+
+namespace Csmr.TaskHub.Work;
+
+/// <summary>A part of a history.</summary>
+/// <param name="Next">The number of the next event; null at the end.</param>
+internal sealed record HistoryPage(IReadOnlyList<WorkflowEvent> Events, long? Next, long Execution);
+
+/// <summary>Calls the operations of the machine <c>workflow</c>. A failed call throws a <see cref="CsmrException"/>.</summary>
+internal sealed class MachineCalls(IWorkflowHost host)
+{
+    public static JsonBuilder Begin() => new JsonBuilder().BeginObject();
+
+    public static JsonBuilder Begin(string instance) => Begin().Add("key", instance);
+
+    public static JsonBuilder Begin(WorkId work) => Begin(work.Instance).Add("number", work.Number);
+
+    public static byte[] ToList(IEnumerable<WorkflowStatus> statuses) => JsonMembers.ToList(statuses.Select(WorkflowStatuses.ToName));
+
+    /// <summary>Whether the same call may succeed later.</summary>
+    public static bool IsTransient(CsmrException failure) =>
+        failure is CsmrUnavailableException or CsmrOutcomeUnknownException or { Code: "not-enabled" };
+
+    public Task<CallResult> CallAsync(string operation, JsonBuilder arguments, CancellationToken cancellationToken = default) =>
+        host.CallAsync(operation, arguments.EndObject().ToUtf8(), waits: false, cancellationToken);
+
+    /// <summary>Waits some seconds for a result that is not empty.</summary>
+    public async Task<JsonElement> WaitAsync(string operation, JsonBuilder arguments, CancellationToken cancellationToken) =>
+        (await host.CallAsync(operation, arguments.EndObject().ToUtf8(), waits: true, cancellationToken)).Result;
+
+    /// <summary>Makes a call that answers whether it has changed something.</summary>
+    public async Task<bool> ChangeAsync(string operation, JsonBuilder arguments) => (await CallAsync(operation, arguments)).Result.GetBoolean();
+
+    public Task<bool> RenewAsync(WorkToken token) => ChangeAsync(HubOperations.Renew, Begin(token.Id).Add("token", token.Take));
+
+    public Task<bool> ReleaseAsync(WorkToken token) => ChangeAsync(HubOperations.Release, Begin(token.Id).Add("token", token.Take));
+
+    public async Task<HistoryPage> ReadHistoryAsync(string instance, long from, CancellationToken cancellationToken)
+    {
+        var page = await CallAsync(ClientOperations.History, Begin(instance).Add("from", from), cancellationToken);
+        return new([.. page.Result.ListItems().Select(WorkflowEvent.Read)], page.Json.FindNumber("next"), page.Json.FindNumber("execution")!.Value);
+    }
+}

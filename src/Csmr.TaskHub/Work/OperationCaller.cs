@@ -1,0 +1,81 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+using Csmr.Client;
+using Csmr.Client.Hosting;
+using Csmr.Workflows.Events;
+
+namespace Csmr.TaskHub.Work;
+
+/// <summary>Runs the activities that are operations of the cluster. WF5: one atomic call executes the operation and records its answer.</summary>
+internal sealed class OperationCaller(Hub hub, WorkflowService service)
+{
+    private const int CallsAtOnceMax = 128;
+
+    public Worker ToWorker() => new([new WorkFilter(WorkKind.Operation)], new Dictionary<WorkKind, int> { [WorkKind.Operation] = CallsAtOnceMax }, CallAsync);
+
+    /// <summary>The SDK for .NET puts the input of an activity into a list.</summary>
+    /// <returns>Null unless the input is an object, or nothing.</returns>
+    private static JsonProperty[]? ReadArguments(string? input)
+    {
+        try
+        {
+            var json = JsonMembers.Parse(Encoding.UTF8.GetBytes(input is null or "" ? "null" : input));
+            json = json.ValueKind == JsonValueKind.Array && json.GetArrayLength() <= 1 ? json.EnumerateArray().FirstOrDefault() : json;
+            JsonProperty[]? given = json.ValueKind switch
+            {
+                JsonValueKind.Object => [.. json.EnumerateObject()],
+                JsonValueKind.Null or JsonValueKind.Undefined => [],
+                _ => null,
+            };
+            return given?.Any(static one => one.Name.StartsWith(WorkflowSteps.NameOwnArgument(""), StringComparison.Ordinal)) == false ? given : null;
+        }
+        catch (Exception cause) when (cause is JsonException or InvalidOperationException)
+        {
+            return null;
+        }
+    }
+
+    // A failure is recorded apart. That is safe: the operation has changed nothing, and no call of it succeeds after that record.
+    private async Task CallAsync(TakenWork work)
+    {
+        if (await TryCallAsync(work) is { } failure)
+        {
+            await hub.Completions.FinishTaskAsync(work.Token, new WorkflowEvent(EventTypes.TaskFailed) { Failure = failure }, hub.Stopping);
+        }
+
+        hub.Held.End(work.Token);
+    }
+
+    /// <returns>The failure; null if the operation is done.</returns>
+    private async Task<byte[]?> TryCallAsync(TakenWork work)
+    {
+        var name = work.Type.Name[WorkflowSteps.OperationPrefix.Length..];
+        if (!service.Calls.Contains(work.Type.Name))
+        {
+            return WorkflowEvent.Fail(
+                "forbidden",
+                $"Workflows may not call '{name}'. Name it as SERVICE.OPERATION, and list it under 'calls' of '{service.Name}' in the manifest.");
+        }
+
+        if (ReadArguments(work.Task.Data) is not { } given)
+        {
+            return WorkflowEvent.Fail("invalid-input", $"The input of '{name}' must be a JSON object with the operation's arguments.");
+        }
+
+        var call = hub.BeginCall();
+        var arguments = given.Aggregate(MachineCalls.Begin(), static (json, one) => json.Member(one.Name).Raw(JsonMarshal.GetRawUtf8Value(one.Value)))
+            .Add(WorkflowSteps.NameOwnArgument("key"), work.Id.Instance)
+            .Add(WorkflowSteps.NameOwnArgument("number"), work.Id.Number)
+            .Add(WorkflowSteps.NameOwnArgument("takesTurn"), call.TryReserve(work.TurnType));
+        try
+        {
+            await call.RunAsync(work.Type.Name, arguments);
+            return null;
+        }
+        catch (CsmrException failure) when (!MachineCalls.IsTransient(failure))
+        {
+            return WorkflowEvent.Fail(failure.Code, failure.Message, isFinal: failure is CsmrInvalidCallException);
+        }
+    }
+}

@@ -1,0 +1,170 @@
+using Csmr.Workflows.Events;
+using Csmr.Workflows.State;
+
+namespace Csmr.Workflows.Rules;
+
+/// <summary>What clients, entities and other instances do to an instance. The answer is false if nothing has changed.</summary>
+internal static class Arrivals
+{
+    private static readonly Outcome Changed = Outcome.Done(Value.Of(true));
+    private static readonly Outcome Unchanged = Outcome.Done(Value.Of(false));
+
+    /// <summary>Takes an event from outside.</summary>
+    /// <param name="replaces">For a start: the statuses in which an instance with the id is replaced; null if it must have ended.</param>
+    public static Outcome Accept(this Instance instance, WorkflowEvent arrived, IReadOnlyList<WorkflowStatus>? replaces = null)
+    {
+        // The sender has checked the size of an event between a parent and its child.
+        if (arrived.Instance is null && Refusals.CheckSize(arrived, arrived.ToJson()) is { } tooLarge)
+        {
+            return tooLarge;
+        }
+
+        return arrived.Type switch
+        {
+            EventTypes.Started => instance.Start(arrived, replaces ?? WorkflowStatuses.Ended),
+            _ when !instance.Exists => arrived.Instance is null ? Refusals.Lacks(instance.Key) : Unchanged,
+            _ when !instance.IsAlive => Unchanged,
+            EventTypes.Raised => instance.Raise(arrived),
+            EventTypes.Suspended => instance.Suspend(arrived),
+            EventTypes.Resumed => instance.Resume(arrived),
+            EventTypes.Terminated => instance.Terminate(arrived),
+            EventTypes.ChildCompleted or EventTypes.ChildFailed => instance.TakeResult(arrived),
+            _ => Refusals.Invalid.Because($"A workflow cannot get the event '{arrived.Type}'."),
+        };
+    }
+
+    /// <summary>Deletes an instance that has ended.</summary>
+    /// <param name="parent">If this is given, only a child of that instance is deleted.</param>
+    public static Outcome Purge(this Instance instance, string? parent)
+    {
+        if (!instance.ExistsBelow(parent))
+        {
+            return Unchanged;
+        }
+
+        if (instance.IsAlive)
+        {
+            return Refusals.NotEnded.Because($"The workflow '{instance.Key}' is {instance.Row.Status.ToName()}. Terminate it first.");
+        }
+
+        instance.State.Remove(instance.Key);
+        return Changed;
+    }
+
+    /// <summary>Lists the children of an instance, if <see cref="Purge"/> would delete that instance.</summary>
+    public static IEnumerable<string> ListPurgedWith(this Instance instance, string? parent) =>
+        instance.ExistsBelow(parent) && !instance.IsAlive ? instance.ListChildren().Select(static child => child.Key).Distinct() : [];
+
+    private static bool ExistsBelow(this Instance instance, string? parent) =>
+        instance.Exists && (parent is null || instance.State.GetStart(instance.Key).Instance == parent);
+
+    private static Outcome Start(this Instance instance, WorkflowEvent start, IReadOnlyList<WorkflowStatus> replaces)
+    {
+        if (string.IsNullOrEmpty(start.Name))
+        {
+            return Refusals.Invalid.Because("A workflow needs a name.");
+        }
+
+        if (instance.Exists && !replaces.Contains(instance.Row.Status))
+        {
+            var reason = $"An instance with the id '{instance.Key}' already exists. It is {instance.Row.Status.ToName()}.";
+            instance.TellParent(start, result: null, WorkflowEvent.Fail(Refusals.Exists.Code, reason, isFinal: false));
+            return start.Instance is null ? Refusals.Exists.Because(reason) : Changed;
+        }
+
+        if (instance.IsAlive)
+        {
+            instance.Terminate(new WorkflowEvent(EventTypes.Terminated));
+        }
+
+        instance.State.Remove(instance.Key);
+        instance.Begin(start, WorkflowStatus.Pending, instance.NowMs);
+        return Changed;
+    }
+
+    private static Outcome Raise(this Instance instance, WorkflowEvent raised)
+    {
+        var json = instance.Stamp(raised);
+        if (instance.CheckRoom(json.Length) is { } full)
+        {
+            return full;
+        }
+
+        instance.Receive(json);
+        return Changed;
+    }
+
+    // A turn that is under way still ends.
+    private static Outcome Suspend(this Instance instance, WorkflowEvent suspended)
+    {
+        if (instance.Row.Status == WorkflowStatus.Suspended)
+        {
+            return Unchanged;
+        }
+
+        if (instance.Raise(suspended) is { IsDone: false } full)
+        {
+            return full;
+        }
+
+        instance.Row = instance.Row with { Status = WorkflowStatus.Suspended };
+        if (instance.FindWork(WorkRow.TurnNumber) is { Token: 0 })
+        {
+            instance.SetWork(WorkRow.TurnNumber, null);
+        }
+
+        return Changed;
+    }
+
+    private static Outcome Resume(this Instance instance, WorkflowEvent resumed)
+    {
+        if (instance.Row is not { Status: WorkflowStatus.Suspended } row)
+        {
+            return Unchanged;
+        }
+
+        instance.Row = row with { Status = row.HistoryCount == 0 ? WorkflowStatus.Pending : WorkflowStatus.Running };
+        instance.Receive(instance.Stamp(resumed));
+        return Changed;
+    }
+
+    // It needs no worker, so it also ends an instance whose code is gone or hangs.
+    private static Outcome Terminate(this Instance instance, WorkflowEvent terminated)
+    {
+        if (terminated.Instance is not null && !instance.IsChildOf(terminated))
+        {
+            return Unchanged;
+        }
+
+        instance.AppendTurn(instance.NowMs, lastEvent: long.MaxValue);
+        instance.Append(instance.Stamp(terminated));
+        instance.State.Remove(instance.Key, static (place, _) => place.Table == Table.Work);
+        foreach (var (child, _) in terminated.IsRecursive ? instance.ListChildren().Where(static one => !one.HasEnded) : [])
+        {
+            instance.Send(child, terminated with { Instance = instance.Key, Execution = instance.Row.Execution });
+        }
+
+        instance.End(new WorkflowEvent(EventTypes.Ended) { Status = WorkflowStatus.Terminated, Data = terminated.Data });
+        return Changed;
+    }
+
+    private static bool IsChildOf(this Instance instance, WorkflowEvent sent) =>
+        instance.State.GetStart(instance.Key) is var start && start.Instance == sent.Instance && start.Execution == sent.Execution;
+
+    // WF4: a result for an earlier execution is dropped.
+    private static Outcome TakeResult(this Instance instance, WorkflowEvent result)
+    {
+        if (result.Execution != instance.Row.Execution)
+        {
+            return Unchanged;
+        }
+
+        if (instance.Raise(result) is { IsDone: false } full)
+        {
+            var failed = result with { Type = EventTypes.ChildFailed, Data = null, Failure = WorkflowEvent.Fail(full.Code, full.Message) };
+            instance.Receive(instance.Stamp(failed));
+        }
+
+        return Changed;
+    }
+}

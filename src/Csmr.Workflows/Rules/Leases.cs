@@ -1,0 +1,132 @@
+using Csmr.Workflows.Events;
+using Csmr.Workflows.State;
+
+namespace Csmr.Workflows.Rules;
+
+/// <summary>Gives work to takers, and takes it back (WF1, WF3).</summary>
+internal static class Leases
+{
+    // An answer is kept for retries at each replica. So a taker reads a longer history by itself, from one replica.
+    private const int PastBytesMax = 8 << 10;
+
+    // With one more event, this stays below the 4 MiB that a worker takes in one message.
+    private const int NewBytesMax = 2 << 20;
+
+    private const int DueAtOnceMax = 1000;
+    private const long FirstPauseMs = 250;
+    private const int PauseDoublingsMax = 5;
+
+    /// <summary>Takes work that is ready.</summary>
+    /// <returns>Its description as JSON; null if it is not ready.</returns>
+    public static byte[]? Take(this Instance instance, long number)
+    {
+        if (instance.FindWork(number) is not { IsReady: true } work)
+        {
+            return null;
+        }
+
+        var row = instance.Row;
+        work = work with { Token = instance.NextNumber(), Takes = work.Takes + 1, DueAtMs = instance.NowMs + instance.Settings.LeaseMs };
+        var json = work.Type.AddTo(new JsonBuilder().BeginObject())
+            .Add("instance", instance.Key)
+            .Add("number", number)
+            .Add("token", work.Token)
+            .Add("leaseMs", instance.Settings.LeaseMs)
+            .Add("execution", work.Execution)
+            .Add("workflow", row.Name)
+            .Add("workflowVersion", row.Version);
+        if (work.Type.Kind == WorkKind.Turn)
+        {
+            work = work with { TakenAtMs = instance.NowMs, LastEvent = instance.DescribeTurn(row, json) };
+        }
+        else
+        {
+            json.Add("task", work.Event);
+        }
+
+        instance.SetWork(number, work);
+        return json.EndObject().ToUtf8();
+    }
+
+    /// <summary>Extends a lease. An activity that has returned goes back to its worker, who is still running it.</summary>
+    public static bool Renew(this Instance instance, long number, long token)
+    {
+        var work = instance.FindWork(number);
+        var mayRenew = token > 0 && (work?.Token == token || work is { Token: 0, Type.Kind: WorkKind.Activity });
+        if (mayRenew)
+        {
+            instance.SetWork(number, work! with { Token = token, DueAtMs = instance.NowMs + instance.Settings.LeaseMs });
+        }
+
+        return mayRenew;
+    }
+
+    /// <summary>Gives work back. If that happens again and again, the work pauses first.</summary>
+    public static bool Release(this Instance instance, long number, long token)
+    {
+        if (token <= 0 || instance.FindWork(number) is not { } work || work.Token != token)
+        {
+            return false;
+        }
+
+        var pauseMs = work.Takes < 2 ? 0 : FirstPauseMs << (int)Math.Min(work.Takes - 2, PauseDoublingsMax);
+        instance.Return(number, work, instance.NowMs + pauseMs);
+        return true;
+    }
+
+    /// <summary>Does what is due, in the order of its times.</summary>
+    public static bool Wake(this Instance instance)
+    {
+        var due = instance.State.Indexes.ListDue(instance.Key, instance.NowMs).Take(DueAtOnceMax).ToList();
+        foreach (var number in due)
+        {
+            switch (instance.FindWork(number))
+            {
+                case { Type.Kind: WorkKind.Expiry }:
+                    instance.State.Remove(instance.Key);
+                    break;
+                case { Type.Kind: WorkKind.Timer } timer:
+                    instance.SetWork(number, null);
+                    instance.Receive(instance.Stamp(WorkflowEvent.Read(timer.Event) with { Type = EventTypes.TimerFired }));
+                    break;
+                case { } work:
+                    instance.Return(number, work, atMs: 0);
+                    break;
+            }
+        }
+
+        return due.Count > 0;
+    }
+
+    private static void Return(this Instance instance, long number, WorkRow work, long atMs)
+    {
+        if (work.Type.Kind == WorkKind.Turn && instance.Row.Status == WorkflowStatus.Suspended)
+        {
+            instance.SetWork(number, null);
+        }
+        else
+        {
+            instance.OfferWork(number, work, atMs);
+        }
+    }
+
+    /// <returns>The number of the last event of the inbox that the turn gets.</returns>
+    private static long DescribeTurn(this Instance instance, InstanceRow row, JsonBuilder json)
+    {
+        json.Add("atMs", instance.NowMs).Add("span", row.Span).Add("pastCount", row.HistoryCount);
+        if (row.Bytes <= PastBytesMax)
+        {
+            json.Add("past", JsonMembers.ToList(instance.State.List<EventRow>(instance.Key, Table.History).Select(static one => one.Row.Json)));
+        }
+
+        var (start, last) = (json.Member("events").BeginList().Length, 0L);
+        foreach (var (number, waiting) in instance.Inbox.TakeWhile(_ => json.Length - start < NewBytesMax))
+        {
+            json.Raw(waiting.Json);
+            last = number;
+        }
+
+        json.EndList();
+        return last;
+    }
+}

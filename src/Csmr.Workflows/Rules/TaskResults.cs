@@ -1,0 +1,46 @@
+using System.Text;
+using Csmr.Workflows.Events;
+using Csmr.Workflows.State;
+
+namespace Csmr.Workflows.Rules;
+
+/// <summary>Records the result of an activity or an operation, once (WF3, WF5).</summary>
+internal static class TaskResults
+{
+    // A failure of this size always has room, so that a task with too large a result can still end.
+    private const int SmallBytes = 2 << 10;
+
+    /// <summary>Ends a task. Each of its takers may do that, and the first one counts.</summary>
+    /// <returns>False if the task has ended before.</returns>
+    public static Outcome FinishTask(this Instance instance, long number, WorkflowEvent result) => (instance.FindWork(number), result) switch
+    {
+        ({ Type.Kind: WorkKind.Activity } task, { Type: EventTypes.TaskCompleted }) => instance.Finish(number, task, result),
+        ({ Type.Kind: WorkKind.Activity or WorkKind.Operation } task, { Type: EventTypes.TaskFailed }) => instance.Finish(number, task, result),
+        _ => Outcome.Done(Value.Of(false)),
+    };
+
+    /// <summary>WF5: the last step of the atomic call of an operation. Its refusal takes the operation back.</summary>
+    public static Outcome RecordOperation(this Instance instance, long number, byte[] answer) =>
+        instance.FindWork(number) is { Type.Kind: WorkKind.Operation } task
+            ? instance.Finish(number, task, new WorkflowEvent(EventTypes.TaskCompleted) { Data = Encoding.UTF8.GetString(answer) })
+            : Refusals.NotOpen.Because($"The workflow '{instance.Key}' does not wait for this operation.");
+
+    private static Outcome Finish(this Instance instance, long number, WorkRow task, WorkflowEvent result)
+    {
+        // WF4: a result for an earlier execution is dropped.
+        if (instance.IsAlive && task.Execution == instance.Row.Execution)
+        {
+            var json = instance.Stamp(result with { Id = WorkflowEvent.Read(task.Event).Id });
+            var isSmallFailure = result.Type == EventTypes.TaskFailed && json.Length <= SmallBytes;
+            if (!isSmallFailure && (Refusals.CheckSize(result, json) ?? instance.CheckRoom(json.Length)) is { } tooLarge)
+            {
+                return tooLarge;
+            }
+
+            instance.Receive(json);
+        }
+
+        instance.SetWork(number, null);
+        return Outcome.Done(Value.Of(true));
+    }
+}

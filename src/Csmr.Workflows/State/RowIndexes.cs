@@ -1,0 +1,102 @@
+using Csmr.Workflows.Events;
+
+namespace Csmr.Workflows.State;
+
+/// <summary>Finds instances by their status, and work by its type or its time. All of it follows from the rows.</summary>
+internal sealed class RowIndexes
+{
+    private OrderedMap<(WorkflowStatus Status, OrdinalKey Key), bool> _byStatus = new();
+    private OrderedMap<(long DueAtMs, Place Place), bool> _due = new();
+    private OrderedMap<(OrdinalKey Key, long DueAtMs, long Number), bool> _dueByKey = new();
+    private OrderedMap<(WorkType Type, long Since, Place Place), bool> _ready = new();
+    private OrderedMap<WorkType, long> _readyCounts = new();
+    private long[] _statusCounts = new long[WorkflowStatuses.All.Count];
+
+    /// <summary>The earliest time at which work is due; <see cref="long.MaxValue"/> if none waits.</summary>
+    public long DueAtMs => _due.TryFirst(out var first, out _) ? first.DueAtMs : long.MaxValue;
+
+    /// <summary>The types that have ready work, with its number.</summary>
+    public IEnumerable<KeyValuePair<WorkType, long>> ReadyTypes => _readyCounts.All();
+
+    public RowIndexes Copy() => new()
+    {
+        _byStatus = _byStatus.Copy(),
+        _due = _due.Copy(),
+        _dueByKey = _dueByKey.Copy(),
+        _ready = _ready.Copy(),
+        _readyCounts = _readyCounts.Copy(),
+        _statusCounts = [.. _statusCounts],
+    };
+
+    public long Count(WorkflowStatus status) => _statusCounts[(int)status];
+
+    public IEnumerable<string> ListKeys(WorkflowStatus status, string from) =>
+        _byStatus.From((status, from)).TakeWhile(pair => pair.Key.Status == status).Select(static pair => pair.Key.Key.Text);
+
+    /// <summary>Lists the ready work of a type, the oldest first.</summary>
+    public IEnumerable<(long Since, Place Place)> ListReady(WorkType type) => _ready.From((type, 0, new Place("", default, 0)))
+        .TakeWhile(pair => pair.Key.Type == type)
+        .Select(static pair => (pair.Key.Since, pair.Key.Place));
+
+    public IEnumerable<string> ListDueKeys(long nowMs) =>
+        _due.All().TakeWhile(pair => pair.Key.DueAtMs <= nowMs).Select(static pair => pair.Key.Place.Key).Distinct();
+
+    /// <summary>Lists the numbers of an instance's work that is due, the earliest first.</summary>
+    public IEnumerable<long> ListDue(string key, long nowMs) => _dueByKey.From((key, 0, 0))
+        .TakeWhile(pair => pair.Key.Key.Text == key && pair.Key.DueAtMs <= nowMs)
+        .Select(static pair => pair.Key.Number);
+
+    public void Change(Place place, Row? before, Row? after)
+    {
+        if (before is not InstanceRow old || after is not InstanceRow row || old.Status != row.Status)
+        {
+            Note(place, before, isThere: false);
+            Note(place, after, isThere: true);
+        }
+    }
+
+    private static void Note<TKey>(OrderedMap<TKey, bool> index, TKey key, bool isThere)
+        where TKey : struct, IComparable<TKey>
+    {
+        if (isThere)
+        {
+            index.Set(key, true);
+        }
+        else
+        {
+            index.Remove(key);
+        }
+    }
+
+    private void Note(Place place, Row? row, bool isThere)
+    {
+        switch (row)
+        {
+            case InstanceRow instance:
+                Note(_byStatus, (instance.Status, place.Key), isThere);
+                _statusCounts[(int)instance.Status] += isThere ? 1 : -1;
+                break;
+            case WorkRow { IsReady: true } work:
+                Note(_ready, (work.Type, work.Since, place), isThere);
+                CountReady(work.Type, isThere ? 1 : -1);
+                break;
+            case WorkRow work:
+                Note(_due, (work.DueAtMs, place), isThere);
+                Note(_dueByKey, (place.Key, work.DueAtMs, place.Number), isThere);
+                break;
+        }
+    }
+
+    private void CountReady(WorkType type, int change)
+    {
+        _readyCounts.TryGet(type, out var count);
+        if (count + change > 0)
+        {
+            _readyCounts.Set(type, count + change);
+        }
+        else
+        {
+            _readyCounts.Remove(type);
+        }
+    }
+}

@@ -1,0 +1,76 @@
+using Csmr.Messages;
+using Csmr.Workflows.Events;
+
+namespace Csmr.Workflows.State;
+
+/// <summary>The rows of all instances, and their messages.</summary>
+internal sealed class WorkflowState
+{
+    private const int NumberBitsPerMs = 10;
+
+    private OrderedMap<Place, Row> _rows = new();
+
+    public RowIndexes Indexes { get; private init; } = new();
+
+    public Outbox Outbox { get; init; } = new();
+
+    public long LastNumber { get; set; }
+
+    /// <summary>If this is set, it gets each row that is replaced; null for a place that was empty.</summary>
+    public List<(Place Place, Row? Row)>? Replaced { get; set; }
+
+    public int Count => _rows.Count;
+
+    /// <summary>Returns about the time at which a number was drawn.</summary>
+    public static long ToTimeMs(long number) => number >> NumberBitsPerMs;
+
+    /// <summary>
+    /// Numbers follow the time. So a cluster that starts from a backup repeats no token that a worker still has, and the numbers of
+    /// moved keys sort with the others.
+    /// </summary>
+    public long NextNumber(long nowMs) => LastNumber = Math.Max(LastNumber + 1, nowMs << NumberBitsPerMs);
+
+    /// <summary>Copies it in constant time.</summary>
+    public WorkflowState Copy() => new() { _rows = _rows.Copy(), Indexes = Indexes.Copy(), Outbox = Outbox.Copy(), LastNumber = LastNumber };
+
+    public Row? Find(Place place) => _rows.TryGet(place, out var row) ? row : null;
+
+    public InstanceRow? FindInstance(string key) => (InstanceRow?)Find(new Place(key, Table.Instance, 0));
+
+    public IEnumerable<KeyValuePair<Place, Row>> ListFrom(string key) => _rows.From(new Place(key, Table.Instance, 0));
+
+    /// <summary>Lists the rows of one table of an instance.</summary>
+    public IEnumerable<(long Number, TRow Row)> List<TRow>(string key, Table table, long from = 0)
+        where TRow : Row =>
+        _rows.From(new Place(key, table, from))
+            .TakeWhile(pair => pair.Key.Table == table && pair.Key.Key == key)
+            .Select(static pair => (pair.Key.Number, (TRow)pair.Value));
+
+    /// <summary>Writes a row; null removes it.</summary>
+    public void Set(Place place, Row? row)
+    {
+        Row? before;
+        _ = row is null ? _rows.Remove(place, out before) : _rows.Set(place, row, out before);
+        Indexes.Change(place, before, row);
+        Replaced?.Add((place, before));
+    }
+
+    /// <summary>Removes the rows of an instance. Its messages stay.</summary>
+    public void Remove(string key, Func<Place, Row, bool>? isMeant = null)
+    {
+        foreach (var (place, row) in ListFrom(key).TakeWhile(pair => pair.Key.Key == key).ToList())
+        {
+            if (isMeant?.Invoke(place, row) ?? true)
+            {
+                Set(place, null);
+            }
+        }
+    }
+
+    /// <summary>Stores a message, also if the outbox is full.</summary>
+    public void Send(string sender, Message message, long nowMs) => Outbox.Add(new StoredMessage(sender, NextNumber(nowMs), nowMs, message));
+
+    /// <summary>Finds the event that has started an instance. It is the second one of the history, or still in the inbox.</summary>
+    public WorkflowEvent GetStart(string key) => WorkflowEvent.Read(
+        ((EventRow?)Find(new Place(key, Table.History, 1)) ?? List<EventRow>(key, Table.Inbox).First().Row).Json);
+}

@@ -1,0 +1,106 @@
+using System.Buffers;
+using System.Collections.Frozen;
+using Csmr.Messages;
+using Csmr.Workflows.Events;
+using Csmr.Workflows.Operations;
+using Csmr.Workflows.Rules;
+using Csmr.Workflows.State;
+
+namespace Csmr.Workflows;
+
+/// <summary>The <c>workflow</c> machine: the instances of Durable Task, each with its history and the work that it waits for.</summary>
+public sealed class WorkflowMachineType : IStateMachineType
+{
+    private static readonly WorkflowOperation[] All = [.. ClientOperations.All, .. HubOperations.All];
+
+    private static readonly MachineDefinition Machine = new(
+        Receiver.Workflow,
+        "Workflows of Durable Task: processes that go on after each crash.",
+        Array.ConvertAll(All, static operation => operation.Definition),
+        WorkflowSettings.Definitions)
+    {
+        Version = Levels.Newest,
+        IsPartOfPlatform = true,
+        Receivers = [Receiver.Workflow],
+    };
+
+    /// <inheritdoc/>
+    public MachineDefinition Definition => Machine;
+
+    internal static FrozenDictionary<string, WorkflowOperation> Operations { get; } =
+        All.ToFrozenDictionary(static operation => operation.Definition.Name, StringComparer.Ordinal);
+
+    /// <inheritdoc/>
+    public IStateMachine Create(MachineSettings settings) => new WorkflowMachine(new WorkflowSettings(settings));
+}
+
+internal sealed class WorkflowMachine(WorkflowSettings settings) : IDivisibleStateMachine, ITimedStateMachine, IMessageSender, IMessageReceiver
+{
+    private WorkflowState _state = new();
+
+    public long DueAtMs => _state.Indexes.DueAtMs;
+
+    public Outbox Outbox => _state.Outbox;
+
+    public Outcome Apply(Invocation invocation, in ApplyContext context) => Apply(_state, invocation, context.TimeMs);
+
+    // An event for an instance that is missing is retried, because its start may be on another way.
+    public MessageFailure? Receive(Message message, in ApplyContext context)
+    {
+        var outcome = new Instance(_state, settings, message.To.Key, context.TimeMs).Accept(WorkflowEvent.Read(message.Body));
+        return outcome.IsDone ? null : MessageFailure.Of(outcome, isTemporary: false);
+    }
+
+    public Footprint FootprintOf(Invocation invocation) => invocation.Operation switch
+    {
+        { IsHint: true } => Footprint.None,
+        { KeyParameters: [] } => Footprint.Of(new FootprintItem("", FootprintItem.End, IsWrite: false)),
+        { Access: OperationAccess.Read } => Footprint.Read(invocation[0].AsString()),
+        _ => Footprint.Write(invocation[0].AsString()),
+    };
+
+    public IEnumerable<Invocation> FindDue(long nowMs) =>
+        _state.Indexes.ListDueKeys(nowMs).Select(static key => new Invocation(HubOperations.Wake, [Value.Of(key)]));
+
+    public void Snapshot(IBufferWriter<byte> output) => WorkflowCodec.Write(_state, output);
+
+    public IStateView Capture() => new View(_state.Copy());
+
+    public void Restore(ReadOnlyMemory<byte> snapshot) => _state = WorkflowCodec.Read(snapshot);
+
+    public IEnumerable<StateItem> CaptureItems() => WorkflowCodec.ListItems(_state.Copy(), "", to: null);
+
+    public IEnumerable<StateItem> ItemsIn(string from, string? to) => WorkflowCodec.ListItems(_state, from, to);
+
+    public void Take(StateItem item) => WorkflowCodec.Take(item, _state);
+
+    public void Forget(string key)
+    {
+        _state.Remove(key);
+        Outbox.RemoveAfter(key, 0);
+    }
+
+    public void Succeed(IStateMachine former) => _state.LastNumber = Math.Max(_state.LastNumber, ((WorkflowMachine)former)._state.LastNumber);
+
+    /// <summary>Executes the update on a copy, which costs little, to see which rows it replaces.</summary>
+    public ReadOnlyMemory<byte> Save(Invocation invocation, in ApplyContext context)
+    {
+        var trial = _state.Copy();
+        trial.Replaced = [];
+        Apply(trial, invocation, context.TimeMs);
+        return WorkflowCodec.Save(invocation[0].AsString(), _state.LastNumber, trial.Replaced);
+    }
+
+    public void PutBack(ReadOnlyMemory<byte> saved) => WorkflowCodec.PutBack(saved, _state);
+
+    private Outcome Apply(WorkflowState state, Invocation invocation, long nowMs)
+    {
+        var key = invocation.Operation.KeyParameters.Count > 0 ? invocation[0].AsString() : "";
+        return WorkflowMachineType.Operations[invocation.Operation.Name].Apply(new Instance(state, settings, key, nowMs), invocation);
+    }
+
+    private sealed class View(WorkflowState state) : IStateView
+    {
+        public void Write(IBufferWriter<byte> output) => WorkflowCodec.Write(state, output);
+    }
+}
