@@ -6,7 +6,6 @@ namespace Shop;
 /// <summary>Charges the card, waits three days for the warehouse, and else refunds. Its id is the key of the order.</summary>
 public sealed class Fulfil : TaskOrchestrator<Payment, string>
 {
-    private static readonly TimeSpan TimeToCharge = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan TimeToPack = TimeSpan.FromDays(3);
 
     private static readonly TaskOptions FewTries = TaskOptions.FromRetryPolicy(new RetryPolicy(4, TimeSpan.FromSeconds(2), 2));
@@ -43,13 +42,14 @@ public sealed class Fulfil : TaskOrchestrator<Payment, string>
     /// <summary>Returns null if the provider has given no answer. It may have charged the card.</summary>
     private static async Task<bool?> ChargeAsync(TaskOrchestrationContext context, Payment payment)
     {
-        using var timer = new CancellationTokenSource();
-        var charging = context.CallActivityAsync<bool>(nameof(ChargeCard), payment, FewTries);
-        await Task.WhenAny(charging, context.CreateTimer(TimeToCharge, timer.Token));
-#pragma warning disable CA1849, VSTHRD103 // A workflow must not leave its thread.
-        timer.Cancel();
-#pragma warning restore CA1849, VSTHRD103
-        return charging.IsCompletedSuccessfully ? await charging : null;
+        try
+        {
+            return await context.CallActivityAsync<bool>(nameof(ChargeCard), payment, FewTries);
+        }
+        catch (TaskFailedException)
+        {
+            return null;
+        }
     }
 
     private static async Task WaitForWarehouseAsync(TaskOrchestrationContext context)

@@ -15,7 +15,9 @@ namespace Csmr.DurableTask;
 /// <summary>Connects the SDK of Durable Task to CSMR.</summary>
 public static class CsmrDurableTaskExtensions
 {
-    /// <summary>Gets work from the server in this program, or from the cluster in memory that a test has registered. It needs no port.</summary>
+    /// <summary>
+    /// Gets work from the server in this program, or from the cluster in memory that a test has registered. It needs no port.
+    /// </summary>
     /// <param name="worker">The worker.</param>
     /// <returns>The worker.</returns>
     public static IDurableTaskWorkerBuilder UseCsmr(this IDurableTaskWorkerBuilder worker) => worker.Use(FindLocal);
@@ -47,7 +49,7 @@ public static class CsmrDurableTaskExtensions
     /// </summary>
     /// <typeparam name="T">A generated interface, or one of your own.</typeparam>
     /// <param name="context">The workflow.</param>
-    /// <param name="service">The service; null if the interface names it, or if only one service under <c>calls</c> has the operation.</param>
+    /// <param name="service">The service; null if the interface names it, or if the operation's name is unique in <c>calls</c>.</param>
     /// <param name="options">The policy for retries; null for none. A cluster that is unavailable needs no policy.</param>
     /// <returns>The object.</returns>
     public static T Service<T>(this TaskOrchestrationContext context, string? service = null, TaskOptions? options = null)

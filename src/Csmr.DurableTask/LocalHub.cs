@@ -19,8 +19,9 @@ internal sealed class LocalHub : IAsyncDisposable, IDisposable
 
     public LocalHub(IServiceProvider services)
     {
-        _host = services.GetService<ICsmrCaller>() as IWorkflowHost ?? services.GetService<IWorkflowHost>() ?? throw new InvalidOperationException(
-            "UseCsmr() needs the server in this program. Call builder.AddCsmr(), or give a gateway's address: UseCsmr(\"http://csmr:4001\").");
+        _host = services.GetService<ICsmrCaller>() as IWorkflowHost ?? services.GetService<IWorkflowHost>()
+            ?? throw new InvalidOperationException(
+            "UseCsmr() needs the server in this program. Call builder.AddCsmr(), or give the address of a gateway's workflow port.");
         _log = (services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Csmr.TaskHub");
         Invoker = new LocalInvoker(GetService);
     }

@@ -9,7 +9,8 @@ namespace Csmr.DurableTask;
 internal sealed class LocalInvoker(Func<TaskHubService> getService) : CallInvoker
 {
     private static readonly Dictionary<string, MethodInfo> Methods =
-        typeof(TaskHubService).GetMethods().Where(static method => method.GetParameters().Length >= 2).ToDictionary(static method => method.Name);
+        typeof(TaskHubService).GetMethods().Where(static method => method.GetParameters().Length >= 2)
+            .ToDictionary(static method => method.Name);
 
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
         Method<TRequest, TResponse> method, string? host, Grpc.Core.CallOptions options, TRequest request)

@@ -34,7 +34,8 @@ internal sealed class TaskHubService(Hub hub) : TaskHubSidecarService.TaskHubSid
         SendAsync<RaiseEventResponse>(request.InstanceId, new(EventTypes.Raised) { Name = request.Name, Data = request.Input });
 
     public override Task<TerminateResponse> TerminateInstance(TerminateRequest request, ServerCallContext context) =>
-        SendAsync<TerminateResponse>(request.InstanceId, new(EventTypes.Terminated) { Data = request.Output, IsRecursive = request.Recursive });
+        SendAsync<TerminateResponse>(
+            request.InstanceId, new(EventTypes.Terminated) { Data = request.Output, IsRecursive = request.Recursive });
 
     public override Task<SuspendResponse> SuspendInstance(SuspendRequest request, ServerCallContext context) =>
         SendAsync<SuspendResponse>(request.InstanceId, new(EventTypes.Suspended) { Data = request.Reason });
@@ -81,7 +82,8 @@ internal sealed class TaskHubService(Hub hub) : TaskHubSidecarService.TaskHubSid
         StreamInstanceHistoryRequest request, IServerStreamWriter<HistoryChunk> responseStream, ServerCallContext context) =>
         RunEmptyAsync<Empty>(() => _reads.StreamHistoryAsync(request, responseStream, context.CancellationToken));
 
-    public override Task GetWorkItems(GetWorkItemsRequest request, IServerStreamWriter<WorkItem> responseStream, ServerCallContext context) =>
+    public override Task GetWorkItems(
+        GetWorkItemsRequest request, IServerStreamWriter<WorkItem> responseStream, ServerCallContext context) =>
         new WorkerStream(hub, request).RunAsync(responseStream, context.CancellationToken);
 
     public override Task<CompleteTaskResponse> CompleteOrchestratorTask(OrchestratorResponse request, ServerCallContext context) =>
@@ -104,18 +106,21 @@ internal sealed class TaskHubService(Hub hub) : TaskHubSidecarService.TaskHubSid
         AbandonOrchestrationTaskRequest request, ServerCallContext context) =>
         RunEmptyAsync<AbandonOrchestrationTaskResponse>(() => hub.Held.GiveBackAsync(ReadToken(request.CompletionToken)));
 
-    public override Task<AbandonActivityTaskResponse> AbandonTaskActivityWorkItem(AbandonActivityTaskRequest request, ServerCallContext context) =>
+    public override Task<AbandonActivityTaskResponse> AbandonTaskActivityWorkItem(
+        AbandonActivityTaskRequest request, ServerCallContext context) =>
         RunEmptyAsync<AbandonActivityTaskResponse>(() => hub.Held.GiveBackAsync(ReadToken(request.CompletionToken)));
 
     public override Task<CreateTaskHubResponse> CreateTaskHub(CreateTaskHubRequest request, ServerCallContext context) =>
         request.RecreateIfExists ? throw NotServed(OneHub) : Task.FromResult(new CreateTaskHubResponse());
 
-    public override Task<DeleteTaskHubResponse> DeleteTaskHub(DeleteTaskHubRequest request, ServerCallContext context) => throw NotServed(OneHub);
+    public override Task<DeleteTaskHubResponse> DeleteTaskHub(DeleteTaskHubRequest request, ServerCallContext context) =>
+        throw NotServed(OneHub);
 
     public override Task<RewindInstanceResponse> RewindInstance(RewindInstanceRequest request, ServerCallContext context) =>
         throw NotServed("CSMR does not rewind a workflow, because it never rewrites a history. Restart the workflow instead.");
 
-    public override Task<SignalEntityResponse> SignalEntity(SignalEntityRequest request, ServerCallContext context) => throw NotServed(NoEntities);
+    public override Task<SignalEntityResponse> SignalEntity(SignalEntityRequest request, ServerCallContext context) =>
+        throw NotServed(NoEntities);
 
     public override Task<GetEntityResponse> GetEntity(GetEntityRequest request, ServerCallContext context) => throw NotServed(NoEntities);
 
@@ -128,7 +133,8 @@ internal sealed class TaskHubService(Hub hub) : TaskHubSidecarService.TaskHubSid
     public override Task<CompleteTaskResponse> CompleteEntityTask(EntityBatchResult request, ServerCallContext context) =>
         throw NotServed(NoEntities);
 
-    public override Task<AbandonEntityTaskResponse> AbandonTaskEntityWorkItem(AbandonEntityTaskRequest request, ServerCallContext context) =>
+    public override Task<AbandonEntityTaskResponse> AbandonTaskEntityWorkItem(
+        AbandonEntityTaskRequest request, ServerCallContext context) =>
         throw NotServed(NoEntities);
 
     private Task<T> SendAsync<T>(string instance, WorkflowEvent sent)

@@ -34,7 +34,8 @@ public sealed class WorkflowMachineType : IStateMachineType
     public IStateMachine Create(MachineSettings settings) => new WorkflowMachine(new WorkflowSettings(settings));
 }
 
-internal sealed class WorkflowMachine(WorkflowSettings settings) : IDivisibleStateMachine, ITimedStateMachine, IMessageSender, IMessageReceiver
+internal sealed class WorkflowMachine(WorkflowSettings settings)
+    : IDivisibleStateMachine, ITimedStateMachine, IMessageSender, IMessageReceiver
 {
     private WorkflowState _state = new();
 
@@ -80,7 +81,8 @@ internal sealed class WorkflowMachine(WorkflowSettings settings) : IDivisibleSta
         Outbox.RemoveAfter(key, 0);
     }
 
-    public void Succeed(IStateMachine former) => _state.LastNumber = Math.Max(_state.LastNumber, ((WorkflowMachine)former)._state.LastNumber);
+    public void Succeed(IStateMachine former) =>
+        _state.LastNumber = Math.Max(_state.LastNumber, ((WorkflowMachine)former)._state.LastNumber);
 
     /// <summary>Executes the update on a copy, which costs little, to see which rows it replaces.</summary>
     public ReadOnlyMemory<byte> Save(Invocation invocation, in ApplyContext context)

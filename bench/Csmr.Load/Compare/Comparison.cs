@@ -24,7 +24,7 @@ public sealed class Comparison
 
     /// <summary>The parts that a quick look leaves out.</summary>
     public static IReadOnlyList<string> LongParts { get; } =
-        ["entities", "operations", "indexes", "composite", .. SmallMachines.Parts, "research", .. UpkeepFigures.Parts];
+        ["entities", "operations", "indexes", "workflows", "composite", .. SmallMachines.Parts, "research", .. UpkeepFigures.Parts];
 
     /// <summary>The parts.</summary>
     public static IReadOnlyList<string> Parts { get; } =
@@ -91,6 +91,7 @@ public sealed class Comparison
         "operations" => new OperationFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
         "entities" => new EntityFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
         "indexes" => new IndexFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
+        "workflows" => new WorkflowFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
         "composite" => CompositeFigures.MeasureAsync(_contest.Options, _results, _log, _cancellation),
         "research" => new ResearchFigures(_contest.Options, _results, _log, _cancellation).MeasureAsync(),
         _ when SmallMachines.Parts.Contains(part) => new SmallMachines(_results, _log).MeasureAsync(part),

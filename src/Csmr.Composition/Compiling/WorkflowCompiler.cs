@@ -26,10 +26,13 @@ internal sealed class WorkflowCompiler(Plan plan, CompilationContext context, Se
 
         foreach (var second in services[true].Skip(1))
         {
-            Report(context, second.Name, "a manifest can have only one service with workflows", "give the first one 'partitions' or 'spares'");
+            Report(
+                context, second.Name, "a manifest can have only one service with workflows", "give the first one 'partitions' or 'spares'");
         }
 
-        return services[true].FirstOrDefault() is { } node ? plan with { Workflows = new WorkflowCompiler(plan, context, node).Compile() } : plan;
+        return services[true].FirstOrDefault() is { } node
+            ? plan with { Workflows = new WorkflowCompiler(plan, context, node).Compile() }
+            : plan;
     }
 
     private static void Report(CompilationContext context, Located<string> place, string message, string cure) =>
@@ -48,14 +51,16 @@ internal sealed class WorkflowCompiler(Plan plan, CompilationContext context, Se
             return null;
         }
 
-        var own = Machine.Operations.Where(static operation => operation.IsInternal).SelectMany(operation => operation.IsHint
-            ? _groups.Select(group => Plain(operation, new SingleRouter(group.Id)) with { Name = WorkflowSteps.NameHint(operation.Name, group.Id) })
-            : [Plain(operation, router)]);
+        var own = Machine.Operations.Where(static operation => operation.IsInternal).SelectMany(operation => ListPlans(operation, router));
         var record = Plain(Machine.Find(WorkflowSteps.Record)!, router).Steps[0];
-        var calls = ListCalled().Select(called => AddRecord(called.Operation, record) with { Name = WorkflowSteps.OperationPrefix + called.Name });
-        return new WorkflowPlan(
-            node.Name.Value, [.. _groups.Select(static group => group.Id)], [.. offered.Concat(own).Select(Hide!)], [.. calls.Select(Hide)]);
+        var calls = ListCalled().Select(one => AddRecord(one.Operation, record) with { Name = WorkflowSteps.OperationPrefix + one.Name });
+        GroupId[] groups = [.. _groups.Select(static group => group.Id)];
+        return new WorkflowPlan(node.Name.Value, groups, [.. offered.Concat(own).Select(Hide!)], [.. calls.Select(Hide)]);
     }
+
+    private IEnumerable<OperationPlan> ListPlans(OperationDefinition operation, Router router) => operation.IsHint
+        ? _groups.Select(one => Plain(operation, new SingleRouter(one.Id)) with { Name = WorkflowSteps.NameHint(operation.Name, one.Id) })
+        : [Plain(operation, router)];
 
     private OperationPlan Plain(OperationDefinition operation, Router router) =>
         SingleStepPlans.Of(node.Name.Value, operation, _groups[0].Settings, router, hasKeys: !operation.IsHint);
@@ -63,7 +68,9 @@ internal sealed class WorkflowCompiler(Plan plan, CompilationContext context, Se
     private OperationPlan Hide(OperationPlan operation) =>
         (operation with { Service = WorkflowSteps.Service, NeedsService = true }).ExposeIn(plan.ApiVersion);
 
-    /// <summary>Lists each operation under its full name. It also has its own name, and one with its machine, if no other one has them.</summary>
+    /// <summary>
+    /// Lists each operation under its full name. It also has its own name, and one with its machine, if no other one has them.
+    /// </summary>
     private IEnumerable<(string Name, OperationPlan Operation)> ListCalled()
     {
         OperationPlan[] called = [.. node.Calls.SelectMany(Find).DistinctBy(static operation => operation.FullName)];
@@ -105,7 +112,7 @@ internal sealed class WorkflowCompiler(Plan plan, CompilationContext context, Se
     private (string Reason, string Cure)? FindFlaw(OperationPlan operation) =>
         operation.RemovedReason is not null ? ("it is removed", "take it out of 'calls'")
         : operation.Steps.Any(static step => step.Operation.CannotBeTakenBack)
-            || operation.Spread?.Plain.Steps[0].Operation.Spread?.Kind == SpreadKind.Deletion && operation.IsSpread
+            || (operation.IsSpread && operation.Steps[^1].Operation.Spread?.Kind == SpreadKind.Deletion)
             ? ("it cannot be rolled back", "call it in an activity")
         : !operation.Steps.SelectMany(static step => step.Router.Groups).All(id => _groups.All(plan.Group(id)!.ForgetsWith))
             ? ("its groups and those of the workflows lose their data at different times", "give both 'durability: fsync'")
@@ -122,7 +129,8 @@ internal sealed class WorkflowCompiler(Plan plan, CompilationContext context, Se
         var joined = operation with
         {
             Access = OperationAccess.Update,
-            Parameters = [.. operation.Parameters, .. own.Select(static one => one with { Name = WorkflowSteps.NameOwnArgument(one.Name) })],
+            Parameters =
+                [.. operation.Parameters, .. own.Select(static one => one with { Name = WorkflowSteps.NameOwnArgument(one.Name) })],
             Fields = record.Operation.Fields,
             Consistency = Consistency.Atomic,
             OnRefusal = UndoRule.Undo,
@@ -136,8 +144,10 @@ internal sealed class WorkflowCompiler(Plan plan, CompilationContext context, Se
     // It is the body that REST would answer.
     private static RecordExpression DescribeAnswer(OperationPlan operation)
     {
-        FieldDefinition[] fields = [.. operation.Fields.Select(static (field, at) => at == 0 ? field with { Name = OutcomeJson.ResultName } : field)];
-        var members = fields.Select((field, at) => new RecordMember(field.Name, operation.Return?[at] ?? new FieldExpression(0, at, field.Type)));
+        FieldDefinition[] fields =
+            [.. operation.Fields.Select(static (field, at) => at == 0 ? field with { Name = OutcomeJson.ResultName } : field)];
+        var members =
+            fields.Select((field, at) => new RecordMember(field.Name, operation.Return?[at] ?? new FieldExpression(0, at, field.Type)));
         return new RecordExpression([.. members], ValueType.Record(fields));
     }
 }

@@ -9,7 +9,8 @@ using Microsoft.Extensions.Options;
 namespace Csmr.Grains.Calls;
 
 /// <inheritdoc cref="IWorkflowHost"/>
-internal sealed class WorkflowHost(Plan plan, CallRunner calls, KnownLocations locations, IOptions<GatewayOptions> options, TimeProvider clock)
+internal sealed class WorkflowHost(
+    Plan plan, CallRunner calls, KnownLocations locations, IOptions<GatewayOptions> options, TimeProvider clock)
     : IWorkflowHost
 {
     private readonly WorkflowBinding? _binding = WorkflowBinding.Of(plan, locations, options.Value.Limits, clock);
@@ -30,6 +31,7 @@ internal sealed class WorkflowHost(Plan plan, CallRunner calls, KnownLocations l
         var reply = await calls.InvokeAsync(_binding!.Binder, request, caller: null, cancellationToken);
         return reply.Status == CallStatus.Done
             ? new CallResult(reply.Body.AsSpan())
-            : throw new CallFailure { Status = reply.Status, Certainty = reply.Certainty, Code = reply.Code, Message = reply.Message }.ToException();
+            : throw new CallFailure { Status = reply.Status, Certainty = reply.Certainty, Code = reply.Code, Message = reply.Message }
+                .ToException();
     }
 }

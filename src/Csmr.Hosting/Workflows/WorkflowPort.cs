@@ -12,7 +12,8 @@ using Microsoft.Extensions.Logging;
 namespace Csmr.Hosting.Workflows;
 
 /// <summary>The web server for the SDKs of Durable Task. It runs while its gateway does.</summary>
-internal sealed class WorkflowPort(IServiceProvider gateway, IReadOnlyList<string> urls, string? tlsDirectory) : IHostedService, IAsyncDisposable
+internal sealed class WorkflowPort(IServiceProvider gateway, IReadOnlyList<string> urls, string? tlsDirectory)
+    : IHostedService, IAsyncDisposable
 {
     // Larger than each limit of the machine, which can name the cause.
     private const int MessageBytesMax = 16 << 20;

@@ -22,7 +22,14 @@ internal static class HistoryEvents
         EventTypes.TaskScheduled => new()
         {
             EventId = id,
-            TaskScheduled = new() { Name = one.Name, Version = one.Version, Input = one.Data, ParentTraceContext = ToTrace(one), Tags = { ToTags(one.Tags) } },
+            TaskScheduled = new()
+            {
+                Name = one.Name,
+                Version = one.Version,
+                Input = one.Data,
+                ParentTraceContext = ToTrace(one),
+                Tags = { ToTags(one.Tags) },
+            },
         },
         EventTypes.ChildStarted => new()
         {
@@ -42,7 +49,8 @@ internal static class HistoryEvents
         EventTypes.Ended => new()
         {
             EventId = id,
-            ExecutionCompleted = new() { OrchestrationStatus = one.Status!.Value.ToProtocol(), Result = one.Data, FailureDetails = ToFailure(one.Failure) },
+            ExecutionCompleted =
+                new() { OrchestrationStatus = one.Status!.Value.ToProtocol(), Result = one.Data, FailureDetails = ToFailure(one.Failure) },
         },
         _ => null,
     };
@@ -60,7 +68,8 @@ internal static class HistoryEvents
             EventTypes.TaskCompleted => new() { TaskCompleted = new() { TaskScheduledId = id, Result = one.Data } },
             EventTypes.TaskFailed => new() { TaskFailed = new() { TaskScheduledId = id, FailureDetails = ToFailure(one.Failure) } },
             EventTypes.ChildCompleted => new() { SubOrchestrationInstanceCompleted = new() { TaskScheduledId = id, Result = one.Data } },
-            EventTypes.ChildFailed => new() { SubOrchestrationInstanceFailed = new() { TaskScheduledId = id, FailureDetails = ToFailure(one.Failure) } },
+            EventTypes.ChildFailed =>
+                new() { SubOrchestrationInstanceFailed = new() { TaskScheduledId = id, FailureDetails = ToFailure(one.Failure) } },
             EventTypes.TimerFired => new() { TimerFired = new() { TimerId = id, FireAt = ToTime(one.DueMs) } },
             _ => new() { GenericEvent = new() { Data = one.Type } },
         };

@@ -16,6 +16,14 @@ internal sealed class InstanceChanges(Hub hub, InstanceReads reads)
 
     public async Task<CreateInstanceResponse> StartAsync(CreateInstanceRequest request)
     {
+        var replaces = request.OrchestrationIdReusePolicy?.ReplaceableStatus.ToMachine();
+        if (replaces is not null && !replaces.TrueForAll(WorkflowStatuses.HasEnded) && !replaces.Contains(WorkflowStatus.Terminated))
+        {
+            throw RpcErrors.Of(
+                StatusCode.InvalidArgument,
+                "A start terminates the instance that it replaces. If 'Terminated' is a dedupe status, add Pending, Running and Suspended.");
+        }
+
         var id = request.InstanceId.Length > 0 ? request.InstanceId : NewId();
         var start = new WorkflowEvent(EventTypes.Started)
         {
@@ -24,7 +32,7 @@ internal sealed class InstanceChanges(Hub hub, InstanceReads reads)
             Data = request.Input,
             DueMs = request.ScheduledStartTimestamp.ToDueMs(),
         };
-        await hub.AcceptAsync(id, start.With(request.Tags, request.ParentTraceContext), request.OrchestrationIdReusePolicy?.ReplaceableStatus.ToMachine());
+        await hub.AcceptAsync(id, start.With(request.Tags, request.ParentTraceContext), replaces);
         return new CreateInstanceResponse { InstanceId = id };
     }
 
@@ -36,29 +44,34 @@ internal sealed class InstanceChanges(Hub hub, InstanceReads reads)
         var id = request.RestartWithNewInstanceId ? NewId() : request.InstanceId;
         try
         {
-            await StartAsync(new() { InstanceId = id, Name = state.Name, Version = state.Version, Input = state.Input, Tags = { state.Tags } });
+            await StartAsync(
+                new() { InstanceId = id, Name = state.Name, Version = state.Version, Input = state.Input, Tags = { state.Tags } });
             return new RestartInstanceResponse { InstanceId = id };
         }
         catch (CsmrRefusedException refusal) when (refusal.Code == Refusals.Exists.Code)
         {
-            throw RpcErrors.Of(StatusCode.FailedPrecondition, $"The workflow '{id}' has not ended. Terminate it first, or restart it with a new id.");
+            throw RpcErrors.Of(
+                StatusCode.FailedPrecondition, $"The workflow '{id}' has not ended. Terminate it first, or restart it with a new id.");
         }
     }
 
     public async Task<PurgeInstancesResponse> PurgeAsync(PurgeInstancesRequest request, CancellationToken gone) => request switch
     {
         { PurgeInstanceFilter: { } filter } => await PurgeAsync(filter, request.Recursive, gone),
-        { InstanceBatch: { } batch } => Report(await PurgeEndedAsync(batch.InstanceIds, request.Recursive, ancestors: []), isComplete: true),
+        { InstanceBatch: { } batch } =>
+            Report(await PurgeEndedAsync(batch.InstanceIds, request.Recursive, ancestors: []), isComplete: true),
         _ => Report(await PurgeAsync(request.InstanceId, request.Recursive, ancestors: []), isComplete: true),
     };
 
     private static string NewId() => Guid.NewGuid().ToString("N");
 
-    private static PurgeInstancesResponse Report(int count, bool isComplete) => new() { DeletedInstanceCount = count, IsComplete = isComplete };
+    private static PurgeInstancesResponse Report(int count, bool isComplete) =>
+        new() { DeletedInstanceCount = count, IsComplete = isComplete };
 
     private async Task<PurgeInstancesResponse> PurgeAsync(PurgeInstanceFilter filter, bool isRecursive, CancellationToken gone)
     {
-        var statuses = filter.RuntimeStatus.Count == 0 ? WorkflowStatuses.Ended : filter.RuntimeStatus.ToMachine().Intersect(WorkflowStatuses.Ended);
+        var statuses =
+            filter.RuntimeStatus.Count == 0 ? WorkflowStatuses.Ended : filter.RuntimeStatus.ToMachine().Intersect(WorkflowStatuses.Ended);
         var query = new InstanceQuery
         {
             RuntimeStatus = { statuses.Select(Values.ToProtocol) },

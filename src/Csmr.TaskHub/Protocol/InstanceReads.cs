@@ -28,12 +28,13 @@ internal sealed class InstanceReads(Hub hub)
         {
             try
             {
-                if (ToResponse(await hub.Machine.WaitAsync(ClientOperations.Get, Describe(request).Add(condition, true), over.Token)) is { Exists: true } found)
+                var answer = await hub.Machine.WaitAsync(ClientOperations.Get, Describe(request).Add(condition, true), over.Token);
+                if (ToResponse(answer) is { Exists: true } found)
                 {
                     return found;
                 }
             }
-            catch (Exception cause) when (cause is OperationCanceledException || (cause is CsmrException failure && MachineCalls.IsTransient(failure)))
+            catch (Exception cause) when (cause is CsmrException failed ? MachineCalls.IsTransient(failed) : over.IsCancellationRequested)
             {
                 await Task.Delay(PauseAfterFailure, over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
@@ -87,7 +88,8 @@ internal sealed class InstanceReads(Hub hub)
             state.CompletedTimestamp.ToMs() is var endMs && (fromMs is null || endMs >= fromMs) && (toMs is null || endMs <= toMs);
     }
 
-    public async Task StreamHistoryAsync(StreamInstanceHistoryRequest request, IServerStreamWriter<HistoryChunk> stream, CancellationToken gone)
+    public async Task StreamHistoryAsync(
+        StreamInstanceHistoryRequest request, IServerStreamWriter<HistoryChunk> stream, CancellationToken gone)
     {
         var execution = request.ExecutionId is "" ? null : request.ExecutionId;
         for (long? next = 0; next is not null;)
@@ -96,7 +98,8 @@ internal sealed class InstanceReads(Hub hub)
             var instance = Values.ToInstance(request.InstanceId, page.Execution);
             if ((execution ??= instance.ExecutionId) != instance.ExecutionId)
             {
-                throw RpcErrors.Of(StatusCode.NotFound, $"The workflow '{request.InstanceId}' has begun again. Only its last history is kept.");
+                throw RpcErrors.Of(
+                    StatusCode.NotFound, $"The workflow '{request.InstanceId}' has begun again. Only its last history is kept.");
             }
 
             await stream.WriteAsync(new HistoryChunk { Events = { page.Events.Select(one => one.ToProtocol(instance)) } }, gone);
@@ -116,7 +119,7 @@ internal sealed class InstanceReads(Hub hub)
         Name = instance.FindText("name"),
         Version = instance.FindText("version"),
         OrchestrationStatus = WorkflowStatuses.Find(instance.FindText("status"))!.Value.ToProtocol(),
-        ExecutionId = Values.ToExecutionId(instance.FindNumber("execution")),
+        ExecutionId = Values.ToExecutionId(instance.FindText("key")!, instance.FindNumber("execution")),
         ScheduledStartTimestamp = Values.ToTime(instance.FindNumber("startAtMs")),
         CreatedTimestamp = Values.ToTime(instance.FindNumber("createdAtMs")),
         LastUpdatedTimestamp = Values.ToTime(instance.FindNumber("updatedAtMs")),

@@ -9,14 +9,15 @@ namespace Csmr.TaskHub.Protocol;
 internal static class RpcErrors
 {
     public const string NoEntities =
-        "CSMR does not serve the entities of Durable Task. Write a class with [Entity], and call it from a workflow: docs/use/workflows.md.";
+        "CSMR does not serve the entities of Durable Task. Write a class with [Entity], and call it: docs/use/workflows.md.";
 
     public static RpcException Of(StatusCode code, string message) => new(new Status(code, message));
 
     public static RpcException NotServed(string message) => Of(StatusCode.Unimplemented, message);
 
     public static WorkToken ReadToken(string text) =>
-        WorkToken.Parse(text) ?? throw Of(StatusCode.InvalidArgument, "The completion token is missing or wrong. Send that of the work item.");
+        WorkToken.Parse(text)
+            ?? throw Of(StatusCode.InvalidArgument, "The completion token is missing or wrong. Send that of the work item.");
 
     /// <param name="mayRepeat">Whether the call does no harm if it is executed twice. Clients repeat a call that is unavailable.</param>
     public static async Task<T> RunAsync<T>(Func<Task<T>> call, bool mayRepeat = true)

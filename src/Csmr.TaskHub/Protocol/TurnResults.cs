@@ -15,7 +15,8 @@ internal static class TurnResults
         {
             return TurnResult.Fail(
                 Refusals.Invalid.Code,
-                unknown.SendEntityMessage is null ? $"CSMR does not serve the action {unknown.OrchestratorActionTypeCase}." : RpcErrors.NoEntities);
+                unknown.SendEntityMessage is null ? $"CSMR does not serve the action {unknown.OrchestratorActionTypeCase}."
+                    : RpcErrors.NoEntities);
         }
 
         var carried = answer.Actions.SelectMany(static action => action.CompleteOrchestration?.CarryoverEvents ?? [])
@@ -33,14 +34,25 @@ internal static class TurnResults
             new WorkflowEvent(EventTypes.TaskScheduled) { Name = task.Name, Version = task.Version, Data = task.Input }
                 .With(task.Tags, task.ParentTraceContext),
         { CreateSubOrchestration: { } child } =>
-            new WorkflowEvent(EventTypes.ChildStarted) { Instance = child.InstanceId, Name = child.Name, Version = child.Version, Data = child.Input }
+            new WorkflowEvent(EventTypes.ChildStarted)
+            {
+                Instance = child.InstanceId,
+                Name = child.Name,
+                Version = child.Version,
+                Data = child.Input,
+            }
                 .With(child.Tags, child.ParentTraceContext),
         { CreateTimer: { } timer } => new(EventTypes.TimerCreated) { DueMs = timer.FireAt.ToDueMs() },
         { SendEvent: { } sent } => new(EventTypes.Sent) { Instance = sent.Instance?.InstanceId, Name = sent.Name, Data = sent.Data },
         { CompleteOrchestration: { OrchestrationStatus: OrchestrationStatus.ContinuedAsNew } next } =>
             new(EventTypes.Continued) { Data = next.Result, Version = next.NewVersion is "" ? null : next.NewVersion },
         { CompleteOrchestration: { } end } =>
-            new(EventTypes.Ended) { Status = end.OrchestrationStatus.ToMachine(), Data = end.Result, Failure = Values.ToJson(end.FailureDetails) },
+            new(EventTypes.Ended)
+            {
+                Status = end.OrchestrationStatus.ToMachine(),
+                Data = end.Result,
+                Failure = Values.ToJson(end.FailureDetails),
+            },
         _ => null,
     };
 }

@@ -1,4 +1,4 @@
-using System.Globalization;
+using System.Security.Cryptography;
 using System.Text;
 using Csmr.Workflows.Events;
 using Google.Protobuf;
@@ -41,11 +41,15 @@ internal static class Values
     /// <summary>Rounds up, so that nothing happens before its time.</summary>
     public static long? ToDueMs(this Timestamp? time) => time.ToMs() + (time?.Nanos % NanosPerMs > 0 ? 1 : 0);
 
-    public static string? ToExecutionId(long? execution) => execution?.ToString("x", CultureInfo.InvariantCulture);
+    /// <summary>The SDK for JavaScript makes the ids of children from this. Instances in two groups may have one number.</summary>
+    public static string ToExecutionId(string instance, long? execution) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(FormattableString.Invariant($"{execution} {instance}"))), 0, 16);
 
-    public static OrchestrationInstance ToInstance(string id, long? execution) => new() { InstanceId = id, ExecutionId = ToExecutionId(execution) };
+    public static OrchestrationInstance ToInstance(string id, long? execution) =>
+        new() { InstanceId = id, ExecutionId = ToExecutionId(id, execution) };
 
-    public static TraceContext? ToTrace(WorkflowEvent one) => one.Trace is null ? null : new() { TraceParent = one.Trace, TraceState = one.TraceState };
+    public static TraceContext? ToTrace(WorkflowEvent one) =>
+        one.Trace is null ? null : new() { TraceParent = one.Trace, TraceState = one.TraceState };
 
     public static WorkflowEvent With(this WorkflowEvent one, IDictionary<string, string> tags, TraceContext? trace) => one with
     {
@@ -56,7 +60,8 @@ internal static class Values
     };
 
     public static Dictionary<string, string> ToTags(byte[]? json) =>
-        json is null ? [] : JsonMembers.Parse(json).EnumerateObject().ToDictionary(static tag => tag.Name, static tag => tag.Value.ToText() ?? "");
+        json is null ? []
+            : JsonMembers.Parse(json).EnumerateObject().ToDictionary(static tag => tag.Name, static tag => tag.Value.ToText() ?? "");
 
     public static byte[]? ToJson(TaskFailureDetails? failure)
     {
@@ -70,7 +75,8 @@ internal static class Values
         return failure is null ? null : Encoding.UTF8.GetBytes(JsonFormatter.Default.Format(failure));
     }
 
-    public static TaskFailureDetails? ToFailure(byte[]? json) => json is null ? null : Parse<TaskFailureDetails>(Encoding.UTF8.GetString(json));
+    public static TaskFailureDetails? ToFailure(byte[]? json) =>
+        json is null ? null : Parse<TaskFailureDetails>(Encoding.UTF8.GetString(json));
 
     public static T Parse<T>(string json)
         where T : IMessage, new() => Parser.Parse<T>(json);

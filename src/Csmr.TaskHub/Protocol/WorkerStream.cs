@@ -94,7 +94,8 @@ internal sealed class WorkerStream(Hub hub, GetWorkItemsRequest request)
             unsent.Add(item.CompletionToken);
         }
 
-        return Task.WhenAll(hub.Held.ListOf(worker).Where(token => isWorkerGone || unsent.Contains(token.ToString())).Select(hub.Held.GiveBackAsync));
+        return Task.WhenAll(
+            hub.Held.ListOf(worker).Where(token => isWorkerGone || unsent.Contains(token.ToString())).Select(hub.Held.GiveBackAsync));
     }
 
     private async Task SendAsync(TakenWork work)

@@ -30,7 +30,8 @@ internal sealed class Completions(Hub hub)
         var task = hub.Held.End(token);
         return StoreAsync(result, FailTask, stored => StoreTaskAsync(token.Id, stored, task?.TurnType), gone);
 
-        static WorkflowEvent FailTask(string code, string message) => new(EventTypes.TaskFailed) { Failure = WorkflowEvent.Fail(code, message) };
+        static WorkflowEvent FailTask(string code, string message) =>
+            new(EventTypes.TaskFailed) { Failure = WorkflowEvent.Fail(code, message) };
     }
 
     private static async Task StoreAsync<T>(T result, Func<string, string, T> fail, Func<T, Task> store, CancellationToken gone)
@@ -57,7 +58,7 @@ internal sealed class Completions(Hub hub)
     {
         var call = hub.BeginCall();
         var taken = new JsonBuilder().BeginList();
-        foreach (var task in result.Actions.Where(static action => action is { Type: EventTypes.TaskScheduled, Name: not null, Id: not null }))
+        foreach (var task in result.Actions.Where(static one => one is { Type: EventTypes.TaskScheduled, Name: not null, Id: not null }))
         {
             if (call.TryReserve(WorkType.OfTask(task)))
             {
@@ -77,6 +78,7 @@ internal sealed class Completions(Hub hub)
     private Task StoreTaskAsync(WorkId task, WorkflowEvent result, WorkType? turnType)
     {
         var call = hub.BeginCall();
-        return call.RunAsync(HubOperations.FinishTask, MachineCalls.Begin(task).Add("event", result.ToJson()).Add("takesTurn", call.TryReserve(turnType)));
+        return call.RunAsync(
+            HubOperations.FinishTask, MachineCalls.Begin(task).Add("event", result.ToJson()).Add("takesTurn", call.TryReserve(turnType)));
     }
 }

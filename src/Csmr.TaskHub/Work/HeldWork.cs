@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Csmr.Client;
 using Csmr.Workflows.Events;
 
 namespace Csmr.TaskHub.Work;
 
 /// <summary>The work that this hub's workers are running. WF3: it renews their leases, and gives back what they do not finish.</summary>
-internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvider time)
+internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvider time, Action<Exception> failed)
 {
     private const int RenewalsPerLease = 3;
 
@@ -31,15 +32,21 @@ internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvid
         {
             await place.Worker.StartAsync(work);
         }
-        catch (Exception cause) when (cause is CsmrException or OperationCanceledException)
+        catch (Exception cause)
         {
+            if (cause is not (CsmrException or OperationCanceledException))
+            {
+                failed(cause);
+            }
+
             await GiveBackAsync(work.Token);
         }
     }
 
     /// <summary>Frees the place of some work, and stops to renew its lease.</summary>
     /// <returns>The work; null if this hub does not hold it.</returns>
-    public TakenWork? End(WorkToken token) => _held.TryGetValue(token.Id, out var held) && held.Work.Token == token && Drop(held) ? held.Work : null;
+    public TakenWork? End(WorkToken token) =>
+        _held.TryGetValue(token.Id, out var held) && held.Work.Token == token && Drop(held) ? held.Work : null;
 
     /// <summary>If the group cannot be told, the work returns at the end of its lease.</summary>
     public async Task GiveBackAsync(WorkToken token)
@@ -49,7 +56,7 @@ internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvid
     }
 
     public IReadOnlyList<WorkToken> ListOf(Worker worker) =>
-        [.. _held.Values.Where(held => ReferenceEquals(held.Place.Worker, worker)).Select(static held => held.Work.Token)];
+        [.. _held.Values.Where(held => held.Place.Worker == worker).Select(static held => held.Work.Token)];
 
     /// <summary>Renews the lease of work that the machine calls ready; null if this hub does not hold that work.</summary>
     public Task? RenewIfHeld(WorkId id) => _held.TryGetValue(id, out var held) ? RenewAsync(held) : null;
@@ -59,7 +66,7 @@ internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvid
     {
         foreach (var (_, held) in _held)
         {
-            if (held.Work.Type.Kind == WorkKind.Turn && time.GetElapsedTime(held.TakenAt) > LeasesOfTurnMax * held.Work.Lease)
+            if (held.Work.Type.Kind == WorkKind.Turn && Stopwatch.GetElapsedTime(held.TakenAt) > LeasesOfTurnMax * held.Work.Lease)
             {
                 _ = GiveBackAsync(held.Work.Token);
             }
@@ -99,15 +106,15 @@ internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvid
         return wasHeld;
     }
 
-    private sealed class Held(TakenWork work, WorkerPlace place, long takenAt)
+    private sealed class Held(TakenWork work, WorkerPlace place, long leasedAt)
     {
         public TakenWork Work => work;
 
         public WorkerPlace Place => place;
 
-        public long TakenAt { get; } = takenAt;
+        public long TakenAt { get; } = Stopwatch.GetTimestamp();
 
-        public long RenewedAt { get; set; } = takenAt;
+        public long RenewedAt { get; set; } = leasedAt;
 
         public Task Renewal { get; set; } = Task.CompletedTask;
     }

@@ -27,7 +27,7 @@ internal sealed partial class Hub : IAsyncDisposable
         _log = log;
         Stopping = _stopping.Token;
         Machine = new MachineCalls(host);
-        Held = new HeldWork(Machine, Workers, host.Time);
+        Held = new HeldWork(Machine, Workers, host.Time, cause => LogDefect(log, cause));
         Completions = new Completions(this);
         Workers.Add(new OperationCaller(this, service).ToWorker());
         _loops = [Repeat(RenewAsync), .. service.Groups.Select(group => Repeat(new WorkFinder(this, group).RunOnceAsync))];
@@ -50,7 +50,8 @@ internal sealed partial class Hub : IAsyncDisposable
     public Task AcceptAsync(string instance, WorkflowEvent sent, IEnumerable<WorkflowStatus>? replaces = null)
     {
         var call = BeginCall();
-        var takesTurn = sent.Type == EventTypes.Started && call.TryReserve(new WorkType(WorkKind.Turn, sent.Name ?? "", sent.Version ?? ""));
+        var takesTurn =
+            sent.Type == EventTypes.Started && call.TryReserve(new WorkType(WorkKind.Turn, sent.Name ?? "", sent.Version ?? ""));
         return call.RunAsync(HubOperations.Accept, MachineCalls.Begin(instance)
             .Add("event", sent.ToJson())
             .Add("replaces", replaces is null ? null : MachineCalls.ToList(replaces))
@@ -67,7 +68,7 @@ internal sealed partial class Hub : IAsyncDisposable
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "A round of the task hub has failed. It tries again.")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "The task hub has met a defect. It tries again.")]
     private static partial void LogDefect(ILogger logger, Exception cause);
 
     private Task RenewAsync(CancellationToken stopping)

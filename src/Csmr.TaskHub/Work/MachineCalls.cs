@@ -33,7 +33,8 @@ internal sealed class MachineCalls(IWorkflowHost host)
         (await host.CallAsync(operation, arguments.EndObject().ToUtf8(), waits: true, cancellationToken)).Result;
 
     /// <summary>Makes a call that answers whether it has changed something.</summary>
-    public async Task<bool> ChangeAsync(string operation, JsonBuilder arguments) => (await CallAsync(operation, arguments)).Result.GetBoolean();
+    public async Task<bool> ChangeAsync(string operation, JsonBuilder arguments) =>
+        (await CallAsync(operation, arguments)).Result.GetBoolean();
 
     public Task<bool> RenewAsync(WorkToken token) => ChangeAsync(HubOperations.Renew, Begin(token.Id).Add("token", token.Take));
 
@@ -42,6 +43,7 @@ internal sealed class MachineCalls(IWorkflowHost host)
     public async Task<HistoryPage> ReadHistoryAsync(string instance, long from, CancellationToken cancellationToken)
     {
         var page = await CallAsync(ClientOperations.History, Begin(instance).Add("from", from), cancellationToken);
-        return new([.. page.Result.ListItems().Select(WorkflowEvent.Read)], page.Json.FindNumber("next"), page.Json.FindNumber("execution")!.Value);
+        WorkflowEvent[] events = [.. page.Result.ListItems().Select(WorkflowEvent.Read)];
+        return new HistoryPage(events, page.Json.FindNumber("next"), page.Json.FindNumber("execution")!.Value);
     }
 }

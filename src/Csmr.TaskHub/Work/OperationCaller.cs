@@ -7,12 +7,15 @@ using Csmr.Workflows.Events;
 
 namespace Csmr.TaskHub.Work;
 
-/// <summary>Runs the activities that are operations of the cluster. WF5: one atomic call executes the operation and records its answer.</summary>
+/// <summary>
+/// Runs the activities that are operations of the cluster. WF5: one atomic call executes the operation and records its answer.
+/// </summary>
 internal sealed class OperationCaller(Hub hub, WorkflowService service)
 {
     private const int CallsAtOnceMax = 128;
 
-    public Worker ToWorker() => new([new WorkFilter(WorkKind.Operation)], new Dictionary<WorkKind, int> { [WorkKind.Operation] = CallsAtOnceMax }, CallAsync);
+    public Worker ToWorker() =>
+        new([new WorkFilter(WorkKind.Operation)], new Dictionary<WorkKind, int> { [WorkKind.Operation] = CallsAtOnceMax }, CallAsync);
 
     /// <summary>The SDK for .NET puts the input of an activity into a list.</summary>
     /// <returns>Null unless the input is an object, or nothing.</returns>
@@ -28,7 +31,8 @@ internal sealed class OperationCaller(Hub hub, WorkflowService service)
                 JsonValueKind.Null or JsonValueKind.Undefined => [],
                 _ => null,
             };
-            return given?.Any(static one => one.Name.StartsWith(WorkflowSteps.NameOwnArgument(""), StringComparison.Ordinal)) == false ? given : null;
+            return given?.Any(static one => one.Name.StartsWith(WorkflowSteps.NameOwnArgument(""), StringComparison.Ordinal)) == false
+                ? given : null;
         }
         catch (Exception cause) when (cause is JsonException or InvalidOperationException)
         {
@@ -55,7 +59,7 @@ internal sealed class OperationCaller(Hub hub, WorkflowService service)
         {
             return WorkflowEvent.Fail(
                 "forbidden",
-                $"Workflows may not call '{name}'. Name it as SERVICE.OPERATION, and list it under 'calls' of '{service.Name}' in the manifest.");
+                $"Workflows may not call '{name}'. List it as SERVICE.OPERATION under 'calls' of '{service.Name}', and use that name.");
         }
 
         if (ReadArguments(work.Task.Data) is not { } given)
@@ -64,7 +68,8 @@ internal sealed class OperationCaller(Hub hub, WorkflowService service)
         }
 
         var call = hub.BeginCall();
-        var arguments = given.Aggregate(MachineCalls.Begin(), static (json, one) => json.Member(one.Name).Raw(JsonMarshal.GetRawUtf8Value(one.Value)))
+        var arguments =
+            given.Aggregate(MachineCalls.Begin(), static (json, one) => json.Member(one.Name).Raw(JsonMarshal.GetRawUtf8Value(one.Value)))
             .Add(WorkflowSteps.NameOwnArgument("key"), work.Id.Instance)
             .Add(WorkflowSteps.NameOwnArgument("number"), work.Id.Number)
             .Add(WorkflowSteps.NameOwnArgument("takesTurn"), call.TryReserve(work.TurnType));

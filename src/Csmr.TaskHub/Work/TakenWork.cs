@@ -15,13 +15,15 @@ internal readonly record struct WorkToken(WorkId Id, long Take)
 {
     /// <summary>Returns null if the text is no token.</summary>
     public static WorkToken? Parse(string text) =>
-        text.Split(':', 3) is [var number, var take, { Length: > 0 } instance] && IsNumber(number, out var first) && IsNumber(take, out var second)
+        text.Split(':', 3) is [var number, var take, { Length: > 0 } instance] && IsNumber(number, out var first)
+            && IsNumber(take, out var second)
             ? new WorkToken(new WorkId(instance, first), second)
             : null;
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Id.Number}:{Take}:{Id.Instance}");
 
-    private static bool IsNumber(string text, out long number) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
+    private static bool IsNumber(string text, out long number) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
 }
 
 /// <summary>A turn or a task that this hub has taken, as the machine has described it.</summary>

@@ -3,7 +3,9 @@ using Csmr.Workflows.Events;
 
 namespace Csmr.TaskHub.Work;
 
-/// <summary>One call of the machine that may take work. It reserves places before, and hands the work to their workers afterwards.</summary>
+/// <summary>
+/// One call of the machine that may take work. It reserves places before, and hands the work to their workers afterwards.
+/// </summary>
 internal sealed class TakingCall(MachineCalls machine, Workers workers, HeldWork held)
 {
     private readonly List<WorkerPlace> _places = [];

@@ -70,7 +70,8 @@ internal sealed class WorkFinder(Hub hub, GroupId group)
         {
             var call = hub.BeginCall();
             await (hub.Held.RenewIfHeld(id)
-                ?? (call.TryReserve(type, isAhead: false) ? call.RunAsync(HubOperations.Take, MachineCalls.Begin(id)) : Task.CompletedTask));
+                ?? (call.TryReserve(type, isAhead: false) ? call.RunAsync(HubOperations.Take, MachineCalls.Begin(id))
+                    : Task.CompletedTask));
         }
         catch (CsmrException)
         {

@@ -3,24 +3,28 @@ using Csmr.Workflows.Events;
 namespace Csmr.TaskHub.Work;
 
 /// <summary>Something that runs work: a connected worker, or the hub's caller of operations.</summary>
-/// <param name="Filters">The work that it takes.</param>
-/// <param name="Limits">How much it runs at once: of turns, of activities, and of each operation.</param>
-/// <param name="StartAsync">Hands it some work. If that throws, the work is given back.</param>
-internal sealed record Worker(
-    IReadOnlyList<WorkFilter> Filters, IReadOnlyDictionary<WorkKind, int> Limits, Func<TakenWork, Task> StartAsync)
+/// <param name="filters">The work that it takes.</param>
+/// <param name="limits">How much it runs at once: of turns, of activities, and of each operation.</param>
+/// <param name="start">Hands it some work. If that throws, the work is given back.</param>
+internal sealed class Worker(IReadOnlyList<WorkFilter> filters, IReadOnlyDictionary<WorkKind, int> limits, Func<TakenWork, Task> start)
 {
     // Operations count apart, so those of a group that is down leave room for the others.
     private readonly Dictionary<(WorkKind Kind, string Name), int> _running = [];
 
+    public IReadOnlyDictionary<WorkKind, int> Limits => limits;
+
+    public Task StartAsync(TakenWork work) => start(work);
+
     public int CountRunning(WorkType type) => _running.GetValueOrDefault(ToLane(type));
 
-    public bool Accepts(WorkType type) => Filters.Any(filter => filter.Accepts(type));
+    public bool Accepts(WorkType type) => filters.Any(filter => filter.Accepts(type));
 
     /// <summary>Lists the filters for which it has room.</summary>
     public IEnumerable<WorkFilter> ListWanted()
     {
-        var full = _running.Where(lane => lane.Value >= Limits[lane.Key.Kind]).ToLookup(static lane => lane.Key.Kind, static lane => lane.Key.Name);
-        return Filters.Where(filter => filter.Kind == WorkKind.Operation || !full.Contains(filter.Kind))
+        var full = _running.Where(lane => lane.Value >= Limits[lane.Key.Kind])
+            .ToLookup(static lane => lane.Key.Kind, static lane => lane.Key.Name);
+        return filters.Where(filter => filter.Kind == WorkKind.Operation || !full.Contains(filter.Kind))
             .Select(filter => filter with { Except = [.. full[filter.Kind]] });
     }
 
@@ -67,7 +71,7 @@ internal sealed class Workers
     {
         lock (_lock)
         {
-            _all.RemoveAll(one => ReferenceEquals(one, worker));
+            _all.Remove(worker);
         }
     }
 
@@ -87,7 +91,7 @@ internal sealed class Workers
             }
 
             // Workers that are equally busy take turns.
-            _all.RemoveAll(one => ReferenceEquals(one, worker));
+            _all.Remove(worker);
             _all.Add(worker);
             worker.AddRunning(type, 1);
             return new WorkerPlace(worker, type);

@@ -53,7 +53,7 @@ internal sealed record WorkFilter(WorkKind Kind, string? Name = null, string? Ve
         };
 
     public bool Accepts(WorkType type) =>
-        type.Kind == Kind && Fits(Name, type.Name) && Fits(Version, type.Version) && !Except.Contains(type.Name);
+        type.Kind == Kind && Fits(Name, type.Name) && FitsVersion(type) && !Except.Contains(type.Name);
 
     public byte[] ToJson() => new JsonBuilder().BeginObject()
         .Add("kind", (long)Kind)
@@ -63,4 +63,7 @@ internal sealed record WorkFilter(WorkKind Kind, string? Name = null, string? Ve
         .EndObject().ToUtf8();
 
     private static bool Fits(string? wanted, string given) => wanted?.Equals(given, StringComparison.OrdinalIgnoreCase) ?? true;
+
+    // The SDK for JavaScript gives an activity no version, also if its workflow and its worker's filters have one.
+    private bool FitsVersion(WorkType type) => type is { Kind: WorkKind.Activity, Version: "" } || Fits(Version, type.Version);
 }

@@ -9,7 +9,9 @@ internal sealed record WorkflowEvent(string Type)
     /// <summary>The group's time. The machine sets it.</summary>
     public long? AtMs { get; init; }
 
-    /// <summary>The number that the workflow's code gave a task, timer, child or sent event. A child's start has its parent's number.</summary>
+    /// <summary>
+    /// The number that the workflow's code gave a task, timer, child or sent event. A child's start has its parent's number.
+    /// </summary>
     public long? Id { get; init; }
 
     public string? Name { get; init; }

@@ -13,9 +13,11 @@ internal static class ClientOperations
     public const string History = "workflow-history";
     public const string Purge = "purge-workflow";
 
-    private static readonly ParameterDefinition Name = ParameterDefinition.Key("name", "The name of the workflow.") with { Example = "\"Fulfil\"" };
+    private static readonly ParameterDefinition Name =
+        ParameterDefinition.Key("name", "The name of the workflow.") with { Example = "\"Fulfil\"" };
     private static readonly ParameterDefinition Reason = Optional("reason", ValueType.String, "A note for the history.");
-    private static readonly ParameterDefinition WithData = Optional("withData", ValueType.Bool, "Whether to answer the payloads and the failure.");
+    private static readonly ParameterDefinition WithData =
+        Optional("withData", ValueType.Bool, "Whether to answer the payloads and the failure.");
 
     private static readonly string InstanceExample =
         """{"key":"order-17","name":"Fulfil","status":"running","execution":1,"createdAtMs":1893456000000,"updatedAtMs":1893456000000}""";
@@ -35,14 +37,20 @@ internal static class ClientOperations
                 Refusals = [Refusals.Exists, Refusals.TooLarge, Refusals.Invalid],
             },
             static (instance, call) => instance.Accept(
-                new(EventTypes.Started) { Name = call.FindText("name"), Version = call.FindText("version"), Data = ToData(call["input"]) })),
+                new(EventTypes.Started)
+                {
+                    Name = call.FindText("name"),
+                    Version = call.FindText("version"),
+                    Data = ToData(call["input"]),
+                })),
         new(
             Send(
                 "raise-event",
                 "Gives an instance an event. An instance that has ended drops it.",
                 Name with { Summary = "The name of the event.", Example = "\"packed\"" },
                 Optional("data", ValueType.Json, "The payload.")),
-            static (instance, call) => instance.Accept(new(EventTypes.Raised) { Name = call.FindText("name"), Data = ToData(call["data"]) })),
+            static (instance, call) =>
+                instance.Accept(new(EventTypes.Raised) { Name = call.FindText("name"), Data = ToData(call["data"]) })),
         new(
             Send(
                 "terminate-workflow",

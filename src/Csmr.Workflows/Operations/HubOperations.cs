@@ -37,7 +37,8 @@ internal static class HubOperations
     private static WorkflowOperation[] Updates =>
     [
         new(
-            Taking(Accept, "Gives an instance an event.", Event, Optional("replaces", Objects, "Statuses that a start replaces."), TakesTurn),
+            Taking(
+                Accept, "Gives an instance an event.", Event, Optional("replaces", Objects, "Statuses that a start replaces."), TakesTurn),
             static (instance, call) => AddWork(
                 instance, call, instance.Accept(ReadEvent(call), call["replaces"].IsNull ? null : call.FindStatuses("replaces")))),
         new(
@@ -108,7 +109,8 @@ internal static class HubOperations
             Span = call.FindText("span"),
         };
         var stored = turn.Store(call["token"].AsLong());
-        var tasks = call.ListItems("takesTasks").Select(static id => id.GetInt64()).Where(turn.Tasks.ContainsKey).Select(id => turn.Tasks[id]);
+        var tasks =
+            call.ListItems("takesTasks").Select(static id => id.GetInt64()).Where(turn.Tasks.ContainsKey).Select(id => turn.Tasks[id]);
         return AddWork(instance, call, stored, tasks);
     }
 

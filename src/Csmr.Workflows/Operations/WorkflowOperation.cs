@@ -6,7 +6,8 @@ namespace Csmr.Workflows.Operations;
 /// <summary>An operation of the machine with its code. An operation without a key gets an instance that does not exist.</summary>
 internal sealed record WorkflowOperation(OperationDefinition Definition, Func<Instance, Invocation, Outcome> Apply)
 {
-    public static ParameterDefinition Key { get; } = ParameterDefinition.Key("key", "The id of the instance.") with { Example = "\"order-17\"" };
+    public static ParameterDefinition Key { get; } =
+        ParameterDefinition.Key("key", "The id of the instance.") with { Example = "\"order-17\"" };
 
     public static ParameterDefinition Limit { get; } =
         Optional("limit", ValueType.Long, "The most items; 100 by default.") with { Minimum = 1, Maximum = 1000 };
@@ -18,7 +19,8 @@ internal sealed record WorkflowOperation(OperationDefinition Definition, Func<In
 
     public static FieldDefinition Next { get; } = new("next", ValueType.String, "The first id of the next page; null on the last.", true);
 
-    public static ParameterDefinition Optional(string name, ValueType type, string summary) => new(name, type, summary) { IsOptional = true };
+    public static ParameterDefinition Optional(string name, ValueType type, string summary) =>
+        new(name, type, summary) { IsOptional = true };
 
     public static OperationDefinition Update(string name, string summary, params ParameterDefinition[] parameters) => new()
     {
@@ -32,7 +34,8 @@ internal sealed record WorkflowOperation(OperationDefinition Definition, Func<In
         Example = """{"changed":true}""",
     };
 
-    public static OperationDefinition Read(string name, string summary, ParameterDefinition[] parameters, params FieldDefinition[] fields) => new()
+    public static OperationDefinition Read(
+        string name, string summary, ParameterDefinition[] parameters, params FieldDefinition[] fields) => new()
     {
         Name = name,
         Summary = summary,

@@ -108,7 +108,7 @@ internal static class Arrivals
         }
 
         instance.Row = instance.Row with { Status = WorkflowStatus.Suspended };
-        if (instance.FindWork(WorkRow.TurnNumber) is { Token: 0 })
+        if (instance.FindWork(WorkRow.TurnNumber) is { Token: 0 } or { IsReady: true })
         {
             instance.SetWork(WorkRow.TurnNumber, null);
         }

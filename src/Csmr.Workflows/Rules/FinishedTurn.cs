@@ -67,10 +67,17 @@ internal sealed class FinishedTurn(Instance instance, IReadOnlyList<WorkflowEven
 
     private Message? ToMessage(WorkflowEvent action) => action.Type switch
     {
-        EventTypes.Sent => Instance.ToMessage(action.Instance!, new WorkflowEvent(EventTypes.Raised) { Name = action.Name, Data = action.Data }),
+        EventTypes.Sent =>
+            Instance.ToMessage(action.Instance!, new WorkflowEvent(EventTypes.Raised) { Name = action.Name, Data = action.Data }),
         EventTypes.ChildStarted => Instance.ToMessage(
             action.Instance!,
-            action with { Type = EventTypes.Started, Instance = instance.Key, Execution = instance.Row.Execution, ParentName = instance.Row.Name }),
+            action with
+            {
+                Type = EventTypes.Started,
+                Instance = instance.Key,
+                Execution = instance.Row.Execution,
+                ParentName = instance.Row.Name,
+            }),
         _ => null,
     };
 

@@ -39,7 +39,7 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
 
     /// <summary>Lets work wait for a time. If that has come, the work is ready.</summary>
     public void OfferWork(long number, WorkRow work, long atMs = 0) =>
-        SetWork(number, work with { Token = 0, DueAtMs = atMs > nowMs ? atMs : 0, Since = NextNumber() });
+        SetWork(number, work with { DueAtMs = atMs > nowMs ? atMs : 0, Since = NextNumber() });
 
     public byte[] Stamp(WorkflowEvent one) => (one with { AtMs = nowMs }).ToJson();
 
@@ -73,7 +73,8 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
     {
         if (Row is { Status: WorkflowStatus.Pending or WorkflowStatus.Running } row && FindWork(WorkRow.TurnNumber) is null && Inbox.Any())
         {
-            OfferWork(WorkRow.TurnNumber, new WorkRow(new WorkType(WorkKind.Turn, row.Name, row.Version), row.Execution, []), row.StartAtMs);
+            OfferWork(
+                WorkRow.TurnNumber, new WorkRow(new WorkType(WorkKind.Turn, row.Name, row.Version), row.Execution, []), row.StartAtMs);
         }
     }
 
@@ -128,7 +129,8 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
     /// <summary>Lists the children that the history has started, with whether it has their results.</summary>
     public IEnumerable<(string Key, bool HasEnded)> ListChildren()
     {
-        var events = state.List<EventRow>(key, Table.History).Select(static one => WorkflowEvent.Read(one.Row.Json)).ToLookup(one => one.Type);
+        var events =
+            state.List<EventRow>(key, Table.History).Select(static one => WorkflowEvent.Read(one.Row.Json)).ToLookup(one => one.Type);
         var ended = events[EventTypes.ChildCompleted].Concat(events[EventTypes.ChildFailed]).Select(static one => one.Id).ToHashSet();
         return events[EventTypes.ChildStarted].Select(child => (child.Instance!, ended.Contains(child.Id)));
     }

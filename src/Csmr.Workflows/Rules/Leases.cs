@@ -48,11 +48,11 @@ internal static class Leases
         return json.EndObject().ToUtf8();
     }
 
-    /// <summary>Extends a lease. An activity that has returned goes back to its worker, who is still running it.</summary>
+    /// <summary>Extends a lease, also one that has ended. Its group may have had no leader, while its worker went on.</summary>
     public static bool Renew(this Instance instance, long number, long token)
     {
         var work = instance.FindWork(number);
-        var mayRenew = token > 0 && (work?.Token == token || work is { Token: 0, Type.Kind: WorkKind.Activity });
+        var mayRenew = token > 0 && work?.Token == token;
         if (mayRenew)
         {
             instance.SetWork(number, work! with { Token = token, DueAtMs = instance.NowMs + instance.Settings.LeaseMs });
@@ -70,7 +70,7 @@ internal static class Leases
         }
 
         var pauseMs = work.Takes < 2 ? 0 : FirstPauseMs << (int)Math.Min(work.Takes - 2, PauseDoublingsMax);
-        instance.Return(number, work, instance.NowMs + pauseMs);
+        instance.Return(number, work with { Token = 0 }, instance.NowMs + pauseMs);
         return true;
     }
 
@@ -116,7 +116,8 @@ internal static class Leases
         json.Add("atMs", instance.NowMs).Add("span", row.Span).Add("pastCount", row.HistoryCount);
         if (row.Bytes <= PastBytesMax)
         {
-            json.Add("past", JsonMembers.ToList(instance.State.List<EventRow>(instance.Key, Table.History).Select(static one => one.Row.Json)));
+            json.Add(
+                "past", JsonMembers.ToList(instance.State.List<EventRow>(instance.Key, Table.History).Select(static one => one.Row.Json)));
         }
 
         var (start, last) = (json.Member("events").BeginList().Length, 0L);

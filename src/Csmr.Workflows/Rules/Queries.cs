@@ -50,7 +50,8 @@ internal static class Queries
                 return Outcome.Done(page.EndList().ToValue(), Value.Of(key));
             }
 
-            if (state.FindInstance(key)!.CreatedAtMs is var createdAtMs && createdAtMs >= filter.CreatedFromMs && createdAtMs <= filter.CreatedToMs)
+            if (state.FindInstance(key)!.CreatedAtMs is var createdAtMs && createdAtMs >= filter.CreatedFromMs
+                && createdAtMs <= filter.CreatedToMs)
             {
                 page.Raw(state.Describe(key, hasData));
                 count++;
@@ -92,10 +93,13 @@ internal static class Queries
             .Add("number", one.Place.Number)));
     }
 
-    /// <summary>Counts the instances of each status, and the ready work of each type with the time since which the oldest one waits.</summary>
+    /// <summary>
+    /// Counts the instances of each status, and the ready work of each type with the time since which the oldest one waits.
+    /// </summary>
     public static Outcome Count(this WorkflowState state)
     {
-        var statuses = WorkflowStatuses.All.Select(status => Begin("status").Add("status", status.ToName()).Add("count", state.Indexes.Count(status)));
+        var statuses =
+            WorkflowStatuses.All.Select(status => Begin("status").Add("status", status.ToName()).Add("count", state.Indexes.Count(status)));
         var ready = state.Indexes.ReadyTypes.Take(KeyLists.PageBytesMax / 2048).Select(pair => pair.Key.AddTo(Begin("work"))
             .Add("count", pair.Value)
             .Add("sinceMs", WorkflowState.ToTimeMs(state.Indexes.ListReady(pair.Key).First().Since)));

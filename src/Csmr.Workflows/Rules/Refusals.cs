@@ -19,7 +19,8 @@ internal static class Refusals
 
     public static Outcome Because(this RefusalDefinition refusal, string message) => Outcome.Refused(refusal.Code, message);
 
-    public static Outcome Lacks(string key) => Missing.Because($"There is no workflow '{key}'. It may have been purged, or not started yet.");
+    public static Outcome Lacks(string key) =>
+        Missing.Because($"There is no workflow '{key}'. It may have been purged, or not started yet.");
 
     /// <summary>Returns the refusal of an event that is past its limit; else null.</summary>
     public static Outcome? CheckSize(WorkflowEvent one, byte[] json) => json.Length <= WorkflowSettings.EventBytesMax ? null

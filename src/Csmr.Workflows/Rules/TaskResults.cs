@@ -12,10 +12,12 @@ internal static class TaskResults
 
     /// <summary>Ends a task. Each of its takers may do that, and the first one counts.</summary>
     /// <returns>False if the task has ended before.</returns>
-    public static Outcome FinishTask(this Instance instance, long number, WorkflowEvent result) => (instance.FindWork(number), result) switch
+    public static Outcome FinishTask(this Instance instance, long number, WorkflowEvent result) =>
+        (instance.FindWork(number), result) switch
     {
         ({ Type.Kind: WorkKind.Activity } task, { Type: EventTypes.TaskCompleted }) => instance.Finish(number, task, result),
-        ({ Type.Kind: WorkKind.Activity or WorkKind.Operation } task, { Type: EventTypes.TaskFailed }) => instance.Finish(number, task, result),
+        ({ Type.Kind: WorkKind.Activity or WorkKind.Operation } task, { Type: EventTypes.TaskFailed }) =>
+            instance.Finish(number, task, result),
         _ => Outcome.Done(Value.Of(false)),
     };
 

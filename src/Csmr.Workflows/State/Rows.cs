@@ -124,7 +124,7 @@ internal sealed record WorkRow(WorkType Type, long Execution, byte[] Event) : Ro
     /// <summary>A number from the moment at which it became ready.</summary>
     public long Since { get; init; }
 
-    /// <summary>Names its taker; 0 if it has none.</summary>
+    /// <summary>Names its last take; 0 if that has given it back. It counts until the next take, also after the lease.</summary>
     public long Token { get; init; }
 
     public long Takes { get; init; }

@@ -31,7 +31,8 @@ internal sealed class WorkflowState
     public long NextNumber(long nowMs) => LastNumber = Math.Max(LastNumber + 1, nowMs << NumberBitsPerMs);
 
     /// <summary>Copies it in constant time.</summary>
-    public WorkflowState Copy() => new() { _rows = _rows.Copy(), Indexes = Indexes.Copy(), Outbox = Outbox.Copy(), LastNumber = LastNumber };
+    public WorkflowState Copy() =>
+        new() { _rows = _rows.Copy(), Indexes = Indexes.Copy(), Outbox = Outbox.Copy(), LastNumber = LastNumber };
 
     public Row? Find(Place place) => _rows.TryGet(place, out var row) ? row : null;
 
@@ -68,7 +69,8 @@ internal sealed class WorkflowState
     }
 
     /// <summary>Stores a message, also if the outbox is full.</summary>
-    public void Send(string sender, Message message, long nowMs) => Outbox.Add(new StoredMessage(sender, NextNumber(nowMs), nowMs, message));
+    public void Send(string sender, Message message, long nowMs) =>
+        Outbox.Add(new StoredMessage(sender, NextNumber(nowMs), nowMs, message));
 
     /// <summary>Finds the event that has started an instance. It is the second one of the history, or still in the inbox.</summary>
     public WorkflowEvent GetStart(string key) => WorkflowEvent.Read(

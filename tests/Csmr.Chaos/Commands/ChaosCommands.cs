@@ -19,6 +19,7 @@ internal static class ChaosCommands
     public static async Task<int> RunAsync(string[] arguments)
     {
         var root = new RootCommand("Runs real replica and gateway processes under load and faults, and judges what they did.") { Run(), Upgrade(), Faults(), Figures(), Rolling() };
+        root.Add(WorkflowWorker.Create());
         var parsed = root.Parse(arguments);
         try
         {

@@ -24,7 +24,8 @@ public sealed class FulfilTests : IAsyncLifetime
     {
         _cluster = InMemoryCluster.FromManifest(Repository.At("samples", "shop", "csmr.yaml"), _clock);
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton<ICsmrCaller>(_cluster).AddSingleton<ICardProvider>(_ => new Provider(this));
+        builder.Services.AddSingleton<ICsmrCaller>(_cluster).AddSingleton<TimeProvider>(_clock)
+            .AddSingleton<ICardProvider>(new Provider(this));
         builder.Services.AddFulfilment().AddDurableTaskClient(static client => client.UseCsmr());
         _host = builder.Build();
     }
@@ -76,30 +77,20 @@ public sealed class FulfilTests : IAsyncLifetime
         await CheckEndAsync("declined", new Counts(10, 0, 0, 0), "charge 600");
     }
 
-    [Fact]
-    public async Task Order_WhoseProviderFails_IsTriedFourTimes_AndRefunded()
+    [Theory]
+    [InlineData("fails")]
+    [InlineData("hangs")]
+    public async Task Order_WhoseProviderGivesNoAnswer_IsTriedFourTimes_AndRefunded(string card)
     {
-        await BuyAsync("fails");
+        await BuyAsync(card);
 
-        // The pauses between the tries are timers too.
-        for (var tries = 1; tries < 4; tries++)
+        await WaitAsync(state =>
         {
-            await WaitForTimersAsync(1 + tries);
             _clock.Advance(TimeSpan.FromSeconds(10));
-        }
+            return state.IsCompleted;
+        });
 
         await CheckEndAsync("refunded", new Counts(10, 0, 0, 0), "charge 600", "charge 600", "charge 600", "charge 600", "refund 600");
-    }
-
-    [Fact]
-    public async Task Order_WhoseProviderHangs_IsRefundedAfterFiveMinutes()
-    {
-        await BuyAsync("hangs");
-        await WaitAsync(_ => !_cardCalls.IsEmpty);
-
-        _clock.Advance(TimeSpan.FromMinutes(5));
-
-        await CheckEndAsync("refunded", new Counts(10, 0, 0, 0), "charge 600", "refund 600");
     }
 
     private Task<Purchase> BuyAsync(string card) =>
@@ -107,11 +98,6 @@ public sealed class FulfilTests : IAsyncLifetime
 
     private async Task WaitAsync(Func<OrchestrationMetadata, bool> isReached) => Assert.True(await Wait.UntilAsync(
         TimeSpan.FromMinutes(1), async () => await Workflows.GetInstanceAsync("o1", true, Token) is { } state && isReached(state), Token));
-
-    private async Task WaitForTimersAsync(int count) => Assert.True(await Wait.UntilAsync(
-        TimeSpan.FromMinutes(1),
-        async () => (await Workflows.GetOrchestrationHistoryAsync("o1", Token)).Count(static one => $"{one.EventType}" == "TimerCreated") == count,
-        Token));
 
     private async Task CheckEndAsync(string output, Counts stock, params string[] cardCalls)
     {
@@ -124,16 +110,16 @@ public sealed class FulfilTests : IAsyncLifetime
 
     private sealed class Provider(FulfilTests test) : ICardProvider
     {
-        public Task<bool> ChargeAsync(Payment payment)
+        public Task<bool> ChargeAsync(Payment payment, CancellationToken cancellationToken)
         {
             test._cardCalls.Enqueue($"charge {payment.Cents}");
-            return test._cards.ChargeAsync(payment);
+            return test._cards.ChargeAsync(payment, cancellationToken);
         }
 
-        public Task RefundAsync(Payment payment)
+        public Task<bool> RefundAsync(Payment payment, CancellationToken cancellationToken)
         {
             test._cardCalls.Enqueue($"refund {payment.Cents}");
-            return test._cards.RefundAsync(payment);
+            return test._cards.RefundAsync(payment, cancellationToken);
         }
     }
 }

@@ -85,7 +85,8 @@ public static class MutantHunt
     public static IReadOnlyList<Assembly> Projects { get; } =
     [
         typeof(Levels).Assembly, typeof(ReplicatedMachine).Assembly, typeof(ProgramRun).Assembly, typeof(ShippedMachines).Assembly,
-        typeof(CallBinder).Assembly, typeof(EntityType).Assembly,
+        typeof(CallBinder).Assembly, typeof(Csmr.Workflows.WorkflowMachineType).Assembly, typeof(EntityType).Assembly,
+        typeof(TaskHub.Work.Hub).Assembly,
     ];
 
     /// <summary>Which build of a project this copy is bound to.</summary>

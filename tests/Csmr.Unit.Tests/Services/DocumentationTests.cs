@@ -10,7 +10,9 @@ namespace Csmr.Unit.Tests.Services;
 /// </summary>
 public sealed class DocumentationTests
 {
-    public static TheoryData<string> Machines => [.. Definitions.Select(static machine => machine.Name)];
+    public static TheoryData<string> Machines => [.. Catalog.Machines.Select(static machine => machine.Definition.Name)];
+
+    private static MachineCatalog Catalog => ShippedMachines.Catalog.With(new Csmr.Workflows.WorkflowMachineType());
 
     private static IEnumerable<MachineDefinition> Definitions => ShippedMachines.All.Select(static machine => machine.Definition);
 
@@ -18,7 +20,7 @@ public sealed class DocumentationTests
     [MemberData(nameof(Machines))]
     public void Tables_OfAMachine_AreThoseOfItsDefinition(string name)
     {
-        var (machine, page) = (ShippedMachines.Catalog.Find(name)!.Definition, File.ReadAllText(FileOf(name)));
+        var (machine, page) = (Catalog.Find(name)!.Definition, File.ReadAllText(FileOf(name)));
         var written = PageTable.WithRows(page, "| operation | answer | kind | |", machine.Offered.Select(operation =>
             $"{Row(operation)} {FindText(page, operation) ?? Describe(operation)} |"));
         if (machine.Settings.Count > 0)

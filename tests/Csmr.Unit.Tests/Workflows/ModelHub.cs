@@ -16,7 +16,9 @@ internal sealed class ModelHub(PeerCluster cluster, Random random)
     /// <summary>What has happened, so that a test can tell that its walk is not too tame.</summary>
     public HashSet<string> Seen { get; } = [];
 
-    /// <summary>Executes a call in the next entry. A call on a key that an atomic call holds is executed later, and gets no answer.</summary>
+    /// <summary>
+    /// Executes a call in the next entry. A call on a key that an atomic call holds is executed later, and gets no answer.
+    /// </summary>
     public Outcome? Call(string operation, JsonBuilder arguments) =>
         cluster.Execute(operation, JsonElement.Parse(arguments.EndObject().ToUtf8())).Outcome;
 
@@ -38,7 +40,8 @@ internal sealed class ModelHub(PeerCluster cluster, Random random)
         }
     }
 
-    private static JsonElement Parse(List<WorkflowEvent> actions) => JsonElement.Parse(JsonMembers.ToList(actions.Select(one => one.ToJson())));
+    private static JsonElement Parse(List<WorkflowEvent> actions) =>
+        JsonElement.Parse(JsonMembers.ToList(actions.Select(one => one.ToJson())));
 
     private void Find(GroupId group)
     {
@@ -54,7 +57,8 @@ internal sealed class ModelHub(PeerCluster cluster, Random random)
     private void Hold(Outcome? answer)
     {
         Assert.Equal("", answer?.Message ?? "");
-        foreach (var work in answer is null ? [] : JsonElement.Parse(answer.Fields[1].AsJson()).ListItems().Select(static json => new TakenWork(json)))
+        foreach (var work in answer is null ? []
+            : JsonElement.Parse(answer.Fields[1].AsJson()).ListItems().Select(static json => new TakenWork(json)))
         {
             var isTurn = work.Type.Kind == WorkKind.Turn;
             _held.Add((work, isTurn ? ModelWorkflow.Run(work.Id.Instance, work.Execution, [.. work.PastEvents!, .. work.NewEvents]) : []));
@@ -89,10 +93,12 @@ internal sealed class ModelHub(PeerCluster cluster, Random random)
 
     private void Finish(TakenWork work, List<WorkflowEvent> actions)
     {
-        var (key, number) = work.Id;
+        var ((key, number), token) = work.Token;
         if (work.Type.Kind == WorkKind.Operation)
         {
-            cluster.Call(work.Type.Name, new Dictionary<string, object> { ["key"] = work.Task.Data!, ["amount"] = 1, ["$key"] = key, ["$number"] = number });
+            Dictionary<string, object> arguments =
+                new() { ["key"] = work.Task.Data!, ["amount"] = 1, ["$key"] = key, ["$number"] = number };
+            cluster.Call(work.Type.Name, arguments);
             return;
         }
 
@@ -100,7 +106,7 @@ internal sealed class ModelHub(PeerCluster cluster, Random random)
         var result = JsonElement.Parse(new WorkflowEvent(EventTypes.TaskCompleted) { Data = $"{work.Execution}" }.ToJson());
         var takesTasks = Enumerable.Range(0, 5).Where(_ => random.Next(2) == 0).ToArray();
         var answer = work.Type.Kind == WorkKind.Turn
-            ? cluster.Execute(HubOperations.FinishTurn, new { key, token = work.Token.Take, actions = Parse(actions), takesTasks, takesTurn }).Outcome
+            ? cluster.Execute(HubOperations.FinishTurn, new { key, token, actions = Parse(actions), takesTasks, takesTurn }).Outcome
             : cluster.Execute(HubOperations.FinishTask, new { key, number, @event = result, takesTurn }).Outcome;
         Seen.UnionWith(answer is { IsNegative: true } ? [$"late {work.Type.Kind}"] : []);
         Hold(answer);

@@ -24,8 +24,10 @@ internal static class ModelWorkflow
         var wanted = ListActions(instance, start, generation, events[0].AtMs!.Value);
         var asked = ListIds(events, EventTypes.TaskScheduled, EventTypes.TimerCreated, EventTypes.ChildStarted);
         var answered = ListIds(events, EventTypes.TaskCompleted, EventTypes.TimerFired, EventTypes.ChildCompleted);
-        Assert.True(asked.Count == 0 || asked.SequenceEqual(wanted.Select(static one => one.Id!.Value)), "a turn is stored in part, or twice");
-        Assert.True(answered.Distinct().Count() == answered.Count && answered.TrueForAll(asked.Contains), "a result came twice, or unasked");
+        Assert.True(
+            asked.Count == 0 || asked.SequenceEqual(wanted.Select(static one => one.Id!.Value)), "a turn is stored in part, or twice");
+        Assert.True(
+            answered.Distinct().Count() == answered.Count && answered.TrueForAll(asked.Contains), "a result came twice, or unasked");
         Assert.All(
             events.Where(static one => one is { Type: EventTypes.TaskCompleted, Id: not 1 }),
             result => Assert.Equal($"{execution}", result.Data));
@@ -51,7 +53,8 @@ internal static class ModelWorkflow
     private static List<WorkflowEvent> ListActions(string instance, WorkflowEvent start, int generation, long nowMs)
     {
         var root = instance.Split('/')[^1];
-        WorkflowEvent child = new(EventTypes.ChildStarted) { Id = 3, Name = "child", Instance = $"{(generation == 0 ? 'c' : 't')}/{root}", Data = "0 0" };
+        WorkflowEvent child =
+            new(EventTypes.ChildStarted) { Id = 3, Name = "child", Instance = $"{(generation == 0 ? 'c' : 't')}/{root}", Data = "0 0" };
         return
         [
             new(EventTypes.TaskScheduled) { Id = 0, Name = "work" },

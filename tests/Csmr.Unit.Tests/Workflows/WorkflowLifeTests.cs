@@ -1,3 +1,4 @@
+using DurableTask.Core.History;
 using Grpc.Core;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
@@ -6,7 +7,9 @@ using static Microsoft.DurableTask.Client.OrchestrationRuntimeStatus;
 
 namespace Csmr.Unit.Tests.Workflows;
 
-/// <summary>What clients and workers of the SDK see. The SDKs' own tests do not look at children, workers that leave, or long times.</summary>
+/// <summary>
+/// What clients and workers of the SDK see. The SDKs' own tests do not look at children, workers that leave, or long times.
+/// </summary>
 public sealed class WorkflowLifeTests : IAsyncDisposable
 {
     private readonly WorkflowRig _rig = new();
@@ -38,7 +41,8 @@ public sealed class WorkflowLifeTests : IAsyncDisposable
 
         await Client.TerminateInstanceAsync("f++", null, _rig.Cancellation);
 
-        Assert.Contains("'f++' has ended as terminated", (await _rig.EndOfAsync("f")).FailureDetails!.ErrorMessage, StringComparison.Ordinal);
+        Assert.Contains(
+            "'f++' has ended as terminated", (await _rig.EndOfAsync("f")).FailureDetails!.ErrorMessage, StringComparison.Ordinal);
         await Client.PurgeInstanceAsync("f", new PurgeInstanceOptions(Recursive: false), _rig.Cancellation);
         Assert.Equal([Failed, Terminated], await ListStatusesAsync());
     }
@@ -104,7 +108,8 @@ public sealed class WorkflowLifeTests : IAsyncDisposable
         var (running, most) = (0, 0);
         await _rig.StartWorkerAsync(
             tasks => tasks
-                .AddOrchestratorFunc("Fan", static context => Task.WhenAll(Enumerable.Range(0, 40).Select(n => context.CallActivityAsync<int>("One", n))))
+                .AddOrchestratorFunc(
+                    "Fan", static context => Task.WhenAll(Enumerable.Range(0, 40).Select(n => context.CallActivityAsync<int>("One", n))))
                 .AddActivityFunc<int, int>("One", async (_, number) =>
                 {
                     InterlockedMax(ref most, Interlocked.Increment(ref running));
@@ -162,7 +167,20 @@ public sealed class WorkflowLifeTests : IAsyncDisposable
         var found = await Client.GetAllInstancesAsync(query).Select(static one => one.InstanceId).ToListAsync(_rig.Cancellation);
 
         Assert.Equal(ids.Where(static id => id[^1] != '0'), found);
-        Assert.Equal(3, (await Client.PurgeAllInstancesAsync(new PurgeInstancesFilter(DateTimeOffset.MinValue), _rig.Cancellation)).PurgedInstanceCount);
+        var purged = await Client.PurgeAllInstancesAsync(new PurgeInstancesFilter(DateTimeOffset.MinValue), _rig.Cancellation);
+        Assert.Equal(3, purged.PurgedInstanceCount);
+    }
+
+    [Fact]
+    public async Task Instances_ThatStartAtOneMomentInTwoGroups_HaveDifferentExecutionIds()
+    {
+        var ids = await Task.WhenAll(Enumerable.Range(0, 8).Select(number => _rig.StartAsync("None", $"i{number}")));
+        await Task.WhenAll(ids.Select(id => Client.TerminateInstanceAsync(id, null, _rig.Cancellation)));
+
+        var histories = await Task.WhenAll(ids.Select(id => Client.GetOrchestrationHistoryAsync(id, _rig.Cancellation)));
+
+        var starts = histories.SelectMany(static history => history.OfType<ExecutionStartedEvent>());
+        Assert.Equal(8, starts.DistinctBy(static start => start.OrchestrationInstance.ExecutionId).Count());
     }
 
     [Fact]

@@ -79,7 +79,8 @@ public sealed class WorkflowLimitTests
         .AddOrchestratorFunc("LongId", static context =>
             context.CallSubOrchestratorAsync<string>("Text", null, new SubOrchestrationOptions(instanceId: new string('i', 1025))))
         .AddOrchestratorFunc("Wide", static async context =>
-            (await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => context.CallActivityAsync<string>("Echo", Large)))).Sum(text => text.Length))
+            (await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => context.CallActivityAsync<string>("Echo", Large))))
+                .Sum(text => text.Length))
         .AddOrchestratorFunc("Endless", static async context =>
         {
             for (var round = 0; round < 200; round++)

@@ -34,13 +34,16 @@ public sealed class WorkflowManifestTests
             """));
 
         Assert.Empty(compiled.Findings);
-        Assert.Equal(["csmr:a.put", "csmr:b.put", "csmr:b.get", "csmr:get", "csmr:kv.get"], compiled.Plan!.Workflows!.Calls.Select(static one => one.Name));
+        Assert.Equal(
+            ["csmr:a.put", "csmr:b.put", "csmr:b.get", "csmr:get", "csmr:kv.get"],
+            compiled.Plan!.Workflows!.Calls.Select(static one => one.Name));
     }
 
     [Fact]
     public void Workflows_InAnOlderManifest_NameTheVersion()
     {
-        var manifest = PeerCluster.Manifest("services: {w: {machine: workflow}}\nexpose: [w]").Replace("v3", "v2", StringComparison.Ordinal);
+        var manifest =
+            PeerCluster.Manifest("services: {w: {machine: workflow}}\nexpose: [w]").Replace("v3", "v2", StringComparison.Ordinal);
 
         Assert.Contains("csmr/v3", string.Join('\n', Compile(manifest).Findings), StringComparison.Ordinal);
     }
@@ -50,20 +53,22 @@ public sealed class WorkflowManifestTests
     {
         var compiled = Compile(
             PeerCluster.Manifest("services: {w: {machine: workflow}}\nexpose: [w]"),
-            ShippedMachines.Catalog.With(MachineAssemblies.GetEntity(typeof(Own))));
+            ShippedMachines.Catalog.With(new Own()));
 
         Assert.Null(compiled.Plan!.Workflows);
         Assert.Contains(compiled.Plan.Operations, static operation => operation.Name == "approve");
     }
 
     private static CompilationResult Compile(string manifest, MachineCatalog? catalog = null) => ManifestCompiler.Compile(
-        ManifestSources.FromText("w.yaml", manifest, static () => []), catalog ?? ShippedMachines.Catalog.With(MachineAssemblies.GetEntity(typeof(Kiosk))));
+        ManifestSources.FromText("w.yaml", manifest, static () => []), catalog
+            ?? ShippedMachines.Catalog.With(MachineAssemblies.GetEntity(typeof(Kiosk))));
 
-    [Csmr.Entities.Entity("workflow")]
-    private sealed class Own
+    private sealed class Own : IStateMachineType
     {
-        public bool IsApproved { get; private set; }
+        private static readonly IStateMachineType Counter = ShippedMachines.Catalog.Find("counter")!;
 
-        public void Approve() => IsApproved = true;
+        public MachineDefinition Definition { get; } = new("workflow", "", [Counter.Definition.Operations[0] with { Name = "approve" }]);
+
+        public IStateMachine Create(MachineSettings settings) => Counter.Create(settings);
     }
 }

@@ -40,7 +40,7 @@ public sealed class WorkflowOperationTests : IAsyncDisposable
     [InlineData("kiosks.add", """{"key": "anna", "cents": -1}""", "no-funds")]
     [InlineData("vendor.move", """{"from": "ben", "to": "anna", "basket": {"item": "tea", "count": 1, "speed": "slow"}}""", "no-funds")]
     [InlineData("kiosks.break", """{"key": "anna"}""", "machine-failed")]
-    [InlineData("kiosks.add", """{"key": "anna", "cent": 1}""", "unknown-argument")]
+    [InlineData("kiosks.add", """{"key": "anna", "cent": 1}""", "argument.unknown")]
     [InlineData("kiosks.add", """{"key": "anna", "cents": 1, "$key": "other"}""", "invalid-input")]
     [InlineData("kiosks.add", "5", "invalid-input")]
     [InlineData("store.delete", """{"key": "anna"}""", "forbidden")]
@@ -69,7 +69,8 @@ public sealed class WorkflowOperationTests : IAsyncDisposable
     {
         _rig.Cluster.FailNext(new CsmrOutcomeUnknownException("time-out"), "csmr:kiosks.add", isExecuted: false);
         _rig.Cluster.FailNext(new CsmrOutcomeUnknownException("time-out"), "csmr:kiosks.add", isExecuted: true);
-        await _rig.StartWorkerAsync(static tasks => tasks.AddOrchestratorFunc("Pay", static context => context.Service<IKiosks>("kiosks").AddAsync("anna", 5)));
+        await _rig.StartWorkerAsync(
+            static tasks => tasks.AddOrchestratorFunc("Pay", static context => context.Service<IKiosks>("kiosks").AddAsync("anna", 5)));
 
         var end = await _rig.PassUntilEndAsync(await _rig.StartAsync("Pay", "p"), TimeSpan.FromSeconds(10));
 
@@ -88,7 +89,8 @@ public sealed class WorkflowOperationTests : IAsyncDisposable
         Assert.Equal("Basket { Item = tea, Count = 2, Speed = VeryFast } 7", (await _rig.EndOfAsync("kept")).ReadOutputAs<string>());
         Assert.Null(await _rig.FindAsync("refused"));
 
-        Task SellAsync(string id, bool isRefused) => _rig.Cluster.InvokeAsync("sell", new { key = "anna", id, isRefused }, null, _rig.Cancellation);
+        Task SellAsync(string id, bool isRefused) =>
+            _rig.Cluster.InvokeAsync("sell", new { key = "anna", id, isRefused }, null, _rig.Cancellation);
     }
 
     [Fact]
@@ -103,10 +105,12 @@ public sealed class WorkflowOperationTests : IAsyncDisposable
             new { call = "kiosks.add", with = new { key = "anna", cents = -1 } },
         ];
 
-        await Assert.ThrowsAsync<CsmrRefusedException>(() => _rig.Cluster.InvokeAsync("$transaction", new { steps }, null, _rig.Cancellation));
+        await Assert.ThrowsAsync<CsmrRefusedException>(
+            () => _rig.Cluster.InvokeAsync("$transaction", new { steps }, null, _rig.Cancellation));
 
         var found = (await _rig.FindAsync("w"))!;
-        Assert.Equal(("Old", OrchestrationRuntimeStatus.Terminated, "before"), (found.Name, found.RuntimeStatus, found.ReadOutputAs<string>()));
+        Assert.Equal(
+            ("Old", OrchestrationRuntimeStatus.Terminated, "before"), (found.Name, found.RuntimeStatus, found.ReadOutputAs<string>()));
     }
 
     private async Task<long> CentsAsync(string key) =>

@@ -29,7 +29,8 @@ internal sealed class WorkflowRig : IAsyncDisposable
             expose: [store, kiosks, vendor, workflows]
             """;
         Cluster = InMemoryCluster.FromText(PeerCluster.Manifest(manifest), Clock);
-        Client = Build(static services => services.AddDurableTaskClient(static client => client.UseCsmr())).GetRequiredService<DurableTaskClient>();
+        Client = Build(static services => services.AddDurableTaskClient(static client => client.UseCsmr()))
+            .GetRequiredService<DurableTaskClient>();
     }
 
     public FakeTimeProvider Clock { get; } = new(new DateTimeOffset(2030, 1, 31, 12, 0, 0, TimeSpan.Zero));
@@ -43,7 +44,8 @@ internal sealed class WorkflowRig : IAsyncDisposable
     /// <summary>Starts a program with a worker and a hub of its own.</summary>
     public async Task<IHostedService> StartWorkerAsync(Action<DurableTaskRegistry> add, Action<IDurableTaskWorkerBuilder>? configure = null)
     {
-        var program = Build(services => services.AddDurableTaskWorker(worker => (configure ?? (static _ => { }))(worker.UseCsmr().AddTasks(add))));
+        var program =
+            Build(services => services.AddDurableTaskWorker(worker => (configure ?? (static _ => { }))(worker.UseCsmr().AddTasks(add))));
         var started = program.GetRequiredService<IHostedService>();
         await started.StartAsync(Cancellation);
         return started;
@@ -52,7 +54,8 @@ internal sealed class WorkflowRig : IAsyncDisposable
     public Task<string> StartAsync(string workflow, string id, object? input = null) =>
         Client.ScheduleNewOrchestrationInstanceAsync(workflow, input, new StartOrchestrationOptions(id), Cancellation);
 
-    public Task<OrchestrationMetadata> EndOfAsync(string id) => Client.WaitForInstanceCompletionAsync(id, getInputsAndOutputs: true, Cancellation);
+    public Task<OrchestrationMetadata> EndOfAsync(string id) =>
+        Client.WaitForInstanceCompletionAsync(id, getInputsAndOutputs: true, Cancellation);
 
     public async Task<OrchestrationMetadata> RunAsync(string workflow, object? input = null) =>
         await EndOfAsync(await StartAsync(workflow, workflow, input));

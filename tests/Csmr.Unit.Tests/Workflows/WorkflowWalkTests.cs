@@ -119,7 +119,8 @@ public sealed class WorkflowWalkTests
         }
 
         RunUntil(() => cluster.IsQuiet && Roots.All(root => FindOutput(root) is not null), "all workflows end");
-        Assert.All(Roots, root => Assert.Equal($"{ModelWorkflow.OperationsOfRoot}", $"{cluster.Execute("get", new { key = root }).Outcome!.Fields[0]}"));
+        var sums = Roots.Select(root => $"{cluster.Execute("get", new { key = root }).Outcome!.Fields[0]}").ToList();
+        Assert.All(sums, static sum => Assert.Equal($"{ModelWorkflow.OperationsOfRoot}", sum));
         return [.. Roots.Select(root => JsonSerializer.Deserialize<int>(FindOutput(root)!))];
 
         void RunUntil(Func<bool> isReached, string what) => cluster.RunUntil(

@@ -76,7 +76,20 @@ public sealed class CsmrSystem : ILoadSystem
     /// <param name="apiVersion">The version of the manifest. Released builds know the default.</param>
     /// <param name="cancellationToken">Ends it.</param>
     /// <returns>The system: all its groups are led, and led by the same replica, as the members of etcd have one leader.</returns>
-    public static async Task<CsmrSystem> StartAsync(string composition, Action<string> log, Place? place = null, string apiVersion = "csmr/v1", CancellationToken cancellationToken = default)
+    public static Task<CsmrSystem> StartAsync(
+        string composition,
+        Action<string> log,
+        Place? place = null,
+        string apiVersion = "csmr/v1",
+        CancellationToken cancellationToken = default) => StartAsync(composition, log, place, place, apiVersion, cancellationToken);
+
+    /// <summary>Starts a cluster of <c>csmr/v3</c> whose gateway has a place of its own.</summary>
+    public static Task<CsmrSystem> StartWithGatewayAsync(
+        string composition, Action<string> log, Place gateway, CancellationToken cancellationToken) =>
+        StartAsync(composition, log, replicas: null, gateway, "csmr/v3", cancellationToken);
+
+    private static async Task<CsmrSystem> StartAsync(
+        string composition, Action<string> log, Place? replicas, Place? gateway, string apiVersion, CancellationToken cancellationToken)
     {
         var options = new ServerClusterOptions
         {
@@ -93,9 +106,9 @@ public sealed class CsmrSystem : ILoadSystem
 
                 """ + composition,
         };
-        foreach (var name in place is null ? [] : options.ReplicaNames.Concat(options.GatewayNames))
+        foreach (var name in options.ReplicaNames.Concat(options.GatewayNames))
         {
-            options.Change(name, _ => place!);
+            options.Change(name, usual => (options.GatewayNames.Contains(name) ? gateway : replicas) ?? usual);
         }
 
         var cluster = await ServerCluster.StartAsync(options, cancellationToken);

@@ -145,7 +145,7 @@ internal sealed class PeerCluster : IKeyLocations
         {
             var items = other.Groups.Where(one => one.Plan.Service == group.Plan.Service).SelectMany(one => one.ListItems(checkpoint));
             var (part, id) = (new WireWriter(), Value.Of("id"));
-            foreach (var item in items.Where(one => one.Key is null || (group.Plan.Function?.FindPartition(one.Key) ?? 0) == group.Plan.Part))
+            foreach (var item in items.Where(one => one.Key is null || group.Has(one.Key)))
             {
                 StateCut.Write(part, item);
             }

@@ -38,6 +38,9 @@ internal sealed class PeerGroup
         return replies;
     }
 
+    /// <summary>Whether the plan gives it a key.</summary>
+    public bool Has(string key) => (Plan.Function?.FindPartition(key) ?? 0) == Plan.Part;
+
     public IEnumerable<StateItem> ListItems(string checkpoint) => Cuts.Single(cut => cut.Id == checkpoint).Parts
         .Where(static part => !StateCut.IsOriginalGroup(part, out _))
         .SelectMany(static part => StateCut.ReadItems(part));
