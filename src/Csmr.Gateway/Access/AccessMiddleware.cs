@@ -47,7 +47,8 @@ internal sealed class AccessMiddleware(RequestDelegate next, AccessControl? cont
             : next(context);
     }
 
-    private static Problem? CheckPermission(HttpContext context, OperationPlan? operation, RouteAccess access)
+    /// <summary>Returns the refusal of an identified caller; null if it may go on.</summary>
+    public static Problem? CheckPermission(HttpContext context, OperationPlan? operation, RouteAccess access)
     {
         var identity = context.Features.Get<CallerIdentity>()!;
         if (identity.Principal is not { } principal)
@@ -83,7 +84,7 @@ internal sealed class AccessMiddleware(RequestDelegate next, AccessControl? cont
         return new Problem(ProblemTypes.Forbidden, detail) { Outcome = Certainty.NotDone };
     }
 
-    private static string DescribePermission(OperationPlan? operation, RouteAccess access) =>
+    public static string DescribePermission(OperationPlan? operation, RouteAccess access) =>
         operation is not null ? $"call {operation.FullName}"
         : access.Need == RoutePermission.Administration ? $"administer {access.Area}{(access.Or is { } or ? $" or {or}" : "")}"
         : "to be known";

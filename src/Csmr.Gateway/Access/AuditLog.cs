@@ -49,8 +49,9 @@ internal sealed partial class AuditLog : IDisposable
     }
 
     /// <summary>Records an act of administration with its result.</summary>
-    public void Administered(HttpContext context, string needed) =>
-        Write(context, "administration", needed, context.Response.StatusCode, reason: null);
+    /// <param name="status">The result, if it is not the status of the response.</param>
+    public void Administered(HttpContext context, string needed, int? status = null) =>
+        Write(context, "administration", needed, status ?? context.Response.StatusCode, reason: null);
 
     /// <summary>Records a refused call.</summary>
     public void Refused(HttpContext context, string needed, int status, string reason)

@@ -15,11 +15,17 @@ public static class AdministrationArea
     /// <summary>Create, download and restore checkpoints.</summary>
     public const string Checkpoints = "checkpoints";
 
+    /// <summary>Start, read, change and delete the instances of workflows.</summary>
+    public const string Workflows = "workflows";
+
+    /// <summary>Run workflows and activities. A worker can make a workflow call each operation under <c>calls</c>.</summary>
+    public const string WorkflowWork = "workflow-work";
+
     /// <summary>All areas, including future ones.</summary>
     public const string Everything = "*";
 
     /// <summary>All values.</summary>
-    internal static IReadOnlyList<string> All { get; } = [Status, Metrics, Members, Checkpoints, Everything];
+    internal static IReadOnlyList<string> All { get; } = [Status, Metrics, Members, Checkpoints, Workflows, WorkflowWork, Everything];
 
     /// <summary>Whether requests in an area are recorded in the audit log. Monitoring reads the others every few seconds.</summary>
     internal static bool IsAudited(string area) => area is not (Status or Metrics);

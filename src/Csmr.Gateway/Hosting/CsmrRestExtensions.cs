@@ -1,3 +1,4 @@
+using Csmr.Client.Hosting;
 using Csmr.Composition.Plans;
 using Csmr.Gateway.Access;
 using Csmr.Gateway.Changes;
@@ -61,7 +62,7 @@ public static class CsmrRestExtensions
         [
             typeof(IInvoker), typeof(IClusterView), typeof(IClusterAdmin), typeof(IClusterUpgrade), typeof(IClusterUpkeep),
             typeof(ICheckpoints), typeof(IClusterCheckpoints), typeof(IClusterBackups), typeof(IClusterHistory), typeof(IServiceReader),
-            typeof(IKeyMoves),
+            typeof(IKeyMoves), typeof(IClusterMessages), typeof(IWorkflowHost),
         ];
         foreach (var type in needed)
         {

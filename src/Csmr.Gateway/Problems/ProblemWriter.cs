@@ -5,6 +5,7 @@ using System.Text.Json;
 using Csmr.Client;
 using Csmr.Gateway.Invocations;
 using Csmr.Gateway.Status;
+using Csmr.Gateway.Workflows;
 
 namespace Csmr.Gateway.Problems;
 
@@ -19,6 +20,12 @@ internal static class ProblemWriter
     /// <summary>Answers a request with a problem. The response must not have started.</summary>
     public static async Task WriteAsync(HttpContext context, Problem problem)
     {
+        if (context.Features.Get<WorkflowMethod>() is not null)
+        {
+            GrpcStatus.Write(context.Response, problem);
+            return;
+        }
+
         var output = new ArrayBufferWriter<byte>(512);
         Write(context, problem, output);
         var response = context.Response;

@@ -120,6 +120,11 @@ internal static class CommandLine
             throw SettingsReader.Refusal($"{given.DescribeSource("role")} replica needs --name with a node of the manifest");
         }
 
+        if (options.Role == ServerRole.Replica && options.WorkflowPort is not null)
+        {
+            throw SettingsReader.Refusal($"{given.DescribeSource("workflow-port")} works only with --role gateway and --role all");
+        }
+
         if (options.Role != ServerRole.All && options.OrleansDashboard == Toggle.On)
         {
             throw SettingsReader.Refusal($"{given.DescribeSource("orleans-dashboard")} works only with --role all, because either all servers of a cluster must have it or none");

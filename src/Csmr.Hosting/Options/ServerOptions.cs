@@ -97,8 +97,8 @@ internal sealed record ServerOptions
     public int? GatewayPort { get; init; }
 
     [Flag("workflow-port", "PORT", Max = IPEndPoint.MaxPort)]
-    [Description("The port for the SDKs of Durable Task, at the hosts of `--urls` and with their TLS. The manifest needs a service with "
-        + "the machine `workflow`. Port 0 is a free port")]
+    [Description("The port for the SDKs of Durable Task, at the hosts of `--urls`, with the TLS and the access file of REST. The "
+        + "manifest needs a service with the machine `workflow`. Port 0 is a free port")]
     public int? WorkflowPort { get; init; }
 
     [Topic("Data")]

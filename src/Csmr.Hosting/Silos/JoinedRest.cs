@@ -3,6 +3,7 @@ using Csmr.Gateway.Hosting;
 using Csmr.Grains.Hosting;
 using Csmr.Hosting.Applications;
 using Csmr.Hosting.Options;
+using Csmr.Hosting.Workflows;
 using Csmr.Replication.Ports;
 using Csmr.Storage.Checkpoints;
 using Microsoft.AspNetCore.Builder;
@@ -34,14 +35,24 @@ internal sealed partial class JoinedRest(ServerOptions options, IServiceProvider
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         var plan = silo.GetService<Plan>() ?? throw new InvalidOperationException("AddCsmrRest needs AddCsmr on the same silo.");
-        _server = RestServer.Build(plan, options.Urls ?? ServerOptions.DefaultUrls, options.Rest, options.TlsDirectory, web =>
+        var urls = options.Urls ?? ServerOptions.DefaultUrls;
+        var workflowUrls = WorkflowAddresses.List(urls, options.WorkflowPort);
+        _server = RestServer.Build(plan, urls, options.Rest, options.TlsDirectory, web =>
         {
             web.Services.AddSingleton<ILoggerFactory>(new BorrowedLogs(logs));
             web.Services.BorrowForRest(silo);
+            if (workflowUrls.Length > 0)
+            {
+                WorkflowPort.AddTo(web.Services, workflowUrls, options.TlsDirectory);
+            }
         });
         RestServer.Map(_server);
         await _server.StartAsync(cancellationToken);
         LogListening(_server.Urls);
+        if (workflowUrls.Length > 0)
+        {
+            LogWorkflows(_server.Services.GetRequiredService<WorkflowPort>().Urls);
+        }
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => _server?.StopAsync(cancellationToken) ?? Task.CompletedTask;
@@ -50,4 +61,7 @@ internal sealed partial class JoinedRest(ServerOptions options, IServiceProvider
 
     [LoggerMessage(Level = LogLevel.Information, Message = "REST at {Urls}")]
     private partial void LogListening(IEnumerable<string> urls);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Workflows at {Urls}")]
+    private partial void LogWorkflows(IEnumerable<string> urls);
 }

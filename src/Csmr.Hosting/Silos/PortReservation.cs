@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Csmr.Hosting.Options;
+using Csmr.Hosting.Workflows;
 
 namespace Csmr.Hosting.Silos;
 
@@ -30,6 +31,11 @@ internal static class PortReservation
                     {
                         listeners.Add(Listen(new IPEndPoint(host, port), "--urls"));
                     }
+                }
+
+                foreach (var (host, port) in WorkflowAddresses.List(silo.Urls, silo.WorkflowPort).Select(Addresses.GetEndpoint))
+                {
+                    listeners.Add(Listen(new IPEndPoint(host ?? IPAddress.Any, port), "--workflow-port"));
                 }
             }
         }

@@ -228,10 +228,9 @@ internal sealed partial class SiloNode : IAsyncDisposable
 
         Settings.Traces?.Invoke(builder.Services);
         builder.UseOrleans(Configure);
-        if (Settings is { WorkflowPort: { } port, Urls: { } urls })
+        if (WorkflowAddresses.List(Settings.Urls, Settings.WorkflowPort) is [_, ..] urls)
         {
-            builder.Services.AddSingleton(gateway => new WorkflowPort(gateway, WorkflowPort.ListUrls(urls, port), Settings.TlsDirectory));
-            builder.Services.AddHostedService(static gateway => gateway.GetRequiredService<WorkflowPort>());
+            WorkflowPort.AddTo(builder.Services, urls, Settings.TlsDirectory);
         }
 
         Settings.Services?.Invoke(builder.Services);

@@ -4,6 +4,7 @@ using System.Net;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Routing;
 using Csmr.Hosting.Options;
+using Csmr.Hosting.Workflows;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http.Features;
@@ -65,6 +66,11 @@ internal static class StartupMessage
             var console = options.Rest.ServesConsole ? $", console at {url}/" : "";
             var callers = options.Rest.AccessFile is { } file ? $"for the callers in {file}" : $"documentation at {url}/swagger";
             await output.WriteLineAsync($"REST at {urls}{console}, {callers}");
+            if (options.WorkflowPort is not null)
+            {
+                await output.WriteLineAsync($"Workflows at {GetWorkflowUrls(silos.Services)}, for the SDKs of Durable Task");
+            }
+
             if (givesExamples)
             {
                 await output.WriteLineAsync("Try:");
@@ -99,6 +105,8 @@ internal static class StartupMessage
         Array.Exists(urls.Split(';'), static url => Addresses.GetEndpoint(url).Port == 0)
             ? string.Join(';', services.GetRequiredService<IServer>().Features.GetRequiredFeature<IServerAddressesFeature>().Addresses)
             : urls;
+
+    private static string GetWorkflowUrls(IServiceProvider services) => string.Join(';', services.GetRequiredService<WorkflowPort>().Urls);
 
     /// <summary>Returns example calls: one operation that writes, one that reads, and the cluster's status.</summary>
     private static IEnumerable<string> Examples(Plan plan, string url, string proof)

@@ -1,4 +1,5 @@
 using Csmr.Client.Hosting;
+using Csmr.Gateway.Workflows;
 using Csmr.Hosting.Silos;
 using Csmr.TaskHub;
 using Csmr.TaskHub.Work;
@@ -30,14 +31,12 @@ internal sealed class WorkflowPort(IServiceProvider gateway, IReadOnlyList<strin
     /// <summary>The addresses with their actual ports.</summary>
     public IEnumerable<string> Urls => _server?.Urls ?? [];
 
-    /// <summary>Puts a port into the addresses of REST.</summary>
-    public static string[] ListUrls(string restUrls, int port) =>
-    [
-        .. restUrls.Split(';', StringSplitOptions.RemoveEmptyEntries).Select(Microsoft.AspNetCore.Http.BindingAddress.Parse)
-            .OrderByDescending(static address => address.Scheme == Uri.UriSchemeHttps)
-            .DistinctBy(static address => address.Host)
-            .Select(address => FormattableString.Invariant($"{address.Scheme}://{address.Host}:{port}")),
-    ];
+    /// <summary>Adds the port to the web application with REST.</summary>
+    public static void AddTo(IServiceCollection rest, IReadOnlyList<string> urls, string? tlsDirectory)
+    {
+        rest.AddSingleton(gateway => new WorkflowPort(gateway, urls, tlsDirectory));
+        rest.AddHostedService(static gateway => gateway.GetRequiredService<WorkflowPort>());
+    }
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
@@ -56,6 +55,7 @@ internal sealed class WorkflowPort(IServiceProvider gateway, IReadOnlyList<strin
         web.Services.AddRouting();
         web.Services.AddGrpc(static grpc => grpc.MaxReceiveMessageSize = MessageBytesMax);
         _server = web.Build();
+        _server.UseRestAccess(gateway);
         _server.MapGrpcService<TaskHubService>();
         urls.ToList().ForEach(_server.Urls.Add);
         return _server.StartAsync(cancellationToken);
@@ -74,8 +74,12 @@ internal sealed class WorkflowPort(IServiceProvider gateway, IReadOnlyList<strin
         await (_server?.DisposeAsync() ?? ValueTask.CompletedTask);
     }
 
-    private static void Configure(KestrelServerOptions kestrel)
+    private void Configure(KestrelServerOptions kestrel)
     {
+        kestrel.UseRestLimits(gateway);
+
+        // The library for gRPC limits a message, and names the cause.
+        kestrel.Limits.MaxRequestBodySize = 2L * MessageBytesMax;
         kestrel.ConfigureEndpointDefaults(static endpoint => endpoint.Protocols = HttpProtocols.Http2);
         kestrel.Limits.Http2.MaxStreamsPerConnection = StreamsMax;
         kestrel.Limits.Http2.KeepAlivePingDelay = PingPause;
