@@ -80,6 +80,7 @@ public static class CommandLine
             VerifyCommand.Create(screen),
             ResetCommand.Create(screen),
             MessageCommands.Create(screen),
+            WorkflowCommands.Create(screen),
             BalanceCommands.Show(screen),
             BalanceCommands.Drain(screen),
             GroupCommands.Move(screen),

@@ -8,6 +8,7 @@ using Csmr.Gateway.Invocations;
 using Csmr.Gateway.OpenApi;
 using Csmr.Gateway.Problems;
 using Csmr.Gateway.Status;
+using Csmr.Gateway.Workflows;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Moves;
 using Csmr.Grains.Routing;
@@ -102,6 +103,11 @@ public static class CsmrRestExtensions
         if (app.Services.GetService<IClusterMessages>() is { } messages)
         {
             MessageRoutes.Map(app, plan, messages);
+        }
+
+        if (app.Services.GetService<IWorkflowHost>() is { } workflows)
+        {
+            new WorkflowRoutes(workflows).Map(app);
         }
 
         var (moves, checkpoints) = (app.Services.GetRequiredService<IKeyMoves>(), app.Services.GetRequiredService<IClusterCheckpoints>());

@@ -4,6 +4,7 @@ using Csmr.Gateway.Checkpoints;
 using Csmr.Gateway.Console;
 using Csmr.Gateway.Hosting;
 using Csmr.Gateway.Status;
+using Csmr.Gateway.Workflows;
 using Csmr.Harness;
 using Csmr.Services;
 using Csmr.TestKit.Checking;
@@ -43,6 +44,7 @@ public sealed partial class NamedRouteTests(RestHost host) : IClassFixture<RestH
         BackupRoutes.Map(upgrade, null!);
         UpkeepRoutes.Map(upgrade, null!, null!);
         MessageRoutes.Map(upgrade, host.Plan, null!);
+        new WorkflowRoutes(null!).Map(upgrade);
         ConsoleRoutes.Map(upgrade, host.Plan, null!, null!, null!, null!, new RestOptions(), TimeProvider.System);
         DataRoutes.Map(upgrade, host.Plan, null!, null!, new RestOptions());
         return host.Endpoints.Concat(upgrade.DataSources.SelectMany(static source => source.Endpoints)).OfType<RouteEndpoint>()
