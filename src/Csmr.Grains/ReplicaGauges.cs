@@ -60,6 +60,7 @@ internal static class ReplicaGauges
         {
             Looks.TryRemove(key, out _);
             ServiceGauges.Forget(silo, key.Group);
+            WorkflowGauges.Forget(silo, key.Group);
         }
     }
 

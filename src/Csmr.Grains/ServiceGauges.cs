@@ -9,6 +9,7 @@ internal enum Measured
     Jobs,
     Schedules,
     Messages,
+    Workflows,
 }
 
 /// <summary>

@@ -188,6 +188,30 @@ tests:
           - exp_labels: {severity: warning, namespace: shop, job: csmr, group: stock}
             exp_annotations: {summary: 'A message of group stock has waited for more than a minute.'}
 
+  - name: workflows of one group have failed, and the workers of another one have stopped
+    interval: 1m
+    input_series:
+      - {series: 'csmr_workflow_instances{namespace="shop", job="csmr", group="flows.0", silo="n1", status="failed"}', values: '2x20'}
+      - {series: 'csmr_workflow_instances{namespace="shop", job="csmr", group="flows.1", silo="n1", status="failed"}', values: '0x20'}
+      - {series: 'csmr_workflow_instances{namespace="shop", job="csmr", group="flows.1", silo="n1", status="running"}', values: '9x20'}
+      - {series: 'csmr_workflow_oldest_work_age_seconds{namespace="shop", job="csmr", group="flows.0", silo="n1"}', values: '15x20'}
+      - {series: 'csmr_workflow_oldest_work_age_seconds{namespace="shop", job="csmr", group="flows.1", silo="n1"}', values: '0+60x20'}
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: CsmrWorkflowsFailed
+      - eval_time: 10m
+        alertname: CsmrWorkflowsFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, job: csmr, group: flows.0}
+            exp_annotations: {summary: 'Group flows.0 has 2 failed workflows.'}
+      - eval_time: 6m
+        alertname: CsmrWorkflowsWait
+      - eval_time: 10m
+        alertname: CsmrWorkflowsWait
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, job: csmr, group: flows.1}
+            exp_annotations: {summary: 'A workflow of group flows.1 has waited for a worker for more than a minute.'}
+
   - name: the workers of one queue and of one schedule have stopped, and the others keep up
     interval: 1m
     input_series:

@@ -144,6 +144,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'A message of group {{ $labels.group }} has waited for more than a minute.'
+      - alert: CsmrWorkflowsFailed
+        expr: max by (namespace, job, group) (csmr_workflow_instances{status="failed"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Group {{ $labels.group }} has {{ $value }} failed workflows.'
+      - alert: CsmrWorkflowsWait
+        expr: max by (namespace, job, group) (csmr_workflow_oldest_work_age_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A workflow of group {{ $labels.group }} has waited for a worker for more than a minute.'
       - alert: CsmrScheduleLate
         expr: max by (namespace, job, group) (csmr_schedule_lateness_seconds) > 600
         for: 5m

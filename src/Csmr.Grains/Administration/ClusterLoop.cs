@@ -1,3 +1,4 @@
+using Csmr.Client.Hosting;
 using Csmr.Grains.Administration.Upgrades;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
@@ -18,7 +19,7 @@ namespace Csmr.Grains.Administration;
 internal sealed class ClusterLoop(
     GroupClient groups, ClusterView view, ClusterUpgrade upgrade, ClusterEvents events, IClusterMembershipService membership,
     IEnumerable<LocalReplicas> local, IGrainFactory grains, IOptions<GatewayOptions> options, IOptions<NameCheckOptions> disk,
-    LoopContext context)
+    IWorkflowHost workflows, LoopContext context)
     : BackgroundLoop("cluster", OnFailure.StopServer, context)
 {
     // Until all groups have a leader, check more often, because the operator or a test waits for the start.
@@ -34,7 +35,9 @@ internal sealed class ClusterLoop(
     public override Task StartAsync(CancellationToken cancellationToken)
     {
         view.ExpectCalls();
-        _replicas = local.FirstOrDefault() is { } found ? new ReplicaWatch(found, groups, grains, Clock, disk.Value.HasEmptyDisk) : null;
+        _replicas = local.FirstOrDefault() is { } found
+            ? new ReplicaWatch(found, groups, grains, workflows, Clock, disk.Value.HasEmptyDisk)
+            : null;
         view.LocalReplicas = _replicas?.Unknown;
         return base.StartAsync(cancellationToken);
     }

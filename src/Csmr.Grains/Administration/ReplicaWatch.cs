@@ -1,3 +1,4 @@
+using Csmr.Client.Hosting;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas;
@@ -13,7 +14,8 @@ namespace Csmr.Grains.Administration;
 /// <param name="groups">Knows their leaders.</param>
 /// <param name="clock">Tells how old the answer of a leader is.</param>
 /// <param name="hasEmptyDisk">Whether the silo has started without data.</param>
-internal sealed class ReplicaWatch(LocalReplicas local, GroupClient groups, IGrainFactory grains, TimeProvider clock, bool hasEmptyDisk)
+internal sealed class ReplicaWatch(
+    LocalReplicas local, GroupClient groups, IGrainFactory grains, IWorkflowHost workflows, TimeProvider clock, bool hasEmptyDisk)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
@@ -23,7 +25,7 @@ internal sealed class ReplicaWatch(LocalReplicas local, GroupClient groups, IGra
         local.Groups.ToDictionary(static group => group.Id, group => new RolloutGuard(local.Silo, group, hasEmptyDisk));
 
     private readonly Dictionary<GroupId, ServiceWatch?> _services =
-        local.Groups.ToDictionary(static group => group.Id, group => ServiceWatch.For(local, group, grains, clock));
+        local.Groups.ToDictionary(static group => group.Id, group => ServiceWatch.For(local, group, grains, workflows, clock));
 
     /// <summary>The result before the first check.</summary>
     public LocalReplicaStatus Unknown { get; } = new(local.Groups.ToDictionary(static group => group.Id, static _ => "starting"));

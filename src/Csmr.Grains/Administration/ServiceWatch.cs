@@ -1,4 +1,5 @@
 using Csmr.Calls;
+using Csmr.Client.Hosting;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Replicas;
 using Csmr.Grains.Routing;
@@ -6,8 +7,12 @@ using Csmr.Grains.Silos;
 
 namespace Csmr.Grains.Administration;
 
-/// <summary>Measures the queues or outboxes of a group that this silo leads. It writes no log entry, and wakes no idle group.</summary>
-internal sealed class ServiceWatch(LocalReplicas local, GroupId group, Measured kind, IGrainFactory grains, TimeProvider clock)
+/// <summary>
+/// Measures the queues, outboxes or workflows of a group that this silo leads. It writes no log entry. It wakes no idle group, except
+/// one with workflows, which it asks with a read.
+/// </summary>
+internal sealed class ServiceWatch(
+    LocalReplicas local, GroupId group, Measured kind, IGrainFactory grains, IWorkflowHost workflows, TimeProvider clock)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
 
@@ -16,11 +21,9 @@ internal sealed class ServiceWatch(LocalReplicas local, GroupId group, Measured 
     private Task _measuring = Task.CompletedTask;
 
     /// <summary>Returns the watch of a group; null if its machine has no figures.</summary>
-    public static ServiceWatch? For(LocalReplicas local, GroupPlan group, IGrainFactory grains, TimeProvider clock) =>
-        group.Definition.IsEntity ? new ServiceWatch(local, group.Id, Measured.Messages, grains, clock)
-        : group.Machine.Definition.IsPartOfPlatform && group.Machine.Create(group.Settings) is IMeasuredStateMachine machine
-            ? new ServiceWatch(local, group.Id, machine.HasSchedules ? Measured.Schedules : Measured.Jobs, grains, clock)
-            : null;
+    public static ServiceWatch? For(
+        LocalReplicas local, GroupPlan group, IGrainFactory grains, IWorkflowHost workflows, TimeProvider clock) =>
+        FindKind(group, workflows) is { } kind ? new ServiceWatch(local, group.Id, kind, grains, workflows, clock) : null;
 
     /// <summary>Takes the status of this silo's replica; null if it does not answer.</summary>
     public void Note(ReplicaStatus? status)
@@ -37,12 +40,24 @@ internal sealed class ServiceWatch(LocalReplicas local, GroupId group, Measured 
         }
     }
 
+    private static Measured? FindKind(GroupPlan group, IWorkflowHost workflows) =>
+        group.Definition.IsEntity ? Measured.Messages
+        : workflows.Workflows?.Groups.Contains(group.Id) == true ? Measured.Workflows
+        : group.Machine.Definition.IsPartOfPlatform && group.Machine.Create(group.Settings) is IMeasuredStateMachine machine
+            ? (machine.HasSchedules ? Measured.Schedules : Measured.Jobs)
+            : null;
+
     private async Task MeasureAsync(long nowMs)
     {
         try
         {
             var replica = grains.GetGrain<IReplicaGrain>(ReplicaKey.Of(local.Silo, group));
-            await (kind == Measured.Messages ? MeasureOutboxesAsync(replica, nowMs) : MeasureQueuesAsync(replica, nowMs));
+            await (kind switch
+            {
+                Measured.Messages => MeasureOutboxesAsync(replica, nowMs),
+                Measured.Workflows => MeasureWorkflowsAsync(nowMs),
+                _ => MeasureQueuesAsync(replica, nowMs),
+            });
         }
         catch (Exception)
         {
@@ -70,11 +85,21 @@ internal sealed class ServiceWatch(LocalReplicas local, GroupId group, Measured 
         local.Outboxes[group] = new OutboxReport(group.Name, nowMs, figures.Failed, figures.WaitMs);
     }
 
+    private async Task MeasureWorkflowsAsync(long nowMs)
+    {
+        var counts = await WorkflowCounts.ReadAsync(
+            (operation, arguments) => workflows.CallAsync(operation, arguments, waits: false, CancellationToken.None), group);
+        WorkflowGauges.Note(local.Silo, group.Name, counts, nowMs);
+        local.Workflows[group] = WorkflowReport.Of(group.Name, counts, nowMs);
+    }
+
     private void Forget()
     {
         _inspection = null;
         ServiceGauges.Forget(local.Silo, group.Name);
         local.Queues.TryRemove(group, out _);
         local.Outboxes.TryRemove(group, out _);
+        WorkflowGauges.Forget(local.Silo, group.Name);
+        local.Workflows.TryRemove(group, out _);
     }
 }

@@ -62,6 +62,9 @@ internal sealed partial class LocalReplicas
     /// <summary>The same for the groups with entities.</summary>
     public ConcurrentDictionary<GroupId, OutboxReport> Outboxes { get; } = new();
 
+    /// <summary>The same for the groups with workflows.</summary>
+    public ConcurrentDictionary<GroupId, WorkflowReport> Workflows { get; } = new();
+
     /// <summary>The times and limits.</summary>
     public ReplicaOptions Options { get; }
 

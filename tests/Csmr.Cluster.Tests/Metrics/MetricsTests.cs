@@ -34,6 +34,10 @@ public sealed partial class MetricsTests
             {apiVersion: csmr/v3, kind: Composition, metadata: {name: measured}, expose: [work, times, boxes],
              services: {work: {machine: queue}, times: {machine: schedule}, boxes: {machine: letterbox}}}
             """, MachineAssemblies.GetEntity(typeof(Calls.MessageTests.Letterbox))).Groups;
+        var flows = Workflows.WorkflowCluster.Compile("""
+            {apiVersion: csmr/v3, kind: Composition, metadata: {name: flows}, expose: [flows], services: {flows: {machine: workflow}}}
+            """);
+        plan = plan with { Groups = [.. flows.Groups, .. plan.Groups], Workflows = flows.Workflows };
         await using var cluster = await SiloCluster.StartAsync(
             plan with { Groups = [.. plan.Groups, plan.Groups[^1] with { Id = new GroupId("kv.spare0"), IsSpare = true }, .. measured] },
             static silo => silo.Configure<UpkeepOptions>(static options => options.Period = TimeSpan.FromMilliseconds(250)));

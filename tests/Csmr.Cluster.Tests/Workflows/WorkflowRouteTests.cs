@@ -7,6 +7,7 @@ using Csmr.Cluster.Tests.Gateway;
 using Csmr.Cluster.Tests.Upkeep;
 using Csmr.Composition.Status;
 using Csmr.Gateway.Hosting;
+using Csmr.Grains.Routing;
 using Microsoft.DurableTask.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -89,6 +90,19 @@ public sealed class WorkflowRouteTests(WorkflowCluster flows) : IClassFixture<Wo
             var statuses = await Task.WhenAll(paths.Select((path, at) => SendAsync(rest, key, path, at < 2 ? null : "{}")));
             Assert.All(statuses, static status => Assert.Equal(HttpStatusCode.Forbidden, status));
         }
+    }
+
+    [Fact]
+    public void Trouble_HasWorkThatWaitedForHalfAMinute_AndTheNewestReportOfEachGroup()
+    {
+        var charge = new ReadyWork("activity", "Charge", "", Count: 2, SinceMs: 1_000);
+        var mail = charge with { Name = "Mail", SinceMs = 9_000 };
+        var counts = new WorkflowCounts(new Dictionary<string, long> { ["failed"] = 0 }, [charge, mail]);
+        var failed = counts with { Statuses = new Dictionary<string, long> { ["failed"] = 3 } };
+        Assert.Null(WorkflowReport.Join([WorkflowReport.Of("a", failed, 20_000), WorkflowReport.Of("a", counts, 30_999)]));
+
+        var trouble = WorkflowReport.Join([WorkflowReport.Of("a", counts, 31_000), WorkflowReport.Of("b", failed, 31_000)])!;
+        Assert.Equal((3, 4, charge with { Count = 4 }), (trouble.Failed, trouble.Untaken, Assert.Single(trouble.Work)));
     }
 
     private static async Task<T> ReadAsync<T>(RestHost rest, string path) =>

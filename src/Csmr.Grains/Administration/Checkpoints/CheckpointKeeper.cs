@@ -162,6 +162,7 @@ internal sealed class CheckpointKeeper(
     {
         Queues = [.. local?.Queues.Values ?? []],
         Outboxes = [.. local?.Outboxes.Values ?? []],
+        Workflows = [.. local?.Workflows.Values ?? []],
     };
 
     private byte[] Read(string id, string? sha256, long offset)

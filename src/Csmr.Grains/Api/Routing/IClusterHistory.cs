@@ -63,6 +63,9 @@ public sealed record SiloReport(string Silo, Space Memory, Space? Disk, IReadOnl
 
     /// <summary>The groups with entities that it leads. Silos of older releases name none.</summary>
     public IReadOnlyList<OutboxReport> Outboxes { get; init; } = [];
+
+    /// <summary>The groups with workflows that it leads. Silos of older releases name none.</summary>
+    public IReadOnlyList<WorkflowReport> Workflows { get; init; } = [];
 }
 
 /// <summary>The number of a group's dead messages, and the age of its oldest waiting one, at a time of the group.</summary>

@@ -1,0 +1,29 @@
+using Csmr.Composition.Status;
+
+namespace Csmr.Grains.Routing;
+
+/// <summary>The workflows of a group that need a person, at a time of the group. It is sent between silos as JSON.</summary>
+public sealed record WorkflowReport(string Group, long AtMs, WorkflowTrouble Trouble)
+{
+    private const int NamedMax = 5;
+    private const long PatienceMs = 30_000;
+
+    /// <summary>Makes a report. All ready work of a type counts as untaken if the oldest has waited too long.</summary>
+    public static WorkflowReport Of(string group, WorkflowCounts counts, long nowMs)
+    {
+        var untaken = WorkflowCounts.Join(counts.Ready.Where(one => nowMs - one.SinceMs >= PatienceMs)).ToArray();
+        var failed = counts.Statuses.GetValueOrDefault("failed");
+        return new(group, nowMs, new WorkflowTrouble(failed, untaken.Sum(static one => one.Count), [.. untaken.Take(NamedMax)]));
+    }
+
+    /// <summary>Adds up the newest report on each group. Returns null if all workflows are well.</summary>
+    public static WorkflowTrouble? Join(IEnumerable<WorkflowReport> reports)
+    {
+        var groups = reports.GroupBy(static one => one.Group).Select(static same => same.MaxBy(static one => one.AtMs)!.Trouble).ToArray();
+        var all = new WorkflowTrouble(
+            groups.Sum(static one => one.Failed),
+            groups.Sum(static one => one.Untaken),
+            [.. WorkflowCounts.Join(groups.SelectMany(static one => one.Work)).Take(NamedMax)]);
+        return all is { Failed: 0, Untaken: 0 } ? null : all;
+    }
+}

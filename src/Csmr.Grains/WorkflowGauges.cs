@@ -1,0 +1,38 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+using Csmr.Grains.Routing;
+
+namespace Csmr.Grains;
+
+/// <summary>The figures of the groups with workflows that this process leads. No label has a name, because clients choose names.</summary>
+internal static class WorkflowGauges
+{
+    private static readonly Meter Meter = new(GrainMeter.Name);
+    private static readonly ConcurrentDictionary<(string Silo, string Group), Look> Looks = new();
+
+    static WorkflowGauges()
+    {
+        Meter.CreateObservableGauge("csmr.workflow.instances", MeasureInstances, "{instance}", "Instances of workflows");
+        Gauge("csmr.workflow.ready_work", "{item}", "Steps of workflows that wait for a worker", static look => look.ReadyCount);
+        Gauge("csmr.workflow.oldest_work_age", "s", "For how long the oldest step has waited for a worker", static look => look.Seconds);
+    }
+
+    public static void Note(string silo, string group, WorkflowCounts counts, long nowMs) => Looks[(silo, group)] = new Look(
+        counts.Statuses,
+        counts.Ready.Sum(static one => one.Count),
+        counts.Ready.Select(one => (nowMs - one.SinceMs) / 1000).Append(0).Max());
+
+    public static void Forget(string silo, string group) => Looks.TryRemove((silo, group), out _);
+
+    private static IEnumerable<Measurement<long>> MeasureInstances() =>
+        from look in Looks
+        from status in look.Value.Statuses
+        select new Measurement<long>(status.Value, [.. Tag(look.Key), new("status", status.Key)]);
+
+    private static void Gauge(string name, string unit, string description, Func<Look, long> value) => Meter.CreateObservableGauge(
+        name, () => Looks.Select(look => new Measurement<long>(value(look.Value), Tag(look.Key))), unit, description);
+
+    private static KeyValuePair<string, object?>[] Tag((string Silo, string Group) key) => [new("silo", key.Silo), new("group", key.Group)];
+
+    private sealed record Look(IReadOnlyDictionary<string, long> Statuses, long ReadyCount, long Seconds);
+}
