@@ -93,7 +93,11 @@ public sealed record CallerAnswer(
     string Composition,
     long Version,
     string? ApiPage,
-    IEnumerable<DataStore> Stores);
+    IEnumerable<DataStore> Stores)
+{
+    /// <summary>True if the manifest has workflows; else null.</summary>
+    public bool? Workflows { get; init; }
+}
 
 /// <summary>A service, or a partition of services with one machine. <c>Homes</c> are its groups without the spare ones.</summary>
 public sealed record DataStore(string Name, string Machine, bool? IsEntity, IEnumerable<string> Groups, IEnumerable<string> Homes)
@@ -115,6 +119,9 @@ public sealed record ServersAnswer(
 
     /// <summary>Null if no message is dead or late.</summary>
     public MessageTrouble? Messages { get; init; }
+
+    /// <summary>Null if no workflow has failed or lacks a worker.</summary>
+    public WorkflowTrouble? Workflows { get; init; }
 }
 
 /// <summary>The number of dead messages, and the groups in which one has waited for more than a minute.</summary>

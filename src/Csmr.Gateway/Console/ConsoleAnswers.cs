@@ -88,6 +88,7 @@ internal static class ConsoleAnswers
     {
         Jobs = FindTrouble(reports, showsNames),
         Messages = FindMessageTrouble(reports),
+        Workflows = WorkflowReport.Join(reports.SelectMany(static one => one.Workflows)),
     };
 
     public static LengthsAnswer Lengths(IReadOnlyList<QueueLength> lengths) =>
@@ -122,7 +123,10 @@ internal static class ConsoleAnswers
             plan.Name,
             plan.Version,
             ApiPage.FindPath(options),
-            ConsoleStores.List(plan, principal?.MayAdminister(AdministrationArea.Everything) != false ? null : reads));
+            ConsoleStores.List(plan, principal?.MayAdminister(AdministrationArea.Everything) != false ? null : reads))
+        {
+            Workflows = plan.Workflows is null ? null : true,
+        };
     }
 
     /// <summary>

@@ -3,6 +3,7 @@ import { html, nothing, svg } from './lit.js';
 import { readAddress } from './address.js';
 import { Problem, hasKey, read, setKey } from './api.js';
 import { Part, head, setCluster } from './parts.js';
+import { showWorkflows } from './workflows.js';
 import './composition.js';
 import './data.js';
 import './operate.js';
@@ -12,6 +13,7 @@ const icons = {
   overview: 'M2.5 2.5h4.5v6h-4.5zM9 2.5h4.5v3H9zM9 7.5h4.5v6H9zM2.5 10.5h4.5v3h-4.5z',
   composition: 'M1.5 6h4v4h-4zM10.5 1.5h4v4h-4zM10.5 10.5h4v4h-4zM5.5 8H8M10.5 3.5H8v9h2.5',
   data: 'M2.5 3.5h11M2.5 8h11M2.5 12.5h7',
+  workflows: 'M2 2.5h4v4H2zM10 9.5h4v4h-4zM6 4.5h6v5M2 11.5h8',
   operate: 'M2 5h6M12 5h2M2 11h2M8 11h6M8 5a2 2 0 104 0 2 2 0 10-4 0M4 11a2 2 0 104 0 2 2 0 10-4 0',
   api: 'M5.5 3.5L2 8l3.5 4.5M10.5 3.5L14 8l-3.5 4.5',
 };
@@ -87,7 +89,8 @@ class Frame extends Part {
         <div class="brand"><img src="mark.svg" alt="" width="22" height="22"><div><span>${me?.cluster ?? 'CSMR'}</span>
           ${me?.composition ? html`<small>${me.composition === me.cluster ? '' : `${me.composition}, `}version ${me.version}</small>` : nothing}</div></div>
         <nav aria-label="Main">${this.#link('overview', 'Overview', page)}${this.#link('composition', 'Composition', page)}
-          ${me?.stores.length ? this.#link('data', 'Data', page) : nothing}${this.#link('operate', 'Operate', page)}
+          ${me?.stores.length ? this.#link('data', 'Data', page) : nothing}
+          ${me?.workflows ? this.#link('workflows', 'Workflows', page) : nothing}${this.#link('operate', 'Operate', page)}
           ${me?.apiPage ? html`<a href="..${me.apiPage}/index.html">${this.#icon('api')}API</a>` : nothing}</nav>
         <div class="foot">
           <label><span>Theme</span> <select aria-label="Theme" @change=${event => { this.#setTheme(event.target.value); keepTheme(this.theme); }}>${Object.entries(themes).map(([id, text]) => html`<option value=${id} ?selected=${id === this.theme}>${text}</option>`)}</select></label>
@@ -101,7 +104,8 @@ class Frame extends Part {
   /** The first page that has something for the caller. */
   get #firstPage() {
     const { me } = this;
-    return !me || me.areas.includes('status') ? 'overview' : me.stores.length ? 'data' : me.operations.length ? 'composition' : 'overview';
+    return !me || me.areas.includes('status') ? 'overview' : me.stores.length ? 'data' : me.operations.length ? 'composition'
+      : me.workflows && me.areas.includes('workflows') ? 'workflows' : 'overview';
   }
 
   #link(id, text, page) {
@@ -123,6 +127,10 @@ class Frame extends Part {
 
     if (page === 'data') {
       return html`<csmr-data .me=${this.me} .address=${this.address}></csmr-data>`;
+    }
+
+    if (page === 'workflows' && this.me.workflows) {
+      return showWorkflows(this.me, this.address);
     }
 
     if (page !== 'overview' && page !== 'operate') {

@@ -8,6 +8,7 @@ import { Part, count, head, list, listSome, mark, measure, moment, setTitle, siz
 import { tell } from './question.js';
 import { showCalls, showServers } from './servers.js';
 import { nameTrouble, showTrouble } from './trouble.js';
+import { nameWorkflowTrouble, showWorkflowTrouble } from './workflows.js';
 import './chart.js';
 
 const groupsOfPage = 50;
@@ -144,6 +145,7 @@ class Overview extends Part {
       <div role="status">${head(title, text + age, kind, this.trouble ? html`<button @click=${() => this.state.now()}>Try now</button>` : nothing)}</div>
       <div class=${this.trouble ? 'stale' : ''}>
         ${showTrouble(this.servers?.jobs, this.me)}
+        ${showWorkflowTrouble(this.servers?.workflows)}
         ${showMessages(this.servers?.messages, this.me)}
         ${this.calls ? html`<div class=${this.areCallsOld && !this.trouble ? 'stale' : ''}>${this.#charts()}</div>` : nothing}
         ${this.calls && this.areCallsOld && !this.trouble
@@ -179,7 +181,8 @@ class Overview extends Part {
       return ['The cluster serves', this.hasAskedServers ? `${text} The state of the jobs cannot be read.` : text, ''];
     }
 
-    const trouble = [nameMessageTrouble(this.servers.messages), nameTrouble(this.servers.jobs)].filter(Boolean).join(', and ');
+    const { messages, jobs, workflows } = this.servers;
+    const trouble = [nameMessageTrouble(messages), nameTrouble(jobs), nameWorkflowTrouble(workflows)].filter(Boolean).join(', and ');
     return trouble ? [trouble, text, 'warn'] : [title, text, ''];
   }
 
