@@ -170,6 +170,8 @@ gateway:
   drainSeconds: 15
   # -- The time in seconds for a start.
   startupSeconds: 600
+  # -- The port of the pods and of their service for the SDKs of Durable Task, such as 4001; 0 for none. It has the TLS, the access file and the callers of REST.
+  workflowPort: 0
   # -- The requests and limits of each pod.
   resources:
     requests: {cpu: 250m, memory: 256Mi}

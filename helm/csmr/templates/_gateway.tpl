@@ -70,6 +70,9 @@ spec:
         {{- with $program.port }}
         - {name: application, containerPort: {{ int64 . }}, protocol: TCP}
         {{- end }}
+        {{- with and (eq $.component "gateway") (include "csmr.workflowPort" .) }}
+        - {name: workflows, containerPort: {{ . }}, protocol: TCP}
+        {{- end }}
       {{- include "csmr.probes" (dict "root" . "pod" .Values.gateway) | nindent 6 }}
       resources:
         {{- include "csmr.resources" .Values.gateway.resources | trim | nindent 8 }}
@@ -85,5 +88,15 @@ spec:
     {{- with concat ($.volumes | default list) (.Values.gateway.extraVolumes | default list) }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+{{- end -}}
+{{- end -}}
+
+{{/* The port for workflows; empty if there is none. After --reuse-values of an older chart, it has no default. */}}
+{{- define "csmr.workflowPort" -}}
+{{- with int .Values.gateway.workflowPort -}}
+{{- if has . (list 8080 8081 11111 30000 (int $.Values.gateway.service.port) (int (include "csmr.application" $ | fromJson).port)) -}}
+{{- fail (printf "gateway.workflowPort is %d, which the pods or their service use already: take another one, such as 4001" .) -}}
+{{- end -}}
+{{- . -}}
 {{- end -}}
 {{- end -}}

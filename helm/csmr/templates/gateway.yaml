@@ -19,6 +19,9 @@ spec:
     app.kubernetes.io/component: gateway
   ports:
     - {name: http, port: {{ int64 .Values.gateway.service.port }}, targetPort: http, protocol: TCP, appProtocol: {{ include "csmr.scheme" . }}}
+    {{- with include "csmr.workflowPort" . }}
+    - {name: workflows, port: {{ . }}, targetPort: workflows, protocol: TCP, appProtocol: {{ ternary "https" "kubernetes.io/h2c" (eq (include "csmr.scheme" $) "https") }}}
+    {{- end }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -126,6 +129,9 @@ spec:
 {{- include "csmr.sharedArgs" . | nindent 0 }}
 - --startup-seconds={{ int64 .Values.gateway.startupSeconds }}
 - --drain-seconds={{ int64 .Values.gateway.drainSeconds }}
+{{- with include "csmr.workflowPort" . }}
+- --workflow-port={{ . }}
+{{- end }}
 {{- if (.Values.backup).restoreFrom }}
 - --restore-from=wait
 {{- end }}

@@ -45,6 +45,9 @@ spec:
         {{- end }}
       ports:
         - {protocol: TCP, port: http}
+        {{- if include "csmr.workflowPort" $ }}
+        - {protocol: TCP, port: workflows}
+        {{- end }}
     {{- if (include "csmr.application" $ | fromJson).port }}
         - {protocol: TCP, port: application}
     {{- with $.Values.application.callers }}
