@@ -87,7 +87,7 @@ internal static class WorkflowText
                 step.Instance is { } other ? $"({other})" : null,
                 step is { Type: "timer-created", DueMs: { } dueMs } ? $"for {Format(dueMs)}" : null,
                 step.Failure is { } failure ? Shorten(Describe(failure)) : null,
-                step.Data is { } data ? Shorten(data) : null,
+                step is { Failure: null, Data: { } data } ? Shorten(data) : null,
             ];
             return [step.AtMs is { } atMs ? Format(atMs) : "", step.Type, string.Join(' ', details.OfType<string>())];
         }
