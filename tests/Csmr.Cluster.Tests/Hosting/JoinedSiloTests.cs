@@ -3,6 +3,8 @@ using Csmr.Entities;
 using Csmr.Grains.Routing;
 using Csmr.Harness;
 using Csmr.Hosting;
+using Grpc.Net.Client;
+using Microsoft.DurableTask.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -70,6 +72,23 @@ public sealed class JoinedSiloTests : IDisposable
         using var output = new StringWriter();
         var code = await Task.Run(() => Csmr.Cli.CommandLine.Run(["checkpoint", "create", "--url", url], output, output));
         Assert.True(code == 0, output.ToString());
+        await host.StopAsync(TestContext.Current.CancellationToken);
+    }
+
+    [Fact]
+    public async Task Silo_WithRest_ServesThePortForWorkflows()
+    {
+        var manifest = Manifest.Replace("services:", "services:\n  flows: {machine: workflow, f: 0}");
+        await File.WriteAllTextAsync(_place.Sub("csmr.yaml"), manifest);
+        var port = PortAllocator.Next();
+        var host = Build("web", "--Csmr:Server:Urls=http://127.0.0.1:0", $"--Csmr:Server:WorkflowPort={port}");
+        await using var closing = (IAsyncDisposable)host;
+        await host.StartAsync(TestContext.Current.CancellationToken);
+        await Until.TrueAsync(() => host.Services.GetRequiredService<IClusterView>().IsReady, "the groups serve");
+
+        using var channel = GrpcChannel.ForAddress($"http://127.0.0.1:{port}");
+        var hub = new TaskHubSidecarService.TaskHubSidecarServiceClient(channel);
+        Assert.False((await hub.GetInstanceAsync(new GetInstanceRequest { InstanceId = "none" })).Exists);
         await host.StopAsync(TestContext.Current.CancellationToken);
     }
 

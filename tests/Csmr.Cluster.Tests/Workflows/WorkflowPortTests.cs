@@ -112,8 +112,10 @@ public sealed class WorkflowPortTests(WorkflowCluster flows) : IClassFixture<Wor
         Assert.Contains("is not in the list of --hosts", (await CallAsync(misnamed.CreateCallInvoker(), "Hello", key: null)).Detail);
         var ofPage = new Metadata { { "origin", "https://a.test" } };
         Assert.Contains("comes from a web page", (await CallAsync(invoker, "Hello", ofPage)).Detail);
-        var limited = new Status(StatusCode.Unavailable, "This client has exceeded its number of requests per second.");
-        await Until.TrueAsync(async () => limited.Equals(await CallAsync(invoker, "Hello", key: null)), "the limit refuses a call");
+        const string Limited = "This client has exceeded its number of requests per second.";
+        await Until.TrueAsync(
+            async () => await CallAsync(invoker, "Hello", key: null) is { StatusCode: StatusCode.Unavailable, Detail: Limited },
+            "the limit refuses a call");
 
         using var worker = new TaskHubSidecarService.TaskHubSidecarServiceClient(trusting).GetWorkItems(AskForTurns("None"));
         Assert.True(await worker.ResponseStream.MoveNext(TestContext.Current.CancellationToken));
