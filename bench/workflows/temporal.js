@@ -4,7 +4,8 @@ const { serve, startServer, steps, whenUp } = require("./front");
 
 async function main() {
   const [address, taskQueue] = ["127.0.0.1:7233", "rows"];
-  startServer(`${__dirname}/temporal/bin/temporal`, ["server", "start-dev", "--headless", "--db-filename", "data.db", "--log-level", "error"]);
+  const flags = ["--headless", "--db-filename", "data.db", "--log-level", "error"];
+  startServer(`${__dirname}/programs/bin/temporal`, ["server", "start-dev", ...flags]);
   const client = new Client({ connection: await whenUp(() => Connection.connect({ address })) });
   const worker = await whenUp(async () => Worker.create({
     connection: await NativeConnection.connect({ address }),

@@ -16,7 +16,7 @@ internal sealed class LocalInvoker(Func<TaskHubService> getService) : CallInvoke
         Method<TRequest, TResponse> method, string? host, Grpc.Core.CallOptions options, TRequest request)
     {
         var call = new LocalCall(method, options);
-        var answer = call.RunAsync(() => (Task<TResponse>)Invoke(method, request, call));
+        var answer = call.RunAsync(() => (Task<TResponse>)ServeAsync(method, request, call));
         return new(answer, Task.FromResult(Metadata.Empty), static () => Status.DefaultSuccess, static () => Metadata.Empty, call.Cancel);
     }
 
@@ -27,7 +27,7 @@ internal sealed class LocalInvoker(Func<TaskHubService> getService) : CallInvoke
         var stream = new LocalStream<TResponse>();
         stream.EndWith(call.RunAsync(async () =>
         {
-            await Invoke(method, request, stream, call).ConfigureAwait(false);
+            await ServeAsync(method, request, stream, call).ConfigureAwait(false);
             return true;
         }));
         return new(stream, Task.FromResult(Metadata.Empty), static () => Status.DefaultSuccess, static () => Metadata.Empty, call.Cancel);
@@ -44,7 +44,7 @@ internal sealed class LocalInvoker(Func<TaskHubService> getService) : CallInvoke
 
     private static NotSupportedException Unused() => new("The SDK of Durable Task makes no such calls.");
 
-    private Task Invoke(IMethod method, params object[] arguments) => Methods.TryGetValue(method.Name, out var served)
+    private Task ServeAsync(IMethod method, params object[] arguments) => Methods.TryGetValue(method.Name, out var served)
         ? (Task)served.Invoke(getService(), BindingFlags.DoNotWrapExceptions, binder: null, arguments, culture: null)!
         : throw new RpcException(new Status(StatusCode.Unimplemented, $"CSMR does not serve {method.FullName}."));
 

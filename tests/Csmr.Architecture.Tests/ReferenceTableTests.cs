@@ -119,7 +119,8 @@ public sealed partial class ReferenceTableTests
     public void Samples_EveryOne_ReferencesOnlyAbstractions_OrImportsTheServer() =>
         Assert.All(
             ProjectFiles.Projects("samples"),
-            sample => Assert.Equal(sample == "Shop" ? [] : ["Csmr.Abstractions"], ProjectFiles.DeclaredProjects("samples", sample)));
+            sample => Assert.Equal(
+                sample == "Shop" ? ["Csmr.DurableTask", "Csmr.Generator"] : ["Csmr.Abstractions"], ProjectFiles.DeclaredProjects("samples", sample)));
 
     [Fact]
     public void Solution_EveryProject_IsListed()

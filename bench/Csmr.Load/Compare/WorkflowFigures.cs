@@ -53,11 +53,14 @@ internal sealed class WorkflowFigures(Contest contest, Results results, Action<s
             machine.Apply(new Invocation(type.Definition.Find(operation)!, arguments), new(default, 1893456000000, SessionId.None));
     }
 
+    private static Task<Measured> WarmUpAsync(WorkflowFront front) =>
+        ClosedLoop.RunAsync(64, Rest, (_, _) => front.PostAsync("run"), seed: 0);
+
     private async Task CompareAsync(WorkflowFront csmr, string name, string script)
     {
         await using var peer = await WorkflowFront.StartAsync(name, script);
-        await contest.PrepareAsync(csmr, Rest, Row);
-        await contest.PrepareAsync(peer, Rest, Row);
+        await WarmUpAsync(csmr);
+        await WarmUpAsync(peer);
         foreach (var clients in (int[])[1, 64])
         {
             await contest.MeasureAsync(Part, Row with { Name = $"{Row.Name}, beside {name}" }, clients, [new(csmr, csmr), new(peer, peer)]);

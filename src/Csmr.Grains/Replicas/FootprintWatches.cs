@@ -121,7 +121,7 @@ internal sealed class FootprintWatches(ReplicatedMachine machine, TimeProvider c
         {
             var reader = new WireReader(packed.Call);
             slot = reader.VarInt();
-            var touched = _machine.GetWatched(packed.Call.AsMemory(reader.Position));
+            var touched = _machine.GetFootprint(packed.Call.AsMemory(reader.Position));
             return new StateWatch(packed.Token, touched, (long)clock.GetElapsedTime(0).TotalMilliseconds, packed.WaitedMs, _newestEnd);
         }
         catch (WireFormatException)

@@ -232,11 +232,8 @@ public sealed class ReplicatedMachine
         return _writer.ToArray();
     }
 
-    /// <summary>The footprint; nothing if the invocation cannot be executed, everything if the machine cannot tell.</summary>
-    public Footprint GetFootprint(ReadOnlyMemory<byte> invocation) => _executor.GetFootprint(invocation);
-
-    /// <inheritdoc cref="Executor.GetWatched"/>
-    public Footprint GetWatched(ReadOnlyMemory<byte> invocation) => _executor.GetWatched(invocation);
+    /// <summary>The state that a waiting call watches: its footprint, or everything if it is a hint.</summary>
+    public Footprint GetFootprint(ReadOnlyMemory<byte> invocation) => _executor.GetWatched(invocation);
 
     /// <inheritdoc cref="DueCalls.FindTime"/>
     public long FindDueTime() => _executor.Due.FindTime();

@@ -21,7 +21,7 @@ internal sealed class InstanceChanges(Hub hub, InstanceReads reads)
         {
             throw RpcErrors.Of(
                 StatusCode.InvalidArgument,
-                "A start terminates the instance that it replaces. If 'Terminated' is a dedupe status, add Pending, Running and Suspended.");
+                "A start terminates the instance that it replaces. To dedupe Terminated, also dedupe Pending, Running and Suspended.");
         }
 
         var id = request.InstanceId.Length > 0 ? request.InstanceId : NewId();

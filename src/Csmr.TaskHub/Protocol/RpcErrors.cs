@@ -19,6 +19,7 @@ internal static class RpcErrors
         WorkToken.Parse(text)
             ?? throw Of(StatusCode.InvalidArgument, "The completion token is missing or wrong. Send that of the work item.");
 
+    /// <summary>Runs a call, and gives its failure a status.</summary>
     /// <param name="mayRepeat">Whether the call does no harm if it is executed twice. Clients repeat a call that is unavailable.</param>
     public static async Task<T> RunAsync<T>(Func<Task<T>> call, bool mayRepeat = true)
     {

@@ -58,8 +58,8 @@ internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvid
     public IReadOnlyList<WorkToken> ListOf(Worker worker) =>
         [.. _held.Values.Where(held => held.Place.Worker == worker).Select(static held => held.Work.Token)];
 
-    /// <summary>Renews the lease of work that the machine calls ready; null if this hub does not hold that work.</summary>
-    public Task? RenewIfHeld(WorkId id) => _held.TryGetValue(id, out var held) ? RenewAsync(held) : null;
+    /// <summary>Renews the lease of work that the machine calls ready. Returns false unless this hub goes on with that work.</summary>
+    public async Task<bool> TryKeepAsync(WorkId id) => _held.TryGetValue(id, out var held) && await RenewAsync(held);
 
     /// <summary>Begins the renewals that are due.</summary>
     public void RenewAll()
@@ -72,28 +72,26 @@ internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvid
             }
             else if (held.Renewal.IsCompleted && time.GetElapsedTime(held.RenewedAt) > held.Work.Lease / RenewalsPerLease)
             {
-                held.Renewal = RenewAsync(held);
+                held.Renewal = TryRenewAsync(held);
             }
         }
     }
 
-    private async Task RenewAsync(Held held)
+    private async Task<bool> RenewAsync(Held held)
     {
         var begunAt = time.GetTimestamp();
-        try
+        var isKept = await machine.RenewAsync(held.Work.Token);
+        held.RenewedAt = begunAt;
+        if (!isKept)
         {
-            if (!await machine.RenewAsync(held.Work.Token))
-            {
-                Drop(held);
-            }
+            Drop(held);
+        }
 
-            held.RenewedAt = begunAt;
-        }
-        catch (CsmrException)
-        {
-            // The renewal stays due.
-        }
+        return isKept;
     }
+
+    // If the call fails, the renewal stays due.
+    private async Task TryRenewAsync(Held held) => await ((Task)RenewAsync(held)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private bool Drop(Held held)
     {

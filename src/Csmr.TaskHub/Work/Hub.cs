@@ -30,7 +30,7 @@ internal sealed partial class Hub : IAsyncDisposable
         Held = new HeldWork(Machine, Workers, host.Time, cause => LogDefect(log, cause));
         Completions = new Completions(this);
         Workers.Add(new OperationCaller(this, service).ToWorker());
-        _loops = [Repeat(RenewAsync), .. service.Groups.Select(group => Repeat(new WorkFinder(this, group).RunOnceAsync))];
+        _loops = [RepeatAsync(RenewAsync), .. service.Groups.Select(group => RepeatAsync(new WorkFinder(this, group).RunOnceAsync))];
     }
 
     public CancellationToken Stopping { get; }
@@ -77,7 +77,7 @@ internal sealed partial class Hub : IAsyncDisposable
         return Task.Delay(RenewalTick, stopping);
     }
 
-    private Task Repeat(Func<CancellationToken, Task> round) => Task.Run(async () =>
+    private Task RepeatAsync(Func<CancellationToken, Task> round) => Task.Run(async () =>
     {
         while (!Stopping.IsCancellationRequested)
         {
@@ -85,14 +85,15 @@ internal sealed partial class Hub : IAsyncDisposable
             {
                 await round(Stopping);
             }
-            catch (Exception cause) when (!Stopping.IsCancellationRequested)
+            catch (Exception cause)
             {
-                LogDefect(_log, cause);
+                // At a stop, the gateway fails the last calls in many ways.
+                if (!Stopping.IsCancellationRequested)
+                {
+                    LogDefect(_log, cause);
+                }
+
                 await Task.Delay(PauseAfterDefect, Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-            catch (Exception)
-            {
-                // The gateway stops too, and fails the last calls in many ways.
             }
         }
     });

@@ -51,6 +51,7 @@ internal sealed class OperationCaller(Hub hub, WorkflowService service)
         hub.Held.End(work.Token);
     }
 
+    /// <summary>Calls the operation. A failure that may pass is thrown.</summary>
     /// <returns>The failure; null if the operation is done.</returns>
     private async Task<byte[]?> TryCallAsync(TakenWork work)
     {

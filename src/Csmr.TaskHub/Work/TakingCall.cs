@@ -22,6 +22,7 @@ internal sealed class TakingCall(MachineCalls machine, Workers workers, HeldWork
         return place is not null;
     }
 
+    /// <summary>Makes the call.</summary>
     /// <exception cref="CsmrException">The call failed. If it has taken work, that returns at the end of its lease.</exception>
     public async Task RunAsync(string operation, JsonBuilder arguments)
     {

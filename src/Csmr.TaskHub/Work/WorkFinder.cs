@@ -19,7 +19,7 @@ internal sealed class WorkFinder(Hub hub, GroupId group)
 
     public async Task RunOnceAsync(CancellationToken stopping)
     {
-        var takes = (await FindAsync(stopping)).Select(Take).ToList();
+        var takes = (await FindAsync(stopping)).Select(TakeOnceAsync).ToList();
         await Task.WhenAll(takes).WaitAsync(TakeWait, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var ended in _taking.Where(static one => one.Value.IsCompleted).ToList())
         {
@@ -58,7 +58,7 @@ internal sealed class WorkFinder(Hub hub, GroupId group)
         }
     }
 
-    private Task Take(JsonElement hint)
+    private Task TakeOnceAsync(JsonElement hint)
     {
         var id = WorkId.Read(hint);
         return _taking.GetValueOrDefault(id) ?? (_taking[id] = TakeAsync(id, WorkType.Read(hint)));
@@ -69,9 +69,10 @@ internal sealed class WorkFinder(Hub hub, GroupId group)
         try
         {
             var call = hub.BeginCall();
-            await (hub.Held.RenewIfHeld(id)
-                ?? (call.TryReserve(type, isAhead: false) ? call.RunAsync(HubOperations.Take, MachineCalls.Begin(id))
-                    : Task.CompletedTask));
+            if (!await hub.Held.TryKeepAsync(id) && call.TryReserve(type, isAhead: false))
+            {
+                await call.RunAsync(HubOperations.Take, MachineCalls.Begin(id));
+            }
         }
         catch (CsmrException)
         {

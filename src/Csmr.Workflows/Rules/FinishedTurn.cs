@@ -18,6 +18,7 @@ internal sealed class FinishedTurn(Instance instance, IReadOnlyList<WorkflowEven
     /// <summary>The number of each new task, by the number that the workflow's code gave it.</summary>
     public Dictionary<long, long> Tasks { get; } = [];
 
+    /// <summary>Checks the turn, and stores it.</summary>
     /// <returns>False if the token is not that of the turn (WF1).</returns>
     public Outcome Store(long token)
     {

@@ -110,6 +110,7 @@ internal static class Leases
         }
     }
 
+    /// <summary>Adds the events to the description of a turn.</summary>
     /// <returns>The number of the last event of the inbox that the turn gets.</returns>
     private static long DescribeTurn(this Instance instance, InstanceRow row, JsonBuilder json)
     {

@@ -64,12 +64,13 @@ internal abstract record Row
             : throw new WireFormatException($"a workflow has an unknown {typeof(TEnum).Name}");
 }
 
-/// <param name="Json">A <see cref="WorkflowEvent"/>.</param>
+/// <summary>A <see cref="WorkflowEvent"/> as JSON.</summary>
 internal sealed record EventRow(byte[] Json) : Row
 {
     public override void Write(WireWriter writer) => writer.Bytes(Json);
 }
 
+/// <summary>What an instance is, and how far it has come.</summary>
 /// <param name="Execution">Each start, and each continuation as new, gets another number.</param>
 internal sealed record InstanceRow(WorkflowStatus Status, string Name, string Version, long Execution, long CreatedAtMs) : Row
 {

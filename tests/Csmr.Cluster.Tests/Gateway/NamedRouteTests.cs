@@ -73,6 +73,7 @@ public sealed partial class NamedRouteTests(RestHost host) : IClassFixture<RestH
         .. Repository.Files().Where(static file => file.StartsWith("samples/", StringComparison.Ordinal) && file.EndsWith(".cs", StringComparison.Ordinal))
             .SelectMany(static file => Declared().Matches(File.ReadAllText(Repository.At(file)))).Select(static name => name.Groups["name"].Value),
         "find-order-by-status", "count-order-by-status", // of the shop's index
+        "get-workflow",
         .. Directory.EnumerateFiles(Repository.At("samples/shop"), "*.cs")
             .SelectMany(static file => Method().Matches(File.ReadAllText(file)))
             .Select(static name => JsonNamingPolicy.KebabCaseLower.ConvertName(name.Groups["name"].Value)),

@@ -14,6 +14,7 @@ internal static class ModelWorkflow
 
     public static WorkflowEvent Start { get; } = new(EventTypes.Started) { Name = "root", Data = "0 0" };
 
+    /// <summary>Returns the actions of a turn.</summary>
     /// <param name="instance">The id. That of a child ends with a slash and its root's id.</param>
     /// <param name="execution">The activities of the walk answer it.</param>
     /// <param name="events">The history and the new events.</param>

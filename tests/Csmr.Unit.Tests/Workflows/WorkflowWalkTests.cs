@@ -107,7 +107,7 @@ public sealed class WorkflowWalkTests
         }
     }
 
-    /// <returns>The number of events that each root has counted.</returns>
+    /// <summary>Lets all workflows end, and returns the number of events that each root has counted.</summary>
     private static int[] Finish(PeerCluster cluster, ModelHub hub)
     {
         Array.ForEach(cluster.Groups, static group => group.IsDown = false);

@@ -22,7 +22,7 @@ internal sealed class WorkflowFront : ILoadSystem, ILoadTarget
     {
         Name = name;
         _servers = servers;
-        string[] command = ["node", Path.Combine(Folder, script), _place.Sub("front.sock"), _place.Path, address];
+        string[] command = [$"{Folder}/programs/bin/node", $"{Folder}/{script}", _place.Sub("front.sock"), _place.Path, address];
         _process = OwnedProcess.Start(servers is null ? [.. Isolated, .. command] : command);
         _http = new HttpClient(new SocketsHttpHandler { ConnectCallback = ConnectAsync }) { BaseAddress = new Uri("http://front") };
     }
@@ -33,6 +33,7 @@ internal sealed class WorkflowFront : ILoadSystem, ILoadTarget
 
     public IReadOnlyList<int> Processes => [.. ListTree(_process.Id), .. _servers?.Processes ?? []];
 
+    /// <summary>Starts a script, and waits for its first workflow.</summary>
     /// <param name="servers">Null for a peer.</param>
     public static async Task<WorkflowFront> StartAsync(string name, string script, CsmrSystem? servers = null, string address = "")
     {
@@ -51,7 +52,9 @@ internal sealed class WorkflowFront : ILoadSystem, ILoadTarget
         using var answer = await _http.PostAsync(new Uri(route, UriKind.Relative), null);
         if (!answer.IsSuccessStatusCode)
         {
-            throw new HttpRequestException($"{Name}: {await answer.Content.ReadAsStringAsync()}");
+            // A contest asks again after this exception, and only peers may fail.
+            var reason = $"{Name}: {await answer.Content.ReadAsStringAsync()}";
+            throw _servers is null ? new HttpRequestException(reason) : new HarnessException(reason);
         }
     }
 
