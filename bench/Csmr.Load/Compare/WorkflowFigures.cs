@@ -22,11 +22,11 @@ internal sealed class WorkflowFigures(Contest contest, Results results, Action<s
         var port = PortAllocator.Next();
         var gateway = new Place { Environment = new Dictionary<string, string> { ["CSMR_WORKFLOW_PORT"] = $"{port}" } };
         await using var servers = await CsmrSystem.StartWithGatewayAsync(Composition, log, gateway, cancellation);
-        await using var csmr = await WorkflowFront.StartAsync("CSMR", "csmr.js", servers, $"127.0.0.1:{port}");
+        await using var csmr = await WorkflowFront.StartAsync("CSMR", "csmr", servers, $"127.0.0.1:{port}");
 
         // An idle peer takes processor time, so only one runs at a time.
-        await CompareAsync(csmr, "Temporal", "temporal.js");
-        await CompareAsync(csmr, "Restate", "restate.js");
+        await CompareAsync(csmr, "Temporal", "temporal");
+        await CompareAsync(csmr, "Restate", "restate");
         await MeasureSleepersAsync(csmr, servers);
     }
 
@@ -63,7 +63,7 @@ internal sealed class WorkflowFigures(Contest contest, Results results, Action<s
         await WarmUpAsync(peer);
         foreach (var clients in (int[])[1, 64])
         {
-            await contest.MeasureAsync(Part, Row with { Name = $"{Row.Name}, beside {name}" }, clients, [new(csmr, csmr), new(peer, peer)]);
+            await contest.MeasureAsync(Part, Row with { Name = $"{Row.Name}-{script}" }, clients, [new(csmr, csmr), new(peer, peer)]);
         }
     }
 

@@ -22,7 +22,7 @@ internal sealed class WorkflowFront : ILoadSystem, ILoadTarget
     {
         Name = name;
         _servers = servers;
-        string[] command = [$"{Folder}/programs/bin/node", $"{Folder}/{script}", _place.Sub("front.sock"), _place.Path, address];
+        string[] command = [$"{Folder}/programs/bin/node", $"{Folder}/{script}.js", _place.Sub("front.sock"), _place.Path, address];
         _process = OwnedProcess.Start(servers is null ? [.. Isolated, .. command] : command);
         _http = new HttpClient(new SocketsHttpHandler { ConnectCallback = ConnectAsync }) { BaseAddress = new Uri("http://front") };
     }
