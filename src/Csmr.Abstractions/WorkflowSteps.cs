@@ -18,6 +18,8 @@ internal static class WorkflowSteps
     /// <summary>Names an argument of <see cref="Record"/> among those of the called operation.</summary>
     public static string NameOwnArgument(string name) => $"${name}";
 
+    public static bool IsOwnArgument(string name) => name.StartsWith('$');
+
     /// <summary>Names the operation that asks one of the service's groups for a hint.</summary>
     public static string NameHint(string operation, GroupId group) => $"{operation}@{group.Name}";
 }

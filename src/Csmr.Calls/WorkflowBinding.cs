@@ -9,6 +9,7 @@ internal sealed record WorkflowBinding(WorkflowService Service, CallBinder Binde
     /// <summary>Returns null if the plan has no workflows.</summary>
     public static WorkflowBinding? Of(Plan plan, IKeyLocations? locations, CallLimits limits, TimeProvider clock) =>
         plan.Workflows is not { } workflows ? null : new(
-            new WorkflowService(workflows.Service, workflows.Groups, workflows.Calls.Select(static call => call.Name).ToHashSet()),
+            new WorkflowService(
+                workflows.Service, workflows.Groups, workflows.Calls.Select(static call => call.Name).ToHashSet(), workflows.FullNames),
             new CallBinder(workflows.Offer(plan), locations, limits with { ArgumentsBytesMax = WorkflowPlan.ArgumentsBytesMax }, clock));
 }

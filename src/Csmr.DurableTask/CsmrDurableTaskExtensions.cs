@@ -20,7 +20,11 @@ public static class CsmrDurableTaskExtensions
     /// </summary>
     /// <param name="worker">The worker.</param>
     /// <returns>The worker.</returns>
-    public static IDurableTaskWorkerBuilder UseCsmr(this IDurableTaskWorkerBuilder worker) => worker.Use(FindLocal);
+    public static IDurableTaskWorkerBuilder UseCsmr(this IDurableTaskWorkerBuilder worker)
+    {
+        AddHub(worker.Use(FindLocal).Services);
+        return worker;
+    }
 
     /// <summary>Gets work from a gateway.</summary>
     /// <param name="worker">The worker.</param>
@@ -33,7 +37,11 @@ public static class CsmrDurableTaskExtensions
     /// <summary>Calls the server in this program, or the cluster in memory that a test has registered. It needs no port.</summary>
     /// <param name="client">The client.</param>
     /// <returns>The client.</returns>
-    public static IDurableTaskClientBuilder UseCsmr(this IDurableTaskClientBuilder client) => client.Use(FindLocal);
+    public static IDurableTaskClientBuilder UseCsmr(this IDurableTaskClientBuilder client)
+    {
+        AddHub(client.Use(FindLocal).Services);
+        return client;
+    }
 
     /// <summary>Calls a gateway.</summary>
     /// <param name="client">The client.</param>
@@ -78,8 +86,13 @@ public static class CsmrDurableTaskExtensions
     private static IServiceCollection AddServices(IServiceCollection services)
     {
         services.TryAddSingleton<DataConverter, PayloadConverter>();
-        services.TryAddSingleton<LocalHub>();
         return services;
+    }
+
+    private static void AddHub(IServiceCollection services)
+    {
+        services.TryAddSingleton<LocalHub>();
+        services.AddHostedService(static provider => provider.GetRequiredService<LocalHub>());
     }
 
     private static LocalInvoker FindLocal(IServiceProvider services) => services.GetRequiredService<LocalHub>().Invoker;

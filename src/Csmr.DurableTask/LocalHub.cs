@@ -3,13 +3,14 @@ using Csmr.Client.Hosting;
 using Csmr.TaskHub;
 using Csmr.TaskHub.Work;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Csmr.DurableTask;
 
-/// <summary>The task hub of a program that has the server in its process. It starts with its first call, when the server runs.</summary>
-internal sealed class LocalHub : IAsyncDisposable, IDisposable
+/// <summary>The task hub of a program that has the server in its process. It starts with the program, or at its first call.</summary>
+internal sealed class LocalHub : IHostedService, IAsyncDisposable, IDisposable
 {
     private readonly Lock _lock = new();
     private readonly IWorkflowHost _host;
@@ -27,6 +28,11 @@ internal sealed class LocalHub : IAsyncDisposable, IDisposable
     }
 
     public LocalInvoker Invoker { get; }
+
+    // A manifest without workflows stops the program here.
+    public Task StartAsync(CancellationToken cancellationToken) => Task.FromResult(GetService());
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public ValueTask DisposeAsync() => _hub?.DisposeAsync() ?? ValueTask.CompletedTask;
 

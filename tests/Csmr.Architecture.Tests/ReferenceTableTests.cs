@@ -120,7 +120,7 @@ public sealed partial class ReferenceTableTests
         Assert.All(
             ProjectFiles.Projects("samples"),
             sample => Assert.Equal(
-                sample == "Shop" ? ["Csmr.DurableTask", "Csmr.Generator"] : ["Csmr.Abstractions"], ProjectFiles.DeclaredProjects("samples", sample)));
+                [sample == "Shop" ? "Csmr.DurableTask" : "Csmr.Abstractions"], ProjectFiles.DeclaredProjects("samples", sample)));
 
     [Fact]
     public void Solution_EveryProject_IsListed()

@@ -21,4 +21,6 @@ internal interface IWorkflowHost
 /// <param name="Name">Its name in the manifest.</param>
 /// <param name="Groups">Its groups.</param>
 /// <param name="Calls">The names of the activities that are operations of the cluster.</param>
-internal sealed record WorkflowService(string Name, IReadOnlyList<GroupId> Groups, IReadOnlySet<string> Calls);
+/// <param name="FullNames">These operations, each once, with its service.</param>
+internal sealed record WorkflowService(
+    string Name, IReadOnlyList<GroupId> Groups, IReadOnlySet<string> Calls, IReadOnlyList<string> FullNames);

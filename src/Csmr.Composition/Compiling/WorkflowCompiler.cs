@@ -53,9 +53,14 @@ internal sealed class WorkflowCompiler(Plan plan, CompilationContext context, Se
 
         var own = Machine.Operations.Where(static operation => operation.IsInternal).SelectMany(operation => ListPlans(operation, router));
         var record = Plain(Machine.Find(WorkflowSteps.Record)!, router).Steps[0];
-        var calls = ListCalled().Select(one => AddRecord(one.Operation, record) with { Name = WorkflowSteps.OperationPrefix + one.Name });
+        OperationPlan[] called = [.. node.Calls.SelectMany(Find).DistinctBy(static operation => operation.FullName)];
+        var calls = ListNames(called)
+            .Select(one => AddRecord(one.Operation, record) with { Name = WorkflowSteps.OperationPrefix + one.Name });
         GroupId[] groups = [.. _groups.Select(static group => group.Id)];
-        return new WorkflowPlan(node.Name.Value, groups, [.. offered.Concat(own).Select(Hide!)], [.. calls.Select(Hide)]);
+        return new WorkflowPlan(node.Name.Value, groups, [.. offered.Concat(own).Select(Hide!)], [.. calls.Select(Hide)])
+        {
+            FullNames = Array.ConvertAll(called, static operation => operation.FullName),
+        };
     }
 
     private IEnumerable<OperationPlan> ListPlans(OperationDefinition operation, Router router) => operation.IsHint
@@ -71,9 +76,8 @@ internal sealed class WorkflowCompiler(Plan plan, CompilationContext context, Se
     /// <summary>
     /// Lists each operation under its full name. It also has its own name, and one with its machine, if no other one has them.
     /// </summary>
-    private IEnumerable<(string Name, OperationPlan Operation)> ListCalled()
+    private IEnumerable<(string Name, OperationPlan Operation)> ListNames(OperationPlan[] called)
     {
-        OperationPlan[] called = [.. node.Calls.SelectMany(Find).DistinctBy(static operation => operation.FullName)];
         var others = called.SelectMany(operation => ListOtherNames(operation).Distinct().Select(name => (name, operation)))
             .GroupBy(static one => one.name)
             .Where(static same => same.Count() == 1)

@@ -166,7 +166,7 @@ public static class ArgumentBinder
         {
             var name = ReadText(ref reader) ?? "\ufffd";
             name = name.Length <= 64 ? name : $"{name[..64]}…";
-            var names = parameters.Select(static parameter => parameter.Name).ToArray();
+            var names = parameters.Select(static one => one.Name).Where(static one => !WorkflowSteps.IsOwnArgument(one)).ToArray();
             var known = names.Length == 0 ? "the operation has no arguments"
                 : Suggestion.Nearest(name, names) is { } nearest ? $"did you mean '{nearest}'? The arguments are {string.Join(", ", names)}"
                 : $"the arguments are {string.Join(", ", names)}";

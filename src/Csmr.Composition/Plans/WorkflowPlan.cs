@@ -11,6 +11,9 @@ public sealed record WorkflowPlan(
     /// <summary>The most bytes of the arguments of a call. The machine has lower limits, and names them.</summary>
     public const int ArgumentsBytesMax = 6 << 20;
 
+    /// <summary>The operations that workflows may call, each once, as the manifest names them.</summary>
+    public required IReadOnlyList<string> FullNames { get; init; }
+
     /// <summary>Returns the plan in which the task hub finds its operations.</summary>
     public Plan Offer(Plan whole) => whole with { Operations = [.. Operations, .. Calls], AllowsTransactions = false };
 }

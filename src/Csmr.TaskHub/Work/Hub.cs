@@ -23,7 +23,7 @@ internal sealed partial class Hub : IAsyncDisposable
     public Hub(IWorkflowHost host, ILogger log)
     {
         var service = host.Workflows ?? throw new InvalidOperationException(
-            "The manifest has no workflows. Add a service for them: 'workflows: {machine: workflow}'.");
+            "The manifest has no workflows. Add a service for them: 'workflows: {machine: workflow, calls: [YOUR-SERVICE]}'.");
         _log = log;
         Stopping = _stopping.Token;
         Machine = new MachineCalls(host);

@@ -13,6 +13,7 @@ namespace Csmr.TaskHub.Work;
 internal sealed class OperationCaller(Hub hub, WorkflowService service)
 {
     private const int CallsAtOnceMax = 128;
+    private const int ListedMax = 8;
 
     public Worker ToWorker() =>
         new([new WorkFilter(WorkKind.Operation)], new Dictionary<WorkKind, int> { [WorkKind.Operation] = CallsAtOnceMax }, CallAsync);
@@ -31,13 +32,24 @@ internal sealed class OperationCaller(Hub hub, WorkflowService service)
                 JsonValueKind.Null or JsonValueKind.Undefined => [],
                 _ => null,
             };
-            return given?.Any(static one => one.Name.StartsWith(WorkflowSteps.NameOwnArgument(""), StringComparison.Ordinal)) == false
-                ? given : null;
+            return given?.Any(static one => WorkflowSteps.IsOwnArgument(one.Name)) == false ? given : null;
         }
         catch (Exception cause) when (cause is JsonException or InvalidOperationException)
         {
             return null;
         }
+    }
+
+    private string DescribeCallable(string wanted)
+    {
+        var (owner, operation) = (wanted.Split('.')[0], $".{wanted.Split('.')[^1]}");
+        var nearest = service.FullNames
+            .OrderByDescending(name => name.EndsWith(operation, StringComparison.Ordinal))
+            .ThenByDescending(name => name.StartsWith(owner, StringComparison.Ordinal));
+        var listed = service.FullNames.Count == 0 ? "nothing"
+            : string.Join(", ", nearest.Take(ListedMax)) + (service.FullNames.Count > ListedMax ? " and more" : "");
+        return $"Workflows cannot call '{wanted}'. They can call {listed}. "
+            + $"To allow another operation, add its service to 'calls' of '{service.Name}' in the manifest.";
     }
 
     // A failure is recorded apart. That is safe: the operation has changed nothing, and no call of it succeeds after that record.
@@ -58,9 +70,7 @@ internal sealed class OperationCaller(Hub hub, WorkflowService service)
         var name = work.Type.Name[WorkflowSteps.OperationPrefix.Length..];
         if (!service.Calls.Contains(work.Type.Name))
         {
-            return WorkflowEvent.Fail(
-                "forbidden",
-                $"Workflows may not call '{name}'. List it as SERVICE.OPERATION under 'calls' of '{service.Name}', and use that name.");
+            return WorkflowEvent.Fail("forbidden", DescribeCallable(name));
         }
 
         if (ReadArguments(work.Task.Data) is not { } given)

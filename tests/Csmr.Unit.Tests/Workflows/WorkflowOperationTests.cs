@@ -1,8 +1,12 @@
 using System.Text.Json;
 using Csmr.Client;
+using Csmr.Client.InMemory;
 using Csmr.DurableTask;
+using Csmr.Unit.Tests.Entities.Messages;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Csmr.Unit.Tests.Workflows;
 
@@ -62,6 +66,33 @@ public sealed class WorkflowOperationTests : IAsyncDisposable
 
         Assert.Equal(code, (await _rig.RunAsync("Try")).ReadOutputAs<string>());
         Assert.Equal(0, await CentsAsync("anna"));
+    }
+
+    [Theory]
+    [InlineData("kiosc.add", "They can call kiosks.add, ")]
+    [InlineData("kiosks.add", "there is no argument 'sum'; the arguments are key, cents|")]
+    public async Task Mistake_NamesWhatTheWorkflowCanUse(string operation, string text)
+    {
+        await _rig.StartWorkerAsync(
+            tasks => tasks.AddOrchestratorFunc("Try", context => context.CallActivityAsync($"csmr:{operation}", new { sum = 1 })));
+
+        var failure = (await _rig.RunAsync("Try")).FailureDetails!.InnerFailure!;
+
+        Assert.Contains(text, $"{failure.ErrorMessage.TrimEnd('.')}|", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Program_WhoseManifestHasNoWorkflows_DoesNotStart()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        var manifest = PeerCluster.Manifest("services: {s: {machine: kv}}\nexpose: [s]");
+        builder.Services.AddSingleton<ICsmrCaller>(InMemoryCluster.FromText(manifest));
+        builder.Services.AddDurableTaskClient(static client => client.UseCsmr());
+        using var host = builder.Build();
+
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync(_rig.Cancellation));
+
+        Assert.Contains("machine: workflow", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -5,6 +5,7 @@ using Csmr.Unit.Tests.Entities.Messages;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 using Microsoft.DurableTask.Worker;
+using Microsoft.DurableTask.Worker.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Time.Testing;
@@ -46,7 +47,7 @@ internal sealed class WorkflowRig : IAsyncDisposable
     {
         var program =
             Build(services => services.AddDurableTaskWorker(worker => (configure ?? (static _ => { }))(worker.UseCsmr().AddTasks(add))));
-        var started = program.GetRequiredService<IHostedService>();
+        var started = program.GetServices<IHostedService>().OfType<DurableTaskWorker>().Single();
         await started.StartAsync(Cancellation);
         return started;
     }
