@@ -17,13 +17,6 @@ internal sealed class InstanceChanges(Hub hub, InstanceReads reads)
     public async Task<CreateInstanceResponse> StartAsync(CreateInstanceRequest request)
     {
         var replaces = request.OrchestrationIdReusePolicy?.ReplaceableStatus.ToMachine();
-        if (replaces is not null && !replaces.TrueForAll(WorkflowStatuses.HasEnded) && !replaces.Contains(WorkflowStatus.Terminated))
-        {
-            throw RpcErrors.Of(
-                StatusCode.InvalidArgument,
-                "A start terminates the instance that it replaces. To dedupe Terminated, also dedupe Pending, Running and Suspended.");
-        }
-
         var id = request.InstanceId.Length > 0 ? request.InstanceId : NewId();
         var start = new WorkflowEvent(EventTypes.Started)
         {

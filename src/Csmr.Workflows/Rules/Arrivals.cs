@@ -72,6 +72,12 @@ internal static class Arrivals
             return start.Instance is null ? Refusals.Exists.Because(reason) : Changed;
         }
 
+        if (instance.IsAlive && !replaces.Contains(WorkflowStatus.Terminated))
+        {
+            return Refusals.Invalid.Because(
+                $"The start would terminate '{instance.Key}', but may not replace a terminated instance. Change its dedupe statuses.");
+        }
+
         if (instance.IsAlive)
         {
             instance.Terminate(new WorkflowEvent(EventTypes.Terminated));

@@ -184,6 +184,20 @@ public sealed class WorkflowLifeTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Start_ReplacesAnInstanceThatIsAlive_OnlyIfItMayReplaceATerminatedOne()
+    {
+        await _rig.StartAsync("First", "w");
+
+        await Assert.ThrowsAsync<ArgumentException>(() => StartAsync("Second", "Terminated"));
+        await StartAsync("Third", "Failed");
+
+        Assert.Equal("Third", (await _rig.FindAsync("w"))!.Name);
+
+        Task StartAsync(string name, string deduped) => Client.ScheduleNewOrchestrationInstanceAsync(
+            name, null, new StartOrchestrationOptions("w") { DedupeStatuses = [deduped] }, _rig.Cancellation);
+    }
+
+    [Fact]
     public async Task Method_ThatIsNotServed_SaysWhatToDo()
     {
         var rewind = await Assert.ThrowsAsync<NotImplementedException>(() => Client.RewindInstanceAsync("w", "why", _rig.Cancellation));
