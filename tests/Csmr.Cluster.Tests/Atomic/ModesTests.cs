@@ -32,12 +32,14 @@ public sealed class ModesTests
     [Fact]
     public async Task Atomic_GatewayDiesAfterTheFirstMessage_TheGroupsFinishTheCall()
     {
-        await using var cluster = await StartWithoutEventsAsync();
+        // The group must seem to serve, because a gateway sends an atomic call only if it knows all leaders.
+        var lost = new LostCalls { DeafGroup = "events" };
+        await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store(), lost.Use);
         var call = StartAsync(cluster, "record-atomic");
         await Until.TrueAsync(async () => await PendingAsync(cluster) == 1, "one group has the call");
         Assert.NotEqual(CallStatus.Done, (await AtN1Async(cluster, "get", """{"key": "a"}""", timeoutMs: 1_000)).Status);
         await KillGatewayAsync(cluster, call);
-        await EventsReturnAsync(cluster);
+        lost.DeafGroup = null;
 
         // Nobody asks for it any more: it happens all the same.
         await Until.TrueAsync(async () => await PendingAsync(cluster) == 0, "the call is finished");
