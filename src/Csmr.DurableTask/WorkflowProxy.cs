@@ -30,6 +30,7 @@ internal class WorkflowProxy : DispatchProxy
 
     public async Task<T?> CallAsync<T>(OperationMethod method, object?[] values)
     {
+        RefuseOptions(method, values);
         var format = InterfaceFormat.OfClasses;
         var service = method.GetOptions(values)?.Service ?? _service ?? method.Class;
         var name = $"{WorkflowSteps.OperationPrefix}{(service is null ? "" : $"{service}.")}{method.Operation}";
@@ -44,5 +45,21 @@ internal class WorkflowProxy : DispatchProxy
     {
         var method = OperationMethod.Of(targetMethod!);
         return Call.MakeGenericMethod(method.Result ?? typeof(CallResult)).Invoke(this, [method, args ?? []]);
+    }
+
+    // The call is an activity, which has none of them.
+    private static void RefuseOptions(OperationMethod method, object?[] values)
+    {
+        if (method.GetToken(values).CanBeCanceled)
+        {
+            throw new NotSupportedException(
+                $"A workflow cannot cancel {method.Title}. Pass no token. To stop waiting, use Task.WhenAny with context.CreateTimer.");
+        }
+
+        if (method.GetOptions(values) is { } options && options with { Service = null } != CallOptions.None)
+        {
+            throw new NotSupportedException(
+                $"In a workflow, the CallOptions of {method.Title} may only name a service. The call happens exactly once without options.");
+        }
     }
 }

@@ -1,3 +1,4 @@
+using Csmr.Client;
 using Csmr.Entities;
 
 namespace Csmr.Unit.Tests.Workflows;
@@ -54,4 +55,6 @@ public interface IKiosks
     Task<long> AddAsync(string key, long cents);
 
     Task BreakAsync(string key);
+
+    Task<long> AddAsync(string key, long cents, CallOptions? options, CancellationToken cancellationToken);
 }

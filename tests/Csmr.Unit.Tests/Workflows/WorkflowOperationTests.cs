@@ -81,6 +81,23 @@ public sealed class WorkflowOperationTests : IAsyncDisposable
         Assert.Contains(text, $"{failure.ErrorMessage.TrimEnd('.')}|", StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("token", "A workflow cannot cancel IKiosks.AddAsync.", 0)]
+    [InlineData("timeout", "may only name a service", 0)]
+    [InlineData("service", "", 5)]
+    public async Task TypedCall_WithWhatAnActivityLacks_IsRefused(string given, string text, long cents)
+    {
+        var options = new CallOptions { Service = "kiosks", Timeout = given == "timeout" ? TimeSpan.FromSeconds(1) : null };
+        var token = given == "token" ? _rig.Cancellation : CancellationToken.None;
+        await _rig.StartWorkerAsync(
+            tasks => tasks.AddOrchestratorFunc("Pay", context => context.Service<IKiosks>().AddAsync("anna", 5, options, token)));
+
+        var end = await _rig.RunAsync("Pay");
+
+        Assert.Contains(text, end.FailureDetails?.ErrorMessage ?? "", StringComparison.Ordinal);
+        Assert.Equal(cents, await CentsAsync("anna"));
+    }
+
     [Fact]
     public async Task Program_WhoseManifestHasNoWorkflows_DoesNotStart()
     {
