@@ -14,42 +14,52 @@ internal sealed record TurnResult(IReadOnlyList<WorkflowEvent> Actions, string? 
 /// <summary>Stores the results of turns and tasks. WF6: if the machine refuses a result, the turn or task fails with that cause.</summary>
 internal sealed class Completions(Hub hub)
 {
-    // The SDK for JavaScript does not repeat a completion, and an activity may have run for an hour.
-    private const int Tries = 5;
-
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     public Task FinishTurnAsync(WorkToken token, TurnResult result, CancellationToken gone)
     {
-        var turn = hub.Held.End(token);
-        return StoreAsync(result, TurnResult.Fail, stored => StoreTurnAsync(token, stored, turn?.Type), gone);
+        var turn = hub.Held.NoteResult(token);
+        return FinishAsync(token, result, TurnResult.Fail, stored => StoreTurnAsync(token, stored, turn?.Type), gone);
     }
 
     public Task FinishTaskAsync(WorkToken token, WorkflowEvent result, CancellationToken gone)
     {
-        var task = hub.Held.End(token);
-        return StoreAsync(result, FailTask, stored => StoreTaskAsync(token.Id, stored, task?.TurnType), gone);
+        var task = hub.Held.NoteResult(token);
+        return FinishAsync(token, result, FailTask, stored => StoreTaskAsync(token.Id, stored, task?.TurnType), gone);
 
         static WorkflowEvent FailTask(string code, string message) =>
             new(EventTypes.TaskFailed) { Failure = WorkflowEvent.Fail(code, message) };
     }
 
-    private static async Task StoreAsync<T>(T result, Func<string, string, T> fail, Func<T, Task> store, CancellationToken gone)
+    private async Task FinishAsync<T>(WorkToken token, T result, Func<string, string, T> fail, Func<T, Task> store, CancellationToken gone)
     {
-        for (var left = Tries - 1; ; left--)
+        try
+        {
+            await RetryAsync(() => store(result), gone);
+        }
+        catch (CsmrException refusal) when (!MachineCalls.IsTransient(refusal))
+        {
+            await RetryAsync(() => store(fail(refusal.Code, refusal.Message)), gone);
+        }
+        finally
+        {
+            hub.Held.End(token);
+        }
+    }
+
+    // WF3: it tries for as long as the worker waits. The SDK for JavaScript does not repeat a completion.
+    private async Task RetryAsync(Func<Task> store, CancellationToken gone)
+    {
+        while (true)
         {
             try
             {
-                await store(result);
+                await store();
                 return;
             }
-            catch (CsmrException failure) when (left > 0 && MachineCalls.IsTransient(failure))
+            catch (CsmrException failure) when (MachineCalls.IsTransient(failure) && !hub.Stopping.IsCancellationRequested)
             {
                 await Task.Delay(Pause, gone);
-            }
-            catch (CsmrException failure) when (left > 0)
-            {
-                result = fail(failure.Code, failure.Message);
             }
         }
     }

@@ -43,10 +43,23 @@ internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvid
         }
     }
 
-    /// <summary>Frees the place of some work, and stops to renew its lease.</summary>
+    /// <summary>Frees the place of work that has a result. Its lease is renewed until <see cref="End"/>.</summary>
     /// <returns>The work; null if this hub does not hold it.</returns>
-    public TakenWork? End(WorkToken token) =>
-        _held.TryGetValue(token.Id, out var held) && held.Work.Token == token && Drop(held) ? held.Work : null;
+    public TakenWork? NoteResult(WorkToken token)
+    {
+        var held = Find(token);
+        held?.FreePlace(workers);
+        return held?.Work;
+    }
+
+    /// <summary>Frees the place of some work, and stops to renew its lease.</summary>
+    public void End(WorkToken token)
+    {
+        if (Find(token) is { } held)
+        {
+            Drop(held);
+        }
+    }
 
     /// <summary>If the group cannot be told, the work returns at the end of its lease.</summary>
     public async Task GiveBackAsync(WorkToken token)
@@ -56,7 +69,7 @@ internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvid
     }
 
     public IReadOnlyList<WorkToken> ListOf(Worker worker) =>
-        [.. _held.Values.Where(held => held.Place.Worker == worker).Select(static held => held.Work.Token)];
+        [.. _held.Values.Where(held => held.Place?.Worker == worker).Select(static held => held.Work.Token)];
 
     /// <summary>Renews the lease of work that the machine calls ready. Returns false unless this hub goes on with that work.</summary>
     public async Task<bool> TryKeepAsync(WorkId id) => _held.TryGetValue(id, out var held) && await RenewAsync(held);
@@ -93,27 +106,35 @@ internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvid
     // If the call fails, the renewal stays due.
     private async Task TryRenewAsync(Held held) => await ((Task)RenewAsync(held)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    private bool Drop(Held held)
-    {
-        var wasHeld = _held.TryRemove(KeyValuePair.Create(held.Work.Id, held));
-        if (wasHeld)
-        {
-            workers.Free(held.Place);
-        }
+    private Held? Find(WorkToken token) => _held.TryGetValue(token.Id, out var held) && held.Work.Token == token ? held : null;
 
-        return wasHeld;
+    private void Drop(Held held)
+    {
+        _held.TryRemove(KeyValuePair.Create(held.Work.Id, held));
+        held.FreePlace(workers);
     }
 
     private sealed class Held(TakenWork work, WorkerPlace place, long leasedAt)
     {
+        private WorkerPlace? _place = place;
+
         public TakenWork Work => work;
 
-        public WorkerPlace Place => place;
+        /// <summary>Null once its worker is done with it.</summary>
+        public WorkerPlace? Place => Volatile.Read(ref _place);
 
         public long TakenAt { get; } = Stopwatch.GetTimestamp();
 
         public long RenewedAt { get; set; } = leasedAt;
 
         public Task Renewal { get; set; } = Task.CompletedTask;
+
+        public void FreePlace(Workers workers)
+        {
+            if (Interlocked.Exchange(ref _place, null) is { } taken)
+            {
+                workers.Free(taken);
+            }
+        }
     }
 }

@@ -33,7 +33,7 @@ internal static class Arrivals
         };
     }
 
-    /// <summary>Deletes an instance that has ended.</summary>
+    /// <summary>Deletes an instance that has ended, with the tasks that it has left behind.</summary>
     /// <param name="parent">If this is given, only a child of that instance is deleted.</param>
     public static Outcome Purge(this Instance instance, string? parent)
     {
@@ -83,7 +83,8 @@ internal static class Arrivals
             instance.Terminate(new WorkflowEvent(EventTypes.Terminated));
         }
 
-        instance.State.Remove(instance.Key);
+        // WF3: tasks that the earlier execution has left behind still run.
+        instance.State.Remove(instance.Key, static (_, row) => row is not WorkRow { IsTask: true });
         instance.Begin(start, WorkflowStatus.Pending, instance.NowMs);
         return Changed;
     }

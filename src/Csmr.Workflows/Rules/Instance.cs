@@ -39,7 +39,7 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
 
     /// <summary>Lets work wait for a time. If that has come, the work is ready.</summary>
     public void OfferWork(long number, WorkRow work, long atMs = 0) =>
-        SetWork(number, work with { DueAtMs = atMs > nowMs ? atMs : 0, Since = NextNumber() });
+        SetWork(number, work with { DueAtMs = atMs > nowMs ? atMs : 0, Since = NextNumber(), IsLeaseFresh = false });
 
     public byte[] Stamp(WorkflowEvent one) => (one with { AtMs = nowMs }).ToJson();
 

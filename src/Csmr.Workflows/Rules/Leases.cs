@@ -4,6 +4,10 @@ using Csmr.Workflows.State;
 namespace Csmr.Workflows.Rules;
 
 /// <summary>Gives work to takers, and takes it back (WF1, WF3).</summary>
+/// <remarks>
+/// A lease has two parts. The last one begins when the group has seen the first one end. So if the group has had no leader, the holder
+/// still has the last part for its renewal.
+/// </remarks>
 internal static class Leases
 {
     // An answer is kept for retries at each replica. So a taker reads a longer history by itself, from one replica.
@@ -26,7 +30,7 @@ internal static class Leases
         }
 
         var row = instance.Row;
-        work = work with { Token = instance.NextNumber(), Takes = work.Takes + 1, DueAtMs = instance.NowMs + instance.Settings.LeaseMs };
+        work = instance.BeginLease(work) with { Token = instance.NextNumber(), Takes = work.Takes + 1 };
         var json = work.Type.AddTo(new JsonBuilder().BeginObject())
             .Add("instance", instance.Key)
             .Add("number", number)
@@ -48,14 +52,14 @@ internal static class Leases
         return json.EndObject().ToUtf8();
     }
 
-    /// <summary>Extends a lease, also one that has ended. Its group may have had no leader, while its worker went on.</summary>
+    /// <summary>Extends a lease, also one that has ended, unless the work was taken again.</summary>
     public static bool Renew(this Instance instance, long number, long token)
     {
         var work = instance.FindWork(number);
         var mayRenew = token > 0 && work?.Token == token;
         if (mayRenew)
         {
-            instance.SetWork(number, work! with { Token = token, DueAtMs = instance.NowMs + instance.Settings.LeaseMs });
+            instance.SetWork(number, instance.BeginLease(work!));
         }
 
         return mayRenew;
@@ -82,12 +86,15 @@ internal static class Leases
         {
             switch (instance.FindWork(number))
             {
-                case { Type.Kind: WorkKind.Expiry }:
-                    instance.State.Remove(instance.Key);
+                case { Type.Kind: WorkKind.Expiry } expiry:
+                    instance.Expire(number, expiry);
                     break;
                 case { Type.Kind: WorkKind.Timer } timer:
                     instance.SetWork(number, null);
                     instance.Receive(instance.Stamp(WorkflowEvent.Read(timer.Event) with { Type = EventTypes.TimerFired }));
+                    break;
+                case { IsLeaseFresh: true } held:
+                    instance.OfferWork(number, held, instance.NowMs + instance.Settings.LastPartOfLeaseMs);
                     break;
                 case { } work:
                     instance.Return(number, work, atMs: 0);
@@ -96,6 +103,22 @@ internal static class Leases
         }
 
         return due.Count > 0;
+    }
+
+    private static WorkRow BeginLease(this Instance instance, WorkRow work) =>
+        work with { DueAtMs = instance.NowMs + instance.Settings.LeaseMs - instance.Settings.LastPartOfLeaseMs, IsLeaseFresh = true };
+
+    // WF3: an instance stays until its last task has run.
+    private static void Expire(this Instance instance, long number, WorkRow expiry)
+    {
+        if (instance.State.List<WorkRow>(instance.Key, Table.Work).Any(static one => one.Row.IsTask))
+        {
+            instance.OfferWork(number, expiry, instance.NowMs + Math.Max(instance.Settings.KeepMs, instance.Settings.LeaseMs));
+        }
+        else
+        {
+            instance.State.Remove(instance.Key);
+        }
     }
 
     private static void Return(this Instance instance, long number, WorkRow work, long atMs)

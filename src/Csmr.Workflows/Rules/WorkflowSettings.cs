@@ -41,6 +41,8 @@ internal sealed class WorkflowSettings(MachineSettings given)
 
     public long LeaseMs { get; } = 1000 * given[Lease.Name].AsLong();
 
+    public long LastPartOfLeaseMs => LeaseMs / 3;
+
     public long KeepMs { get; } = 1000 * given[Keep.Name].AsLong();
 
     public long HistoryBytesMax { get; } = given[History.Name].AsLong();

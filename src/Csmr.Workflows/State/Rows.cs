@@ -119,8 +119,11 @@ internal sealed record WorkRow(WorkType Type, long Execution, byte[] Event) : Ro
     /// <summary>The number of the turn in <see cref="Table.Work"/>. An instance has one at most (WF1).</summary>
     public const long TurnNumber = 0;
 
-    /// <summary>The end of its lease or its pause, or the time of its timer; 0 if it is ready.</summary>
+    /// <summary>The end of its pause, or of the first or last part of its lease, or the time of its timer; 0 if it is ready.</summary>
     public long DueAtMs { get; init; }
+
+    /// <summary>Whether it is in the first part of its lease.</summary>
+    public bool IsLeaseFresh { get; init; }
 
     /// <summary>A number from the moment at which it became ready.</summary>
     public long Since { get; init; }
@@ -138,6 +141,8 @@ internal sealed record WorkRow(WorkType Type, long Execution, byte[] Event) : Ro
 
     public bool IsReady => DueAtMs == 0;
 
+    public bool IsTask => Type.Kind is WorkKind.Activity or WorkKind.Operation;
+
     public static WorkRow Read(ref WireReader reader) =>
         new(new WorkType(ReadEnum<WorkKind>(ref reader), reader.String(), reader.String()), reader.Number(), reader.Bytes().ToArray())
         {
@@ -147,6 +152,7 @@ internal sealed record WorkRow(WorkType Type, long Execution, byte[] Event) : Ro
             Takes = reader.Number(),
             TakenAtMs = reader.Number(),
             LastEvent = reader.Number(),
+            IsLeaseFresh = reader.Bool(),
         };
 
     public override void Write(WireWriter writer)
@@ -157,5 +163,6 @@ internal sealed record WorkRow(WorkType Type, long Execution, byte[] Event) : Ro
         writer.VarUInt((ulong)Execution);
         writer.Bytes(Event);
         WriteNumbers(writer, DueAtMs, Since, Token, Takes, TakenAtMs, LastEvent);
+        writer.Bool(IsLeaseFresh);
     }
 }
