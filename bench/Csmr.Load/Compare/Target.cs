@@ -1,4 +1,5 @@
 using System.Globalization;
+using Csmr.Load.Compare.Systems;
 
 namespace Csmr.Load.Compare;
 
@@ -26,7 +27,7 @@ public sealed record Target(
         AtLeast("http", "lock", [16, 64], "etcd", 5),
         AtLeast("native", "lock", [16, 64], "etcd", 5),
         AtLeast("native", "lock", [16, 64], "ZooKeeper", 2),
-        AtLeast("http", "put", [64], SideResult.Limit + "Kestrel, group-committed fdatasync", 0.5),
+        AtLeast("http", "put", [64], SideResult.Limit + ServedSystem.Replicated, 0.5),
         .. Ahead("redis", "put", "Redis"),
         .. Ahead("redis", "get", "Redis"),
         .. Ahead("redis", "lock", "Redis"),

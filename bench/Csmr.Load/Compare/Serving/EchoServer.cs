@@ -7,10 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Csmr.Load.Compare.Serving;
 
-/// <summary>
-/// Kestrel that reads a put's JSON and answers it: nothing behind it, or one durable append that is shared by all that come meanwhile.
-/// No replicated system with an HTTP interface of .NET can be faster on the machine.
-/// </summary>
+/// <summary>Kestrel that reads a put's JSON and answers it, with nothing behind it.</summary>
 public static class EchoServer
 {
     /// <summary>The answer.</summary>
@@ -18,12 +15,10 @@ public static class EchoServer
 
     /// <summary>Serves.</summary>
     /// <param name="port">Where.</param>
-    /// <param name="data">Where it keeps its data; null for nowhere.</param>
     /// <param name="cancellation">Ends it.</param>
     /// <returns>Completes at the end.</returns>
-    public static async Task<int> RunAsync(int port, string? data, CancellationToken cancellation)
+    public static async Task<int> RunAsync(int port, CancellationToken cancellation)
     {
-        using var commit = data is null ? null : new GroupCommit(data);
         await using var application = Build(port);
         application.Run(async context =>
         {
@@ -32,11 +27,6 @@ public static class EchoServer
             {
                 context.Response.StatusCode = StatusCodes.Status400BadRequest;
                 return;
-            }
-
-            if (commit is not null)
-            {
-                await commit.AppendAsync(body);
             }
 
             await AnswerAsync(context, Answer);

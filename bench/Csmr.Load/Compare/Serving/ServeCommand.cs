@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Csmr.Harness;
+using Csmr.Load.Compare.Limit;
 
 namespace Csmr.Load.Compare.Serving;
 
@@ -20,15 +21,18 @@ public static class ServeCommand
     /// <returns>The command, hidden: it is nothing for people.</returns>
     public static Command Make()
     {
-        var what = new Argument<string>("what") { Description = "echo, commit, raft, silo or grains" };
+        var what = new Argument<string>("what") { Description = "echo, gateway, leader, follower, raft, silo or grains" };
         var ports = new Option<int[]>("--ports") { AllowMultipleArgumentsPerToken = true, Description = "The ports that it needs." };
         var data = new Option<string>("--data") { DefaultValueFactory = static _ => "", Description = "Where it keeps its data." };
         var command = new Command("serve", "A server of the comparison.") { what, ports, data };
         command.Hidden = true;
         command.SetAction((result, cancellation) => result.GetValue(what) switch
         {
-            "echo" => EchoServer.RunAsync(result.GetValue(ports)![0], null, cancellation),
-            "commit" => EchoServer.RunAsync(result.GetValue(ports)![0], result.GetValue(data), cancellation),
+            "echo" => EchoServer.RunAsync(result.GetValue(ports)![0], cancellation),
+            "gateway" => LimitGateway.RunAsync(result.GetValue(ports)![0], result.GetValue(ports)![1], cancellation),
+            "leader" =>
+                LimitReplica.LeadAsync(result.GetValue(ports)![0], result.GetValue(ports)![1], result.GetValue(data)!, cancellation),
+            "follower" => Task.FromResult(LimitReplica.Follow(result.GetValue(ports)![0], result.GetValue(data)!, cancellation)),
             "raft" => RaftServer.RunAsync(result.GetValue(ports)!, result.GetValue(data)!, cancellation),
             "silo" => EchoSilo.RunAsync(result.GetValue(ports)!, cancellation),
             "grains" => AccountSilo.RunAsync(result.GetValue(ports)!, result.GetValue(data)!, cancellation),
@@ -44,5 +48,5 @@ public static class ServeCommand
     /// <returns>The process.</returns>
     public static OwnedProcess Start(string what, IEnumerable<int> ports, string data = "") => OwnedProcess.Start(
         [.. ServerProcess.Command("Csmr.Load", "Csmr.Load.dll", ["serve", what, "--data", data, "--ports", .. ports.Select(static port => port.ToString(CultureInfo.InvariantCulture))])],
-        what is "silo" or "grains" ? Threads : HttpThreads);
+        what is "silo" or "grains" or "leader" or "follower" ? Threads : HttpThreads);
 }

@@ -1,15 +1,18 @@
 using System.Net.Http.Json;
 using Csmr.Harness;
+using Csmr.Load.Compare.Limit;
 using Csmr.Load.Compare.Serving;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Win32.SafeHandles;
 
 namespace Csmr.Load.Compare.Systems;
 
 /// <summary>Small servers of this program.</summary>
 public sealed class ServedSystem : ILoadSystem
 {
+    /// <summary>The name of the replicated limit.</summary>
+    public const string Replicated = "replicated";
+
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
     private readonly TemporaryDirectory _directory = new();
@@ -23,16 +26,34 @@ public sealed class ServedSystem : ILoadSystem
     /// <inheritdoc/>
     public IReadOnlyList<int> Processes => [.. _servers.Select(static server => server.Id)];
 
-    /// <summary>Where it serves; of several servers, the leader.</summary>
+    /// <summary>Where it serves HTTP: at its gateway, or else at its leader.</summary>
     public Uri Url { get; private set; } = new("http://127.0.0.1");
 
     /// <summary>Kestrel with nothing behind it.</summary>
     /// <returns>The system.</returns>
-    public static Task<ServedSystem> EchoAsync() => StartAsync("Kestrel", "echo");
+    public static async Task<ServedSystem> EchoAsync()
+    {
+        var system = new ServedSystem("Kestrel");
+        await system.ServeHttpAsync("echo");
+        return system;
+    }
 
-    /// <summary>Kestrel with a durable append behind it.</summary>
-    /// <returns>The system.</returns>
-    public static Task<ServedSystem> CommitAsync() => StartAsync("Kestrel, group-committed fdatasync", "commit");
+    /// <summary>The replicated limit: a gateway, a leader and one follower.</summary>
+    /// <returns>The system. It has stored a value and returned it.</returns>
+    public static async Task<ServedSystem> ReplicatedAsync()
+    {
+        var system = new ServedSystem(Replicated);
+        var follower = PortAllocator.Next();
+        var leader = PortAllocator.Next();
+        system._servers.Add(ServeCommand.Start("follower", [follower], system._directory.Sub("follower")));
+        system._servers.Add(ServeCommand.Start("leader", [leader, follower], system._directory.Sub("leader")));
+        await system.ServeHttpAsync("gateway", leader);
+        using var http = new HttpClient();
+        using var answer = await http.PostAsJsonAsync(new Uri(system.Url, "/v1/get"), new { key = Data.Keys[0] });
+        var found = await answer.Content.ReadAsStringAsync();
+        HarnessException.Require(found.Contains(Data.Values[0], StringComparison.Ordinal), () => $"the limit lost a put: {found}");
+        return system;
+    }
 
     /// <summary>Three replicas by the Raft of DotNext.</summary>
     /// <returns>The system.</returns>
@@ -73,15 +94,18 @@ public sealed class ServedSystem : ILoadSystem
         _directory.Dispose();
     }
 
-    private static async Task<ServedSystem> StartAsync(string name, string what)
+    /// <summary>Starts the server that clients call, and waits until it has answered a put of the first key.</summary>
+    private async Task ServeHttpAsync(string what, params IEnumerable<int> otherPorts)
     {
-        var system = new ServedSystem(name);
         var port = PortAllocator.Next();
-        system.Url = new Uri($"http://127.0.0.1:{port}");
-        system._servers.Add(ServeCommand.Start(what, [port], system._directory.Sub("commit")));
-        using var http = new HttpClient { BaseAddress = system.Url };
-        await system.UntilAsync(async () => (await http.PostAsJsonAsync(new Uri("/", UriKind.Relative), new { key = "", value = "" })).IsSuccessStatusCode);
-        return system;
+        Url = new Uri($"http://127.0.0.1:{port}");
+        _servers.Add(ServeCommand.Start(what, [port, .. otherPorts]));
+        using var http = new HttpClient();
+        await UntilAsync(async () =>
+        {
+            using var answer = await http.PostAsJsonAsync(new Uri(Url, "/v1/put"), new { key = Data.Keys[0], value = Data.Values[0] });
+            return answer.IsSuccessStatusCode;
+        });
     }
 
     private async Task UntilAsync(Func<Task<bool>> isUp) => HarnessException.Require(
@@ -118,20 +142,13 @@ public sealed class PutTarget(string name, Func<byte[], ValueTask> put) : ILoadT
 public sealed class RawDisk : ILoadSystem
 {
     private const int FileBytes = 16 << 20;
-    private const int SectorBytes = 512;
 
     private readonly TemporaryDirectory _directory = new();
-    private readonly SafeFileHandle _file;
-    private readonly byte[] _sector = new byte[SectorBytes];
-    private long _offset;
+    private readonly RingJournal _journal;
+    private readonly byte[] _sector = new byte[RingJournal.SectorBytes];
 
     /// <summary>Makes a file full of zeros.</summary>
-    public RawDisk()
-    {
-        _file = File.OpenHandle(_directory.Sub("raw"), FileMode.Create, FileAccess.ReadWrite);
-        RandomAccess.Write(_file, new byte[FileBytes], 0);
-        GroupCommit.Sync(_file);
-    }
+    public RawDisk() => _journal = new RingJournal(_directory.Sub("raw"), FileBytes);
 
     /// <inheritdoc/>
     public string Name => "disk";
@@ -146,16 +163,14 @@ public sealed class RawDisk : ILoadSystem
     {
         ArgumentNullException.ThrowIfNull(value);
         value.CopyTo(_sector, 0);
-        RandomAccess.Write(_file, _sector, _offset);
-        _offset = (_offset + SectorBytes) % FileBytes;
-        GroupCommit.Sync(_file);
+        _journal.Append(_sector);
         return ValueTask.CompletedTask;
     }
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
-        _file.Dispose();
+        _journal.Dispose();
         _directory.Dispose();
         return ValueTask.CompletedTask;
     }
