@@ -11,6 +11,9 @@ public readonly record struct Measured(double PerSecond, double P50Ms, double P9
 {
     /// <summary>The log entries of all groups for each call, if they were counted. A batch of calls takes one.</summary>
     public double Entries { get; init; }
+
+    /// <summary>What the servers used, if that was counted.</summary>
+    public Usage Usage { get; init; }
 }
 
 /// <summary>Clients that make one call after the other: the load of every measurement here.</summary>

@@ -155,7 +155,9 @@ public static class CompositeCost
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 var before = await loop.CountEntriesAsync(cancellationToken);
+                var meter = new UsageMeter(() => [server.Id]);
                 var measured = await loop.MeasureAsync(kind, isAlone ? 1 : options.Clients, options.Time, beside, share);
+                measured = measured with { Usage = meter.Read(measured.Calls) };
                 measured = measured with { Entries = (await loop.CountEntriesAsync(cancellationToken) - before) / (double)Math.Max(1, measured.Calls) };
                 (cells.TryGetValue((row, isAlone), out var list) ? list : cells[(row, isAlone)] = []).Add(measured);
             }
@@ -216,23 +218,30 @@ public static class CompositeCost
     internal static string Table(IReadOnlyList<CostRow> rows, CostOptions options)
     {
         var text = new StringBuilder();
-        text.AppendLine(CultureInfo.InvariantCulture, $"| calls | p50 ms, 1 client | p99 ms | p50 to plain put | calls/s, {options.Clients} clients | p50 ms | to plain put | log entries a call |");
-        text.AppendLine("|---|--:|--:|--:|--:|--:|--:|--:|");
+        text.Append("| calls | p50 ms, 1 client | p99 ms | p50 to plain put | CPU µs | switches ");
+        text.Append(CultureInfo.InvariantCulture, $"| calls/s, {options.Clients} clients | p50 ms | to plain put | CPU µs | switches ");
+        text.AppendLine("| log entries a call |");
+        text.AppendLine("|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|");
         var (_, baseAlone, baseMany) = rows[0];
         foreach (var (row, alone, many) in rows)
         {
             text.AppendLine(
                 CultureInfo.InvariantCulture,
-                $"| {row} | {alone.P50Ms:F2} | {alone.P99Ms:F2} | {alone.P50Ms / baseAlone.P50Ms:F2} | {many.PerSecond:F0} | {many.P50Ms:F2} | {many.PerSecond / baseMany.PerSecond:F2} | {many.Entries:F2} |");
+                $"| {row} | {alone.P50Ms:F2} | {alone.P99Ms:F2} | {alone.P50Ms / baseAlone.P50Ms:F2} | {Columns(alone.Usage)} "
+                + $"| {many.PerSecond:F0} | {many.P50Ms:F2} | {many.PerSecond / baseMany.PerSecond:F2} | {Columns(many.Usage)} "
+                + $"| {many.Entries:F2} |");
         }
 
         return text.ToString();
+
+        static string Columns(Usage usage) => $"{Usage.Format(usage.CpuMicrosecondsPerCall)} | {Usage.Format(usage.SwitchesPerCall)}";
     }
 
     private static Measured Median(List<Measured> rounds) => new(
         Median(rounds, static one => one.PerSecond), Median(rounds, static one => one.P50Ms), Median(rounds, static one => one.P99Ms), rounds.Sum(static one => one.Calls))
     {
         Entries = Median(rounds, static one => one.Entries),
+        Usage = Usage.Sum(rounds.Select(static one => one.Usage)),
     };
 
     private static double Median(List<Measured> rounds, Func<Measured, double> of) => rounds.Select(of).Order().ElementAt(rounds.Count / 2);

@@ -15,8 +15,8 @@ internal static class CompositeFigures
         {
             var text = string.Create(
                 CultureInfo.InvariantCulture,
-                $"one client: p50 {alone.P50Ms:F2} ms, {alone.P50Ms / plain.Alone.P50Ms:F2} times a plain put; "
-                + $"{Clients} clients: {many.PerSecond:N0} per second, {many.PerSecond / plain.Many.PerSecond:F2} times; "
+                $"one client: p50 {alone.P50Ms:F2} ms, {alone.P50Ms / plain.Alone.P50Ms:F2} times a plain put, {alone.Usage}; "
+                + $"{Clients} clients: {many.PerSecond:N0} per second, {many.PerSecond / plain.Many.PerSecond:F2} times, {many.Usage}; "
                 + $"{many.Entries:F2} log entries a call");
             results.Figures.Add(new FurtherFigure("composite", name, text, ""));
             log($"{name}: {text}");

@@ -107,7 +107,8 @@ public sealed class Contest(ContestOptions options, Machine machine, Results res
         }
 
         Keep(cell);
-        log(string.Create(CultureInfo.InvariantCulture, $"{section}, {load.Name}, {clients}: ") + string.Join("; ", cell.Sides.Select(Told)));
+        log(string.Create(CultureInfo.InvariantCulture, $"{section}, {load.Name}, {clients}:"));
+        cell.Sides.ForEach(side => log(side.Describe()));
         return cell;
     }
 
@@ -152,25 +153,24 @@ public sealed class Contest(ContestOptions options, Machine machine, Results res
     private async Task<Sample> SampleAsync(Side side, Load load, int clients)
     {
         GC.Collect();
-        using var own = System.Diagnostics.Process.GetCurrentProcess();
-        var (servers, generator, disk) = (Machine.CpuOf(side.System.Processes), own.TotalProcessorTime, machine.DiskBytes);
+        var meter = new UsageMeter(() => side.System.Processes);
+        var disk = machine.DiskBytes;
+        var generatorBefore = Environment.CpuUsage.TotalTime;
         var measured = await RunAsync(side.Target, load, clients, options.Time);
-        own.Refresh();
+        var generator = Environment.CpuUsage.TotalTime - generatorBefore;
+        var usage = meter.Read(measured.Calls);
         return new Sample(
             measured.PerSecond,
             measured.P50Ms,
             measured.P99Ms,
             measured.Calls,
-            (Machine.CpuOf(side.System.Processes) - servers).TotalSeconds,
-            (own.TotalProcessorTime - generator).TotalSeconds,
+            usage.CpuSeconds,
+            generator.TotalSeconds,
             machine.DiskBytes - disk,
-            Machine.MemoryMibOf(side.System.Processes));
+            Machine.MemoryMibOf(side.System.Processes),
+            usage.Switches);
     }
 
     private Task<Measured> RunAsync(ILoadTarget target, Load load, int clients, TimeSpan time) =>
         ClosedLoop.RunAsync(clients, time, (client, random) => load.Call(target, client, random), seed: ++_seed);
-
-    private static string Told(SideResult side) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"{side.Name} {side.Median(static sample => sample.PerSecond):N0}/s p50 {side.Median(static sample => sample.P50Ms):F2} p99 {side.Median(static sample => sample.P99Ms):F2} ms, {side.ServerCpuPer1000:F3} CPU s");
 }

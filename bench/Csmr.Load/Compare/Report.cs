@@ -41,8 +41,9 @@ public sealed class Report(Results results)
             | column | meaning |
             |---|---|
             | ratio | throughput of CSMR to that of the other system, in measurements taken one after the other: the median, then each pair |
-            | CPU | seconds of processor time for 1,000 operations, of all servers of a system; in parentheses, of the load generator |
-            | disk | bytes that reached the disk for one operation, of all three replicas |
+            | CPU µs | processor time for one operation, of all servers of a system; in parentheses, of the load generator |
+            | switches | thread switches for one operation, of all servers of a system; – if they were not counted |
+            | disk | bytes that reached the disk for one operation, of all replicas |
             | **bold** | CSMR is worse: a ratio below 1, or a larger value in another column |
 
             """);
@@ -90,8 +91,8 @@ public sealed class Report(Results results)
             Line($"One operation is {known.What}.\n");
         }
 
-        Line("| clients | | operations/s | ratio (pairs) | p50 ms | p99 ms | CPU s / 1,000 | disk bytes / operation | memory MiB |");
-        Line("|--:|---|--:|---|--:|--:|--:|--:|--:|");
+        Line("| clients | | operations/s | ratio (pairs) | p50 ms | p99 ms | CPU µs | switches | disk bytes / operation | memory MiB |");
+        Line("|--:|---|--:|---|--:|--:|--:|--:|--:|--:|");
         foreach (var cell in cells)
         {
             cell.Sides.ForEach(side => Row(cell, side));
@@ -104,21 +105,24 @@ public sealed class Report(Results results)
         var isFirst = side == first;
         var ratios = isFirst ? [] : cell.Ratios(side);
         var others = cell.Sides.Where(other => other != first && !other.IsLimit).ToList();
-        bool IsWorse(Func<Sample, double> figure) => isFirst && others.Exists(other => side.Median(figure) > other.Median(figure));
-        Line(string.Create(CultureInfo.InvariantCulture, $"""
-            | {(isFirst ? cell.Clients : "")} | {side.Name} | {side.Median(static sample => sample.PerSecond):N0} | {Ratios(ratios, side.IsLimit)} | {Mark(side.Median(P50), IsWorse(P50), "F2")} | {Mark(side.Median(P99), IsWorse(P99), "F2")} | {Mark(side.ServerCpuPer1000, isFirst && others.Exists(other => side.ServerCpuPer1000 > other.ServerCpuPer1000), "F3")} ({side.ClientCpuPer1000:F3}) | {side.DiskBytesPerOperation:N0} | {side.Median(static sample => sample.MemoryMib):N0} |
-            """));
+        Line(string.Create(
+            CultureInfo.InvariantCulture,
+            $"| {(isFirst ? cell.Clients : "")} | {side.Name} | {side.Median(static sample => sample.PerSecond):N0} "
+            + $"| {Ratios(ratios, side.IsLimit)} | {Latency(static sample => sample.P50Ms)} | {Latency(static sample => sample.P99Ms)} "
+            + $"| {Cost(static usage => usage.CpuMicrosecondsPerCall)} ({Usage.Format(side.GeneratorUsage.CpuMicrosecondsPerCall)}) "
+            + $"| {Cost(static usage => usage.SwitchesPerCall)} "
+            + $"| {side.DiskBytesPerOperation:N0} | {side.Median(static sample => sample.MemoryMib):N0} |"));
+
+        bool IsWorse(Func<SideResult, double?> figure) => isFirst && others.Exists(other => figure(side) > figure(other));
+
+        string Latency(Func<Sample, double> figure) => Mark(side.Median(figure), IsWorse(one => one.Median(figure)));
+
+        string Cost(Func<Usage, double?> figure) => Mark(Usage.Format(figure(side.Usage)), IsWorse(one => figure(one.Usage)));
     }
 
-    private static double P50(Sample sample) => sample.P50Ms;
+    private static string Mark(double number, bool isBold) => Mark(number.ToString("F2", CultureInfo.InvariantCulture), isBold);
 
-    private static double P99(Sample sample) => sample.P99Ms;
-
-    private static string Mark(double number, bool isBold, string format)
-    {
-        var text = number.ToString(format, CultureInfo.InvariantCulture);
-        return isBold ? $"**{text}**" : text;
-    }
+    private static string Mark(string text, bool isBold) => isBold ? $"**{text}**" : text;
 
     private static string Ratios(IReadOnlyList<double> ratios, bool isLimit)
     {
@@ -128,7 +132,8 @@ public sealed class Report(Results results)
         }
 
         var median = Statistics.Median(ratios);
-        return $"{Mark(median, median < 1 && !isLimit, "F2")} ({string.Join(", ", ratios.Select(static ratio => ratio.ToString("F2", CultureInfo.InvariantCulture)))})";
+        var each = string.Join(", ", ratios.Select(static ratio => ratio.ToString("F2", CultureInfo.InvariantCulture)));
+        return $"{Mark(median, median < 1 && !isLimit)} ({each})";
     }
 
     private void Line(string line) => _text.AppendLine(line);

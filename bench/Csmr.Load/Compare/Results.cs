@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -12,8 +13,30 @@ namespace Csmr.Load.Compare;
 /// <param name="ClientCpuSeconds">What the load generator had of them.</param>
 /// <param name="DiskBytes">What reached the disk meanwhile.</param>
 /// <param name="MemoryMib">What the servers had in memory at the end.</param>
+/// <param name="ServerSwitches">The thread switches of the servers; null in files that do not have them.</param>
 public sealed record Sample(
-    double PerSecond, double P50Ms, double P99Ms, long Operations, double ServerCpuSeconds, double ClientCpuSeconds, long DiskBytes, double MemoryMib);
+    double PerSecond,
+    double P50Ms,
+    double P99Ms,
+    long Operations,
+    double ServerCpuSeconds,
+    double ClientCpuSeconds,
+    long DiskBytes,
+    double MemoryMib,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? ServerSwitches = null)
+{
+    /// <summary>What the servers used. Older files have a negative time if a process ended in the round. Such a round is empty.</summary>
+    [JsonIgnore]
+    public Usage Usage => ServerCpuSeconds < 0 ? new Usage(0, 0, 0) : new Usage(Operations, ServerCpuSeconds, ServerSwitches);
+
+    /// <summary>Microseconds of the servers' processor time for an operation.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public double? CpuMicrosecondsPerCall => Usage.CpuMicrosecondsPerCall;
+
+    /// <summary>Thread switches of the servers for an operation.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public double? SwitchesPerCall => Usage.SwitchesPerCall;
+}
 
 /// <summary>One of those that are compared.</summary>
 /// <param name="Name">The system with its way.</param>
@@ -32,25 +55,39 @@ public sealed record SideResult(string Name, List<Sample> Samples)
     /// <returns>The median.</returns>
     public double Median(Func<Sample, double> figure) => Statistics.Median(Samples.Select(figure));
 
-    /// <summary>Seconds of the servers' processor time for 1,000 operations, over all measurements.</summary>
-    [JsonIgnore]
-    public double ServerCpuPer1000
-    {
-        get
-        {
-            // A process that ends takes its time along, as those of PostgreSQL for idle connections do. Such a round is left out.
-            var whole = Samples.FindAll(static sample => sample.ServerCpuSeconds >= 0);
-            return 1_000 * whole.Sum(static sample => sample.ServerCpuSeconds) / whole.Sum(static sample => sample.Operations);
-        }
-    }
+    /// <summary>A figure of this side to that of another one, pair by pair.</summary>
+    /// <param name="other">The other one.</param>
+    /// <param name="figure">The figure.</param>
+    /// <returns>The ratios of the pairs that have the figure.</returns>
+    public IReadOnlyList<double> RatiosTo(SideResult other, Func<Sample, double?> figure) =>
+        [.. Samples.Zip(other.Samples, (one, two) => figure(one) / figure(two)).OfType<double>()];
 
-    /// <summary>The same of the load generator.</summary>
+    /// <summary>What the servers used in all measurements.</summary>
     [JsonIgnore]
-    public double ClientCpuPer1000 => 1_000 * Samples.Sum(static sample => sample.ClientCpuSeconds) / Samples.Sum(static sample => sample.Operations);
+    public Usage Usage => Usage.Sum(Samples.Select(static sample => sample.Usage));
+
+    /// <summary>The processor time of the load generator in all measurements.</summary>
+    [JsonIgnore]
+    public Usage GeneratorUsage => Usage.Sum(Samples.Select(static sample => new Usage(sample.Operations, sample.ClientCpuSeconds, null)));
 
     /// <summary>Bytes that reached the disk for an operation, over all measurements.</summary>
     [JsonIgnore]
     public double DiskBytesPerOperation => (double)Samples.Sum(static sample => sample.DiskBytes) / Samples.Sum(static sample => sample.Operations);
+
+    /// <summary>Its figures for the console. Those of each round are in a second line.</summary>
+    /// <returns>The text.</returns>
+    public string Describe()
+    {
+        var cpu = string.Join(", ", Samples.Select(static sample => Usage.Format(sample.CpuMicrosecondsPerCall)));
+        var switches = string.Join(", ", Samples.Select(static sample => Usage.Format(sample.SwitchesPerCall)));
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"    {Name}: {Median(static sample => sample.PerSecond):N0}/s, "
+            + $"p50 {Median(static sample => sample.P50Ms):F2} p99 {Median(static sample => sample.P99Ms):F2} ms, "
+            + $"{Usage}, {Median(static sample => sample.MemoryMib):N0} MiB\n"
+            + $"        rounds: {cpu} CPU µs; {switches} switches. "
+            + $"Load generator: {Usage.Format(GeneratorUsage.CpuMicrosecondsPerCall)} CPU µs");
+    }
 }
 
 /// <summary>One load with as many clients, measured on several sides in turn.</summary>
@@ -69,7 +106,7 @@ public sealed record Cell(string Section, string Load, int Clients, List<SideRes
     /// <summary>The first side's throughput to another one's, pair by pair.</summary>
     /// <param name="other">The other one.</param>
     /// <returns>The ratios.</returns>
-    public IReadOnlyList<double> Ratios(SideResult other) => [.. Sides[0].Samples.Zip(other.Samples, static (one, two) => one.PerSecond / two.PerSecond)];
+    public IReadOnlyList<double> Ratios(SideResult other) => Sides[0].RatiosTo(other, static sample => sample.PerSecond);
 }
 
 /// <summary>A figure that is no throughput of a load.</summary>
@@ -115,5 +152,14 @@ public static class Statistics
     {
         var sorted = numbers.Order().ToArray();
         return sorted.Length % 2 == 1 ? sorted[sorted.Length / 2] : (sorted[(sorted.Length / 2) - 1] + sorted[sorted.Length / 2]) / 2;
+    }
+
+    /// <summary>Writes the median of ratios, and each of them in parentheses.</summary>
+    /// <param name="ratios">The ratios.</param>
+    /// <returns>The text.</returns>
+    public static string Describe(IReadOnlyList<double> ratios)
+    {
+        var each = string.Join(", ", ratios.Select(static ratio => ratio.ToString("F2", CultureInfo.InvariantCulture)));
+        return ratios.Count == 0 ? "–" : string.Create(CultureInfo.InvariantCulture, $"{Median(ratios):F2} ({each})");
     }
 }

@@ -39,7 +39,7 @@ public sealed record Target(
         AtLeast("costs", "put, direct to routed by a partition", [64], "direct", 0.95),
         AtLeast("costs", "put, direct to united by two unions", [64], "direct", 0.95),
         AtLeast("costs", "put, 1 partition to 4", [64], "1 partition", 0.9),
-        new("http", "put", [64], "etcd", "CPU of the servers ≤ 0.5 ×", static (cell, other) => cell.Sides[0].ServerCpuPer1000 / other.ServerCpuPer1000, static ratio => ratio <= 0.5),
+        new("http", "put", [64], "etcd", "CPU of the servers ≤ 0.5 ×", CpuRatio, static ratio => ratio <= 0.5),
     ];
 
     /// <summary>A row of the table of targets.</summary>
@@ -56,6 +56,9 @@ public sealed record Target(
         var figures = string.Join(", ", measured.Select(static number => double.IsNaN(number) ? "–" : number.ToString("F2", CultureInfo.InvariantCulture)));
         return $"| {Section}: {Load}, {string.Join(" and ", Clients)} clients | {Other} | {Wanted} | {figures} | {verdict} |";
     }
+
+    private static double CpuRatio(Cell cell, SideResult other) =>
+        (cell.Sides[0].Usage.CpuMicrosecondsPerCall / other.Usage.CpuMicrosecondsPerCall) ?? double.NaN;
 
     private static Target[] Ahead(string section, string load, string other) =>
         [AtLeast(section, load, [64], other, 1), Below(section, load, [64], other, "p99", static sample => sample.P99Ms)];

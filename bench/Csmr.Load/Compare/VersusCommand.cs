@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Csmr.Harness;
 using Csmr.Load.Compare.Systems;
 
@@ -57,13 +56,19 @@ public static class VersusCommand
         foreach (var clients in contest.Options.Clients)
         {
             var cell = await contest.MeasureAsync(name, load, clients, [new Side(one, first), new Side(other, second)]);
-            var (a, b) = (cell.Sides[0], cell.Sides[1]);
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"""
-                {name}, {clients}: throughput one to other {Statistics.Median(cell.Ratios(b)):F2} ({string.Join(", ", cell.Ratios(b).Select(static ratio => ratio.ToString("F2", CultureInfo.InvariantCulture)))})
-                    {Told(a)}
-                    {Told(b)}
-                """));
+            Tell($"{name}, {clients}", cell.Sides[0], cell.Sides[1]);
         }
+    }
+
+    private static void Tell(string title, SideResult one, SideResult other)
+    {
+        Console.WriteLine($"{title}: throughput one to other {Ratios(static sample => sample.PerSecond)}");
+        Console.WriteLine($"    CPU µs a call, one to other {Ratios(static sample => sample.CpuMicrosecondsPerCall)}");
+        Console.WriteLine($"    switches a call, one to other {Ratios(static sample => sample.SwitchesPerCall)}");
+        Console.WriteLine(one.Describe());
+        Console.WriteLine(other.Describe());
+
+        string Ratios(Func<Sample, double?> figure) => Statistics.Describe(one.RatiosTo(other, figure));
     }
 
     private static async Task HoldAsync(Contest contest, CsmrSystem system, IReadOnlyList<string> loads, CancellationToken cancellation)
@@ -77,14 +82,10 @@ public static class VersusCommand
                 var leader = await system.Cluster.LeaderOfAsync("store", cancellation);
                 Console.WriteLine($"loading {name} {clients} leader {leader?.Name} {string.Join(' ', system.Cluster.Members.Select(static member => $"{member.Name}={member.Process!.Id}"))}");
                 var cell = await contest.MeasureAsync(name, LoadOf(name), clients, [new Side(target, system)]);
-                Console.WriteLine(Told(cell.Sides[0]));
+                Console.WriteLine(cell.Sides[0].Describe());
             }
         }
     }
-
-    private static string Told(SideResult side) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"{side.Name} {side.Median(static sample => sample.PerSecond):N0}/s p50 {side.Median(static sample => sample.P50Ms):F2} p99 {side.Median(static sample => sample.P99Ms):F2} ms, {side.ServerCpuPer1000:F3} CPU s per 1,000 and {side.ClientCpuPer1000:F3} of the load generator, {side.Median(static sample => sample.MemoryMib):N0} MiB");
 
     private static Load LoadOf(string name) =>
         Loads.All.First(load => string.Equals(load.Name, name[(name.IndexOf('-', StringComparison.Ordinal) + 1)..], StringComparison.Ordinal));
