@@ -31,7 +31,7 @@ public static class ClosedLoop
     /// <returns>What it gave.</returns>
     /// <exception cref="TimeoutException">A call was not answered for two minutes.</exception>
     public static async Task<Measured> RunAsync(
-        int clients, TimeSpan time, Func<int, Random, ValueTask> call, Func<Random, ValueTask>? after = null, int seed = 0)
+        int clients, TimeSpan time, Func<int, Random, ValueTask> call, Func<int, Random, ValueTask>? after = null, int seed = 0)
     {
         ArgumentNullException.ThrowIfNull(call);
         var latencies = new List<double>[clients];
@@ -52,7 +52,7 @@ public static class ClosedLoop
                 own.Add(Stopwatch.GetElapsedTime(at).TotalMilliseconds);
                 if (after is not null)
                 {
-                    await after(random);
+                    await after(client, random);
                 }
             }
         }

@@ -38,7 +38,7 @@ public sealed class RestLoop(Uri url) : IDisposable
             clients,
             time,
             (_, random) => CallAsync(kind, random),
-            beside is null ? null : random => IsDue() ? CallAsync(beside, random) : ValueTask.CompletedTask);
+            beside is null ? null : (_, random) => IsDue() ? CallAsync(beside, random) : ValueTask.CompletedTask);
 
         bool IsDue()
         {

@@ -7,7 +7,11 @@ namespace Csmr.Load.Compare;
 /// <summary>One of those that are compared.</summary>
 /// <param name="Target">The way to it.</param>
 /// <param name="System">Its processes.</param>
-public sealed record Side(ILoadTarget Target, ILoadSystem System);
+public sealed record Side(ILoadTarget Target, ILoadSystem System)
+{
+    /// <summary>Its own load, if it does not get the load of the other sides.</summary>
+    public Load? Load { get; init; }
+}
 
 /// <summary>How it is measured.</summary>
 /// <param name="Pairs">How often each side is measured, in turn with the others.</param>
@@ -89,7 +93,7 @@ public sealed class Contest(ContestOptions options, Machine machine, Results res
             await PatientlyAsync(side, async () =>
             {
                 await side.Target.OpenAsync(clients);
-                return await RunAsync(side.Target, load, clients, Ramp);
+                return await RunAsync(side.Target, side.Load ?? load, clients, Ramp);
             });
         }
 
@@ -101,7 +105,7 @@ public sealed class Contest(ContestOptions options, Machine machine, Results res
                 cell.Sides[i].Samples.Add(await PatientlyAsync(side, async () =>
                 {
                     await side.Target.OpenAsync(clients);
-                    return await SampleAsync(side, load, clients);
+                    return await SampleAsync(side, side.Load ?? load, clients);
                 }));
             }
         }
@@ -171,6 +175,10 @@ public sealed class Contest(ContestOptions options, Machine machine, Results res
             usage.Switches);
     }
 
-    private Task<Measured> RunAsync(ILoadTarget target, Load load, int clients, TimeSpan time) =>
-        ClosedLoop.RunAsync(clients, time, (client, random) => load.Call(target, client, random), seed: ++_seed);
+    private Task<Measured> RunAsync(ILoadTarget target, Load load, int clients, TimeSpan time) => ClosedLoop.RunAsync(
+        clients,
+        time,
+        (client, random) => load.Call(target, client, random),
+        load.After is { } after ? (client, random) => after(target, client, random) : null,
+        seed: ++_seed);
 }

@@ -4,7 +4,11 @@ namespace Csmr.Load.Compare;
 /// <param name="Name">Its name.</param>
 /// <param name="What">What one operation of it is.</param>
 /// <param name="Call">Makes one operation.</param>
-public sealed record Load(string Name, string What, Func<ILoadTarget, int, Random, ValueTask> Call);
+public sealed record Load(string Name, string What, Func<ILoadTarget, int, Random, ValueTask> Call)
+{
+    /// <summary>What a client does between two operations. It is not counted as an operation.</summary>
+    public Func<ILoadTarget, int, Random, ValueTask>? After { get; init; }
+}
 
 /// <summary>The loads.</summary>
 public static class Loads

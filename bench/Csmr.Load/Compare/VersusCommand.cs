@@ -7,8 +7,8 @@ namespace Csmr.Load.Compare;
 /// <summary>The command that measures two builds of the server, or two settings of its run time, in turn: what a change brings.</summary>
 public static class VersusCommand
 {
-    private const string One = "one";
-    private const string Other = "other";
+    internal const string One = "one";
+    internal const string Other = "other";
 
     /// <summary>Makes it.</summary>
     /// <returns>The command.</returns>
@@ -21,13 +21,22 @@ public static class VersusCommand
         var seconds = new Option<double>("--seconds") { Description = "How long one measurement takes.", DefaultValueFactory = static _ => 1.5 };
         var clients = new Option<int[]>("--clients") { Description = "The numbers of clients.", AllowMultipleArgumentsPerToken = true, DefaultValueFactory = static _ => [1, 64, 256] };
         var loads = new Option<string[]>("--loads") { Description = "What is measured: http, keyed (by HTTP with an idempotency key), stale (by HTTP, from a state up to a second old) or native, a dash, and the load.", AllowMultipleArgumentsPerToken = true, DefaultValueFactory = static _ => ["http-put", "native-put"] };
-        var command = new Command("versus", "Two builds of the server, or two settings of its run time, measured in turn.") { folder, environment, hold, pairs, seconds, clients, loads };
+        var atomic = new Option<bool>("--atomic")
+        {
+            Description = "In place of --loads: atomic calls over two groups, and puts beside a tenth of them, as shares of plain puts.",
+        };
+        var command = new Command("versus", "Two builds of the server, or two settings of its run time, measured in turn.")
+        {
+            folder, environment, hold, pairs, seconds, clients, loads, atomic,
+        };
         command.SetAction(async (result, cancellation) =>
         {
             await GeneratorSockets.CompleteInlineAsync();
             var contest = new Contest(
                 new ContestOptions(result.GetValue(pairs), TimeSpan.FromSeconds(result.GetValue(seconds)), result.GetValue(clients)!), await Machine.FindAsync(), Results.Empty, static _ => { });
-            var composition = Array.Exists(result.GetValue(loads)!, static load => load.EndsWith(Loads.Pair.Name, StringComparison.Ordinal)) ? CsmrSystem.Pairs : CsmrSystem.Plain;
+            var hasPairs = result.GetValue(atomic)
+                || Array.Exists(result.GetValue(loads)!, static load => load.EndsWith(Loads.Pair.Name, StringComparison.Ordinal));
+            var composition = hasPairs ? CsmrSystem.Pairs : CsmrSystem.Plain;
             await using var first = await CsmrSystem.StartAsync(composition, Console.WriteLine, cancellationToken: cancellation);
             if (result.GetValue(hold))
             {
@@ -36,6 +45,12 @@ public static class VersusCommand
             }
 
             await using var second = await CsmrSystem.StartAsync(composition, Console.WriteLine, PlaceOf(result.GetValue(folder), result.GetValue(environment) ?? []), cancellationToken: cancellation);
+            if (result.GetValue(atomic))
+            {
+                await AtomicShares.MeasureAsync(contest, first, second);
+                return 0;
+            }
+
             foreach (var load in result.GetValue(loads)!)
             {
                 await MeasureAsync(contest, load, first, second);
@@ -60,7 +75,7 @@ public static class VersusCommand
         }
     }
 
-    private static void Tell(string title, SideResult one, SideResult other)
+    internal static void Tell(string title, SideResult one, SideResult other)
     {
         Console.WriteLine($"{title}: throughput one to other {Ratios(static sample => sample.PerSecond)}");
         Console.WriteLine($"    CPU µs a call, one to other {Ratios(static sample => sample.CpuMicrosecondsPerCall)}");
