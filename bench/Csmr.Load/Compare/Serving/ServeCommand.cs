@@ -14,7 +14,7 @@ public static class ServeCommand
         Environment = new Dictionary<string, string>(StringComparer.Ordinal) { ["DOTNET_ThreadPool_ForceMinWorkerThreads"] = Environment.ProcessorCount.ToString("x", CultureInfo.InvariantCulture) },
     };
 
-    // Who serves HTTP has the way to wake up, too, that the threads of a busy gateway have.
+    // A thread that wakes does not take the processor from another one. This helps with many clients, and can delay a single one.
     private static readonly Place HttpThreads = Threads with { Wrapper = ["chrt", "--batch", "0"] };
 
     /// <summary>Makes the command.</summary>
@@ -48,5 +48,5 @@ public static class ServeCommand
     /// <returns>The process.</returns>
     public static OwnedProcess Start(string what, IEnumerable<int> ports, string data = "") => OwnedProcess.Start(
         [.. ServerProcess.Command("Csmr.Load", "Csmr.Load.dll", ["serve", what, "--data", data, "--ports", .. ports.Select(static port => port.ToString(CultureInfo.InvariantCulture))])],
-        what is "silo" or "grains" or "leader" or "follower" ? Threads : HttpThreads);
+        what is "echo" or "raft" ? HttpThreads : Threads);
 }
