@@ -32,6 +32,9 @@ public static class ProblemTypes
     public static ProblemType UnknownJob { get; } = new(
         "unknown-job", 404, "Unknown job", "No server knows such a job. GET /v1/jobs lists the known ones.");
 
+    public static ProblemType UnknownWorkflow { get; } = new(
+        "unknown-workflow", 404, "Unknown workflow", "There is no workflow with this id. GET /v1/cluster/workflows lists them.");
+
     public static ProblemType MethodNotAllowed { get; } = new(
         "method-not-allowed", 405, "Method not allowed", "The path requires another method. The header Allow names it.");
 

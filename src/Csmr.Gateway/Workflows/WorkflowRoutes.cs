@@ -51,7 +51,7 @@ internal sealed class WorkflowRoutes(IWorkflowHost host)
     {
         var type = failure.Code switch
         {
-            "workflow.missing" => ProblemTypes.NotFound,
+            "workflow.missing" => ProblemTypes.UnknownWorkflow,
             "workflow.invalid" => ProblemTypes.InvalidArgument,
             _ => ProblemTypes.Of(failure.Status),
         };
@@ -157,7 +157,7 @@ internal sealed class WorkflowRoutes(IWorkflowHost host)
         var found = await CallAsync("get-workflow", Begin().Member("withData").Value(Value.Of(true)).EndObject().ToUtf8());
         if (found.Result.ValueKind == JsonValueKind.Null)
         {
-            await ProblemWriter.WriteAsync(context, new Problem(ProblemTypes.NotFound, "The workflow has just been purged."));
+            await ProblemWriter.WriteAsync(context, new Problem(ProblemTypes.UnknownWorkflow, "The workflow has just been purged."));
             return;
         }
 

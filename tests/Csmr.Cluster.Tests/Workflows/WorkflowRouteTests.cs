@@ -38,7 +38,7 @@ public sealed class WorkflowRouteTests(WorkflowCluster flows) : IClassFixture<Wo
         await rest.RequireAsync(ExitCode.Bad, "has ended. Nothing was changed", "workflows", "raise", "bad/1?", "late");
         await rest.RequireAsync(ExitCode.Good, "is purged", "workflows", "purge", "bad/1?");
         await rest.RequireAsync(ExitCode.Bad, "does not exist", "workflows", "purge", "bad/1?");
-        await rest.RequireAsync(ExitCode.Bad, "There is no workflow", "workflows", "show", "bad/1?");
+        await rest.RequireAsync(ExitCode.Bad, @"Unknown workflow: There is no workflow 'bad/1\?'", "workflows", "show", "bad/1?");
     }
 
     [Fact]
