@@ -75,7 +75,7 @@ internal static class StartupMessage
             {
                 await output.WriteLineAsync("Try:");
                 var proof = options.Rest.AccessFile is null ? "" : " -H 'Authorization: Bearer KEY'";
-                foreach (var line in Examples(plan, url, proof))
+                foreach (var line in ListExamples(plan, url, proof))
                 {
                     await output.WriteLineAsync("  " + line);
                 }
@@ -84,6 +84,35 @@ internal static class StartupMessage
 
         await output.FlushAsync(CancellationToken.None);
     }
+
+    /// <summary>Returns example calls: one operation that writes, one that reads, and the cluster's status.</summary>
+    public static IEnumerable<string> ListExamples(Plan plan, string url, string proof)
+    {
+        var offered = plan.Operations.Where(operation => operation.RemovedReason is null && !NeedsWorkflow(plan, operation)).ToArray();
+        OperationPlan?[] chosen =
+        [
+            // An operation that needs a token would fail as a first call.
+            Array.Find(offered, static operation => operation.Name == "put")
+                ?? offered.Where(static operation => operation.Access == OperationAccess.Update)
+                    .OrderBy(static operation => operation.Parameters.Any(static parameter => parameter.Name is "token" or "job"))
+                    .ThenBy(static operation => operation.Steps.Count == 1)
+                    .FirstOrDefault(),
+            Array.Find(offered, static operation => operation.Name == "get") ?? Array.Find(offered, static operation => operation.Access == OperationAccess.Read),
+        ];
+        foreach (var operation in chosen)
+        {
+            if (operation is not null)
+            {
+                yield return $"curl -s {url}{operation.Route}{proof} -H 'Content-Type: application/json' -d '{CreateBody(operation)}'";
+            }
+        }
+
+        yield return $"curl -s {url}/v1/cluster{proof}";
+    }
+
+    // An example knows no name of a workflow, and no id of an instance. With a made-up one, it would change nothing, or the wrong one.
+    private static bool NeedsWorkflow(Plan plan, OperationPlan operation) => operation.Steps.Any(step =>
+        step.Operation.KeyParameters.Count > 0 && plan.Workflows?.Groups.Intersect(step.Router.Groups).Any() == true);
 
     private static async Task WriteSilosAsync(ServerOptions options, SiloSet silos, TextWriter output)
     {
@@ -107,31 +136,6 @@ internal static class StartupMessage
             : urls;
 
     private static string GetWorkflowUrls(IServiceProvider services) => string.Join(';', services.GetRequiredService<WorkflowPort>().Urls);
-
-    /// <summary>Returns example calls: one operation that writes, one that reads, and the cluster's status.</summary>
-    private static IEnumerable<string> Examples(Plan plan, string url, string proof)
-    {
-        var offered = plan.Operations.Where(static operation => operation.RemovedReason is null).ToArray();
-        OperationPlan?[] chosen =
-        [
-            // An operation that needs a token would fail as a first call.
-            Array.Find(offered, static operation => operation.Name == "put")
-                ?? offered.Where(static operation => operation.Access == OperationAccess.Update)
-                    .OrderBy(static operation => operation.Parameters.Any(static parameter => parameter.Name is "token" or "job"))
-                    .ThenBy(static operation => operation.Steps.Count == 1)
-                    .FirstOrDefault(),
-            Array.Find(offered, static operation => operation.Name == "get") ?? Array.Find(offered, static operation => operation.Access == OperationAccess.Read),
-        ];
-        foreach (var operation in chosen)
-        {
-            if (operation is not null)
-            {
-                yield return $"curl -s {url}{operation.Route}{proof} -H 'Content-Type: application/json' -d '{CreateBody(operation)}'";
-            }
-        }
-
-        yield return $"curl -s {url}/v1/cluster{proof}";
-    }
 
     private static string CreateBody(OperationPlan operation) => "{" + string.Join(", ", operation.Parameters
         .Where(static parameter => !parameter.IsOptional)
