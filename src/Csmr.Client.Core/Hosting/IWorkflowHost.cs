@@ -15,6 +15,9 @@ internal interface IWorkflowHost
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<CallResult> CallAsync(string operation, byte[] arguments, bool waits, CancellationToken cancellationToken);
+
+    /// <summary>Whether a rollout is under way, so that other servers may know other operations and arguments than this one.</summary>
+    Task<bool> HasOtherBuildsAsync() => Task.FromResult(false);
 }
 
 /// <summary>The service with the workflows.</summary>

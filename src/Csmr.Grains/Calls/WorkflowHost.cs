@@ -4,20 +4,24 @@ using Csmr.Client.Hosting;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
+using Csmr.Grains.Routing;
 using Microsoft.Extensions.Options;
 
 namespace Csmr.Grains.Calls;
 
 /// <inheritdoc cref="IWorkflowHost"/>
 internal sealed class WorkflowHost(
-    Plan plan, CallRunner calls, KnownLocations locations, IOptions<GatewayOptions> options, TimeProvider clock)
+    Plan plan, CallRunner calls, KnownLocations locations, IOptions<GatewayOptions> options, IClusterView view, TimeProvider clock)
     : IWorkflowHost
 {
     private readonly WorkflowBinding? _binding = WorkflowBinding.Of(plan, locations, options.Value.Limits, clock);
+    private readonly RolloutCheck _rollout = new(plan, view);
 
     public WorkflowService? Workflows => _binding?.Service;
 
     public TimeProvider Time => clock;
+
+    public Task<bool> HasOtherBuildsAsync() => _rollout.HasOtherBuildsAsync();
 
     public async Task<CallResult> CallAsync(string operation, byte[] arguments, bool waits, CancellationToken cancellationToken)
     {

@@ -15,4 +15,6 @@ internal sealed class ApplicationWorkflows(ApplicationServer server) : IWorkflow
 
     public Task<CallResult> CallAsync(string operation, byte[] arguments, bool waits, CancellationToken cancellationToken) =>
         Gateway.CallAsync(operation, arguments, waits, cancellationToken);
+
+    public Task<bool> HasOtherBuildsAsync() => Gateway.HasOtherBuildsAsync();
 }

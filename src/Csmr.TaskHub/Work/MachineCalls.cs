@@ -36,6 +36,9 @@ internal sealed class MachineCalls(IWorkflowHost host)
     public async Task<bool> ChangeAsync(string operation, JsonBuilder arguments) =>
         (await CallAsync(operation, arguments)).Result.GetBoolean();
 
+    /// <inheritdoc cref="IWorkflowHost.HasOtherBuildsAsync"/>
+    public Task<bool> HasOtherBuildsAsync() => host.HasOtherBuildsAsync();
+
     public Task<bool> RenewAsync(WorkToken token) => ChangeAsync(HubOperations.Renew, Begin(token.Id).Add("token", token.Take));
 
     public Task<bool> ReleaseAsync(WorkToken token) => ChangeAsync(HubOperations.Release, Begin(token.Id).Add("token", token.Take));

@@ -70,6 +70,7 @@ internal sealed class OperationCaller(Hub hub, WorkflowService service)
         var name = work.Type.Name[WorkflowSteps.OperationPrefix.Length..];
         if (!service.Calls.Contains(work.Type.Name))
         {
+            await RequireOneBuildAsync();
             return WorkflowEvent.Fail("forbidden", DescribeCallable(name));
         }
 
@@ -89,9 +90,23 @@ internal sealed class OperationCaller(Hub hub, WorkflowService service)
             await call.RunAsync(work.Type.Name, arguments);
             return null;
         }
+        catch (CsmrInvalidCallException failure) when (!MachineCalls.IsTransient(failure))
+        {
+            await RequireOneBuildAsync();
+            return WorkflowEvent.Fail(failure.Code, failure.Message, isFinal: true);
+        }
         catch (CsmrException failure) when (!MachineCalls.IsTransient(failure))
         {
-            return WorkflowEvent.Fail(failure.Code, failure.Message, isFinal: failure is CsmrInvalidCallException);
+            return WorkflowEvent.Fail(failure.Code, failure.Message, isFinal: false);
+        }
+    }
+
+    // This hub judges a name and its arguments by its own build. During a rollout, another hub may know them, so the task waits.
+    private async Task RequireOneBuildAsync()
+    {
+        if (await hub.Machine.HasOtherBuildsAsync())
+        {
+            throw new CsmrUnavailableException("Other servers have another build.");
         }
     }
 }

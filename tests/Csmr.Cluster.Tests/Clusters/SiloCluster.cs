@@ -75,10 +75,15 @@ internal sealed class SiloCluster : IAsyncDisposable
     }
 
     /// <summary>Starts a cluster with long time-outs, whose silos differ in their settings.</summary>
-    public static async Task<SiloCluster> StartAdjustedAsync(
-        Plan plan, Func<SiloSettings, SiloSettings> adjust, Action<ISiloBuilder>? further = null)
+    public static Task<SiloCluster> StartAdjustedAsync(
+        Plan plan, Func<SiloSettings, SiloSettings> adjust, Action<ISiloBuilder>? further = null) =>
+        StartAdjustedForFailoverAsync(plan, adjust, BePatient + further);
+
+    /// <summary>Starts a cluster with the product's time-outs, whose silos differ in their settings.</summary>
+    public static async Task<SiloCluster> StartAdjustedForFailoverAsync(
+        Plan plan, Func<SiloSettings, SiloSettings> adjust, Action<ISiloBuilder>? further)
     {
-        var cluster = new SiloCluster(plan, BePatient + further, journal: null, clock: null) { Adjust = adjust };
+        var cluster = new SiloCluster(plan, further, journal: null, clock: null) { Adjust = adjust };
         await cluster.StartInTurnAsync(plan.Nodes.Append("gateway"));
         await cluster.UntilReadyAsync();
         return cluster;
