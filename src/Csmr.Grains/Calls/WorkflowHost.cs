@@ -33,9 +33,18 @@ internal sealed class WorkflowHost(
             WaitWhile = waits ? AnswerTag.None : null,
         };
         var reply = await calls.InvokeAsync(_binding!.Binder, request, caller: null, cancellationToken);
-        return reply.Status == CallStatus.Done
-            ? new CallResult(reply.Body.AsSpan())
-            : throw new CallFailure { Status = reply.Status, Certainty = reply.Certainty, Code = reply.Code, Message = reply.Message }
-                .ToException();
+        if (reply.Status == CallStatus.Done)
+        {
+            return new CallResult(reply.Body.AsSpan());
+        }
+
+        var message = Explain(operation, reply);
+        throw new CallFailure { Status = reply.Status, Certainty = reply.Certainty, Code = reply.Code, Message = message }.ToException();
     }
+
+    // The user of an SDK does not know the operations of the machine.
+    private string Explain(string operation, InvocationReply reply) =>
+        reply.Code == NamedCalls.NotEnabled && !Workflows!.Calls.Contains(operation)
+            ? $"Workflows need level {Levels.RunsWorkflows}. If all servers have the new release, run 'csmr upgrade finish'."
+            : reply.Message;
 }
