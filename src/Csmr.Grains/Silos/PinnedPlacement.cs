@@ -39,4 +39,7 @@ internal sealed class ReplicaUnavailableException : Exception
         : base($"The server of replica '{key}' is not in the cluster.")
     {
     }
+
+    /// <summary>It has none. Orleans would load the symbols of this assembly for it, in each start.</summary>
+    public override string? StackTrace => null;
 }

@@ -131,7 +131,6 @@ internal sealed class SiloCluster : IAsyncDisposable
         Logging = static logging => logging.ClearProviders().Services.AddSingleton<IHostedService, DirectoryEnd>(),
         Further = silo =>
         {
-            QuickStart.Use(silo.Services);
             silo.Services.AddSingleton(_clock(name));
             _further?.Invoke(silo);
         },

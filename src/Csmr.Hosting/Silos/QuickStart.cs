@@ -5,23 +5,32 @@ using Orleans.Serialization.Configuration;
 using Orleans.Serialization.TypeSystem;
 using Orleans.Statistics;
 
-namespace Csmr.Cluster.Tests.Clusters;
+namespace Csmr.Hosting.Silos;
 
-/// <summary>Saves work that Orleans would do again for each of the hundreds of silos in this process.</summary>
+/// <summary>Saves work of Orleans at the start of a silo.</summary>
 internal static class QuickStart
 {
     private static readonly ConcurrentDictionary<int, TypeConverter> ByCountOfTypes = [];
 
-    public static void Use(IServiceCollection services)
+    public static void Use(IServiceCollection services, SiloSettings settings)
     {
+        // A program may add filters for types, or read the numbers.
+        if (settings.HasProgramServices)
+        {
+            return;
+        }
+
         // It lists the names of all types that can be sent. These are the same in each silo, until another assembly is loaded.
         services.AddSingleton(static silo => ByCountOfTypes.GetOrAdd(
             silo.GetRequiredService<IOptions<TypeManifestOptions>>().Value.Serializers.Count,
             static (_, silo) => ActivatorUtilities.CreateInstance<TypeConverter>(silo),
             silo));
 
-        // Orleans' own provider collects the garbage of the process when it is made. The product reads none of its numbers.
-        services.AddSingleton<IEnvironmentStatisticsProvider, NoStatistics>();
+        // Orleans' own provider collects the garbage of the process when it is made. Only the dashboard reads its numbers.
+        if (!settings.HasOrleansDashboard)
+        {
+            services.AddSingleton<IEnvironmentStatisticsProvider, NoStatistics>();
+        }
     }
 
     private sealed class NoStatistics : IEnvironmentStatisticsProvider
