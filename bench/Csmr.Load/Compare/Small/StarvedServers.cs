@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json;
+using Csmr.Harness;
 using Csmr.Harness.Clusters;
 
 namespace Csmr.Load.Compare.Small;

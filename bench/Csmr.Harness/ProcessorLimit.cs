@@ -1,10 +1,9 @@
 using System.Globalization;
-using Csmr.Harness;
 
-namespace Csmr.Load.Compare.Small;
+namespace Csmr.Harness;
 
 /// <summary>A control group that limits the processor time of its processes together, as a container's limit does. It needs root.</summary>
-internal sealed class ProcessorLimit : IDisposable
+public sealed class ProcessorLimit : IDisposable
 {
     private const string Root = "/sys/fs/cgroup";
     private const int PeriodUs = 100_000;
