@@ -32,16 +32,13 @@ public sealed class WorkflowLeaseTests
         Assert.NotNull(Take(task.Id.Number));
     }
 
-    [Theory]
-    [InlineData(19)]
-    [InlineData(29)]
-    [InlineData(3600)]
-    public void Lease_AfterAnOutage_LeavesItsHolderAThirdOfItsTime(int outageSeconds)
+    [Fact]
+    public void Lease_AfterAnOutage_LeavesItsHolderAThirdOfItsTime()
     {
         var task = StartAndTake(Activity);
 
-        // The second outage shows that a renewal gives the whole lease back.
-        for (var outage = 0; outage < 2; outage++)
+        // The first outage begins at the take, and each later one at a renewal.
+        foreach (var outageSeconds in (int[])[3600, 19, 29, 3600])
         {
             _machine.Pass(TimeSpan.FromSeconds(outageSeconds));
             PassSeconds(9);
