@@ -18,7 +18,10 @@ public sealed class CountedAssemblyTests
         var folder = AppContext.BaseDirectory;
         var path = Path.Combine(folder, $"{name}.dll");
         var rules = new CopyRules(path, trusted: [.. Libraries.OfServer.Keys.Except([name])], initializers: []);
-        var copy = new BuildLoader(new BuildSource(folder, folder), rules).LoadFile(path);
+
+        // The tests hand types of other libraries, such as ILogger, to the platform. So both must have the same copy of these libraries.
+        var source = new BuildSource(folder, folder) { PrefersServer = true };
+        var copy = new BuildLoader(source, rules).LoadFile(path);
         var code = new ReachableCode(trusted: []);
         var checkedMethods = ListMethods(Assembly.Load(name)).Select(code.Find).OfType<MethodFacts>().ToList();
 
