@@ -25,7 +25,7 @@ public static class CsmrServiceExtensions
     /// <see cref="IKeyValueStore"/>, <see cref="ILockService"/>, <see cref="IRecordLog"/>, <see cref="IJobQueue"/>, <see cref="IRegistry"/>, <see cref="ISchedules"/>, <see cref="ICounter"/> or <see cref="IRandomSource"/>.
     /// Or an interface of your own: its method <c>PlaceOrderAsync</c> calls the operation <c>place-order</c>, with the parameters by name.
     /// </typeparam>
-    /// <param name="caller">A client (sends each call once) or a session (retries, and each call is executed once).</param>
+    /// <param name="caller">A client or a session.</param>
     /// <param name="service">The exposed service; null if the names of its operations are unique.</param>
     /// <param name="names">
     /// The names of the machine's operations in the composition, if they differ: <c>["put"] = "store-put"</c>.

@@ -3,7 +3,7 @@ using Csmr.Client;
 
 namespace Csmr.Cluster.Tests.UseCases;
 
-/// <summary>A work queue that is ordered by customer (<c>docs/use/cases/customer-work.md</c>).</summary>
+/// <summary>A work queue that is ordered by customer (<c>docs/use/services/queue.md</c>).</summary>
 public sealed class CustomerWorkTests
 {
     [Fact]

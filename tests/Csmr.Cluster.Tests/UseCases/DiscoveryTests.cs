@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Csmr.Cluster.Tests.UseCases;
 
-/// <summary>Instances that come and go (<c>docs/use/cases/discovery.md</c>).</summary>
+/// <summary>Instances that come and go (<c>docs/use/services/registry.md</c>).</summary>
 public sealed class DiscoveryTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using Csmr.Cluster.Tests.Gateway;
 
 namespace Csmr.Cluster.Tests.UseCases;
 
-/// <summary>Feature flags that are pushed to clients (<c>docs/use/cases/flags.md</c>).</summary>
+/// <summary>Feature flags that are pushed to clients (<c>docs/use/changes.md</c>).</summary>
 public sealed class FlagsTests
 {
     [Fact]

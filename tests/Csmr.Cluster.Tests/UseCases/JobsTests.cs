@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Csmr.Cluster.Tests.UseCases;
 
-/// <summary>A queue of jobs with leases, each with one result (<c>docs/use/cases/jobs.md</c>).</summary>
+/// <summary>A queue of jobs with leases, each with one result (<c>docs/use/services/queue.md</c>).</summary>
 public sealed class JobsTests
 {
     [Fact]

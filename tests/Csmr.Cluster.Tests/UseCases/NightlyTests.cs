@@ -3,7 +3,7 @@ using Csmr.Client;
 
 namespace Csmr.Cluster.Tests.UseCases;
 
-/// <summary>Recurring jobs, each run with one report (<c>docs/use/cases/nightly.md</c>).</summary>
+/// <summary>Recurring jobs, each run with one report (<c>docs/use/services/schedule.md</c>).</summary>
 public sealed class NightlyTests
 {
     [Fact]

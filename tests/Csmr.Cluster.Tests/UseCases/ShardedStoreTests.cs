@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Csmr.Cluster.Tests.UseCases;
 
-/// <summary>A store over several groups whose operations on several keys happen at one moment (<c>docs/use/cases/sharded-store.md</c>).</summary>
+/// <summary>A store over several groups whose operations on several keys happen at one moment (<c>docs/use/composing.md</c>).</summary>
 public sealed class ShardedStoreTests
 {
     private static readonly string[] Keys = ["apple", "banana", "cherry", "damson", "elder"];
