@@ -13,11 +13,12 @@ COPY . .
 # For the image of a release:  --build-arg VERSION_SUFFIX=
 ARG VERSION_SUFFIX=dev
 ARG TARGETARCH
-RUN processor=$(echo "${TARGETARCH}" | sed s/amd64/x64/) \
- && export DefaultAppHostRuntimeIdentifier=${processor:+linux-$processor} \
- && dotnet publish src/Csmr.Server -c Release -o /out/app -p:VersionSuffix=${VERSION_SUFFIX} -p:DebugType=none -p:GenerateDocumentationFile=false \
- && dotnet publish src/Csmr.Cli -c Release -o /out/app -p:VersionSuffix=${VERSION_SUFFIX} -p:DebugType=none -p:GenerateDocumentationFile=false \
- && scripts/compile-ahead --for "$processor" /out/app \
+# A restore with --arch would not fit the lock files. The server comes last, so that it gets the shared libraries as they are compiled for it.
+RUN flags="-p:CsmrCompilesAhead=true -p:VersionSuffix=${VERSION_SUFFIX} -p:DebugType=none -p:GenerateDocumentationFile=false" \
+ && dotnet restore src/Csmr.Cli $flags \
+ && dotnet restore src/Csmr.Server $flags \
+ && dotnet publish src/Csmr.Cli --no-restore -c Release -o /out/app ${TARGETARCH:+--arch $TARGETARCH} $flags \
+ && dotnet publish src/Csmr.Server --no-restore -c Release -o /out/app ${TARGETARCH:+--arch $TARGETARCH} $flags \
  && mkdir -p /out/data && ln -s /var/lib/csmr /out/app/data
 
 FROM ${RUNTIME}

@@ -33,7 +33,7 @@ public sealed partial class ImageTests
     {
         var published = string.Join('\n', Lines);
         var projects = Publish().Matches(published).Select(static match => match.Groups["project"].Value).ToArray();
-        Assert.Equal(["src/Csmr.Server", "src/Csmr.Cli"], projects);
+        Assert.Equal(["src/Csmr.Cli", "src/Csmr.Server"], projects);
         string[] let = [.. File.ReadAllLines(Repository.At(".dockerignore")).Where(static line => line.StartsWith('!')).Select(static line => line[1..])];
         Assert.All(let, static path => Assert.True(Path.Exists(Repository.At(path)), path));
         Assert.Contains("src/", let);

@@ -68,7 +68,7 @@ public sealed class PackageFeed : IDisposable
             await RunAsync(Repository.Root, "env", "RunAnalyzers=false", "scripts/pack", Folder);
         }
 
-        return Path.GetFileNameWithoutExtension(Assert.Single(Directory.GetFiles(Folder, "Csmr.Server.*.nupkg")))["Csmr.Server.".Length..];
+        return Path.GetFileNameWithoutExtension(Assert.Single(Directory.GetFiles(Folder, "Csmr.Client.Core.*.nupkg")))["Csmr.Client.Core.".Length..];
     }
 
     private async Task<string> InstallToolsAsync()

@@ -60,7 +60,10 @@ public sealed partial class PackageTests(PackageFeed feed) : IClassFixture<Packa
         var loaded = File.ReadLines($"/proc/{server.Id}/maps").First(static line => line.EndsWith("/Csmr.Grains.dll", StringComparison.Ordinal));
         var path = loaded[loaded.IndexOf('/', StringComparison.Ordinal)..];
         Assert.True(IsCompiled(path), path);
-        var program = Path.GetFullPath("../../..", path);
+        var plain = place.Sub("plain");
+        var package = Path.Combine(feed.Folder, $"Csmr.Server.any.{version}.nupkg");
+        await ZipFile.ExtractToDirectoryAsync(package, plain, TestContext.Current.CancellationToken);
+        var program = Path.Combine(plain, "tools", "net10.0", "any");
         Assert.DoesNotContain(Directory.GetFiles(program, "*.dll"), IsCompiled);
         Assert.True(File.Exists(Path.Combine(program, "Csmr.Grains.dll")), program);
     }
