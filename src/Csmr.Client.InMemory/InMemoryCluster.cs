@@ -1,7 +1,7 @@
 using System.Text.Json;
+using Csmr.Administration.Status;
 using Csmr.Calls;
 using Csmr.Client.Hosting;
-using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
 
 namespace Csmr.Client.InMemory;

@@ -12,6 +12,7 @@ public sealed partial class ReferenceTableTests
         ["Csmr.Abstractions"] = [],
         ["Csmr.Replication"] = ["Csmr.Abstractions"],
         ["Csmr.Composition"] = ["Csmr.Abstractions"],
+        ["Csmr.Administration"] = ["Csmr.Abstractions", "Csmr.Composition"],
         ["Csmr.Services"] = ["Csmr.Abstractions"],
         ["Csmr.Workflows"] = ["Csmr.Abstractions"],
         ["Csmr.TaskHub"] = ["Csmr.Abstractions", "Csmr.Client.Core", "Csmr.Workflows"],
@@ -25,17 +26,26 @@ public sealed partial class ReferenceTableTests
         ["Csmr.Client.Rest"] = ["Csmr.Abstractions", "Csmr.Client.Core"],
         ["Csmr.Client.InMemory"] =
         [
-            "Csmr.Abstractions", "Csmr.Calls", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Entities", "Csmr.Replication",
-            "Csmr.Services", "Csmr.UserCode", "Csmr.Workflows",
+            "Csmr.Abstractions", "Csmr.Administration", "Csmr.Calls", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Entities",
+            "Csmr.Replication", "Csmr.Services", "Csmr.UserCode", "Csmr.Workflows",
         ],
         ["Csmr.Orleans"] = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core"],
         ["Csmr.Extensions"] = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core"],
-        ["Csmr.Grains"] = ["Csmr.Abstractions", "Csmr.Calls", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Replication"],
-        ["Csmr.Gateway"] = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Grains", "Csmr.Replication"],
+        ["Csmr.Grains"] =
+        [
+            "Csmr.Abstractions", "Csmr.Administration", "Csmr.Calls", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition",
+            "Csmr.Replication",
+        ],
+        ["Csmr.Gateway"] =
+        [
+            "Csmr.Abstractions", "Csmr.Administration", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Grains",
+            "Csmr.Replication",
+        ],
         ["Csmr.Hosting"] =
         [
-            "Csmr.Abstractions", "Csmr.Calls", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Entities", "Csmr.Gateway",
-            "Csmr.Grains", "Csmr.Replication", "Csmr.Services", "Csmr.Storage", "Csmr.TaskHub", "Csmr.UserCode", "Csmr.Workflows",
+            "Csmr.Abstractions", "Csmr.Administration", "Csmr.Calls", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition",
+            "Csmr.Entities", "Csmr.Gateway", "Csmr.Grains", "Csmr.Replication", "Csmr.Services", "Csmr.Storage", "Csmr.TaskHub",
+            "Csmr.UserCode", "Csmr.Workflows",
         ],
         ["Csmr.Generator"] = [],
         ["Csmr.Check"] = ["Csmr.Abstractions", "Csmr.Composition", "Csmr.Entities", "Csmr.Services", "Csmr.UserCode"],
@@ -44,8 +54,8 @@ public sealed partial class ReferenceTableTests
         ["Csmr.Server"] = ["Csmr.Hosting"],
         ["Csmr.Cli"] =
         [
-            "Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Entities", "Csmr.Replication",
-            "Csmr.Services", "Csmr.Storage", "Csmr.UserCode",
+            "Csmr.Abstractions", "Csmr.Administration", "Csmr.Client", "Csmr.Client.Core", "Csmr.Composition", "Csmr.Entities",
+            "Csmr.Replication", "Csmr.Services", "Csmr.Storage", "Csmr.UserCode",
         ],
     };
 
@@ -55,6 +65,7 @@ public sealed partial class ReferenceTableTests
         ["Csmr.Abstractions"] = [],
         ["Csmr.Replication"] = [],
         ["Csmr.Composition"] = ["YamlDotNet"],
+        ["Csmr.Administration"] = [],
         ["Csmr.Services"] = ["Cronos"],
         ["Csmr.Workflows"] = [],
     };

@@ -1,6 +1,6 @@
+using Csmr.Administration.Status;
 using Csmr.Cli.Commands;
 using Csmr.Composition.Findings;
-using Csmr.Composition.Status;
 
 namespace Csmr.Cli.Calls;
 

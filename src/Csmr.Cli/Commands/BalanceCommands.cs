@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
+using Csmr.Administration.Status;
 using Csmr.Cli.Calls;
-using Csmr.Composition.Status;
 
 namespace Csmr.Cli.Commands;
 

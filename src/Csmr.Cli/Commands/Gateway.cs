@@ -6,9 +6,9 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Csmr.Administration.Status;
 using Csmr.Cli.Calls;
 using Csmr.Client.Security;
-using Csmr.Composition.Status;
 
 namespace Csmr.Cli.Commands;
 

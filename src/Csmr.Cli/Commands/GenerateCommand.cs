@@ -1,9 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
+using Csmr.Administration.Status;
 using Csmr.Cli.Calls;
 using Csmr.Cli.Generating;
-using Csmr.Composition.Json;
-using Csmr.Composition.Status;
 
 namespace Csmr.Cli.Commands;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using Csmr.Composition.Status;
+using Csmr.Administration.Status;
 
 namespace Csmr.Cli.Commands;
 

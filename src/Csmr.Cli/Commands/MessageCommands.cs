@@ -1,6 +1,6 @@
 using System.CommandLine;
+using Csmr.Administration.Status;
 using Csmr.Cli.Calls;
-using Csmr.Composition.Status;
 
 namespace Csmr.Cli.Commands;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
+using Csmr.Administration.Status;
 using Csmr.Cli.Calls;
 using Csmr.Composition.Findings;
-using Csmr.Composition.Status;
 
 namespace Csmr.Cli.Commands;
 

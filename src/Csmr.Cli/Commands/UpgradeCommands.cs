@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Net;
+using Csmr.Administration.Status;
 using Csmr.Cli.Calls;
-using Csmr.Composition.Status;
 
 namespace Csmr.Cli.Commands;
 

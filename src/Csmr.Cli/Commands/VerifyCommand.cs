@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Csmr.Composition.Status;
+using Csmr.Administration.Status;
 
 namespace Csmr.Cli.Commands;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Csmr.Composition.Status;
+using Csmr.Administration.Status;
 
 namespace Csmr.Cli.Commands;
 

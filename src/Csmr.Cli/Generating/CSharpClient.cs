@@ -1,6 +1,6 @@
 using System.Text;
+using Csmr.Administration.Status;
 using Csmr.Client;
-using Csmr.Composition.Status;
 
 namespace Csmr.Cli.Generating;
 

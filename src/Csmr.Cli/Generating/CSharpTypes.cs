@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Csmr.Composition.Status;
+using Csmr.Administration.Status;
 
 namespace Csmr.Cli.Generating;
 

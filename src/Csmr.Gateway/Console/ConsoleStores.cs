@@ -1,5 +1,5 @@
+using Csmr.Administration.Status;
 using Csmr.Composition.Plans;
-using Csmr.Composition.Status;
 
 namespace Csmr.Gateway.Console;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Csmr.Administration.Status;
 using Csmr.Client;
-using Csmr.Composition.Status;
 using Csmr.Gateway.Hosting;
 using Csmr.Gateway.Invocations;
 using Csmr.Gateway.Problems;

@@ -1,5 +1,5 @@
+using Csmr.Administration.Status;
 using Csmr.Composition.Plans;
-using Csmr.Composition.Status;
 using Csmr.Grains.Replicas;
 using Csmr.Grains.Routing;
 using Csmr.Replication.Verifying;

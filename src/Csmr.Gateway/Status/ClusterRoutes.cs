@@ -1,5 +1,5 @@
+using Csmr.Administration.Status;
 using Csmr.Composition.Plans;
-using Csmr.Composition.Status;
 using Csmr.Gateway.Access;
 using Csmr.Gateway.Hosting;
 using Csmr.Gateway.Problems;

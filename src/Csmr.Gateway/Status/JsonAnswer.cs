@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Csmr.Composition.Status;
+using Csmr.Administration.Status;
 using Csmr.Gateway.Invocations;
 
 namespace Csmr.Gateway.Status;

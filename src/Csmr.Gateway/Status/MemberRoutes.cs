@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
+using Csmr.Administration.Status;
 using Csmr.Composition.Plans;
-using Csmr.Composition.Status;
 using Csmr.Gateway.Access;
 using Csmr.Gateway.Invocations;
 using Csmr.Gateway.Problems;

@@ -1,8 +1,8 @@
 using System.Text.Json;
+using Csmr.Administration.Status;
 using Csmr.Client;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Plans;
-using Csmr.Composition.Status;
 using Csmr.Gateway.Access;
 using Csmr.Gateway.Hosting;
 using Csmr.Gateway.Invocations;

@@ -1,4 +1,4 @@
-using Csmr.Composition.Status;
+using Csmr.Administration.Status;
 using Csmr.Gateway.Access;
 using Csmr.Gateway.Hosting;
 using Csmr.Gateway.Problems;

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Csmr.Composition.Balancing;
+using Csmr.Administration.Balancing;
+using Csmr.Administration.Status;
 using Csmr.Composition.Plans;
-using Csmr.Composition.Status;
 using Csmr.Gateway.Access;
 using Csmr.Gateway.Checkpoints;
 using Csmr.Gateway.Hosting;

@@ -1,8 +1,8 @@
 using System.Buffers.Text;
+using Csmr.Administration.Status;
 using Csmr.Calls.Messages;
 using Csmr.Client;
 using Csmr.Composition.Plans;
-using Csmr.Composition.Status;
 using Csmr.Grains.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Routing;

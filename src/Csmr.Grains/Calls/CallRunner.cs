@@ -1,7 +1,7 @@
 using System.Diagnostics;
+using Csmr.Administration.Status;
 using Csmr.Calls;
 using Csmr.Client;
-using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Calls.Changes;
 using Csmr.Grains.Groups;

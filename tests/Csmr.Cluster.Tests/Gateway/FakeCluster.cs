@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Text;
+using Csmr.Administration.Status;
 using Csmr.Client;
 using Csmr.Composition.Compiling;
 using Csmr.Composition.Json;

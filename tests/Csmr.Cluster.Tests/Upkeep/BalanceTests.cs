@@ -1,13 +1,13 @@
 using System.Text;
+using Csmr.Administration.Balancing;
+using Csmr.Administration.Status;
 using Csmr.Cli;
 using Csmr.Client;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Cluster.Tests.Security;
-using Csmr.Composition.Balancing;
 using Csmr.Composition.Compiling;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
-using Csmr.Composition.Status;
 using Csmr.Gateway.Hosting;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Upkeep;

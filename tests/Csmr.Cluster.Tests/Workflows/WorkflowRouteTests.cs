@@ -1,11 +1,11 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
+using Csmr.Administration.Status;
 using Csmr.Cli;
 using Csmr.Client.Hosting;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Cluster.Tests.Upkeep;
-using Csmr.Composition.Status;
 using Csmr.Gateway.Hosting;
 using Csmr.Grains.Routing;
 using Microsoft.DurableTask.Protobuf;

@@ -149,6 +149,9 @@ public sealed class Build : IBuild
 using System.Reflection;
 using System.Runtime.Loader;
 using System.Text;
+#if !RELEASED_964F2BB && !RELEASED_FD464E0
+using Csmr.Administration.Status;
+#endif
 using Csmr.Composition.Compiling;
 using Csmr.Composition.Explaining;
 using Csmr.Composition.Findings;

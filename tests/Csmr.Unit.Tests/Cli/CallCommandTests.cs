@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Csmr.Administration.Status;
 using Csmr.Cli;
-using Csmr.Composition.Json;
 using Csmr.Harness;
 using Csmr.Unit.Tests.Composition;
 

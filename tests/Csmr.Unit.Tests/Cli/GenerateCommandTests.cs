@@ -1,9 +1,9 @@
 using System.Reflection;
 using System.Text.Json;
+using Csmr.Administration.Status;
 using Csmr.Cli;
 using Csmr.Client;
 using Csmr.Client.InMemory;
-using Csmr.Composition.Json;
 using Csmr.Harness;
 using Csmr.Mutation;
 using Microsoft.CodeAnalysis;

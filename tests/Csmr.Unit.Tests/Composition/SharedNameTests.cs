@@ -1,6 +1,6 @@
 using System.Text;
+using Csmr.Administration.Status;
 using Csmr.Cli;
-using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
 using Csmr.Unit.Tests.Cli;
 

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.ExceptionServices;
 using System.Text.RegularExpressions;
+using Csmr.Administration.Balancing;
 using Csmr.Calls;
 using Csmr.Composition.Programs;
 using Csmr.Mutation;
@@ -86,7 +87,7 @@ public static class MutantHunt
     [
         typeof(Levels).Assembly, typeof(ReplicatedMachine).Assembly, typeof(ProgramRun).Assembly, typeof(ShippedMachines).Assembly,
         typeof(CallBinder).Assembly, typeof(Csmr.Workflows.WorkflowMachineType).Assembly, typeof(EntityType).Assembly,
-        typeof(TaskHub.Work.Hub).Assembly,
+        typeof(TaskHub.Work.Hub).Assembly, typeof(BalancePlanner).Assembly,
     ];
 
     /// <summary>Which build of a project this copy is bound to.</summary>

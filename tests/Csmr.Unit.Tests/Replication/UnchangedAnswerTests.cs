@@ -1,12 +1,11 @@
 using System.Buffers;
 using System.Text.Json;
+using Csmr.Administration.Status;
 using Csmr.Calls;
 using Csmr.Cli.Calls;
 using Csmr.Client;
 using Csmr.Composition.Compiling;
-using Csmr.Composition.Json;
 using Csmr.Composition.Manifests;
-using Csmr.Composition.Status;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Services;

@@ -1,4 +1,4 @@
-using Csmr.Composition.Balancing;
+using Csmr.Administration.Balancing;
 using Csmr.Composition.Plans;
 using Csmr.Replication.Paxos;
 using Csmr.TestKit.Simulation;

@@ -1,4 +1,4 @@
-using Csmr.Composition.Balancing;
+using Csmr.Administration.Balancing;
 using Csmr.Composition.Plans;
 using Csmr.TestKit.Simulation;
 using Csmr.Unit.Tests.Composition;

@@ -1,6 +1,6 @@
+using Csmr.Administration.Status;
 using Csmr.Calls;
 using Csmr.Composition.Plans;
-using Csmr.Composition.Status;
 using Csmr.Grains.Administration.Upgrades;
 using Csmr.Grains.Administration.Upkeep;
 using Csmr.Grains.Checkpoints;

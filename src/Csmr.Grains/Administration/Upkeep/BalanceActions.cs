@@ -1,5 +1,5 @@
-using Csmr.Composition.Balancing;
-using Csmr.Composition.Status;
+using Csmr.Administration.Balancing;
+using Csmr.Administration.Status;
 using Csmr.Grains.Administration.Checkpoints;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Groups;

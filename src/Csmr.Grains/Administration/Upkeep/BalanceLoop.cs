@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
+using Csmr.Administration.Balancing;
+using Csmr.Administration.Status;
 using Csmr.Calls;
-using Csmr.Composition.Balancing;
 using Csmr.Composition.Plans;
-using Csmr.Composition.Status;
 using Csmr.Grains.Silos;
 using Csmr.Grains.Upkeep;
 using Csmr.Replication.Ports;

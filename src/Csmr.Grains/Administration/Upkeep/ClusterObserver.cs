@@ -1,5 +1,5 @@
+using Csmr.Administration.Balancing;
 using Csmr.Calls;
-using Csmr.Composition.Balancing;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Upkeep;

@@ -1,7 +1,7 @@
 using System.Text.Json;
+using Csmr.Administration.Status;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Plans;
-using Csmr.Composition.Status;
 using Csmr.Grains.Administration.Resets;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Groups;

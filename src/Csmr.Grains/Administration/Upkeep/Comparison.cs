@@ -1,4 +1,4 @@
-using Csmr.Composition.Status;
+using Csmr.Administration.Status;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Verifying;
 

@@ -1,5 +1,5 @@
+using Csmr.Administration.Balancing;
 using Csmr.Calls;
-using Csmr.Composition.Balancing;
 
 namespace Csmr.Grains.Administration.Upkeep;
 

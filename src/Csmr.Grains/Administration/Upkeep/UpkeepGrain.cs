@@ -1,5 +1,5 @@
+using Csmr.Administration.Status;
 using Csmr.Composition.Plans;
-using Csmr.Composition.Status;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas;
 using Csmr.Grains.Silos;
@@ -80,7 +80,7 @@ internal sealed record SiloReport(
 [GenerateSerializer, Immutable, Alias("csmr.CallTotals")]
 internal sealed record CallTotals([property: Id(0)] long Calls, [property: Id(1)] long Bytes);
 
-/// <inheritdoc cref="Composition.Balancing.KeysView"/>
+/// <inheritdoc cref="Csmr.Administration.Balancing.KeysView"/>
 [GenerateSerializer, Immutable, Alias("csmr.KeyReport")]
 internal sealed record KeyReport(
     [property: Id(0)] long Bytes,

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
-using Csmr.Composition.Balancing;
+using Csmr.Administration.Balancing;
 
 namespace Csmr.Grains.Administration.Upkeep;
 

@@ -1,7 +1,7 @@
+using Csmr.Administration.Status;
 using Csmr.Calls;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Plans;
-using Csmr.Composition.Status;
 using Csmr.Grains.Administration.Checkpoints;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Groups;

@@ -1,5 +1,5 @@
+using Csmr.Administration.Status;
 using Csmr.Client;
-using Csmr.Composition.Status;
 
 namespace Csmr.Grains.Routing;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Csmr.Administration.Status;
 using Csmr.Client.Hosting;
-using Csmr.Composition.Status;
 
 namespace Csmr.Grains.Routing;
 

@@ -1,4 +1,4 @@
-using Csmr.Composition.Status;
+using Csmr.Administration.Status;
 
 namespace Csmr.Grains.Routing;
 

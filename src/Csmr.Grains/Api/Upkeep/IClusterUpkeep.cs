@@ -1,4 +1,4 @@
-using Csmr.Composition.Status;
+using Csmr.Administration.Status;
 using Csmr.Grains.Checkpoints;
 
 namespace Csmr.Grains.Upkeep;

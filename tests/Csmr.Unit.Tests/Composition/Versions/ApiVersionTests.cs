@@ -1,7 +1,7 @@
 using System.Text;
+using Csmr.Administration.Status;
 using Csmr.Composition.Compiling;
 using Csmr.Composition.Findings;
-using Csmr.Composition.Json;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 

@@ -1,6 +1,6 @@
 using Csmr.Composition.Plans;
 
-namespace Csmr.Composition.Balancing;
+namespace Csmr.Administration.Balancing;
 
 /// <summary>The cluster as the balancer sees it. It may be old.</summary>
 /// <param name="Nodes">The nodes of the manifest.</param>

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Csmr.Composition.Status;
+namespace Csmr.Administration.Status;
 
 /// <summary>A page of the instances of workflows.</summary>
 /// <param name="Counts">The number of all instances in each status.</param>

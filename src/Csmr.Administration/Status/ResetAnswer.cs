@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Csmr.Composition.Status;
+namespace Csmr.Administration.Status;
 
 /// <summary>The answer to a reset of lost groups.</summary>
 /// <param name="Groups">The groups that have begun empty.</param>

@@ -1,7 +1,7 @@
+using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
-using Csmr.Composition.Status;
 
-namespace Csmr.Composition.Json;
+namespace Csmr.Administration.Status;
 
 /// <summary>Writes the answer to <c>GET /v1/operations</c>: the operations for clients, including removed ones.</summary>
 public static class OperationsJson

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Csmr.Composition.Status;
+namespace Csmr.Administration.Status;
 
 /// <summary>
 /// Writes and reads the answers of the status routes. A member that is null is left out, unless it has

@@ -1,6 +1,6 @@
 using Csmr.Composition.Findings;
 
-namespace Csmr.Composition.Balancing;
+namespace Csmr.Administration.Balancing;
 
 /// <summary>One change of the cluster.</summary>
 /// <param name="Group">The group, as the balancer has seen it.</param>

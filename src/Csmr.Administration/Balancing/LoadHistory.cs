@@ -1,4 +1,4 @@
-namespace Csmr.Composition.Balancing;
+namespace Csmr.Administration.Balancing;
 
 /// <summary>Computes the loads of the groups from the counters of their leaders, and for how long a group has been hot.</summary>
 public sealed class LoadHistory

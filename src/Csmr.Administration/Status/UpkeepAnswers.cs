@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Csmr.Composition.Status;
+namespace Csmr.Administration.Status;
 
 /// <summary>The end of a verification.</summary>
 /// <param name="Result">One of the constants.</param>

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Csmr.Composition.Balancing;
+namespace Csmr.Administration.Balancing;
 
 /// <summary>
 /// The rule that spreads leaders by their load. A leader can only go to a node with a replica of its group. If those nodes are busy too,

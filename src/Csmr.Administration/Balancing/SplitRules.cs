@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Csmr.Composition.Balancing;
+namespace Csmr.Administration.Balancing;
 
 /// <summary>The rules that move half of a group's keys into a spare group of its service. Keys never move back.</summary>
 internal sealed class SplitRules(BalanceView view, List<string> obstacles)

@@ -1,6 +1,6 @@
 using Csmr.Composition.Plans;
 
-namespace Csmr.Composition.Balancing;
+namespace Csmr.Administration.Balancing;
 
 /// <summary>The rules that add and remove replicas.</summary>
 internal sealed class ReplicaRules

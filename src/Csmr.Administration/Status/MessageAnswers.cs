@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Csmr.Composition.Status;
+namespace Csmr.Administration.Status;
 
 /// <summary>The outboxes of a cluster.</summary>
 /// <param name="Groups">The groups with entities.</param>

@@ -1,4 +1,4 @@
-namespace Csmr.Composition.Balancing;
+namespace Csmr.Administration.Balancing;
 
 /// <summary>What the balancer does next.</summary>
 /// <param name="Step">Null if it can do nothing now.</param>

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Csmr.Composition.Status;
+namespace Csmr.Administration.Status;
 
 public sealed record OverviewAnswer(
     string Composition,

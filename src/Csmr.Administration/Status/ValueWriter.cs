@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Csmr.Composition.Status;
+namespace Csmr.Administration.Status;
 
 internal sealed class ValueWriter : JsonConverter<Value>
 {

@@ -1,4 +1,4 @@
-namespace Csmr.Composition.Balancing;
+namespace Csmr.Administration.Balancing;
 
 /// <summary>Z2: measures for how long replicas have been silent. A balancer that has just begun counts from its first look.</summary>
 /// <param name="gapMax">If two looks are further apart, a replica may have been back between them, and the count begins anew.</param>

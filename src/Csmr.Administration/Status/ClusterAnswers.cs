@@ -2,7 +2,7 @@ using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 
-namespace Csmr.Composition.Status;
+namespace Csmr.Administration.Status;
 
 [Description("The answer to a health check.")]
 public sealed record HealthAnswer([property: Description("`live` or `ready`.")] string Status)

@@ -1,6 +1,6 @@
-using Csmr.Composition.Status;
+using Csmr.Administration.Status;
 
-namespace Csmr.Composition.Balancing;
+namespace Csmr.Administration.Balancing;
 
 /// <summary>Describes a view of the cluster and the balancer's plans for people.</summary>
 public static class BalanceReport
