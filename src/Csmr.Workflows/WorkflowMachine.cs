@@ -95,6 +95,9 @@ internal sealed class WorkflowMachine(WorkflowSettings settings)
 
     public void PutBack(ReadOnlyMemory<byte> saved) => WorkflowCodec.PutBack(saved, _state);
 
+    /// <inheritdoc cref="RowIndexes.CheckIndexes"/>
+    public void CheckIndexes() => _state.Indexes.CheckIndexes(_state.ListFrom(""));
+
     private Outcome Apply(WorkflowState state, Invocation invocation, long nowMs)
     {
         var key = invocation.Operation.KeyParameters.Count > 0 ? invocation[0].AsString() : "";

@@ -44,6 +44,8 @@ public sealed class MachineUnderTest
     /// <summary>The session of the calls to come.</summary>
     public SessionId Session { get; set; }
 
+    internal IStateMachine Machine => _machine;
+
     /// <summary>From now on the machine is another version.</summary>
     /// <param name="version">The version.</param>
     public void Raise(int version)

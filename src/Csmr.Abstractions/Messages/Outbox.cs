@@ -125,6 +125,25 @@ internal sealed class Outbox
         }
     }
 
+    /// <summary>Throws if the collections do not agree. Only tests call it (<see cref="IndexChecks"/>).</summary>
+    public void CheckIndexes()
+    {
+        var all = _all.All().Select(static pair => pair.Value).ToList();
+        var places = all.ConvertAll(static one => (Key: ((OrdinalKey)one.Sender, one.Number), Value: one));
+        Invariant.Require(_all.HasExactly(places), "a message is stored under its sender and number");
+        Invariant.Require(_failed.HasExactly(places.Where(static one => one.Value.Failures > 0)), "the failed messages are listed");
+
+        var waiting = all.FindAll(static one => !one.IsDead);
+        var firsts = waiting.DistinctBy(static one => one.Line);
+        Invariant.Require(_waiting.HasExactly(waiting.Select(static one => ((one.Line, one.Number), one))), "a message waits or is dead");
+        Invariant.Require(_firsts.HasExactly(firsts.Select(static one => (ToTurn(one), one))), "the first message of each line is timed");
+
+        var senders = all.GroupBy(static one => one.Sender, static one => (long)one.Message.Bytes, StringComparer.Ordinal);
+        var sums = senders.Select(static sender => ((OrdinalKey)sender.Key, sender.Sum()));
+        Invariant.Require(_bytesByKey.HasExactly(sums), "the bytes of each sender are counted");
+        Invariant.Require(_bytes == all.Sum(static one => (long)one.Message.Bytes), "all bytes are counted");
+    }
+
     private static (long, long, OrdinalKey) ToTurn(StoredMessage message) => (message.DueAtMs, message.Number, message.Sender);
 
     private StoredMessage? FindFirst(MessageLine line) => ListDue(line, long.MaxValue).FirstOrDefault();

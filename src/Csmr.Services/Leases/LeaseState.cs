@@ -115,6 +115,15 @@ internal sealed class LeaseState<TContent>
         }
     }
 
+    /// <summary>Throws if the collections do not agree. Only tests call it (<see cref="IndexChecks"/>).</summary>
+    public void CheckIndexes()
+    {
+        var expiring = _held.All().Where(static pair => pair.Value.ExpiresAtMs is not null);
+        var ends = expiring.Select(static pair => (pair.Value.ExpiresAtMs!.Value, pair.Key));
+        Invariant.Require(_byExpiry.HasExactly(ends), "the leases with an end are sorted by it");
+        Invariant.Require(_held.All().All(pair => pair.Value.Token <= LastToken), "the next token is new");
+    }
+
     private void Unindex(string key, Leased<TContent> held)
     {
         if (held.ExpiresAtMs is { } expiresAtMs)

@@ -82,4 +82,20 @@ internal sealed class LockMachine(long leaseSecondsDefault) : IDivisibleStateMac
         Store(key, new LockLine(line.Claims.SetItem(position, claim)));
         return claim;
     }
+
+    /// <summary>Throws if the collections do not agree. Only tests call it (<see cref="IndexChecks"/>).</summary>
+    public void CheckIndexes()
+    {
+        State.CheckIndexes();
+        foreach (var (_, held) in State.Held.Where(static pair => !pair.Value.Content.Claims.IsEmpty))
+        {
+            var claims = held.Content.Claims;
+            var lastEndMs = claims.Max(static claim => claim.ExpiresAtMs ?? long.MaxValue);
+            Invariant.Require(held.Content.Owner is null, "a lock has an owner or claims");
+            Invariant.Require(claims is not [{ Content.Places: 1 }], "one exclusive claim is stored as the owner");
+            Invariant.Require(claims.Zip(claims.Skip(1)).All(static two => two.First.Token < two.Second.Token), "older claims are first");
+            Invariant.Require(held.Token == claims[^1].Token, "a lock has the token of its newest claim");
+            Invariant.Require((held.ExpiresAtMs ?? long.MaxValue) == lastEndMs, "a lock ends with its last claim");
+        }
+    }
 }

@@ -120,4 +120,19 @@ internal sealed class QueueState(long lastNumber = 0, bool keepsMore = false)
             }
         }
     }
+
+    /// <summary>Throws if the collections do not agree. Only tests call it (<see cref="IndexChecks"/>).</summary>
+    public void CheckIndexes()
+    {
+        var ends = Queues.Select(static pair => (AtMs: pair.Value.FirstEndMs, pair.Key)).Where(static end => end.AtMs < long.MaxValue);
+        Invariant.Require(_resultEnds.HasExactly(ends), "the first end of each queue is noted");
+        foreach (var (_, queue) in Queues)
+        {
+            var jobs = queue.Jobs.Concat(queue.Dead).Concat(queue.Results);
+            Invariant.Require(!queue.IsEmpty, "no empty queue is stored");
+            Invariant.Require(queue.NotedEndMs == queue.FirstEndMs, "a queue knows under which end it is noted");
+            Invariant.Require(jobs.All(job => Math.Max(job.Number, job.Token) <= LastNumber), "the next number is new");
+            queue.CheckIndexes();
+        }
+    }
 }

@@ -54,6 +54,21 @@ internal sealed class ReadyJobs
     public IEnumerable<Job> ListOrdered(string key) =>
         _ordered.From((key, 0)).Select(static pair => pair.Value).TakeWhile(job => job.OrderKey == key);
 
+    /// <summary>Throws if the collections do not agree with the jobs of the queue, which are sorted by number.</summary>
+    public void CheckIndexes(Job[] jobs)
+    {
+        var ordered = Array.FindAll(jobs, static job => job.OrderKey is not null);
+        var takenKeys = ordered.Where(static job => job.Token > 0).Select(static job => (OrdinalKey)job.OrderKey!);
+        var byKey = ordered.Select(static job => (((OrdinalKey)job.OrderKey!, job.Number), job));
+        Invariant.Require(_ordered.HasExactly(byKey), "the jobs with an order key are sorted by it");
+        Invariant.Require(_taken.HasExactly(takenKeys), "an order key is taken while one of its jobs is, and never by two");
+
+        var firsts = ordered.DistinctBy(static job => job.OrderKey).Where(job => !_taken.Contains(job.OrderKey!));
+        var offered = jobs.Where(static job => job.OrderKey is null).Concat(firsts).Where(static job => job.UntilMs == 0);
+        var ranks = offered.Select(static job => (~job.Priority, job.Number));
+        Invariant.Require(_offered.HasExactly(ranks), "a ready job is offered unless its order key holds it back");
+    }
+
     private Job? FindOldest(string key) => _ordered.From((key, 0)).FirstOrDefault().Value is { } job && job.OrderKey == key ? job : null;
 
     // A dead job that is put back is older than the one that a worker has.

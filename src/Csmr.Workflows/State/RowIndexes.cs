@@ -55,6 +55,29 @@ internal sealed class RowIndexes
         }
     }
 
+    /// <summary>Throws if the collections do not agree with the rows. Only tests call it (<see cref="IndexChecks"/>).</summary>
+    public void CheckIndexes(IEnumerable<KeyValuePair<Place, Row>> rows)
+    {
+        var instances = Choose<InstanceRow>(rows).ConvertAll(static one => (one.Row.Status, (OrdinalKey)one.Place.Key));
+        var counts = _statusCounts.Select((_, status) => instances.LongCount(one => (int)one.Status == status));
+        Invariant.Require(_byStatus.HasExactly(instances), "the instances are sorted by status");
+        Invariant.Require(_statusCounts.SequenceEqual(counts), "the instances of each status are counted");
+
+        var work = Choose<WorkRow>(rows);
+        var ready = work.Where(static one => one.Row.IsReady).Select(static one => (one.Row.Type, one.Row.Since, one.Place)).ToList();
+        var types = ready.GroupBy(static one => one.Type).Select(static type => (type.Key, type.LongCount()));
+        Invariant.Require(_ready.HasExactly(ready), "the ready work is sorted by type and age");
+        Invariant.Require(_readyCounts.HasExactly(types), "the ready work of each type is counted");
+
+        var due = work.Where(static one => !one.Row.IsReady).Select(static one => (one.Row.DueAtMs, one.Place)).ToList();
+        var dueByKey = due.Select(static one => ((OrdinalKey)one.Place.Key, one.DueAtMs, one.Place.Number));
+        Invariant.Require(_due.HasExactly(due), "all other work is sorted by time");
+        Invariant.Require(_dueByKey.HasExactly(dueByKey), "all other work is also sorted by instance");
+    }
+
+    private static List<(Place Place, TRow Row)> Choose<TRow>(IEnumerable<KeyValuePair<Place, Row>> rows)
+        where TRow : Row => [.. rows.Where(static pair => pair.Value is TRow).Select(static pair => (pair.Key, (TRow)pair.Value))];
+
     private static void Note<TKey>(OrderedMap<TKey, bool> index, TKey key, bool isThere)
         where TKey : struct, IComparable<TKey>
     {

@@ -118,6 +118,7 @@ public static class MutantHunt
         }
     }
 
-    private static bool IsFinding(Exception failure) =>
-        failure is SeedException ? IsFinding(failure.InnerException!) : failure is XunitException or InvalidOperationException;
+    private static bool IsFinding(Exception failure) => failure is SeedException
+        ? IsFinding(failure.InnerException!)
+        : failure is XunitException or InvalidOperationException or InvariantBrokenException;
 }

@@ -38,6 +38,7 @@ public sealed class ClaimTests
                     break;
             }
 
+            _locks.CheckIndexes();
             var holders = line.Where(claim => Call("check", ("token", claim.Token))["ok"].AsBool()).ToArray();
             Assert.Equal(line.Take(holders.Length), holders);
             Assert.All(holders, holder => Assert.True(holders.Length <= holder.Places, $"step {step}: too many hold the lock"));

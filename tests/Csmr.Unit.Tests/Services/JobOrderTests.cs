@@ -46,6 +46,8 @@ public sealed class JobOrderTests
                     dead.Clear();
                     break;
             }
+
+            _jobs.CheckIndexes();
         }
     }
 

@@ -224,6 +224,7 @@ public sealed class LockTests
         {
             var (call, context) = (generator.Next(), generator.NextContext());
             var answer = locks.Apply(call, context);
+            locks.CheckIndexes();
             generator.See(answer.Outcome);
             Assert.Equal(model.Apply(call, context), answer.Outcome.Fields.ToArray());
         }

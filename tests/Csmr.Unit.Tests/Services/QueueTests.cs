@@ -164,6 +164,7 @@ public sealed class QueueTests
         {
             var (call, context) = (model.Meet(generator.Next(), generator), generator.NextContext());
             var answer = queue.Apply(call, context);
+            queue.CheckIndexes();
             generator.See(answer.Outcome);
             var expected = model.Apply(call, context.TimeMs);
             Assert.Equal(expected, answer.Outcome.IsDone ? string.Join(' ', answer.Outcome.Fields.ToArray()) : answer.Outcome.Code);
@@ -193,6 +194,7 @@ public sealed class QueueTests
             var context = generator.NextContext();
             queue = isChange ? queue.Travel() : queue;
             var outcome = queue.Apply(call, context).Outcome;
+            queue.CheckIndexes();
             var fields = outcome.Fields.ToArray().Take(call.Operation.Fields.Count);
             Assert.Equal(model.Apply(call, context.TimeMs), outcome.IsDone && !isChange ? string.Join(' ', fields) : outcome.Code);
             codes.Add(outcome.Code);

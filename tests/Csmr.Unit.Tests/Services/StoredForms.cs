@@ -29,6 +29,7 @@ internal static class StoredForms
         var saved = ((IUndoableStateMachine)copy).Save(call, context);
         copy.Apply(call, context);
         ((IUndoableStateMachine)copy).PutBack(saved);
+        copy.CheckIndexes();
         machine.Take(copy.CaptureItems().First());
         Assert.Equal(ListItems(machine.CaptureItems()), ListItems(copy.CaptureItems()));
 

@@ -58,6 +58,7 @@ public sealed class WorkflowWalkTests
             Disturb(cluster, hub, random, root);
             cluster.Step();
             hub.Step();
+            cluster.CheckIndexes();
         }
 
         Assert.Equal(raised.Values, Finish(cluster, hub));

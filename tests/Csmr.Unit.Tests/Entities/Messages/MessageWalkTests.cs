@@ -34,6 +34,7 @@ public sealed class MessageWalkTests
             Call(cluster, random);
             Disturb(cluster, random);
             cluster.Step();
+            cluster.CheckIndexes();
             seen.UnionWith(cluster.Groups.Skip(1).SelectMany(static group => Look(group.Leader)));
         }
 

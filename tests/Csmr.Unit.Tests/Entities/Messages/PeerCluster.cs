@@ -12,6 +12,7 @@ using Csmr.Replication.Multicast;
 using Csmr.Replication.Paxos;
 using Csmr.Services;
 using Csmr.Unit.Tests.Changes;
+using Csmr.Unit.Tests.Services;
 using Csmr.UserCode;
 
 namespace Csmr.Unit.Tests.Entities.Messages;
@@ -125,6 +126,14 @@ internal sealed class PeerCluster : IKeyLocations
         Transmit(group);
         _deliveries.ToList().ForEach(Follow);
         _planners[group].Begin(GroupOutboxes.Capture(group.Leader), NowMs).ForEach(round => SendNext(_planners[group], round));
+    }
+
+    public void CheckIndexes()
+    {
+        foreach (var (_, machine) in Groups.SelectMany(static group => group.Leader.Executor.Machines))
+        {
+            machine.CheckIndexes();
+        }
     }
 
     public void RunUntil(Func<bool> isReached, string what)

@@ -1,0 +1,21 @@
+using Csmr.Messages;
+using Csmr.Services.Locks;
+using Csmr.Services.Queues;
+using Csmr.TestKit.Machines;
+using Csmr.Workflows;
+
+namespace Csmr.Unit.Tests.Services;
+
+/// <summary>Lets a random test check the indexes of its machine after each operation.</summary>
+internal static class CheckedIndexes
+{
+    public static void CheckIndexes(this MachineUnderTest machine) => machine.Machine.CheckIndexes();
+
+    public static void CheckIndexes(this IStateMachine machine)
+    {
+        (machine as QueueMachine)?.State.CheckIndexes();
+        (machine as LockMachine)?.CheckIndexes();
+        (machine as WorkflowMachine)?.CheckIndexes();
+        (machine as IMessageSender)?.Outbox.CheckIndexes();
+    }
+}
