@@ -28,5 +28,5 @@ public interface ICsmrCaller
     /// <summary>Starts a session. It is the owner of the locks that it takes. It also retries its calls while the cluster is away or overloaded.</summary>
     /// <returns>The session.</returns>
     /// <exception cref="NotSupportedException">The caller is a class of the application that does not implement this method.</exception>
-    ICsmrCaller NewSession() => throw new NotSupportedException($"{GetType().Name} has no sessions. Implement {nameof(ICsmrCaller)}.{nameof(NewSession)} there.");
+    ICsmrCaller NewSession() => throw MissingMethod.Of(this);
 }

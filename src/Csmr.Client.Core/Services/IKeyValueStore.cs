@@ -79,7 +79,7 @@ public interface IKeyValueStore
     /// <returns>The key's new version.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<long> PutExpiringAsync<T>(string key, T value, long ttlSeconds, CallOptions? options = null, CancellationToken cancellationToken = default)
-        where T : notnull => throw new NotSupportedException();
+        where T : notnull => throw MissingMethod.Of(this);
 
     /// <summary>Starts a new time to live of a key. Its value and version stay.</summary>
     /// <param name="key">The key.</param>
@@ -89,7 +89,7 @@ public interface IKeyValueStore
     /// <returns>Whether the key exists.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<bool> TouchAsync(string key, long? ttlSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 
     /// <summary>Lists the keys with a prefix and their values, in order. It reads them a page at a time.</summary>
     /// <param name="prefix">The prefix of the keys.</param>
@@ -98,7 +98,7 @@ public interface IKeyValueStore
     /// <returns>The items.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     IAsyncEnumerable<KeyRangeItem> ListAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 
     /// <summary>Lists the keys with a prefix without their values, in order. It reads them a page at a time.</summary>
     /// <param name="prefix">The prefix of the keys.</param>
@@ -107,7 +107,7 @@ public interface IKeyValueStore
     /// <returns>The keys.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     IAsyncEnumerable<string> ListKeysAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 
     /// <summary>Counts the keys with a prefix, 100,000 at a time.</summary>
     /// <param name="prefix">The prefix of the keys.</param>
@@ -116,7 +116,7 @@ public interface IKeyValueStore
     /// <returns>The number of keys.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<long> CountAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 
     /// <summary>Removes the keys with a prefix, 10,000 at a time. An idempotency key gets the number of each call as a suffix.</summary>
     /// <param name="prefix">The prefix of the keys; not empty.</param>
@@ -125,7 +125,7 @@ public interface IKeyValueStore
     /// <returns>The number of removed keys.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<long> DeleteAllAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 
     /// <summary>Reads several keys at one moment.</summary>
     /// <param name="keys">The keys, at most 256.</param>
@@ -134,7 +134,7 @@ public interface IKeyValueStore
     /// <returns>The keys that exist, in the given order.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<IReadOnlyList<KeyRangeItem>> GetManyAsync(IReadOnlyCollection<string> keys, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 
     /// <summary>Sets the values of several keys, all or none.</summary>
     /// <typeparam name="T">The type of the value, written as JSON.</typeparam>
@@ -146,7 +146,7 @@ public interface IKeyValueStore
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<IReadOnlyDictionary<string, long>> PutManyAsync<T>(
         IReadOnlyDictionary<string, T> values, long? ttlSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default)
-        where T : notnull => throw new NotSupportedException();
+        where T : notnull => throw MissingMethod.Of(this);
 
     /// <summary>Removes several keys at one moment.</summary>
     /// <param name="keys">The keys, at most 256.</param>
@@ -155,7 +155,7 @@ public interface IKeyValueStore
     /// <returns>The number of keys that existed.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<long> DeleteManyAsync(IReadOnlyCollection<string> keys, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 
     /// <summary>Adds an amount to the integer under a key. A missing key counts as 0.</summary>
     /// <param name="key">The key.</param>
@@ -177,7 +177,7 @@ public interface IKeyValueStore
         long? ttlSeconds = null,
         CallOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 
     /// <summary>Reads when a key expires.</summary>
     /// <param name="key">The key.</param>
@@ -186,7 +186,7 @@ public interface IKeyValueStore
     /// <returns>Whether the key exists, and its end.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<KeyExpiry> GetExpiryAsync(string key, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 
     /// <summary>Sets the value of a key. If the key expires, it keeps its end. It needs <c>csmr/v3</c>.</summary>
     /// <typeparam name="T">The type of the value, written as JSON.</typeparam>
@@ -198,7 +198,7 @@ public interface IKeyValueStore
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<long> PutKeepingTtlAsync<T>(
         string key, T value, CallOptions? options = null, CancellationToken cancellationToken = default)
-        where T : notnull => throw new NotSupportedException();
+        where T : notnull => throw MissingMethod.Of(this);
 
     /// <summary>Deletes a key if it has an expected version. It needs <c>csmr/v3</c>.</summary>
     /// <param name="key">The key.</param>
@@ -209,7 +209,7 @@ public interface IKeyValueStore
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<bool> CompareAndDeleteAsync(
         string key, long expectedVersion, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 }
 
 /// <summary>A value with its version.</summary>

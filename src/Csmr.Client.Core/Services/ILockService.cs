@@ -32,7 +32,7 @@ public interface ILockService
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<IReadOnlyList<LockGrant>> AcquireAllAsync(
         IReadOnlyCollection<string> keys, string? owner = null, long? leaseSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException("This lock service has no transactions.");
+        throw MissingMethod.Of(this);
 
     /// <summary>Releases a lock.</summary>
     /// <param name="key">The lock's name.</param>
@@ -92,7 +92,7 @@ public interface ILockService
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<LockGrant> ClaimAsync(
         string key, string owner, LockMode mode, long? leaseSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 
     /// <summary>Lists the held locks, a page at a time.</summary>
     /// <param name="prefix">The prefix of their names; null for all.</param>
@@ -102,7 +102,7 @@ public interface ILockService
     /// <exception cref="CsmrException">The call failed.</exception>
     IAsyncEnumerable<ListedLock> ListAsync(
         string? prefix = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 
     /// <summary>Lists the claims of a lock.</summary>
     /// <param name="key">The lock's name.</param>
@@ -112,7 +112,7 @@ public interface ILockService
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<IReadOnlyList<LockClaim>> ListClaimsAsync(
         string key, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 }
 
 /// <summary>The result of taking or renewing a lock.</summary>

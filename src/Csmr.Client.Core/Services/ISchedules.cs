@@ -69,7 +69,7 @@ public interface ISchedules
     /// <returns>The schedules, sorted by name.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     IAsyncEnumerable<ListedSchedule> ListAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 
     /// <summary>Does what <see cref="ScheduleAsync"/> does, and tells the next times. It needs <c>csmr/v3</c>.</summary>
     /// <param name="queue">The name under which workers take the runs.</param>
@@ -81,7 +81,7 @@ public interface ISchedules
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<SavedSchedule> SaveAsync(
         string queue, string name, CronSchedule schedule, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 
     /// <summary>Lets no run begin at the schedule's times. These count as missed. It needs <c>csmr/v3</c>.</summary>
     /// <param name="queue">The name under which workers take the runs.</param>
@@ -92,7 +92,7 @@ public interface ISchedules
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<bool> PauseAsync(
         string queue, string name, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 
     /// <summary>Ends the pause of a schedule. It needs <c>csmr/v3</c>.</summary>
     /// <param name="queue">The name under which workers take the runs.</param>
@@ -103,7 +103,7 @@ public interface ISchedules
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<bool> ResumeAsync(
         string queue, string name, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 
     /// <summary>Makes one further run due now, also in a pause. The schedule's times stay. It needs <c>csmr/v3</c>.</summary>
     /// <param name="queue">The name under which workers take the runs.</param>
@@ -114,7 +114,7 @@ public interface ISchedules
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<bool> RunNowAsync(
         string queue, string name, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 
     /// <summary>Lists the queues that have schedules, a page at a time. It needs <c>csmr/v3</c>.</summary>
     /// <param name="prefix">The prefix of the names; null for all.</param>
@@ -124,7 +124,7 @@ public interface ISchedules
     /// <exception cref="CsmrException">The call failed.</exception>
     IAsyncEnumerable<string> ListQueuesAsync(
         string? prefix = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        throw MissingMethod.Of(this);
 }
 
 /// <summary>The rule for times at which no worker took a run.</summary>
