@@ -54,7 +54,13 @@ internal sealed class RunningReplica
         ILogNode node, IReplicaGrain executor, GroupPlan group, ReplicaFormation formation, Ticker.Duty ticks, LocalReplicas local,
         SiloMap silos, GroupClient groups, AgreedLevels levels, IGrainFactory grains, TimeProvider clock, Action<Exception> fail)
     {
-        (Node, _executor, _group, _formation, _local, _clock, _fail) = (node, executor, group, formation, local, clock, fail);
+        Node = node;
+        _executor = executor;
+        _group = group;
+        _formation = formation;
+        _local = local;
+        _clock = clock;
+        _fail = fail;
         _reset = local.Formed.GetLastReset(group.Id);
         _laneLog = group.Lanes > 1 ? new LaneLog(group.Id, group.Lanes, local) : null;
         node.Executed(IsWitness ? new Slot(long.MaxValue) : Slot.None);

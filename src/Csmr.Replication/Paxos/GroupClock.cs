@@ -94,7 +94,13 @@ internal sealed class GroupClock
 
     private void SetTime(long timeMs)
     {
-        _partsBefore = _isNew ? _partsBefore : _parts;
-        (_parts, _isKnown, _isNew) = (timeMs * Parts, true, true);
+        if (!_isNew)
+        {
+            _partsBefore = _parts;
+        }
+
+        _parts = timeMs * Parts;
+        _isKnown = true;
+        _isNew = true;
     }
 }
