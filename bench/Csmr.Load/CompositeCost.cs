@@ -20,7 +20,7 @@ public sealed record CostRow(string Name, Measured Alone, Measured Many);
 
 /// <summary>
 /// What atomic calls cost: plain puts, puts with an append in both modes, puts into four partitions, transfers, and plain puts beside atomic calls.
-/// Transfers are measured with and without the votes that let groups take back a refused step.
+/// Transfers are measured with and without the votes that let groups roll back a refused step.
 /// All in one server process with durable data; each measurement in every round, medians of the rounds.
 /// </summary>
 public static class CompositeCost
@@ -72,7 +72,7 @@ public static class CompositeCost
                   - {id: four, call: store.put, with: {key: $in.four, value: $in.value}}
                 return: {version: $four.version}
               transfer:
-                summary: Moves an amount. A refusal takes back both steps.
+                summary: Moves an amount. A refusal rolls back both steps.
                 in: {from: string, to: string, minimum: long}
                 steps:
                   - {id: taken, call: store.add, with: {key: $in.from, amount: -1, minimum: $in.minimum}}
@@ -164,7 +164,7 @@ public static class CompositeCost
         }
     }
 
-    /// <summary>Measures this build and one that takes no steps back, in turn. Both servers run all the time, and are warm before the first round.</summary>
+    /// <summary>Measures this build and one that rolls no steps back, in turn. Both servers run all the time, and are warm before the first round.</summary>
     /// <param name="options">How.</param>
     /// <param name="other">The folder of the other build of the server. It gets the manifest as <c>csmr/v1</c>.</param>
     /// <param name="cancellationToken">Ends it.</param>

@@ -105,7 +105,7 @@ internal sealed class TallyMachine(long cap) : IUndoableStateMachine
         _counters = counters;
     }
 
-    /// <summary>The bytes to take back an <c>add</c>: the counter that it changes. Without the two methods, the whole state is saved each time.</summary>
+    /// <summary>The bytes to roll back an <c>add</c>: the counter that it changes. Without the two methods, the whole state is saved each time.</summary>
     public ReadOnlyMemory<byte> Save(Invocation invocation, in ApplyContext context)
     {
         var name = invocation["name"].AsString();

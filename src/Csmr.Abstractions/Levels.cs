@@ -46,7 +46,7 @@ public static class Levels
     /// <summary>If a lease is renewed without a length, it keeps its length.</summary>
     public const int LeasesKeepLength = 7;
 
-    /// <summary>An atomic operation of a <c>csmr/v2</c> manifest takes back what it has done if one of its steps is refused.</summary>
+    /// <summary>An atomic operation of a <c>csmr/v2</c> manifest rolls back what it has done if one of its steps is refused.</summary>
     public const int TakesStepsBack = 7;
 
     /// <summary>A group may execute the steps of an atomic operation when it proposes a timestamp, and answers the gateway before the other groups have proposed.</summary>
@@ -133,7 +133,7 @@ public static class Levels
     /// <summary>A program can multiply integers.</summary>
     public const int StepsMultiply = 8;
 
-    /// <summary>A program marks the steps of users' machines. If such a step throws, the other steps are taken back.</summary>
+    /// <summary>A program marks the steps of users' machines. If such a step throws, the other steps are rolled back.</summary>
     public const int FaultsTakeStepsBack = 8;
 
     /// <summary>A call that is executed behind a restore, in the same log entry, keeps its answer for repetitions.</summary>

@@ -44,7 +44,7 @@ public sealed class MachineDefinition
 
     /// <summary>
     /// The version that brought <see cref="IUndoableStateMachine"/> or <see cref="IDivisibleStateMachine"/>, if an earlier version had neither. Before that version is reached, the whole
-    /// state is saved to take back an update, as replicas with the earlier assembly do.
+    /// state is saved to roll back an update, as replicas with the earlier assembly do.
     /// </summary>
     public int TakesBackSince { get; init; } = FirstVersion;
 

@@ -172,7 +172,7 @@ public sealed record OperationDefinition
     public Func<Outcome, bool> ChangesNothingIf { get; init; } = static answer => answer.IsNegative;
 
     /// <summary>
-    /// Whether no machine can take it back, because the removed state is too large to save. An atomic operation that takes back its steps can call it only in a step that no refusal
+    /// Whether no machine can roll it back, because the removed state is too large to save. An atomic operation that rolls back its steps can call it only in a step that no refusal
     /// can follow.
     /// </summary>
     public bool CannotBeTakenBack { get; init; }

@@ -68,7 +68,7 @@ internal sealed class AtomicCall(Call call, IGroups groups, ClockSuggestions clo
     {
         var (sent, identity, name) = (Run.Call, call.Identity, call.Plan.UniqueName);
 
-        // The request has the same fingerprint wherever its keys are, and whether or not a refusal takes back its steps.
+        // The request has the same fingerprint wherever its keys are, and whether or not a refusal rolls back its steps.
         var requested = identity.IsRepeatable ? Run.RequestedCall : Run.CallOfOriginalGroups;
         var body = new MulticastCall(requested.Destinations, requested.Program.ToBytes()).Pack();
         if (!ReferenceEquals(requested, sent))

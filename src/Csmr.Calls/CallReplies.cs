@@ -164,7 +164,7 @@ internal static class CallReplies
         return new CallReply(CallStatus.Done, Certainty.Done) { Body = writer.Finish() };
     }
 
-    // The refused step changed nothing. Steps that were done and not taken back may have, and the trace says which.
+    // The refused step changed nothing. Steps that were done and not rolled back may have, and the trace says which.
     private static CallReply Failed(Call call, Outcome outcome) => new(
         outcome.Kind != OutcomeKind.Refused ? CallStatus.Fault
             : NamedCalls.IsRefusal(outcome) && !call.HasEffects ? CallStatus.UnknownOperation : CallStatus.Refused,

@@ -12,7 +12,7 @@ namespace Csmr.Architecture.Tests;
 /// </summary>
 public sealed class FolderTests
 {
-    private const string Room = "src/Csmr.Grains";
+    private const string Project = "src/Csmr.Grains";
 
     // Released programs know this type under its namespace in Csmr.Grains.
     private const string Forwarded = "src/Csmr.Calls/CompositeLanguage.cs";
@@ -71,9 +71,9 @@ public sealed class FolderTests
         _ => true,
     };
 
-    private static IEnumerable<(string Path, string Folder, SyntaxNode Root)> Read() => ProjectFiles.Sources(Room).Select(static path =>
+    private static IEnumerable<(string Path, string Folder, SyntaxNode Root)> Read() => ProjectFiles.Sources(Project).Select(static path =>
     {
-        var inside = path[(Room.Length + 1)..].Split(Path.DirectorySeparatorChar);
+        var inside = path[(Project.Length + 1)..].Split(Path.DirectorySeparatorChar);
         return (path, inside.Length > 1 ? inside[0] : "", (SyntaxNode)CSharpSyntaxTree.ParseText(File.ReadAllText(Repository.At(path))).GetRoot());
     });
 }

@@ -4,7 +4,7 @@ using Csmr.TestKit.Checking;
 
 namespace Csmr.Architecture.Tests;
 
-/// <summary>Which room may know which: the table, held against the project files and against the built assemblies.</summary>
+/// <summary>Which project may know which: the table, held against the project files and against the built assemblies.</summary>
 public sealed partial class ReferenceTableTests
 {
     private static readonly Dictionary<string, string[]> Table = new(StringComparer.Ordinal)
@@ -59,8 +59,8 @@ public sealed partial class ReferenceTableTests
         ],
     };
 
-    // A pure room uses the base class library, the rooms of the table and these packages: no Orleans, no ASP.NET, no logging.
-    private static readonly Dictionary<string, string[]> PackagesOfPureRooms = new(StringComparer.Ordinal)
+    // A pure project uses the base class library, the projects of the table and these packages: no Orleans, no ASP.NET, no logging.
+    private static readonly Dictionary<string, string[]> PackagesOfPureProjects = new(StringComparer.Ordinal)
     {
         ["Csmr.Abstractions"] = [],
         ["Csmr.Replication"] = [],
@@ -73,11 +73,11 @@ public sealed partial class ReferenceTableTests
     private static readonly string[] ImpureAssemblies =
         ["System.Console", "System.Diagnostics.Process", "System.IO.Pipes", "System.IO.FileSystem.Watcher", "System.Net"];
 
-    public static TheoryData<string> Rooms => [.. Table.Keys];
+    public static TheoryData<string> Projects => [.. Table.Keys];
 
-    public static TheoryData<string> BuiltRooms => [.. Table.Keys.Except(ProjectFiles.OnlyPacked)];
+    public static TheoryData<string> BuiltProjects => [.. Table.Keys.Except(ProjectFiles.OnlyPacked)];
 
-    public static TheoryData<string> PureRooms => [.. PackagesOfPureRooms.Keys];
+    public static TheoryData<string> PureProjects => [.. PackagesOfPureProjects.Keys];
 
     [Fact]
     public void Table_EveryProjectOfSrc_HasARow() =>
@@ -94,35 +94,35 @@ public sealed partial class ReferenceTableTests
                 .Order());
 
     [Theory]
-    [MemberData(nameof(Rooms))]
-    public void ProjectFile_OfARoom_NamesOnlyRoomsOfItsRow(string room) =>
-        Offenders.None(ProjectFiles.DeclaredProjects("src", room).Except(Table[room]));
+    [MemberData(nameof(Projects))]
+    public void ProjectFile_OfSrc_NamesOnlyProjectsOfItsRow(string project) =>
+        Offenders.None(ProjectFiles.DeclaredProjects("src", project).Except(Table[project]));
 
     [Theory]
-    [MemberData(nameof(BuiltRooms))]
-    public void Assembly_OfARoom_UsesOnlyRoomsOfItsRow(string room) =>
-        Offenders.None(ProjectFiles.ReferencedAssemblies(room)
+    [MemberData(nameof(BuiltProjects))]
+    public void Assembly_OfAProject_UsesOnlyProjectsOfItsRow(string project) =>
+        Offenders.None(ProjectFiles.ReferencedAssemblies(project)
             .Where(name => name == "csmr" || name.StartsWith("Csmr.", StringComparison.Ordinal))
-            .Except(Table[room]));
+            .Except(Table[project]));
 
     [Theory]
-    [MemberData(nameof(PureRooms))]
-    public void ProjectFile_OfAPureRoom_NamesOnlyItsPackages(string room) =>
-        Offenders.None(ProjectFiles.DeclaredPackages("src", room).Except(PackagesOfPureRooms[room]));
+    [MemberData(nameof(PureProjects))]
+    public void ProjectFile_OfAPureProject_NamesOnlyItsPackages(string project) =>
+        Offenders.None(ProjectFiles.DeclaredPackages("src", project).Except(PackagesOfPureProjects[project]));
 
     [Theory]
-    [MemberData(nameof(PureRooms))]
-    public void Assembly_OfAPureRoom_UsesOnlyTheBaseLibrary(string room) =>
-        Offenders.None(ProjectFiles.ReferencedAssemblies(room)
-            .Except(Table[room])
-            .Except(PackagesOfPureRooms[room])
+    [MemberData(nameof(PureProjects))]
+    public void Assembly_OfAPureProject_UsesOnlyTheBaseLibrary(string project) =>
+        Offenders.None(ProjectFiles.ReferencedAssemblies(project)
+            .Except(Table[project])
+            .Except(PackagesOfPureProjects[project])
             .Where(name => !IsPure(name)));
 
     [Theory]
     [InlineData("src")]
     [InlineData("samples")]
     [InlineData("bench")]
-    public void TestRooms_OutsideTests_AreNotReferenced(string folder) =>
+    public void TestProjects_OutsideTests_AreNotReferenced(string folder) =>
         Offenders.None(ProjectFiles.Projects(folder).Where(project =>
             ProjectFiles.DeclaredProjects(folder, project).Intersect(ProjectFiles.Projects("tests")).Any()));
 

@@ -11,9 +11,9 @@ namespace Csmr.EndToEnd.Tests;
 public sealed class VersionCountTests
 {
     [Theory]
-    [InlineData(0, "I1: apple got 0 versions; the ledger tells of 1 writes, and 0 were taken back")]
+    [InlineData(0, "I1: apple got 0 versions; the ledger tells of 1 writes, and 0 were rolled back")]
     [InlineData(1, null)]
-    [InlineData(2, "I1: apple got 2 versions; the ledger tells of 1 writes, and 0 were taken back")]
+    [InlineData(2, "I1: apple got 2 versions; the ledger tells of 1 writes, and 0 were rolled back")]
     public void Put_OfTheLedger_MustBeExecutedExactlyOnce(int times, string? violation)
     {
         using var folder = new TemporaryDirectory();

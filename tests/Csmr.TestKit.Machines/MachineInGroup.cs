@@ -3,7 +3,7 @@ using Csmr.Replication.Preparing;
 
 namespace Csmr.TestKit.Machines;
 
-/// <summary>A state machine as a replica of a group executes it, which can take back updates.</summary>
+/// <summary>A state machine as a replica of a group executes it, which can roll back updates.</summary>
 public sealed class MachineInGroup
 {
     private readonly MachineFactory _maker;
@@ -43,10 +43,10 @@ public sealed class MachineInGroup
     /// <returns>The footprint.</returns>
     public Footprint FootprintOf(Invocation call) => _executor.GetFootprint(Pack(call));
 
-    /// <summary>The state that is held for a call that may be taken back.</summary>
+    /// <summary>The state that is held for a call that may be rolled back.</summary>
     /// <param name="call">The call.</param>
     /// <returns>The footprint.</returns>
-    public Footprint FootprintToTakeBack(Invocation call) => _executor.FootprintToTakeBack(Pack(call));
+    public Footprint FootprintToTakeBack(Invocation call) => _executor.FootprintToRollBack(Pack(call));
 
     /// <summary>Saves what a call is about to change.</summary>
     /// <param name="call">The call.</param>
@@ -54,10 +54,10 @@ public sealed class MachineInGroup
     /// <returns>The image; null if the call changes nothing.</returns>
     public ReadOnlyMemory<byte>? Save(Invocation call, in ApplyContext context) => _executor.Save(Pack(call), context);
 
-    /// <summary>Takes a call back.</summary>
+    /// <summary>Rolls a call back.</summary>
     /// <param name="call">The call.</param>
     /// <param name="image">What was saved.</param>
-    /// <returns>Whether it is taken back.</returns>
+    /// <returns>Whether it is rolled back.</returns>
     public bool PutBack(Invocation call, ReadOnlyMemory<byte> image) => _executor.PutBack(Pack(call), image);
 
     /// <summary>The whole state of the machine.</summary>

@@ -84,7 +84,7 @@ public sealed class MachineUnderTest
     /// <summary>Whether keys of the machine can be moved to another one.</summary>
     public bool IsDivisible => _machine is IDivisibleStateMachine;
 
-    /// <summary>Whether the machine itself takes back single updates.</summary>
+    /// <summary>Whether the machine itself rolls back single updates.</summary>
     public bool IsUndoable => _machine is IUndoableStateMachine;
 
     /// <summary>The whole state as of now, to be written later.</summary>

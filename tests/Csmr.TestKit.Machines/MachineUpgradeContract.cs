@@ -87,7 +87,7 @@ public abstract class MachineUpgradeContract
     }
 
     /// <summary>
-    /// Until the group is raised, replicas of both versions save the same to take an update back, and hold the same keys for it. If it fails, set
+    /// Until the group is raised, replicas of both versions save the same to roll an update back, and hold the same keys for it. If it fails, set
     /// <see cref="MachineDefinition.TakesBackSince"/>.
     /// </summary>
     [Fact]

@@ -2,10 +2,10 @@ using Xunit;
 
 namespace Csmr.TestKit.Machines;
 
-/// <summary>Compares a machine that takes updates back with another one that never had them.</summary>
+/// <summary>Compares a machine that rolls updates back with another one that never had them.</summary>
 /// <param name="definition">The machine's definition.</param>
 /// <param name="generator">Draws the calls.</param>
-/// <param name="machine">The machine that takes updates back.</param>
+/// <param name="machine">The machine that rolls updates back.</param>
 /// <param name="other">The other one, in the same state.</param>
 internal sealed class PutBackCheck(MachineDefinition definition, InvocationGenerator generator, MachineInGroup machine, MachineUnderTest other)
 {
@@ -16,7 +16,7 @@ internal sealed class PutBackCheck(MachineDefinition definition, InvocationGener
     // Numbers that an update drew stay drawn. The other machine can be told so if it can take the counters.
     private readonly bool _hasSameNumbers = other.IsDivisible || !other.IsUndoable || !definition.Operations.SelectMany(static operation => operation.Fields).Any(HasStamps);
 
-    /// <summary>Executes an update, and perhaps more of the same operation over several services, among calls that touch other state; then takes the updates back.</summary>
+    /// <summary>Executes an update, and perhaps more of the same operation over several services, among calls that touch other state; then rolls the updates back.</summary>
     /// <param name="operation">The operation of the first update.</param>
     public void Run(OperationDefinition operation)
     {

@@ -224,7 +224,7 @@ public abstract class StateMachineContract
     });
 
     /// <summary>
-    /// A refused operation over several services takes back its updates, the last one first. Calls that touch other keys come in between, and another replica may start from a snapshot.
+    /// A refused operation over several services rolls back its updates, the last one first. Calls that touch other keys come in between, and another replica may start from a snapshot.
     /// </summary>
     [Fact]
     public void PutBack_AfterAnyUpdate_IsAsIfItHadNotBeen() => ForEachRun((generator, other) =>

@@ -12,7 +12,7 @@ public interface IFollowableStore : IStateMachine
     /// </summary>
     List<Change>? Changes { get; set; }
 
-    /// <summary>Copies the machine, in constant time if possible. The platform takes undecided steps back in the copy.</summary>
+    /// <summary>Copies the machine, in constant time if possible. The platform rolls undecided steps back in the copy.</summary>
     /// <returns>An instance with the same state and version. Its changes do not affect this instance.</returns>
     IFollowableStore Copy();
 

@@ -3,7 +3,7 @@ using Csmr.Composition.Plans;
 
 namespace Csmr.Composition.Compiling;
 
-/// <summary>Marks the steps whose fault takes back the other steps (<see cref="StepPlan.MayFail"/>).</summary>
+/// <summary>Marks the steps whose fault rolls back the other steps (<see cref="StepPlan.MayFail"/>).</summary>
 internal static class FailingSteps
 {
     /// <summary>
@@ -11,7 +11,7 @@ internal static class FailingSteps
     /// </summary>
     public static OperationPlan Mark(OperationPlan plan, CompilationContext context) =>
         context.Version.Has(Levels.FaultsTakeStepsBack)
-        && plan is { TakesStepsBack: true, Access: OperationAccess.Update, Steps.Count: > 1 }
+        && plan is { RollsStepsBack: true, Access: OperationAccess.Update, Steps.Count: > 1 }
             ? plan with { Steps = [.. plan.Steps.Select(step => RunsCodeOfUser(step, context) ? step with { MayFail = true } : step)] }
             : plan;
 

@@ -63,11 +63,11 @@ internal static class PlanChecks
         }
     }
 
-    /// <summary>Warns of machines that save their whole state before each update that may be taken back.</summary>
+    /// <summary>Warns of machines that save their whole state before each update that may be rolled back.</summary>
     public static void WarnOfWholeStates(Plan plan, IReadOnlyList<ManifestFile> files, FindingList findings)
     {
         var reported = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var operation in plan.Operations.Where(static operation => operation.TakesStepsBack))
+        foreach (var operation in plan.Operations.Where(static operation => operation.RollsStepsBack))
         {
             var isFirst = UndoRules.FindFirstPhase(operation);
             var saved = operation.Steps.Where((step, index) => isFirst[index] && step.Operation.Access == OperationAccess.Update).SelectMany(static step => step.Router.Groups).Distinct();

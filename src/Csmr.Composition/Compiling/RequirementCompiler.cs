@@ -6,7 +6,7 @@ using Csmr.Composition.Yaml;
 
 namespace Csmr.Composition.Compiling;
 
-/// <summary>Makes the conditions that steps require, and checks that the operation can take its steps back.</summary>
+/// <summary>Makes the conditions that steps require, and checks that the operation can roll its steps back.</summary>
 /// <param name="scope">The steps so far.</param>
 /// <param name="promise">What the operation promises.</param>
 /// <param name="expressions">Makes the conditions.</param>
@@ -33,7 +33,7 @@ internal sealed class RequirementCompiler(StepScope scope, OperationPromise prom
         return true;
     }
 
-    /// <summary>Checks that an operation which takes steps back may be a part of this one.</summary>
+    /// <summary>Checks that an operation which rolls steps back may be a part of this one.</summary>
     /// <param name="step">The step that calls it.</param>
     /// <param name="callee">The operation.</param>
     /// <returns>Whether it may.</returns>
@@ -44,7 +44,7 @@ internal sealed class RequirementCompiler(StepScope scope, OperationPromise prom
             return true;
         }
 
-        if (!promise.TakesStepsBack)
+        if (!promise.RollsStepsBack)
         {
             findings.Add(
                 FindingCodes.UndoBroken,

@@ -170,7 +170,7 @@ internal sealed record SpreadOperation(
         public List<StepPlan> All { get; } = [];
 
         /// <summary>
-        /// Adds a step at each group. They declare no refusals, so that none waits for the others. A call that takes steps back takes
+        /// Adds a step at each group. They declare no refusals, so that none waits for the others. A call that rolls steps back takes
         /// each step that may miss keys for one that may be refused.
         /// </summary>
         /// <returns>The fields of each step.</returns>

@@ -41,7 +41,7 @@ internal sealed class TransactionChecks(Plan plan, FindingList findings)
         if (operation.Steps.Where((step, index) => isFirst[index] && step.Operation.CannotBeTakenBack).FirstOrDefault() is { } early)
         {
             findings.Add(
-                FindingCodes.CannotBeTakenBack, Steps, $"step '{early.Id}' cannot be rolled back, but runs while other steps may still be refused", "call its operation after the transaction");
+                FindingCodes.CannotBeRolledBack, Steps, $"step '{early.Id}' cannot be rolled back, but runs while other steps may still be refused", "call its operation after the transaction");
             return false;
         }
 

@@ -9,7 +9,7 @@ using Csmr.Composition.Programs;
 namespace Csmr.Composition.Compiling;
 
 /// <summary>
-/// Compiles transactions: operations that callers make up from the exposed ones, in the language of manifests. A transaction is always atomic, and a refusal always takes
+/// Compiles transactions: operations that callers make up from the exposed ones, in the language of manifests. A transaction is always atomic, and a refusal always rolls
 /// back its other steps. Safe for concurrent use.
 /// </summary>
 public sealed class TransactionCompiler

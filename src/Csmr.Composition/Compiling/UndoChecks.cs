@@ -37,7 +37,7 @@ internal sealed class UndoChecks(ApiVersion version, FindingList findings)
         }
 
         findings.Add(
-            FindingCodes.CannotBeTakenBack,
+            FindingCodes.CannotBeRolledBack,
             nodes[early].Operation.Position,
             $"step '{plan.Steps[early].Id}' cannot be rolled back, but runs while other steps may still be refused",
             "let no step that may be refused refer to it or come after it in its group, or write 'onRefusal: keep' at the operation");

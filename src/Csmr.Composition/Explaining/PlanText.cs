@@ -158,7 +158,7 @@ public sealed class PlanText(Plan plan)
         [.. operation.Steps.Select(static step => new OrderedStep(step.Arguments, step.When, CompositeCall.MayEnd(step)) { Require = step.Require })],
         isUndoable: UndoRules.FindFirstPhase(operation).Contains(true));
 
-    /// <summary>What a refusal means to a step of an operation that takes its steps back.</summary>
+    /// <summary>What a refusal means to a step of an operation that rolls its steps back.</summary>
     private static void Phase(StringBuilder text, StepPlan step, int index, IReadOnlyList<bool> isFirst)
     {
         if (isFirst.Contains(true))

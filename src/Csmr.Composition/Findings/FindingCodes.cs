@@ -52,7 +52,7 @@ public static class FindingCodes
     public static readonly FindingCode UndoNotAtomic = Error("CSMR1016", "An independent operation cannot roll back steps");
     public static readonly FindingCode BadRequire = Error("CSMR1017", "require is not possible here");
     public static readonly FindingCode UndoBroken = Error("CSMR1018", "An operation that keeps its steps calls one that rolls them back");
-    public static readonly FindingCode CannotBeTakenBack = Error("CSMR1019", "A step that cannot be rolled back runs too early");
+    public static readonly FindingCode CannotBeRolledBack = Error("CSMR1019", "A step that cannot be rolled back runs too early");
     public static readonly FindingCode UnusedValue = Error("CSMR1020", "No step uses a value of a transaction");
     public static readonly FindingCode BadText = Error("CSMR1021", "An operation cannot read a constant text");
 

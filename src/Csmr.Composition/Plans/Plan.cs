@@ -246,8 +246,8 @@ public sealed record OperationPlan
     /// <summary>The effect of a refusal that ends the operation on the steps that are already done.</summary>
     public UndoRule OnRefusal { get; init; }
 
-    /// <summary>Whether a refusal may take back steps.</summary>
-    public bool TakesStepsBack => this is { OnRefusal: UndoRule.Undo, Consistency: Consistency.Atomic } and not { Steps: [] or [{ Require: null }] };
+    /// <summary>Whether a refusal may roll back steps.</summary>
+    public bool RollsStepsBack => this is { OnRefusal: UndoRule.Undo, Consistency: Consistency.Atomic } and not { Steps: [] or [{ Require: null }] };
 
     /// <summary>The steps, in the plan's order.</summary>
     public required IReadOnlyList<StepPlan> Steps { get; init; }
@@ -344,7 +344,7 @@ public sealed record StepPlan
     /// <summary>Whether <see cref="Require"/> has a condition that <see cref="RefuseAs"/> does not stand for.</summary>
     public bool HasUnnamedRequire { get; init; }
 
-    /// <summary>Whether a fault of the step takes back the other steps (<see cref="Levels.FaultsTakeStepsBack"/>).</summary>
+    /// <summary>Whether a fault of the step rolls back the other steps (<see cref="Levels.FaultsTakeStepsBack"/>).</summary>
     public bool MayFail { get; init; }
 
     /// <summary>The possible refusals with the settings of the reachable services. By default, all refusals of the operation.</summary>
@@ -371,6 +371,6 @@ public enum UndoRule : byte
     /// <summary>They stay done.</summary>
     Keep = 0,
 
-    /// <summary>They are taken back (<see cref="Levels.TakesStepsBack"/>).</summary>
+    /// <summary>They are rolled back (<see cref="Levels.TakesStepsBack"/>).</summary>
     Undo = 1,
 }

@@ -25,7 +25,7 @@ public enum StepState : byte
     /// <summary>An internal error occurred.</summary>
     Faulted = 5,
 
-    /// <summary>Done and taken back, because another step was refused.</summary>
+    /// <summary>Done and rolled back, because another step was refused.</summary>
     Undone = 6,
 }
 
@@ -93,7 +93,7 @@ public sealed class PlanRun : IEvaluationScope
     public CompositeCall CallOfOriginalGroups => Call.HasMovedKeys ? CompositeCall.Of(_plan, _arguments) : Call;
 
     /// <summary>
-    /// The call that tells this request from others. A later manifest may take back the steps of an operation that kept them before: the request is the same, unless its steps require something.
+    /// The call that tells this request from others. A later manifest may roll back the steps of an operation that kept them before: the request is the same, unless its steps require something.
     /// </summary>
     public CompositeCall RequestedCall
     {
@@ -107,8 +107,8 @@ public sealed class PlanRun : IEvaluationScope
         }
     }
 
-    /// <summary>Whether a refusal takes back steps of this call. Its groups must have reached <see cref="Levels.TakesStepsBack"/>.</summary>
-    public bool IsUndoable => _plan.TakesStepsBack && Call.Program.IsUndoable;
+    /// <summary>Whether a refusal rolls back steps of this call. Its groups need <see cref="Levels.TakesStepsBack"/>.</summary>
+    public bool IsUndoable => _plan.RollsStepsBack && Call.Program.IsUndoable;
 
     /// <summary>
     /// The machine versions that this call needs, if they are higher than the first one. A group with an older version would answer with a fault. For operations without newer parts, this
@@ -179,7 +179,7 @@ public sealed class PlanRun : IEvaluationScope
             Settle(_next, end);
         }
 
-        TakeBack();
+        RollBack();
         return false;
     }
 
@@ -309,8 +309,8 @@ public sealed class PlanRun : IEvaluationScope
         return null;
     }
 
-    /// <summary>Steps that were done are undone if another one ended an operation that takes them back.</summary>
-    private void TakeBack()
+    /// <summary>Steps that were done are undone if another one ended an operation that rolls them back.</summary>
+    private void RollBack()
     {
         for (var step = 0; IsUndoable && Run.FindEnding() is not null && step < _plan.Steps.Count; step++)
         {

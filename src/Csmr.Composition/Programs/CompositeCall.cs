@@ -48,7 +48,7 @@ public sealed class CompositeCall
 
         GroupId[] destinations = [.. reached.Select(static pair => pair.Group).Distinct().OrderBy(static group => group.Name, StringComparer.Ordinal)];
         ProgramStep[] steps = [.. reached.Select(pair => pair.Step with { Group = Array.IndexOf(destinations, pair.Group) })];
-        var undoable = plan.TakesStepsBack ? UndoRules.MakeUndoable([.. planSteps.Select(step => plan.Steps[step])], steps) : null;
+        var undoable = plan.RollsStepsBack ? UndoRules.MakeUndoable([.. planSteps.Select(step => plan.Steps[step])], steps) : null;
         return new CompositeCall(destinations, new CompositeProgram(destinations.Length, undoable ?? steps, isUndoable: undoable is not null), planSteps);
     }
 

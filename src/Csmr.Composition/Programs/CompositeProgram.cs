@@ -11,13 +11,13 @@ public sealed class CompositeProgram
     // Null if no step waits for another one, which is the usual case. This saves time, because each group of a call decodes the program.
     private readonly int[][]? _awaited;
 
-    // Null where a refusal takes nothing back.
+    // Null where a refusal rolls nothing back.
     private readonly bool[]? _isFirstPhase;
 
     /// <summary>Creates a program.</summary>
     /// <param name="groupCount">The number of its groups.</param>
     /// <param name="steps">The steps.</param>
-    /// <param name="isUndoable">Whether a refusal takes back the steps that are done.</param>
+    /// <param name="isUndoable">Whether a refusal rolls back the steps that are done.</param>
     public CompositeProgram(int groupCount, IReadOnlyList<ProgramStep> steps, bool isUndoable = false)
     {
         (GroupCount, Steps) = (groupCount, steps);
@@ -37,7 +37,7 @@ public sealed class CompositeProgram
     /// <summary>The steps, in the plan's order.</summary>
     public IReadOnlyList<ProgramStep> Steps { get; }
 
-    /// <summary>Whether a refusal takes back the steps that are done. False if no step can be refused after another one has written.</summary>
+    /// <summary>Whether a refusal rolls back the steps that are done. False if no step can be refused after another one has written.</summary>
     public bool IsUndoable => _isFirstPhase is not null;
 
     /// <summary>The level that a group needs for the expressions and marks of the steps.</summary>

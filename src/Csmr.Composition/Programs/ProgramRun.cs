@@ -30,7 +30,7 @@ public sealed class ProgramRun(CompositeProgram program) : IEvaluationScope
     /// <summary>The code of the refusal of a step with a number that does not fit 64 bits.</summary>
     public const string Overflow = "step.overflow";
 
-    /// <summary>The code of the fault of a group whose machine could not take a step back.</summary>
+    /// <summary>The code of the fault of a group whose machine could not roll a step back.</summary>
     public const string UndoFailed = "undo-failed";
 
     private readonly StepEnd?[] _ends = new StepEnd?[program.Steps.Count];
@@ -209,7 +209,7 @@ public sealed class ProgramRun(CompositeProgram program) : IEvaluationScope
         {
             if (_ends[i] is { } end && IsEnding(i, end))
             {
-                // More important than why it was to be taken back.
+                // More important than why it was to be rolled back.
                 if (end.Outcome?.Code == UndoFailed)
                 {
                     return i;
@@ -278,7 +278,7 @@ public sealed class ProgramRun(CompositeProgram program) : IEvaluationScope
 
     private bool IsEnding(int step, in StepEnd end) => StepOrder.Ends(end, Program.Steps[step].OnRefusal);
 
-    /// <summary>Whether an undoable operation is to be taken back, as far as the step's group knows by itself.</summary>
+    /// <summary>Whether an undoable operation is to be rolled back, as far as the step's group knows by itself.</summary>
     private bool IsGivenUp(int step)
     {
         if (!Program.IsFirstPhase(step))

@@ -25,7 +25,7 @@ public readonly record struct OrderedStep(IEnumerable<Expression> Arguments, Exp
 /// the steps that wait for this one. All other steps are executed as if they had come first. The set of executed steps
 /// therefore never depends on timing.
 /// <para>
-/// In an undoable program a step awaits only the steps that it refers to, because all steps can be taken back. The steps that may be refused run in a first phase, together with all steps that
+/// In an undoable program a step awaits only the steps that it refers to, because all steps can be rolled back. The steps that may be refused run in a first phase, together with all steps that
 /// they need. The other steps run after the verdict.
 /// </para>
 /// </remarks>
@@ -33,7 +33,7 @@ public static class StepOrder
 {
     /// <summary>Returns the earlier steps that each step waits for.</summary>
     /// <param name="steps">The steps, in the plan's order.</param>
-    /// <param name="isUndoable">Whether a refusal takes back the other steps.</param>
+    /// <param name="isUndoable">Whether a refusal rolls back the other steps.</param>
     /// <returns>Their positions, in ascending order.</returns>
     public static int[][] Awaited(IReadOnlyList<OrderedStep> steps, bool isUndoable = false)
     {
@@ -104,7 +104,7 @@ public readonly record struct StepEnd(StepState State, Outcome? Outcome)
     /// <summary>An earlier step ended the operation.</summary>
     public static StepEnd NotReached => new(StepState.NotReached, null);
 
-    /// <summary>It was done and taken back.</summary>
+    /// <summary>It was done and rolled back.</summary>
     public static StepEnd Undone => new(StepState.Undone, null);
 
     /// <summary>Creates the result for an outcome.</summary>

@@ -3,7 +3,7 @@ using Csmr.Composition.Plans;
 namespace Csmr.Composition.Programs;
 
 /// <summary>
-/// How a step can end an operation that takes back its steps. <see cref="ProgramStep.MayBeRefused"/> is more careful in programs that keep their steps: there every computed JSON value may
+/// How a step can end an operation that rolls back its steps. <see cref="ProgramStep.MayBeRefused"/> is more careful in programs that keep their steps: there every computed JSON value may
 /// be too large.
 /// </summary>
 internal readonly record struct StepRisk

@@ -7,8 +7,8 @@ using Csmr.Composition.Plans;
 namespace Csmr.Composition.Programs;
 
 /// <summary>
-/// The answers that a condition has looked at when it was not met. The steps are taken back, so only the refusal has them: the last line of
-/// its message is a JSON object with the fields of each step under its position.
+/// The answers that a condition has looked at when it was not met. The steps are rolled back, so only the refusal has them: the last line
+/// of its message is a JSON object with the fields of each step under its position.
 /// </summary>
 public static class ToldAnswers
 {

@@ -3,7 +3,7 @@ using Csmr.Composition.Plans;
 namespace Csmr.Composition.Programs;
 
 /// <summary>
-/// Says which calls of an operation with <see cref="UndoRule.Undo"/> may be refused when there is something to take back. Only their programs are undoable
+/// Says which calls of an operation with <see cref="UndoRule.Undo"/> may be refused when there is something to roll back. Only their programs are undoable
 /// (<see cref="CompositeProgram.IsUndoable"/>). All other calls make the same programs as an operation that keeps its steps.
 /// </summary>
 public static class UndoRules
@@ -15,7 +15,7 @@ public static class UndoRules
     /// <returns>For each step whether it may; all false if no call needs undo.</returns>
     public static IReadOnlyList<bool> FindFirstPhase(OperationPlan plan)
     {
-        StepRisk[] risks = plan.TakesStepsBack ? [.. plan.Steps.Select(StepRisk.Of)] : [];
+        StepRisk[] risks = plan.RollsStepsBack ? [.. plan.Steps.Select(StepRisk.Of)] : [];
         if (!NeedUndo(risks))
         {
             return new bool[plan.Steps.Count];

@@ -15,7 +15,7 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, GatewaySt
 
     /// <summary>Whether an operation needs more than the first level.</summary>
     public static bool IsNeeded(OperationPlan operation) =>
-        operation.VersionMax > MachineDefinition.FirstVersion || operation.TakesStepsBack || operation.Level > Levels.First;
+        operation.VersionMax > MachineDefinition.FirstVersion || operation.RollsStepsBack || operation.Level > Levels.First;
 
     /// <summary>Whether a group lacked an operation at its last check. This does not wait for an upgrade that is being finished.</summary>
     public bool IsBelow(GroupId group, OperationDefinition operation) => start.IsOver && groups.Find(group) is { Leaders: var leaders }

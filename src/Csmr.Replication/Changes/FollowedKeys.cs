@@ -11,7 +11,7 @@ internal sealed class FollowedKeys(GroupId self, WriteHistory writes, KeyLocatio
     private readonly List<Change> _reported = [];
 
     /// <summary>
-    /// Lets a machine report the changes of one invocation. It may use the same code to take an update back or to read a snapshot, and
+    /// Lets a machine report the changes of one invocation. It may use the same code to roll an update back or to read a snapshot, and
     /// followers must not hear of that.
     /// </summary>
     /// <returns>The machine, for <see cref="End"/>; null if no client can follow it.</returns>
@@ -55,7 +55,7 @@ internal sealed class FollowedKeys(GroupId self, WriteHistory writes, KeyLocatio
 
     /// <summary>Answers a follower. It never waits for pending operations.</summary>
     /// <param name="own">The group's own machine.</param>
-    /// <param name="undecided">The operations with steps that may still be taken back.</param>
+    /// <param name="undecided">The operations with steps that may still be rolled back.</param>
     /// <param name="moving">The keys that are on their way from or to here.</param>
     /// <returns>The page. If there are such operations, a second field has the group's time at which the oldest one came (W4).</returns>
     public Outcome Read(ChangeQuery query, IStateMachine own, IEnumerable<Composite> undecided, IEnumerable<Footprint> moving)
@@ -110,7 +110,7 @@ internal sealed class FollowedKeys(GroupId self, WriteHistory writes, KeyLocatio
         Change Point(string key) => new(MoveMark.Kind, key) { Origin = (locations.Find(originalGroup, key)?.Group ?? originalGroup).Name };
     }
 
-    /// <summary>Returns the keys from one on, without the writes of steps that may still be taken back (W3).</summary>
+    /// <summary>Returns the keys from one on, without the writes of steps that may still be rolled back (W3).</summary>
     private IEnumerable<Change> ReadFinalKeys(GroupId originalGroup, IStateMachine machine, string key, IEnumerable<Composite> undecided)
     {
         var copy = ((IFollowableStore)machine).Copy();

@@ -34,7 +34,7 @@ public sealed class WriteHistory
     /// <summary>The changes of keys; null if no client can follow the group. Set it before the first entry or snapshot.</summary>
     public ChangeHistory? Changes { get; set; }
 
-    /// <summary>Takes the writes of a step that may be taken back, while that step runs (U6, W3).</summary>
+    /// <summary>Takes the writes of a step that may be rolled back, while that step runs (U6, W3).</summary>
     internal List<StateWrite>? HeldBack { get; set; }
 
     // A call may begin to wait before the held writes become final.

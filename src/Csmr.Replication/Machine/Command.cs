@@ -174,7 +174,7 @@ public enum CommandReplyKind : byte
     Moved = 9,
 
     /// <summary>
-    /// The group has executed its steps of a composite operation, and takes them back if another group proposes a different timestamp. The answer counts if all
+    /// The group has executed its steps of a composite operation, and rolls them back if another group proposes a different timestamp. The answer counts if all
     /// groups of the operation answer in this way with the same clock (<see cref="Multicast.TentativeAnswers"/>). Else the operation is <see cref="Waiting"/>.
     /// </summary>
     Tentative = 10,

@@ -2,16 +2,16 @@ using Csmr.Replication.Keys;
 
 namespace Csmr.Replication.Machine;
 
-/// <content>Saves and takes back updates (<see cref="MachineImages"/>).</content>
+/// <content>Saves and rolls back updates (<see cref="MachineImages"/>).</content>
 internal sealed partial class Executor
 {
     private readonly MachineImages _images = new(factory);
 
     /// <summary>
-    /// What an invocation touches if it may be taken back: everything if only the whole state can be saved, since that also holds what
+    /// What an invocation touches if it may be rolled back: everything if only the whole state can be saved, since that also holds what
     /// other updates write until then.
     /// </summary>
-    public Footprint FootprintToTakeBack(ReadOnlyMemory<byte> packed) => Read(packed, out var originalGroup) is not { } invocation
+    public Footprint FootprintToRollBack(ReadOnlyMemory<byte> packed) => Read(packed, out var originalGroup) is not { } invocation
         ? Footprint.None
         : invocation.Operation.Access == OperationAccess.Update && !IsGroupOperation(invocation)
             && _images.FindKind(_machine) == ImageKind.Whole ? Footprint.Everything : GetFootprint(packed, invocation, originalGroup);
@@ -32,11 +32,11 @@ internal sealed partial class Executor
     /// </summary>
     /// <returns>
     /// The image; null if the invocation changes nothing. If it has more than <see cref="MachineImages.BytesMax"/> bytes, it is no image:
-    /// the invocation must not be executed, because it cannot be taken back.
+    /// the invocation must not be executed, because it cannot be rolled back.
     /// </returns>
     public ReadOnlyMemory<byte>? Save(ReadOnlyMemory<byte> packed, in ApplyContext context)
     {
-        // Groups move keys and restore states in operations that are never taken back.
+        // Groups move keys and restore states in operations that are never rolled back.
         if (Read(packed, out var originalGroup) is not { Operation.Access: OperationAccess.Update } invocation
             || IsGroupOperation(invocation) || !HasKeys(invocation, originalGroup))
         {
@@ -71,7 +71,7 @@ internal sealed partial class Executor
     }
 
     /// <summary>
-    /// Takes an update back; false if the machine failed. Of several updates, the last one goes first. Updates of other keys may have
+    /// Rolls an update back; false if the machine failed. Of several updates, the last one goes first. Updates of other keys may have
     /// been executed since, and the machine may have been raised.
     /// </summary>
     public bool PutBack(ReadOnlyMemory<byte> packed, ReadOnlyMemory<byte> image)
@@ -92,7 +92,7 @@ internal sealed partial class Executor
                 _images.PutBack(owner == self ? _machine : Locations.FindReceivedMachine(owner)!, part);
             }
 
-            TakenBack?.Invoke(invocation);
+            RolledBack?.Invoke(invocation);
             return true;
         }
         catch (Exception exception) when (IsAtEveryReplica(exception))

@@ -26,8 +26,8 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     /// <summary>Called for each exception of the state machine, with the operation. Not part of the replicated state. It does not affect the outcome.</summary>
     public Action<string, Exception>? Failed { get; set; }
 
-    /// <summary>Called for each update that is taken back. Not part of the replicated state.</summary>
-    public Action<Invocation>? TakenBack { get; set; }
+    /// <summary>Called for each update that is rolled back. Not part of the replicated state.</summary>
+    public Action<Invocation>? RolledBack { get; set; }
 
     /// <inheritdoc cref="StateTransfer.Cuts"/>
     public List<StateCut> Cuts => _transfer.Cuts;

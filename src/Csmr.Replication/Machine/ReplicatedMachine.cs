@@ -106,11 +106,11 @@ public sealed class ReplicatedMachine
         set => _executor.Counter = value;
     }
 
-    /// <summary>Called for each update that is taken back. Not part of the replicated state.</summary>
-    internal Action<Invocation>? TakenBack
+    /// <summary>Called for each update that is rolled back. Not part of the replicated state.</summary>
+    internal Action<Invocation>? RolledBack
     {
-        get => _executor.TakenBack;
-        set => _executor.TakenBack = value;
+        get => _executor.RolledBack;
+        set => _executor.RolledBack = value;
     }
 
     internal Executor Executor => _executor;

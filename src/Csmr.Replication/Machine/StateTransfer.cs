@@ -26,7 +26,7 @@ internal sealed class StateTransfer(MachineFactory factory)
         // R1, R2: the cut contains exactly the operations that are ordered before it, at every group.
         TransferOperations.Cut or TransferOperations.Ready or TransferOperations.Commit => Footprint.Everything,
 
-        // G1: no step of an atomic operation is executed by one build and taken back by another.
+        // G1: no step of an atomic operation is executed by one build and rolled back by another.
         BuildSwitch.Operation => Footprint.Everything,
         TransferOperations.Verify => Footprint.None,
         _ => Staging,

@@ -161,7 +161,7 @@ internal sealed class Composite : OrderedOperation
 
     public bool ReadsOnly => Command.GiveUp == GiveUpRule.Always;
 
-    /// <summary>M10: whether no group can give it up any more. Until then, only steps that can be taken back are executed.</summary>
+    /// <summary>M10: whether no group can give it up any more. Until then, only steps that can be rolled back are executed.</summary>
     public bool IsPromised => Unpromised == 0 || Enumerable.Range(0, Cleared.Length).All(HasPromised);
 
     public bool IsExposable => IsExecuted && Array.TrueForAll(Cleared, static cleared => cleared);

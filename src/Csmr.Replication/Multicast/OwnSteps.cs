@@ -116,13 +116,13 @@ internal sealed class OwnSteps(StepExecutor steps, UndecidedSteps undecided, Cha
         }
         else
         {
-            // No answer shows the results of steps that are taken back (U5).
+            // No answer shows the results of steps that are rolled back (U5).
             foreach (var settled in composite.OwnResults.Where(static settled => settled.Result.Outcome is { IsDone: true }).ToArray())
             {
                 composite.Results[settled.Step] = settled with { Result = new StepResult(StepResultKind.Undone, null) };
             }
 
-            foreach (var step in undecided.TakeBack(composite))
+            foreach (var step in undecided.RollBack(composite))
             {
                 composite.Results[step] = composite.Results[step] with { Result = UndoFailed };
             }

@@ -17,7 +17,7 @@ internal static class StepFootprints
             }
 
             var footprint = run.Preview(step) is not { } preview ? Footprint.Everything
-                : run.IsFirstPhase(step) ? executor.FootprintToTakeBack(preview)
+                : run.IsFirstPhase(step) ? executor.FootprintToRollBack(preview)
                 : executor.GetFootprint(preview);
             if (footprint.IsEverything)
             {

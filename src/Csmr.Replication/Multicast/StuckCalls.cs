@@ -75,13 +75,13 @@ internal sealed class StuckCalls(
         return false;
     }
 
-    /// <summary>Takes back the steps of an operation, frees its keys and answers it.</summary>
+    /// <summary>Rolls back the steps of an operation, frees its keys and answers it.</summary>
     public void GiveUp(Composite composite, GroupId waitsFor)
     {
         if (!composite.IsGivenUp)
         {
             composite.GivenUpFor = waitsFor;
-            undecided.TakeBack(composite);
+            undecided.RollBack(composite);
             order.Free(composite);
             requests.GiveUp(composite);
         }

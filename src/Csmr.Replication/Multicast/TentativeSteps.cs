@@ -6,11 +6,11 @@ namespace Csmr.Replication.Multicast;
 /// <summary>
 /// Tentative execution (M7). If nothing conflicts with an operation, the group executes its steps when it proposes a timestamp, and sends
 /// the results with the proposal. If all groups propose the same clock, that clock is final, so the steps were executed in their place
-/// in the order. Else each group takes its steps back and executes them in their turn.
+/// in the order. Else each group rolls its steps back and executes them in their turn.
 /// </summary>
 internal sealed class TentativeSteps(Executor executor, StepExecutor steps, UndecidedSteps undecided, OwnSteps runner, CurrentEntry entry)
 {
-    /// <summary>Executes the steps of this group whose arguments are known, as far as they can be taken back.</summary>
+    /// <summary>Executes the steps of this group whose arguments are known, as far as they can be rolled back.</summary>
     public void Execute(Composite composite)
     {
         while (composite.Run.TryNext(composite.Self, out var step))
@@ -54,13 +54,13 @@ internal sealed class TentativeSteps(Executor executor, StepExecutor steps, Unde
         };
     }
 
-    /// <summary>The timestamp is final: keeps the results that are in their place, and takes the other steps of this group back.</summary>
+    /// <summary>The timestamp is final: keeps the results that are in their place, and rolls back the other steps of this group.</summary>
     public void Settle(VoteRound round, Composite composite, Timestamp final)
     {
         if (!IsInPlace(round.GetProposal(composite.Self)!, final))
         {
-            // A step that could not be taken back is not executed again.
-            TakeBack(composite).ForEach(step => runner.Settle(composite, step, OwnSteps.UndoFailed));
+            // A step that could not be rolled back is not executed again.
+            RollBack(composite).ForEach(step => runner.Settle(composite, step, OwnSteps.UndoFailed));
         }
 
         for (var group = 0; group < composite.Call.Destinations.Count; group++)
@@ -87,15 +87,15 @@ internal sealed class TentativeSteps(Executor executor, StepExecutor steps, Unde
         }
     }
 
-    /// <summary>Takes back this group's tentative steps, and returns those that failed. Results of other groups stay.</summary>
-    public List<int> TakeBack(Composite composite)
+    /// <summary>Rolls back this group's tentative steps, and returns those that failed. Results of other groups stay.</summary>
+    public List<int> RollBack(Composite composite)
     {
         if (!composite.IsTentative)
         {
             return [];
         }
 
-        var failed = undecided.TakeBack(composite);
+        var failed = undecided.RollBack(composite);
         foreach (var settled in composite.OwnResults.ToArray())
         {
             composite.Results.Remove(settled.Step);

@@ -5,7 +5,7 @@ using Csmr.Replication.Ports;
 
 namespace Csmr.Replication.Multicast;
 
-/// <summary>Executes steps that may be taken back. It saves the state before each, and holds back their writes until they stay.</summary>
+/// <summary>Executes steps that may be rolled back. It saves the state before each, and holds back their writes until they stay.</summary>
 internal sealed class UndecidedSteps(Executor executor, StepExecutor steps, CurrentEntry entry)
 {
     /// <summary>The memory of all saved states.</summary>
@@ -41,8 +41,8 @@ internal sealed class UndecidedSteps(Executor executor, StepExecutor steps, Curr
         Drop(composite);
     }
 
-    /// <summary>Takes the steps back, the last one first. Returns those that the state machine could not take back.</summary>
-    public List<int> TakeBack(Composite composite)
+    /// <summary>Rolls the steps back, the last one first. Returns those that the state machine could not roll back.</summary>
+    public List<int> RollBack(Composite composite)
     {
         var failed = new List<int>();
         for (var i = composite.Images.Count - 1; i >= 0; i--)

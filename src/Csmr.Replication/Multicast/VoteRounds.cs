@@ -199,7 +199,7 @@ internal sealed class VoteRounds(
     {
         if (round.Composite is { } composite)
         {
-            tentative.TakeBack(composite);
+            tentative.RollBack(composite);
             order.Void(composite);
             moves.Remove(composite);
             dropped.Add(composite);

@@ -60,7 +60,7 @@ public interface ICompositeRun
     bool IsNeededBy(int step, int group);
 
     /// <summary>
-    /// Whether a refusal takes back the other steps. Then the steps of the first phase run before the verdict: the groups vote, and all steps are kept if all votes are yes
+    /// Whether a refusal rolls back the other steps. Then the steps of the first phase run before the verdict: the groups vote, and all steps are kept if all votes are yes
     /// (U1, U2). Only from level <see cref="Levels.TakesStepsBack"/> on.
     /// </summary>
     bool IsUndoable => false;
@@ -120,7 +120,7 @@ public enum StepResultKind : byte
     /// <summary>An earlier refusal or fault has ended the operation.</summary>
     NotReached = 2,
 
-    /// <summary>It was done and taken back, because another step was refused. Only in answers to gateways.</summary>
+    /// <summary>It was done and rolled back, because another step was refused. Only in answers to gateways.</summary>
     Undone = 3,
 }
 

@@ -7,7 +7,7 @@ namespace Csmr.Services.Queues;
 internal readonly record struct FormerJob(long Number, Job? Job, int? DeadBefore);
 
 /// <summary>
-/// Encodes the data for taking back an update of a queue: the queue's name, its number of deleted dead jobs, and the changed jobs, the dead ones last. For a job that is still in the
+/// Encodes the data for rolling back an update of a queue: the queue's name, its number of deleted dead jobs, and the changed jobs, the dead ones last. For a job that is still in the
 /// queue, the content is omitted unless it was dead, because many leases and delays can end at once. If the queue had limits, they come
 /// last.
 /// </summary>
@@ -50,7 +50,7 @@ internal static class QueueImage
         return writer.ToArray();
     }
 
-    /// <summary>Takes the update back.</summary>
+    /// <summary>Rolls the update back.</summary>
     /// <param name="reader">The reader, after the name.</param>
     /// <param name="queue">The queue after the update.</param>
     public static void PutBack(ref WireReader reader, JobQueue queue)

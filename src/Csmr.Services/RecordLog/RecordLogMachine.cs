@@ -50,7 +50,7 @@ internal sealed class RecordLogMachine(long entryBytesMax) : IItemizedStateMachi
         }
     }
 
-    /// <summary>Only <c>append</c> is taken back (<see cref="OperationDefinition.CannotBeTakenBack"/>): the index of the last entry says all.</summary>
+    /// <summary>Only <c>append</c> is rolled back (<see cref="OperationDefinition.CannotBeTakenBack"/>): the index of the last entry says all.</summary>
     public ReadOnlyMemory<byte> Save(Invocation invocation, in ApplyContext context)
     {
         var writer = new WireWriter(16);

@@ -19,7 +19,7 @@ internal static class EntityOutcomes
 
     public static bool IsUnchanged(Outcome answer) => answer.Fields.Length > 1;
 
-    // With a possible refusal, an atomic operation takes its other steps back if this one fails.
+    // With a possible refusal, an atomic operation rolls its other steps back if this one fails.
     public static IEnumerable<RefusalDefinition> ListRefusals(bool isRead) => new RefusalDefinition[]
     {
         new(InvalidArgument, "An argument that another step has computed does not fit the method."),

@@ -21,7 +21,7 @@ internal static class TaskResults
         _ => Outcome.Done(Value.Of(false)),
     };
 
-    /// <summary>WF5: the last step of the atomic call of an operation. Its refusal takes the operation back.</summary>
+    /// <summary>WF5: the last step of the atomic call of an operation. Its refusal rolls the operation back.</summary>
     public static Outcome RecordOperation(this Instance instance, long number, byte[] answer) =>
         instance.FindWork(number) is { Type.Kind: WorkKind.Operation } task
             ? instance.Finish(number, task, new WorkflowEvent(EventTypes.TaskCompleted) { Data = Encoding.UTF8.GetString(answer) })

@@ -23,7 +23,7 @@ public sealed class GroupReplay
         (Group, _store) = (group, group.Machine is KvMachineType store ? new CountedStore(store) : null);
         _machine = new ReplicatedMachine(_store ?? group.Machine, group.Settings, limits: null, group.Id, new CompositeLanguage())
         {
-            TakenBack = TakenBack.Add,
+            RolledBack = RolledBack.Add,
         };
     }
 
@@ -38,11 +38,11 @@ public sealed class GroupReplay
     /// <summary>Every try of an atomic call that a gateway sent to this group, with its groups: others where keys were moved meanwhile.</summary>
     public HashSet<(RequestId Id, string Groups)> AtomicCalls { get; } = [];
 
-    /// <summary>Of a store: the key of each write that got a version, also if it was taken back.</summary>
+    /// <summary>Of a store: the key of each write that got a version, also if it was rolled back.</summary>
     public IReadOnlyList<string> WrittenKeys => _store?.Written ?? [];
 
-    /// <summary>The steps that were taken back: those of refused operations, and tentative ones that were not in their place (M7).</summary>
-    public List<Invocation> TakenBack { get; } = [];
+    /// <summary>The steps that were rolled back: of refused operations, and tentative ones that were not in their place (M7).</summary>
+    public List<Invocation> RolledBack { get; } = [];
 
     /// <summary>The number of atomic calls that are not finished at the end of the log.</summary>
     public int Pending => _machine.Pending.Count();

@@ -15,9 +15,9 @@ public static class ChaosManifest
     /// <summary>The groups that the atomic operations reach.</summary>
     public static readonly IReadOnlyList<string> AtomicGroups = [.. BankGroups, "ledger", "guards"];
 
-    /// <summary>The text of a manifest whose atomic operations take back their steps if one of them is refused.</summary>
+    /// <summary>The text of a manifest whose atomic operations roll back their steps if one of them is refused.</summary>
     /// <param name="nodes">The names of the replicas' silos: three or five.</param>
-    public static string TextThatTakesBack(IReadOnlyList<string> nodes) => Text(nodes).Replace("csmr/v1", "csmr/v2", StringComparison.Ordinal);
+    public static string TextThatRollsBack(IReadOnlyList<string> nodes) => Text(nodes).Replace("csmr/v1", "csmr/v2", StringComparison.Ordinal);
 
     /// <summary>The same with lanes: for both logs that composed operations append to, and for a store with a witness.</summary>
     /// <param name="nodes">The names of the replicas' silos: three or five.</param>

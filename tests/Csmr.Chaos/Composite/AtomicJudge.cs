@@ -18,7 +18,7 @@ public sealed class AtomicJudge(ServerCluster cluster, History history, CheckRep
 
     private string[] _knownWrites = [];
 
-    private IEnumerable<CallRecord> TakenBack =>
+    private IEnumerable<CallRecord> RolledBack =>
         history.Calls.Where(static call => call is { Operation: "transfer", End: CallEnd.Refused } && call.Arguments.GetProperty("to").GetString() == BankWorkload.Closed);
 
     private IEnumerable<CallRecord> Entering => history.Calls.Where(static call => call.Operation is "transfer" or "post" or "guarded");
@@ -187,7 +187,8 @@ public sealed class AtomicJudge(ServerCluster cluster, History history, CheckRep
             checks.Require(sum == BankWorkload.Opening * BankWorkload.Accounts.Count, () => $"a read of all accounts gives {sum}: {read.Answer}");
         }
 
-        checks.Checked($"U1: {TakenBack.Count()} transfers to an account that takes no money were refused, and their payers have it still");
+        checks.Checked(
+            $"U1: {RolledBack.Count()} transfers to an account that takes no money were refused, and their payers have it still");
         checks.Checked($"bank: {reads.Length} reads of all accounts have the same total; {Entering.Count()} calls with an entry in the ledger: each acknowledged one has exactly one, where it was told, in an order that respects real time; none that was refused has any");
     }
 

@@ -24,7 +24,7 @@ public sealed record LoadOptions
     /// <summary>Clients over REST of atomic operations.</summary>
     public int AtomicClients { get; init; } = 4;
 
-    /// <summary>Whether some transfers go to an account that can take no money. The manifest must take back what was done before.</summary>
+    /// <summary>Whether some transfers go to an account that can take no money. The manifest must roll back what was done before.</summary>
     public bool HasClosedAccount { get; init; }
 
     /// <summary>Clients of a program that was compiled against a release: in an upgrade only.</summary>

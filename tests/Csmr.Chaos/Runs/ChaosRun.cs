@@ -35,10 +35,10 @@ public sealed class ChaosRun
     private async Task<RunReport> RunAsync()
     {
         // A cluster that begins with a release has a manifest that the release understands.
-        var takesBack = _options.Release is not { Level: < Levels.TakesStepsBack };
+        var rollsBack = _options.Release is not { Level: < Levels.TakesStepsBack };
         var clusterOptions = new ServerClusterOptions
         {
-            Manifest = takesBack ? ChaosManifest.TextThatTakesBack : ChaosManifest.Text,
+            Manifest = rollsBack ? ChaosManifest.TextThatRollsBack : ChaosManifest.Text,
             Replicas = _options.Replicas,
             UsesSeeds = _options.UsesSeeds,
             IsKept = _options.IsKept,
@@ -56,7 +56,7 @@ public sealed class ChaosRun
         await using var released = await StartReleasedAsync(cluster);
         var loadOptions = _options.Load with
         {
-            HasClosedAccount = takesBack,
+            HasClosedAccount = rollsBack,
             IsThin = () => _options.IsBrief && (!_isFaultNear || cluster.Members.Any(static member => member.IsStarting)),
         };
         await using var load = await MixedLoad.StartAsync(cluster, loadOptions, _options.Seed, released?.Callers);

@@ -19,7 +19,7 @@ public sealed class FailingStepTests
     [InlineData("v3", Put + "," + Throw + """, "onRefusal": "continue"}""", "1")]
     [InlineData("v2", Put + "," + Throw + "}", "2")]
     [InlineData("v2", Throw + "}," + Put, "2")]
-    public void Transaction_WithAStepThatThrows_IsTakenBackFromTheThirdVersionOn(string version, string steps, string stored)
+    public void Transaction_WithAStepThatThrows_IsRolledBackFromTheThirdVersionOn(string version, string steps, string stored)
     {
         var gateway = Start(version);
 

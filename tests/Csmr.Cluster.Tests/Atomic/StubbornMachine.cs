@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace Csmr.Cluster.Tests.Atomic;
 
-/// <summary>A defective state machine of a user: it counts, and fails when it is to take a step back.</summary>
+/// <summary>A defective state machine of a user: it counts, and fails when it is to roll a step back.</summary>
 internal sealed class StubbornMachineType : IStateMachineType
 {
     public MachineDefinition Definition { get; } = new(

@@ -6,7 +6,7 @@ namespace Csmr.Cluster.Tests.Callers;
 public abstract partial class CallerContract
 {
     [Fact]
-    public async Task Changes_ComeInOrder_WithoutThoseThatWereTakenBack()
+    public async Task Changes_ComeInOrder_WithoutThoseThatWereRolledBack()
     {
         var key = $"{own}-followed/a";
         await Store.PutAsync(key, 1, cancellationToken: Stop);

@@ -53,7 +53,7 @@ public sealed class UpgradeTests
     }
 
     [Fact]
-    public async Task OperationThatTakesBackSteps_IsNotEnabledBeforeTheClusterIsRaised()
+    public async Task OperationThatRollsBackSteps_IsNotEnabledBeforeTheClusterIsRaised()
     {
         using var log = new LogLines();
         await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(UndoneCallTests.Manifest), silo => HaveOldData(silo.ConfigureLogging(logging => logging.AddProvider(log))));

@@ -6,7 +6,7 @@ namespace Csmr.Simulation.Tests.Multicast;
 public sealed class MulticastTests(ITestOutputHelper output)
 {
     private static readonly Probe[] Required =
-        [Probe.TookStepsBack, Probe.AnsweredTentatively, Probe.LevelRaised, Probe.StateCut, Probe.Expired, Probe.StartedFromSnapshot];
+        [Probe.RolledStepsBack, Probe.AnsweredTentatively, Probe.LevelRaised, Probe.StateCut, Probe.Expired, Probe.StartedFromSnapshot];
 
     [Theory]
     [InlineData(0, 800)]
@@ -32,7 +32,7 @@ public sealed class MulticastTests(ITestOutputHelper output)
         Closing.Check(
             campaign,
             runs,
-            [Probe.LeaderElected, Probe.TwoLeaders, Probe.AllDown, Probe.TornTail, Probe.CrashAtSend, Probe.DuplicateDelivered, Probe.WitnessVoted, Probe.TookStepsBack, Probe.AnsweredTentatively],
+            [Probe.LeaderElected, Probe.TwoLeaders, Probe.AllDown, Probe.TornTail, Probe.CrashAtSend, Probe.DuplicateDelivered, Probe.WitnessVoted, Probe.RolledStepsBack, Probe.AnsweredTentatively],
             runsForProbes: 200,
             static failure => failure.ToString(),
             output);

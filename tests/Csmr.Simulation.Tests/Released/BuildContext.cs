@@ -16,7 +16,7 @@ internal sealed class BuildContext : AssemblyLoadContext
     private const string ImplicitUsings = "global using System; global using System.Collections.Generic; global using System.IO; global using System.Linq;";
 
     private static readonly string Folder = Repository.At("tests", "Csmr.Simulation.Tests", "Released");
-    private static readonly string[] Rooms =
+    private static readonly string[] Projects =
     [
         "Csmr.Abstractions", "Csmr.Administration", "Csmr.Calls", "Csmr.Composition", "Csmr.Entities", "Csmr.Grains", "Csmr.Replication",
         "Csmr.Services", "Csmr.UserCode",
@@ -33,10 +33,10 @@ internal sealed class BuildContext : AssemblyLoadContext
     private BuildContext(string name, IReadOnlyDictionary<string, byte[]> assemblies, byte[]? build = null)
         : base(name)
     {
-        foreach (var (room, bytes) in assemblies.Append(new("Csmr.Build", build ?? CompileBuild(name, assemblies))))
+        foreach (var (project, bytes) in assemblies.Append(new("Csmr.Build", build ?? CompileBuild(name, assemblies))))
         {
             using var stream = new MemoryStream(bytes);
-            _apart.Add(room, LoadFromStream(stream));
+            _apart.Add(project, LoadFromStream(stream));
         }
 
         Build = (IBuild)Activator.CreateInstance(_apart["Csmr.Build"].GetType(typeof(Build).FullName!, throwOnError: true)!)!;
@@ -51,22 +51,22 @@ internal sealed class BuildContext : AssemblyLoadContext
     public static IBuild OfRelease(ReleasedFiles files) => Releases[files].Value.Build;
 
     /// <summary>Loads today's build with one assembly in the place of its own.</summary>
-    /// <param name="room">The assembly's name.</param>
+    /// <param name="project">The assembly's name.</param>
     /// <param name="mutant">Its bytes.</param>
     /// <returns>The build.</returns>
-    public static IBuild OfToday(string room, byte[] mutant) =>
-        new BuildContext("TODAY", new Dictionary<string, byte[]>(ReadToday()) { [room] = mutant }, TodaysBuild.Value).Build;
+    public static IBuild OfToday(string project, byte[] mutant) =>
+        new BuildContext("TODAY", new Dictionary<string, byte[]>(ReadToday()) { [project] = mutant }, TodaysBuild.Value).Build;
 
     /// <inheritdoc/>
     protected override Assembly? Load(AssemblyName assemblyName) => _apart.GetValueOrDefault(assemblyName.Name!);
 
     private static Dictionary<string, byte[]> ReadToday() =>
-        Rooms.ToDictionary(static name => name, static name => File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, $"{name}.dll")));
+        Projects.ToDictionary(static name => name, static name => File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, $"{name}.dll")));
 
     private static byte[] CompileBuild(string name, IReadOnlyDictionary<string, byte[]> assemblies)
     {
         var syntax = new CSharpParseOptions(LanguageVersion.Latest, DocumentationMode.None, preprocessorSymbols: [name]);
-        var others = LoadableAssemblies.Where(room => !assemblies.ContainsKey(room) && !Rooms.Contains(room));
+        var others = LoadableAssemblies.Where(project => !assemblies.ContainsKey(project) && !Projects.Contains(project));
         var compilation = CSharpCompilation.Create(
             "Csmr.Build",
             [CSharpSyntaxTree.ParseText(File.ReadAllText(Path.Combine(Folder, "Build.cs")), syntax), CSharpSyntaxTree.ParseText(ImplicitUsings, syntax)],

@@ -76,8 +76,8 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
     public void Mutant_OfWhatWasReleased_IsCaught(string name)
     {
         var mutant = Mutant.Read(Path.Combine(Mutants, name + ".txt"));
-        var room = mutant.Edits[0].File.Split('/')[1];
-        var changed = BuildContext.OfToday(room, new MutantCompiler(System.Reflection.Assembly.Load(room)).Compile(mutant));
+        var project = mutant.Edits[0].File.Split('/')[1];
+        var changed = BuildContext.OfToday(project, new MutantCompiler(System.Reflection.Assembly.Load(project)).Compile(mutant));
         foreach (var means in mutant.Catches)
         {
             var replay = new ReleaseReplay(changed, ReleasedFiles.Of(means.Means));

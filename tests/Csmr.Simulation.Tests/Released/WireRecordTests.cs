@@ -9,7 +9,7 @@ namespace Csmr.Simulation.Tests.Released;
 /// </summary>
 public sealed class WireRecordTests
 {
-    private static readonly string[] Rooms = ["Csmr.Client", "Csmr.Grains"];
+    private static readonly string[] Projects = ["Csmr.Client", "Csmr.Grains"];
 
     // A surrogate is the encoding of a type in an assembly without Orleans. It stands for the record of the same name.
     private const string Surrogate = "Surrogate";
@@ -23,8 +23,9 @@ public sealed class WireRecordTests
         var context = new ReleasedContext(ReleasedFiles.Of(commit).ReadAssemblies());
         try
         {
-            var then = Rooms.SelectMany(room => RecordsOf(context.LoadFromAssemblyName(new AssemblyName(room)))).ToDictionary(StringComparer.Ordinal);
-            var now = Rooms.SelectMany(static room => RecordsOf(Assembly.Load(room))).ToDictionary(StringComparer.Ordinal);
+            var then = Projects.SelectMany(project => RecordsOf(context.LoadFromAssemblyName(new AssemblyName(project))))
+                .ToDictionary(StringComparer.Ordinal);
+            var now = Projects.SelectMany(static project => RecordsOf(Assembly.Load(project))).ToDictionary(StringComparer.Ordinal);
             Assert.True(then.Count >= 19, $"only {then.Count} records were found");
             Assert.Empty(then.Where(record => !now.ContainsKey(record.Key)).Select(static record => record.Key));
             Assert.Empty(then.SelectMany(record => record.Value.Except(now[record.Key], StringComparer.Ordinal).Select(member => $"{record.Key}: {member}")));

@@ -48,11 +48,11 @@ public static class CrashMatrix
         ["three groups, one step hangs on another"] = [(0, false, "k0", -1), (1, false, "k0", -1), (2, false, "k0", 0)],
     };
 
-    /// <summary>Operations that take back their steps, with the condition of their last step: on an empty list it fails after an append, and holds after a read.</summary>
+    /// <summary>Operations that roll back their steps, with the condition of their last step: on an empty list it fails after an append, and holds after a read.</summary>
     private static readonly Dictionary<string, (int Group, bool IsRead, string Key, int After)[]> Undoable = new(StringComparer.Ordinal)
     {
         ["two groups, kept after a vote"] = [(0, false, "k0", -1), (1, true, "k0", -1)],
-        ["two groups, taken back"] = [(0, false, "k0", -1), (1, false, "k0", -1)],
+        ["two groups, rolled back"] = [(0, false, "k0", -1), (1, false, "k0", -1)],
     };
 
     private static readonly string[] Faults = ["crash before", "crash after", "pause past an election"];

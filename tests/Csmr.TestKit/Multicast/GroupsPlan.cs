@@ -53,7 +53,7 @@ internal sealed record GroupsPlan
     /// <summary>Whether all faults end as soon as every call is made, or at their time.</summary>
     public bool HealsEarly { get; init; } = true;
 
-    /// <summary>Whether some operations take back their steps if one of them is refused, as soon as all groups have the newest level.</summary>
+    /// <summary>Whether some operations roll back their steps if one of them is refused, as soon as all groups have the newest level.</summary>
     public bool Undoes { get; init; }
 
     /// <summary>When all faults end.</summary>

@@ -19,7 +19,7 @@ public sealed class ListCall(string name, long beganAt)
     /// <summary>The items that it appends, where it is executed: (group and key, item, whether surely).</summary>
     public List<(string Key, long Item, bool IsConditional)> Appends { get; } = [];
 
-    /// <summary>Whether it was refused, and had to take back everything.</summary>
+    /// <summary>Whether it was refused, and had to roll back everything.</summary>
     public bool IsRefused { get; set; }
 
     /// <summary>The lists that it was answered.</summary>

@@ -17,7 +17,7 @@ internal sealed record ListRequest(ListCall History, RequestId Id, int[] Groups,
     /// <summary>Whether it is a cut.</summary>
     public bool IsCut { get; init; }
 
-    /// <summary>Whether it takes back its steps if one of them is refused.</summary>
+    /// <summary>Whether it rolls back its steps if one of them is refused.</summary>
     public bool IsUndoable { get; init; }
 
     /// <summary>Whether the answers say that it was refused.</summary>
@@ -32,7 +32,7 @@ internal sealed record ListRequest(ListCall History, RequestId Id, int[] Groups,
             return false;
         }
 
-        // U2: no group has kept what others took back. U5: no answer shows a result that was taken back.
+        // U2: no group has kept what others rolled back. U5: no answer shows a result that was rolled back.
         return !Array.Exists(results, static result => result.Outcome is { IsDone: true })
             ? true
             : throw new ViolationException("U2", $"{History.Name} is refused in one group, and shows results in another");
@@ -76,7 +76,7 @@ internal sealed class ListRequests(SimulationRandom random, int groups, int keys
     /// <summary>Decides which steps need the newest level, though their groups may not have it yet (V2); null for none.</summary>
     public SimulationRandom? Anew { get; set; }
 
-    /// <summary>Decides which calls take back their steps if one of them is refused; null for none. All groups must have the newest level.</summary>
+    /// <summary>Decides which calls roll back their steps if one of them is refused; null for none. All groups must have the newest level.</summary>
     public SimulationRandom? Undoes { get; set; }
 
     /// <summary>The name of a group.</summary>
@@ -165,7 +165,7 @@ internal sealed class ListRequests(SimulationRandom random, int groups, int keys
         return Undoable(history, id, destinations, [.. steps.Select(step => (step, MayBeRefused: !step.IsRead && Undoes!.Chance(400), IsRequired: Undoes!.Chance(200)))]);
     }
 
-    /// <summary>A call that takes back its steps if one of them is refused.</summary>
+    /// <summary>A call that rolls back its steps if one of them is refused.</summary>
     /// <param name="history">Gets its appends.</param>
     /// <param name="id">Its id.</param>
     /// <param name="destinations">Its groups.</param>

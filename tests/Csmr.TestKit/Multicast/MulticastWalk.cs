@@ -245,7 +245,7 @@ public sealed class MulticastWalk
         call.History.IsRefused = call.Request.IsRefused(call.Answers.Values);
         if (call.History.IsRefused && call.Answers.Count > 1)
         {
-            Probes.Hit(Probe.TookStepsBack);
+            Probes.Hit(Probe.RolledStepsBack);
         }
 
         foreach (var (group, outcome) in call.Answers)

@@ -265,7 +265,7 @@ internal sealed class SimulatedGateways
         history.IsRefused = attempt.Request.IsRefused(attempt.Answers.Values);
         if (history.IsRefused && attempt.Answers.Count > 1)
         {
-            _simulation.Hit(Probe.TookStepsBack);
+            _simulation.Hit(Probe.RolledStepsBack);
         }
 
         foreach (var (group, outcome) in attempt.Answers)

@@ -2,7 +2,7 @@ using Csmr.Replication.Ports;
 
 namespace Csmr.TestKit.Multicast;
 
-/// <summary>A step of a simulated operation that takes back its steps if one of them is refused.</summary>
+/// <summary>A step of a simulated operation that rolls back its steps if one of them is refused.</summary>
 /// <param name="Group">The position of its group.</param>
 /// <param name="Invocation">The packed invocation.</param>
 /// <param name="After">The earlier step on whose result it hangs, or -1: it is skipped if that one did not end well, or if its first list has an odd length.</param>

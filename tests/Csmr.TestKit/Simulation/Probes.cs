@@ -114,8 +114,8 @@ public enum Probe
     /// <summary>A replica that had stopped there went on with the newer program.</summary>
     WentOnUpgraded,
 
-    /// <summary>A refused operation over several groups has taken back its steps.</summary>
-    TookStepsBack,
+    /// <summary>A refused operation over several groups has rolled back its steps.</summary>
+    RolledStepsBack,
 
     /// <summary>A gateway had the answer of a composite operation before the groups knew their proposals.</summary>
     AnsweredTentatively,

@@ -9,7 +9,7 @@ using Csmr.Unit.Tests.Composition;
 namespace Csmr.Unit.Tests.Changes;
 
 /// <summary>
-/// W1 to W3. Clients follow a store of two groups while calls count its keys up by one, delete them and let them expire. Some atomic calls add 1,000 and are taken back. So a client sees a
+/// W1 to W3. Clients follow a store of two groups while calls count its keys up by one, delete them and let them expire. Some atomic calls add 1,000 and are rolled back. So a client sees a
 /// missing, repeated or undone change at once. Clients change their replica with each page, and lose the end of pages.
 /// </summary>
 public sealed class ChangeWalkTests

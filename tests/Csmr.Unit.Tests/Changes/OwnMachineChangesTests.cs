@@ -59,9 +59,9 @@ public sealed class OwnMachineChangesTests
         Assert.True(_group.HasEqualReplicas);
     }
 
-    /// <summary>The machine reports changes also while it takes a step back.</summary>
+    /// <summary>The machine reports changes also while it rolls a step back.</summary>
     [Fact]
-    public void Follower_HearsNothingOfStepsThatAreTakenBack()
+    public void Follower_HearsNothingOfStepsThatAreRolledBack()
     {
         Assert.Equal(["reset start", "synced"], ReadEvents());
         SetBoth(1, 2);

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace Csmr.Unit.Tests.Composition;
 
-/// <summary>A machine of a user that can neither take back single updates nor hand out keys.</summary>
+/// <summary>A machine of a user that can neither roll back single updates nor hand out keys.</summary>
 internal sealed class PileMachine : IStateMachineType
 {
     public MachineDefinition Definition { get; } = new(

@@ -54,7 +54,7 @@ public sealed class TransactionCompilerTests
     {
         var operation = Compile(Sharded, """{"in":{"seen":7},"steps":[{"id":"a","call":"get","with":{"key":"a"},"require":{"equals":["$a.version","$in.seen"]}},{"call":"put","with":{"key":"b","value":"$a.version"}}]}""");
 
-        Assert.True(operation.TakesStepsBack);
+        Assert.True(operation.RollsStepsBack);
         Assert.IsType<EqualsExpression>(operation.Steps[0].Require);
         Assert.Null(operation.Steps[1].When);
     }

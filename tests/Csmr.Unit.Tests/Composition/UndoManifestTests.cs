@@ -120,7 +120,7 @@ public sealed class UndoManifestTests
     }
 
     [Fact]
-    public void Explanation_OfAnOperationThatTakesStepsBack_ShowsPhases()
+    public void Explanation_OfAnOperationThatRollsStepsBack_ShowsPhases()
     {
         var plan = Compile("csmr/v2", With("onRefusal: undo")).Plan!;
         var text = new PlanText(plan).Operation(plan.Operations.Single(static operation => operation.Name == "transfer"));
@@ -144,7 +144,7 @@ public sealed class UndoManifestTests
     [Theory]
     [InlineData("undo", "CSMR2014 at 4:28")]
     [InlineData("keep", "")]
-    public void Machine_ThatCannotTakeBackSingleUpdates_IsWarnedOfIfItHasTo(string rule, string expected)
+    public void Machine_ThatCannotRollBackSingleUpdates_IsWarnedOfIfItHasTo(string rule, string expected)
     {
         var text = $$$"""
             apiVersion: csmr/v2

@@ -23,7 +23,7 @@ public sealed class EntityMachineTests
     }
 
     [Fact]
-    public void PutBack_OfANewEntity_TakesItsLaterCallBack()
+    public void PutBack_OfANewEntity_RollsBackItsLaterCall()
     {
         var (machine, context) = (Purses.Create(MachineSettings.Defaults(Purses.Definition)), new ApplyContext(new Slot(1), 1000, default));
         var reserve = new MachineUnderTest(Purses).Invocation("reserve", ("key", "anna"), ("name", "one"), ("seconds", 1));

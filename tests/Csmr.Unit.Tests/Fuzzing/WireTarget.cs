@@ -118,7 +118,7 @@ internal static class WireTarget
     {
         var id = new RequestId(new SessionId(1, 2), 300, 1);
         GroupId[] groups = [new("events"), new("kv.0")];
-        var calls = Enumerable.Range(0, 20).Select(static seed => new RandomCall(seed, takesStepsBack: seed % 2 == 1, Levels.Newest))
+        var calls = Enumerable.Range(0, 20).Select(static seed => new RandomCall(seed, rollsStepsBack: seed % 2 == 1, Levels.Newest))
             .Select(static call => CompositeCall.Of(call.Plan, call.Arguments).Program.ToBytes()).ToArray();
         var whole = new MulticastCall(groups, calls[0]).Pack();
         yield return With(7, CommandBatch.PackIds([id, id with { Step = 0 }]));

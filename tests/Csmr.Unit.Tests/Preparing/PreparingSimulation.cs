@@ -9,7 +9,7 @@ using Csmr.UserCode;
 namespace Csmr.Unit.Tests.Preparing;
 
 /// <summary>
-/// X1. Makes the logs of two groups: batches of any size, repeated calls, atomic calls that hold keys and are taken back, later calls that
+/// X1. Makes the logs of two groups: batches of any size, repeated calls, atomic calls that hold keys and are rolled back, later calls that
 /// become due, and restores. Each group has a <see cref="ReplicaPair"/>.
 /// </summary>
 internal sealed class PreparingSimulation

@@ -31,7 +31,7 @@ public sealed class ImageTests
     }
 
     [Fact]
-    public void Save_OfWhatCannotBeTakenBack_IsNoImage()
+    public void Save_OfWhatCannotBeRolledBack_IsNoImage()
     {
         var type = new RecordLogMachineType();
         Assert.True(Make(type, Levels.Newest).Save(Call(type, "truncate", Value.Of(1)), Context)!.Value.Length > MachineImages.BytesMax);

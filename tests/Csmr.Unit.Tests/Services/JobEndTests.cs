@@ -3,7 +3,7 @@ using Csmr.TestKit.Machines;
 
 namespace Csmr.Unit.Tests.Services;
 
-/// <summary>What a queue says of a job that has ended. Each call is also taken back once.</summary>
+/// <summary>What a queue says of a job that has ended. Each call is also rolled back once.</summary>
 public sealed class JobEndTests
 {
     private MachineUnderTest _jobs = new(new QueueMachineType()) { Version = Levels.Newest };

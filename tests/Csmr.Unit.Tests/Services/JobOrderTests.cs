@@ -3,7 +3,7 @@ using Csmr.TestKit.Machines;
 
 namespace Csmr.Unit.Tests.Services;
 
-/// <summary>Priorities, order keys (Q1), results and reasons. Each call is also taken back once.</summary>
+/// <summary>Priorities, order keys (Q1), results and reasons. Each call is also rolled back once.</summary>
 public sealed class JobOrderTests
 {
     private MachineUnderTest _jobs = new(new QueueMachineType(), ("attemptsMax", Value.Of(1))) { Version = Levels.Newest };

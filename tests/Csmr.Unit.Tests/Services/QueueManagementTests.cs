@@ -4,7 +4,7 @@ using Csmr.TestKit.Machines;
 namespace Csmr.Unit.Tests.Services;
 
 /// <summary>
-/// Jobs are found and cancelled, and queues are emptied and limited. Each call is also taken back once, and follows a snapshot.
+/// Jobs are found and cancelled, and queues are emptied and limited. Each call is also rolled back once, and follows a snapshot.
 /// </summary>
 public sealed class QueueManagementTests
 {

@@ -4,7 +4,7 @@ using Csmr.TestKit.Machines;
 
 namespace Csmr.Unit.Tests.Services;
 
-/// <summary>A queue has settings of its own. Each call is also taken back once, and follows a snapshot.</summary>
+/// <summary>A queue has settings of its own. Each call is also rolled back once, and follows a snapshot.</summary>
 public sealed class QueueSettingsTests
 {
     private MachineUnderTest _jobs =

@@ -6,7 +6,7 @@ using Csmr.TestKit.Machines;
 
 namespace Csmr.Unit.Tests.Services;
 
-/// <summary>Recurring jobs (N1). Each call is also taken back once.</summary>
+/// <summary>Recurring jobs (N1). Each call is also rolled back once.</summary>
 public sealed class ScheduleTests
 {
     private MachineUnderTest _schedules = new(new ScheduleMachineType()) { Version = Levels.Newest, TimeMs = ToMs("2026-01-01 00:10") };

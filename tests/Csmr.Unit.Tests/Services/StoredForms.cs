@@ -19,7 +19,7 @@ internal static class StoredForms
         return moved;
     }
 
-    /// <summary>Executes an update on a copy, takes it back there, and then executes it on both. The copy must answer and end like the machine.</summary>
+    /// <summary>Executes an update on a copy, rolls it back there, and then executes it on both. The copy must answer and end like the machine.</summary>
     public static Answer CallAfterUndo(this MachineUnderTest machine, string operation, params (string Name, object? Value)[] arguments)
     {
         var (call, context) = (machine.Invocation(operation, arguments), new ApplyContext(new Slot(1), machine.TimeMs, SessionId.None));

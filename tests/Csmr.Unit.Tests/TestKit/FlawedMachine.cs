@@ -62,7 +62,7 @@ public sealed class FlawedMachineType(Flaw flaw) : IStateMachineType
         flaw is Flaw.SaveForgetsNumber or Flaw.PutBackOfAllKeys ? new FlawedUndoableMachine(flaw) : new FlawedMachine(flaw);
 }
 
-/// <summary>Takes back single updates, but saves too little, or puts back what other updates have changed since.</summary>
+/// <summary>Rolls back single updates, but saves too little, or puts back what other updates have changed since.</summary>
 internal sealed class FlawedUndoableMachine(Flaw flaw) : FlawedMachine(flaw), IUndoableStateMachine
 {
     private readonly Flaw _flaw = flaw;

@@ -11,7 +11,7 @@ internal enum CallProgress : byte
     /// <summary>This group has not executed it.</summary>
     Waiting = 1,
 
-    /// <summary>This group has executed all its steps, and can take them back. It may have answered tentatively.</summary>
+    /// <summary>This group has executed all its steps, and can roll them back. It may have answered tentatively.</summary>
     Tentative = 2,
 
     /// <summary>This group has executed steps for good.</summary>

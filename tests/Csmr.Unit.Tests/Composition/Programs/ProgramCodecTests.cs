@@ -11,7 +11,7 @@ public sealed class ProgramCodecTests
     {
         for (var seed = 0; seed < 2000; seed++)
         {
-            var call = new RandomCall(seed, takesStepsBack: seed % 2 == 1, seed % 3 == 0 ? Levels.Newest : Levels.First);
+            var call = new RandomCall(seed, rollsStepsBack: seed % 2 == 1, seed % 3 == 0 ? Levels.Newest : Levels.First);
             var program = CompositeCall.Of(call.Plan, call.Arguments).Program;
             var bytes = program.ToBytes();
             var read = CompositeProgram.Read(bytes);
@@ -32,7 +32,7 @@ public sealed class ProgramCodecTests
         for (var seed = 0; seed < 20_000; seed++)
         {
             var random = new Random(seed);
-            var call = new RandomCall(seed % 500, takesStepsBack: seed % 2 == 1, seed % 3 == 0 ? Levels.Newest : Levels.First);
+            var call = new RandomCall(seed % 500, rollsStepsBack: seed % 2 == 1, seed % 3 == 0 ? Levels.Newest : Levels.First);
             var bytes = CompositeCall.Of(call.Plan, call.Arguments).Program.ToBytes();
             for (var edits = random.Next(1, 4); edits > 0; edits--)
             {

@@ -30,9 +30,9 @@ internal sealed class RandomCall
 
     /// <summary>Makes one.</summary>
     /// <param name="seed">Decides everything.</param>
-    /// <param name="takesStepsBack">Whether a refusal takes back the steps. Then steps may require something, and machines have no defects: they refuse only what their operations declare.</param>
+    /// <param name="rollsStepsBack">Whether a refusal rolls back the steps. Then steps may require something, and machines have no defects: they refuse only what their operations declare.</param>
     /// <param name="level">The level of its expressions. From level 8 on, the machines of marked steps may throw.</param>
-    public RandomCall(int seed, bool takesStepsBack = false, int level = Levels.First)
+    public RandomCall(int seed, bool rollsStepsBack = false, int level = Levels.First)
     {
         (_seed, _random, _isThird) = (seed, new Random(seed), level >= Levels.ThirdManifestVersion);
         _steps = new(() => CompositeCall.Of(Plan!, Arguments!).Program.Steps.ToDictionary(static step => step.Operation, StringComparer.Ordinal));
@@ -59,7 +59,7 @@ internal sealed class RandomCall
             Value.Of(Text()), Value.Of(Number()), _random.Next(3) == 0 ? Value.Null : Value.Of(_random.Next(2) == 0),
             _random.Next(3) == 0 ? Value.Null : Value.OfJson("""{"count":3,"list":[1]}"""u8.ToArray()),
         ];
-        if (takesStepsBack)
+        if (rollsStepsBack)
         {
             Plan = Plan with { OnRefusal = UndoRule.Undo, Steps = [.. steps.Select(Undoable)] };
         }
@@ -92,7 +92,7 @@ internal sealed class RandomCall
         };
     }
 
-    /// <summary>What the machines of an operation that takes back its steps answer.</summary>
+    /// <summary>What the machines of an operation that rolls back its steps answer.</summary>
     /// <param name="operation">The operation.</param>
     /// <param name="arguments">Its arguments.</param>
     /// <param name="state">The state of the group.</param>

@@ -79,7 +79,7 @@ public sealed class UndoRulesTests
     [InlineData("transfer", "112", "a", "b", "3")]
     [InlineData("ranged", "12", "k")]
     [InlineData("only-ranged", "", "k")]
-    public void Call_NeedsUndo_OnlyIfARefusalMayMeetSomethingToTakeBack(string operation, string phases, params string[] arguments)
+    public void Call_NeedsUndo_OnlyIfARefusalMayMeetSomethingToRollBack(string operation, string phases, params string[] arguments)
     {
         var plan = Operations[operation];
         Value[] values = [.. plan.Parameters.Zip(arguments, static (parameter, text) => parameter.Type.Carrier switch
@@ -142,7 +142,7 @@ public sealed class UndoRulesTests
 
     /// <summary>A repetition after the change of the manifest is the same request.</summary>
     [Fact]
-    public void Request_IsTheSame_WhetherOrNotARefusalTakesStepsBack()
+    public void Request_IsTheSame_WhetherOrNotARefusalRollsStepsBack()
     {
         Value[] arguments = [Value.Of("a"), Value.Of("b"), Value.Of(3)];
         var kept = new PlanRun(Operations["transfer"], arguments);

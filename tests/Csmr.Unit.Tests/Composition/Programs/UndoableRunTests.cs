@@ -12,7 +12,7 @@ public sealed class UndoableRunTests
         var counts = new SortedDictionary<string, int>(StringComparer.Ordinal);
         for (var seed = 0; seed < 6_000; seed++)
         {
-            var call = new RandomCall(seed, takesStepsBack: true, seed % 2 == 0 ? Levels.Newest : Levels.First);
+            var call = new RandomCall(seed, rollsStepsBack: true, seed % 2 == 0 ? Levels.Newest : Levels.First);
             var (inTurn, atGroups) = (new Machines(call), new Machines(call));
             var one = StepByStep(call, inTurn);
             var other = new GroupsOfCall(call, atGroups, new Random(seed + 1)).Run();

@@ -6,8 +6,8 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Csmr.Architecture.Tests;
 
-/// <summary>Sizes, names and habits that hold in every room.</summary>
-public sealed partial class HouseRuleTests
+/// <summary>Sizes, names and habits that hold in every project.</summary>
+public sealed partial class ConventionTests
 {
     private const int FileLinesMax = 400;
     private const int TypeLinesMax = 500;
@@ -24,7 +24,7 @@ public sealed partial class HouseRuleTests
         ["Csmr.Services.Queues.QueueOperations"] = "a static table of operations, as above",
     };
 
-    public static TheoryData<string> Rooms => [.. ProjectFiles.Projects("src").Except(ProjectFiles.OnlyPacked)];
+    public static TheoryData<string> Projects => [.. ProjectFiles.Projects("src").Except(ProjectFiles.OnlyPacked)];
 
     [Fact]
     public void Sources_OfSrc_AreAtMost400LinesLong() =>
@@ -58,9 +58,9 @@ public sealed partial class HouseRuleTests
         Offenders.None(LongFiles.Keys.Where(file => !File.Exists(Repository.At(file))));
 
     [Theory]
-    [MemberData(nameof(Rooms))]
-    public void TypeNames_OfARoom_DoNotEndInAWordThatSaysNothing(string room) =>
-        Offenders.None(ProjectFiles.DeclaredTypes(room).Where(name => EmptyWord().IsMatch(name)));
+    [MemberData(nameof(Projects))]
+    public void TypeNames_OfAProject_DoNotEndInAWordThatSaysNothing(string project) =>
+        Offenders.None(ProjectFiles.DeclaredTypes(project).Where(name => EmptyWord().IsMatch(name)));
 
     /// <summary>A test waits for something, never for a while. A pause that is not synchronisation says why: <c>// pause: ...</c></summary>
     [Fact]

@@ -8,8 +8,10 @@ using Csmr.Replication.Paxos;
 
 namespace Csmr.Cluster.Tests.Atomic;
 
-/// <summary>Steps that cannot be taken back: too large ones are refused before they change anything, and defects of a state machine are told.</summary>
-public sealed class NotTakenBackTests
+/// <summary>
+/// Steps that cannot be rolled back: too large ones are refused before they change anything, and defects of a state machine are told.
+/// </summary>
+public sealed class NotRolledBackTests
 {
     private const string Manifest = """
         apiVersion: csmr/v2
@@ -64,13 +66,13 @@ public sealed class NotTakenBackTests
         Assert.Equal(["cleared:refused", "taken:undone"], refused.Steps.Select(static step => $"{step.Step}:{step.State}"));
         Assert.Contains("\"result\":5", Text(await cluster.CallAsync("count-all", """{"prefix": "k"}""")), StringComparison.Ordinal);
 
-        // A part of them can be taken back.
+        // A part of them can be rolled back.
         var done = await cluster.CallAsync("clear-and-take", """{"prefix": "k1", "key": "a"}""");
         Assert.True(done.Status == CallStatus.Done, done.Message);
     }
 
     [Fact]
-    public async Task Refusal_WhenAMachineCannotTakeItsStepBack_SaysThatTheStepIsDone()
+    public async Task Refusal_WhenAMachineCannotRollItsStepBack_SaysThatTheStepIsDone()
     {
         await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest, new StubbornMachineType()));
         var failed = await cluster.CallAsync("count-and-take", """{"key": "empty"}""");
@@ -78,9 +80,9 @@ public sealed class NotTakenBackTests
         Assert.Equal("{\"result\":2}", Text(await cluster.CallAsync("count", "{}")));
     }
 
-    /// <summary>M7: the other group proposes a larger clock, so the tentative step should be taken back and executed again. It cannot be, and must not be executed twice.</summary>
+    /// <summary>M7: the other group proposes a larger clock, so the tentative step should be rolled back and executed again. It cannot be, and must not be executed twice.</summary>
     [Fact]
-    public void TentativeStep_ThatCannotBeTakenBack_IsNotExecutedTwice()
+    public void TentativeStep_ThatCannotBeRolledBack_IsNotExecutedTwice()
     {
         var plan = SamplePlan.OfText(Manifest, new StubbornMachineType());
         var operation = plan.Operations.Single(static operation => operation.Name == "count-and-take");
