@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Csmr.Composition.Compiling.Checks;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Json;
 using Csmr.Composition.Manifests;

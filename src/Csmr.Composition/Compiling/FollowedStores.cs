@@ -1,4 +1,5 @@
 using Csmr.Changes;
+using Csmr.Composition.Compiling.Checks;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;

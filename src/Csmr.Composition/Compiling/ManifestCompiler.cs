@@ -1,3 +1,4 @@
+using Csmr.Composition.Compiling.Checks;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Methods;
@@ -52,7 +53,7 @@ public static class ManifestCompiler
         };
         plan = WorkflowCompiler.Apply(plan, loader.Files, context);
         plan = MessageRoutes.Apply(plan, loader.Files, context);
-        plan = UpkeepChecks.Apply(plan, loader.Files, findings);
+        plan = UpkeepCompiler.Apply(plan, loader.Files, findings);
         if (findings.HasError)
         {
             return new CompilationResult(null, findings.Sorted(source.Path));

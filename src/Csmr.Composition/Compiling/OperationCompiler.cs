@@ -1,3 +1,4 @@
+using Csmr.Composition.Compiling.Checks;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Json;
 using Csmr.Composition.Manifests;

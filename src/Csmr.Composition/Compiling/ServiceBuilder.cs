@@ -1,4 +1,5 @@
 using System.Globalization;
+using Csmr.Composition.Compiling.Checks;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Json;
 using Csmr.Composition.Manifests;

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
+using Csmr.Composition.Compiling.Checks;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Json;
 using Csmr.Composition.Manifests;

@@ -1,3 +1,5 @@
+using Csmr.Composition.Compiling.Checks;
+
 namespace Csmr.Composition.Plans;
 
 /// <summary>Tells why keys cannot be moved.</summary>
@@ -7,7 +9,7 @@ public static class MoveObstacles
     public static string? FindDifference(GroupPlan home, GroupPlan into)
     {
         var machine = home.Machine.Definition;
-        if (Compiling.PlanChecks.TryCreateMachine(home) is not IDivisibleStateMachine)
+        if (PlanChecks.TryCreateMachine(home) is not IDivisibleStateMachine)
         {
             return $"the keys of a {machine.Name} cannot be moved: its machine does not hand them out (IDivisibleStateMachine)";
         }

@@ -4,7 +4,7 @@ using Csmr.Composition.Model;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
 
-namespace Csmr.Composition.Compiling;
+namespace Csmr.Composition.Compiling.Checks;
 
 /// <summary>Checks a whole plan.</summary>
 internal static class PlanChecks

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Yaml;
 
-namespace Csmr.Composition.Compiling;
+namespace Csmr.Composition.Compiling.Checks;
 
 /// <summary>Warns of constants whose value differs from the probable intention.</summary>
 internal static partial class ConstantChecks

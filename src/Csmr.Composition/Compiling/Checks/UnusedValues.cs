@@ -2,7 +2,7 @@ using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 
-namespace Csmr.Composition.Compiling;
+namespace Csmr.Composition.Compiling.Checks;
 
 /// <summary>Refuses values under <c>in</c> that no step uses. A step without <c>with</c> would otherwise run without an argument whose name is misspelt.</summary>
 internal static class UnusedValues

@@ -2,7 +2,7 @@ using Csmr.Composition.Findings;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
 
-namespace Csmr.Composition.Compiling;
+namespace Csmr.Composition.Compiling.Checks;
 
 /// <summary>Checks a compiled transaction against the plan's groups.</summary>
 /// <param name="plan">The plan.</param>

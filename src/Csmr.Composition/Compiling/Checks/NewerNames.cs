@@ -1,7 +1,7 @@
 using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
 
-namespace Csmr.Composition.Compiling;
+namespace Csmr.Composition.Compiling.Checks;
 
 /// <summary>Detects names that are unknown only because the manifest has an older version.</summary>
 internal static class NewerNames

@@ -4,8 +4,8 @@ using Csmr.Composition.Plans;
 
 namespace Csmr.Composition.Compiling;
 
-/// <summary>Checks the keys <c>verify</c>, <c>balance</c> and <c>spares</c> against the rest of the manifest.</summary>
-internal static class UpkeepChecks
+/// <summary>Compiles the keys <c>verify</c> and <c>balance</c>, and checks them and <c>spares</c> against the other keys.</summary>
+internal static class UpkeepCompiler
 {
     /// <summary>Returns the plan with the settings of the root file.</summary>
     public static Plan Apply(Plan plan, IReadOnlyList<ManifestFile> files, FindingList findings)

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Csmr.Composition.Compiling;
+namespace Csmr.Composition.Compiling.Checks;
 
 /// <summary>Translates operators that people write as in a programming language: <c>-$in.cents</c>, <c>$in.count + 1</c>, <c>!$put.ok</c>.</summary>
 internal static partial class OperatorAdvice

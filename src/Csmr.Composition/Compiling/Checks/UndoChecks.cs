@@ -3,7 +3,7 @@ using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
 
-namespace Csmr.Composition.Compiling;
+namespace Csmr.Composition.Compiling.Checks;
 
 /// <summary>Checks what a refusal of one step means to the other steps of an atomic operation.</summary>
 /// <param name="version">The version of the manifest.</param>

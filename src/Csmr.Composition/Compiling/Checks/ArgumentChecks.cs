@@ -4,7 +4,7 @@ using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
 
-namespace Csmr.Composition.Compiling;
+namespace Csmr.Composition.Compiling.Checks;
 
 /// <summary>Judges the known parts of a step's argument as the gateway judges the argument of a single call.</summary>
 internal static class ArgumentChecks
