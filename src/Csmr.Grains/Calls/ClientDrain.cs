@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Connections;
 using Orleans.Runtime;
 
 namespace Csmr.Grains.Calls;
@@ -5,7 +6,7 @@ namespace Csmr.Grains.Calls;
 /// <summary>
 /// Lets the last answers to Orleans clients leave before the silo closes their connections. Orleans itself does not wait for them. A client that lost its answer so would wait until
 /// its own time is over, and would not know whether the call was executed. (Orleans' <c>WaitForMessageToBeQueuedForOutboundTime</c> would delay the stop of each silo, also
-/// of one that no client has called.)
+/// of one without clients.)
 /// </summary>
 internal sealed class ClientDrain(TimeProvider clock) : ILifecycleParticipant<ISiloLifecycle>
 {
@@ -13,15 +14,14 @@ internal sealed class ClientDrain(TimeProvider clock) : ILifecycleParticipant<IS
 
     private volatile bool _hasClients;
 
-    /// <summary>A client has called.</summary>
-    public void Note()
+    public bool HasClients => _hasClients;
+
+    /// <summary>Notes each connection of a client. The services of the silo's own program need none, so they do not delay its stop.</summary>
+    public ConnectionDelegate Watch(ConnectionDelegate next) => connection =>
     {
-        // The field is read first. If every call wrote it, its line of memory would go from processor to processor.
-        if (!_hasClients)
-        {
-            _hasClients = true;
-        }
-    }
+        _hasClients = true;
+        return next(connection);
+    };
 
     /// <summary>Runs after all calls have ended, and before the connections are closed.</summary>
     /// <param name="lifecycle">The silo's.</param>
@@ -30,7 +30,7 @@ internal sealed class ClientDrain(TimeProvider clock) : ILifecycleParticipant<IS
 
     private async Task StopAsync(CancellationToken cancellationToken)
     {
-        if (_hasClients)
+        if (HasClients)
         {
             await Task.Delay(AnswersLeaveWithin, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

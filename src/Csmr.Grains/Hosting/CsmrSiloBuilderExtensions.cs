@@ -79,6 +79,8 @@ public static class CsmrSiloBuilderExtensions
         services.AddOptions<SiloConnectionOptions>().PostConfigure<TimeProvider>(static (connections, clock) =>
             connections.ConfigureGatewayInboundConnection(clients => clients.Use(next => RefusedClients.WaitForAnswer(next, clock))));
         services.TryAddSingleton<ClientDrain>();
+        services.AddOptions<SiloConnectionOptions>().PostConfigure<ClientDrain>(static (connections, drain) =>
+            connections.ConfigureGatewayInboundConnection(clients => clients.Use(drain.Watch)));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, ClientDrain>(static provider => provider.GetRequiredService<ClientDrain>()));
         services.AddOptions<GatewayOptions>().Configure(options => configure?.Invoke(options)).ValidateOnStart();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<GatewayOptions>, GatewayOptionsValidator>());
