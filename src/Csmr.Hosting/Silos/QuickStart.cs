@@ -3,7 +3,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Serialization.Configuration;
 using Orleans.Serialization.TypeSystem;
-using Orleans.Statistics;
 
 namespace Csmr.Hosting.Silos;
 
@@ -14,7 +13,7 @@ internal static class QuickStart
 
     public static void Use(IServiceCollection services, SiloSettings settings)
     {
-        // A program may add filters for types, or read the numbers.
+        // A program may add filters for types.
         if (settings.HasProgramServices)
         {
             return;
@@ -25,16 +24,5 @@ internal static class QuickStart
             silo.GetRequiredService<IOptions<TypeManifestOptions>>().Value.Serializers.Count,
             static (_, silo) => ActivatorUtilities.CreateInstance<TypeConverter>(silo),
             silo));
-
-        // Orleans' own provider collects the garbage of the process when it is made. Only the dashboard reads its numbers.
-        if (!settings.HasOrleansDashboard)
-        {
-            services.AddSingleton<IEnvironmentStatisticsProvider, NoStatistics>();
-        }
-    }
-
-    private sealed class NoStatistics : IEnvironmentStatisticsProvider
-    {
-        public EnvironmentStatistics GetEnvironmentStatistics() => default;
     }
 }
