@@ -17,7 +17,7 @@ public sealed class ChoosingPageTests
             apiVersion: csmr/v3
             kind: Composition
             metadata: {name: hotel}
-            assemblies: ['{{folder.Compile("Choosing", code)}}']
+            assemblies: ['{{folder.Compile("Choosing", "using System;" + code)}}']
             services:
               hotels: {machine: hotel}
               bookings: {machine: booking}
