@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
@@ -114,7 +115,9 @@ internal sealed partial class ReplayWalk
             }
         }
 
-        return Encoding.UTF8.GetBytes(drawn.ToJsonString());
+        // An answer may show what a direct call has stored out of all bounds. No gateway takes that as an argument.
+        var followed = Encoding.UTF8.GetBytes(drawn.ToJsonString());
+        return ArgumentBinder.TryBind(operation.Parameters, followed, out _, out _) ? followed : arguments;
     }
 
     /// <summary>What a command was sent for: a client's call, or an update that is due.</summary>
