@@ -1,6 +1,5 @@
 namespace Csmr.Unit.Tests.Abstractions;
 
-[Collection(AloneCollection.Name)]
 public sealed class OrderedMapTests
 {
     public static TheoryData<int, int> SeedsAndKeys => new()
@@ -70,7 +69,7 @@ public sealed class OrderedMapTests
     public void Set_BetweenOthersInOrder_TakesLittleRoom(bool ascending)
     {
         const int Keys = 100_000;
-        Assert.InRange(HeldMemory.Of(Make), Keys * 16, Keys * 16 * 3);
+        Assert.InRange(HeldMemory.Of(Make()), Keys * 16, Keys * 16 * 3);
 
         OrderedMap<long, long> Make()
         {

@@ -3,7 +3,6 @@ using Csmr.Replication.Machine;
 namespace Csmr.Unit.Tests.Replication;
 
 /// <summary>The map of sessions that have had one request holds what a dictionary would, and its views what it held then.</summary>
-[Collection(AloneCollection.Name)]
 public sealed class SingleResultsTests
 {
     private readonly WireWriter _writer = new();
@@ -94,7 +93,7 @@ public sealed class SingleResultsTests
     {
         const int Sessions = 200_000;
         const int Staying = 2_000;
-        Assert.InRange(HeldMemory.Of(Make), Staying * 64, Staying * 64 * 20);
+        Assert.InRange(HeldMemory.Of(Make()), Staying * 64, Staying * 64 * 20);
 
         SingleResults Make()
         {

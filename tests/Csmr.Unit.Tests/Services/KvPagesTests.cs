@@ -3,7 +3,6 @@ using Csmr.Services.KeyValue;
 namespace Csmr.Unit.Tests.Services;
 
 /// <summary>Any changes of a packed store, against a plain dictionary.</summary>
-[Collection(AloneCollection.Name)]
 public sealed class KvPagesTests
 {
     // One character for each length in UTF-8 and for each side of where the orders of UTF-8 and UTF-16 differ.
@@ -68,7 +67,7 @@ public sealed class KvPagesTests
         // The first key is below all others: where they come in descending order, each of them comes right behind it.
         const int Keys = 100_000;
         const int EntryBytes = 6 + 20 + 6;
-        Assert.InRange(HeldMemory.Of(Make), Keys * 26, Keys * EntryBytes * 3 / 2);
+        Assert.InRange(HeldMemory.Of(Make()), Keys * 26, Keys * EntryBytes * 3 / 2);
 
         KvPages Make()
         {
