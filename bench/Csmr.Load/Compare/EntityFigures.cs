@@ -1,31 +1,30 @@
 using System.Globalization;
 using Csmr.Client;
-using Csmr.Harness;
 using Csmr.Load.Compare.Serving;
 using Csmr.Load.Compare.Systems;
 
 namespace Csmr.Load.Compare;
 
-/// <summary>Measures the entity <c>Account</c> of the sample shop beside <c>add</c> of <c>kv</c> and a grain, and its memory.</summary>
+/// <summary>Measures the entity <c>Wallet</c> beside <c>add</c> of <c>kv</c> and a grain, and its memory.</summary>
 internal sealed class EntityFigures(Contest contest, Results results, Action<string> log, CancellationToken cancellation)
 {
     private const int Clients = 64;
     private const int Entities = 1_000_000;
 
-    private const string Composition = """
+    private static readonly string Composition = $$"""
+        assemblies: ['{{CostlyAssembly.File}}']
         services:
-          accounts: {machine: account}
+          accounts: {machine: wallet}
           store: {machine: kv}
-          jobs: {machine: queue}      # for the worker of the sample
-        expose: [accounts, store, jobs]
+          jobs: {machine: queue}      # a wallet can leave jobs
+        expose: [accounts, store, teller]
         """;
 
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(10);
 
     public async Task MeasureAsync()
     {
-        var shop = new Place { Build = Repository.OutputOf("Shop"), Program = "Shop.dll" };
-        await using var csmr = await CsmrSystem.StartAsync(Composition, log, shop, "csmr/v3", cancellation);
+        await using var csmr = await CsmrSystem.StartAsync(Composition, log, apiVersion: "csmr/v3", cancellationToken: cancellation);
         await using var client = await csmr.ConnectToLeaderAsync("accounts");
         await MeasureSpeedAsync(csmr, client);
         await MeasureMemoryAsync(csmr, client);

@@ -1,5 +1,4 @@
 using Csmr.Client;
-using Csmr.Harness;
 using Csmr.Load.Compare.Systems;
 
 namespace Csmr.Load.Compare;
@@ -7,10 +6,8 @@ namespace Csmr.Load.Compare;
 /// <summary>Measures writes and pages of orders with an index, in a cluster and then in <see cref="IndexedReplica"/>.</summary>
 internal sealed class IndexFigures(Contest contest, Results results, Action<string> log, CancellationToken cancellation)
 {
-    private static readonly string Assembly = Path.Combine(Repository.OutputOf("Csmr.Costly"), "Csmr.Costly.dll");
-
     private static readonly string Composition = $$"""
-        assemblies: ['{{Assembly}}']
+        assemblies: ['{{CostlyAssembly.File}}']
         services:
           plain: {machine: plain-order}
           few: {machine: order}
@@ -26,7 +23,7 @@ internal sealed class IndexFigures(Contest contest, Results results, Action<stri
     public async Task MeasureAsync()
     {
         await MeasureClusterAsync();
-        foreach (var (what, figure) in IndexedReplica.Measure(Assembly))
+        foreach (var (what, figure) in IndexedReplica.Measure(CostlyAssembly.File))
         {
             results.Figures.Add(new FurtherFigure("indexes", what, figure, ""));
             log($"indexes, {what}: {figure}");

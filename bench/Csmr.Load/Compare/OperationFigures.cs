@@ -1,6 +1,5 @@
 using System.Globalization;
 using Csmr.Client;
-using Csmr.Harness;
 using Csmr.Load.Compare.Serving;
 using Csmr.Load.Compare.Systems;
 using Orleans.Transactions;
@@ -23,7 +22,7 @@ internal sealed class OperationFigures(Contest contest, Results results, Action<
     private static readonly Load Deposit = new("hot-deposit", "a deposit into one account", Loads.Put.Call);
 
     private static readonly string Composition = $$"""
-        assemblies: ['{{Path.Combine(Repository.OutputOf("Csmr.Costly"), "Csmr.Costly.dll")}}']
+        assemblies: ['{{CostlyAssembly.File}}']
         services:
           wallets: {machine: wallet, partitions: {hash: {groups: 2} } }
           jobs: {machine: queue, settings: {jobsMax: 10000000} }

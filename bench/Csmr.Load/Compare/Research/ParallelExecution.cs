@@ -1,6 +1,5 @@
 using System.Globalization;
 using Csmr.Client;
-using Csmr.Harness;
 using Csmr.Load.Compare.Systems;
 
 namespace Csmr.Load.Compare.Research;
@@ -26,7 +25,7 @@ internal sealed class ParallelExecution(ContestOptions options, Results results,
     ];
 
     private static string Composition => $$"""
-        assemblies: ['{{Path.Combine(Repository.OutputOf("Csmr.Costly"), "Csmr.Costly.dll")}}']
+        assemblies: ['{{CostlyAssembly.File}}']
         services:
           serial: {machine: solver, f: 0, placement: {nodes: [n1]} }
           threaded: {machine: solver, f: 0, placement: {nodes: [n1]}, threads: 4}
