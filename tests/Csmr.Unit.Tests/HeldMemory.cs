@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 
 namespace Csmr.Unit.Tests;
 
@@ -10,9 +11,10 @@ internal static class HeldMemory
 {
     private const BindingFlags OwnFields = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    private static readonly Func<object, object> Clone = typeof(object)
-        .GetMethod(nameof(MemberwiseClone), BindingFlags.Instance | BindingFlags.NonPublic)!
-        .CreateDelegate<Func<object, object>>();
+    // In a 64-bit process. The header of an array has its length too.
+    private const int HeaderBytes = 16;
+    private const int ArrayHeaderBytes = 24;
+    private const int Alignment = 8;
 
     public static long Of(object root)
     {
@@ -31,15 +33,17 @@ internal static class HeldMemory
         return bytes;
     }
 
-    // A flat copy is as large as its original, and the runtime counts the allocations of each thread exactly.
-    private static long SizeOf(object one)
+    private static long SizeOf(object one) => Align(one switch
     {
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        var copy = one is string text ? new string(text.AsSpan()) : Clone(one);
-        var bytes = GC.GetAllocatedBytesForCurrentThread() - before;
-        GC.KeepAlive(copy);
-        return bytes;
-    }
+        string text => ArrayHeaderBytes + ((long)text.Length * sizeof(char)),
+        Array array => ArrayHeaderBytes + (array.LongLength * SizeInPlace(array.GetType().GetElementType()!)),
+        _ => HeaderBytes + FieldsOf(one.GetType()).Sum(static field => SizeInPlace(field.FieldType)),
+    });
+
+    // For a class, this is the size of a reference.
+    private static long SizeInPlace(Type type) => RuntimeHelpers.SizeOf(type.TypeHandle);
+
+    private static long Align(long bytes) => (bytes + Alignment - 1) / Alignment * Alignment;
 
     private static IEnumerable<object> HeldBy(object one) => one is Array array
         ? InElements(array)
