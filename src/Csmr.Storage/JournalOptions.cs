@@ -32,6 +32,9 @@ public sealed record JournalOptions
     /// <summary>The size of the first segment. Each next one is twice as large, up to <see cref="SegmentBytes"/>.</summary>
     internal int FirstSegmentBytes { get; init; } = 2 * 1024 * 1024;
 
+    /// <summary>Whether a new directory stays new over restarts, until its silo agrees to a level.</summary>
+    public bool MarksFirstStart { get; init; }
+
     /// <summary>A batch is closed when it has this size; a single larger record makes a larger one.</summary>
     public int BatchBytesMax { get; init; } = 8 * 1024 * 1024;
 

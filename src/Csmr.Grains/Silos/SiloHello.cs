@@ -56,7 +56,7 @@ internal sealed record SiloHello(
     [Id(10)]
     public Dictionary<string, string>? Versions { get; init; }
 
-    /// <summary>Whether the silo has no data from before the start of its process. No older program can need its data then.</summary>
+    /// <summary>Whether no older program can need the data of the silo (<see cref="ISiloLevel.IsNew"/>).</summary>
     [Id(11)]
     public bool IsNew { get; init; }
 

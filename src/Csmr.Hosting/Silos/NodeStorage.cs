@@ -81,6 +81,7 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
             Cluster = settings.Cluster,
             Node = settings.Name,
             SegmentBytes = settings.SegmentBytes,
+            MarksFirstStart = true,
             OnWarning = warn,
         });
         KeepLevelOfGroups(_journal);

@@ -42,12 +42,17 @@ public interface ISiloLevel
     /// <summary>The durable level.</summary>
     SiloLevel Current { get; }
 
-    /// <summary>Whether the silo had no data when the process started.</summary>
+    /// <summary>Whether no older program can need the silo's data (V11). Once the silo has agreed, this ends with the process.</summary>
     bool IsNew { get; }
 
     /// <summary>The silo agrees to more.</summary>
     /// <param name="level">The level. Values lower than <see cref="Current"/> have no effect.</param>
     void Raise(SiloLevel level);
+
+    /// <summary>The silo joins a node that is not new. So its own data are not new either, if it has any.</summary>
+    void NoteOldCluster()
+    {
+    }
 }
 
 /// <summary>The level of a silo without a disk. After a restart it learns the level from other silos.</summary>

@@ -106,9 +106,11 @@ internal sealed class DataDirectory : IDisposable
     }
 
     /// <summary>Deletes files that a crash left unfinished.</summary>
-    public void DeleteUnfinished()
+    /// <param name="kept">The name of a file that stays; null if none does.</param>
+    public void DeleteUnfinished(string? kept = null)
     {
-        foreach (var name in Files.ListFiles(DirectoryPath).Where(name => name.EndsWith(UnfinishedSuffix, StringComparison.Ordinal)))
+        var unfinished = Files.ListFiles(DirectoryPath).Where(static name => name.EndsWith(UnfinishedSuffix, StringComparison.Ordinal));
+        foreach (var name in unfinished.Where(name => name != kept))
         {
             Files.Delete(GetPath(name));
         }

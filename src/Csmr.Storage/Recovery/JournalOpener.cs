@@ -30,7 +30,8 @@ internal static class JournalOpener
         {
             var known = directory.ReadIdentity(options);
             var identity = known ?? CreateJournal(directory, options);
-            directory.DeleteUnfinished();
+            var isNew = known is null || FirstStartMark.Holds(directory, known);
+            directory.DeleteUnfinished(kept: isNew ? FirstStartMark.Name : null);
             var content = JournalScan.Run(directory, identity);
             if (identity.Version < JournalIdentity.FirstLevelVersion)
             {
@@ -42,7 +43,8 @@ internal static class JournalOpener
             DeleteUnusable(directory, content, options);
             var allocator = new SegmentAllocator(directory, identity, options, isThreaded);
             var remover = new SegmentRemover(directory, options, content.Segments[0].Number, isThreaded);
-            return new OpenedJournal(directory, new DirectoryLevel(directory, identity, isNew: known is null), allocator, remover, PrepareTail(directory, identity, content, allocator, options), content);
+            var tail = PrepareTail(directory, identity, content, allocator, options);
+            return new OpenedJournal(directory, new DirectoryLevel(directory, identity, isNew), allocator, remover, tail, content);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -63,6 +65,11 @@ internal static class JournalOpener
         {
             RequireEmpty(directory, segment);
             directory.Files.Delete(directory.GetPath(segment.Name));
+        }
+
+        if (options.MarksFirstStart)
+        {
+            FirstStartMark.Write(directory);
         }
 
         var identity = DataDirectory.NewIdentity(options);

@@ -64,6 +64,12 @@ public sealed class DirectoryLevelTests
         await Task.WhenAll(silos.Select(cluster.StopSiloAsync));
         Assert.All(cluster.Plan.Nodes, node => Assert.Equal("csmr-data 2", IdentityOf(cluster, node)[0]));
 
+        foreach (var node in cluster.Plan.Nodes)
+        {
+            // That release does not mark a first start.
+            File.Delete(Path.Combine(cluster.DirectoryOf(node), "first-start.tmp"));
+        }
+
         isReleased = false;
         await Task.WhenAll(cluster.Plan.Nodes.Select(cluster.StartSiloAsync));
         await cluster.StartSiloAsync("gateway");

@@ -65,8 +65,8 @@ internal sealed class ClusterUpgrade(
     }
 
     /// <summary>
-    /// Whether this is a new cluster whose groups do not have the newest level yet. It is not ready then: a server that restarts now is not
-    /// new any more, and the cluster would wait for the end of an upgrade.
+    /// Whether this is a new cluster whose groups do not have the newest level yet. It is not ready then, because it would refuse
+    /// newer operations.
     /// </summary>
     internal async Task<bool> IsNewAndBehindAsync() =>
         callers.All.Any(static group => group.Leaders.Level < Levels.Newest)

@@ -84,10 +84,9 @@ internal sealed partial class Handshake(
                 var hello = await silo.HelloAsync();
                 local?.Formed.NoteResets(hello.Resets ?? []);
                 var reason = SiloHello.Create(plan, version, level).FindConflict(hello, name);
-                if (reason is null && hello.Agreed is { } agreed)
+                if (reason is null)
                 {
-                    // Groups may be at this level already, so this silo agrees to it before it starts replicas.
-                    level.Raise(agreed.ToLevel());
+                    FollowLevel(hello, name);
                 }
 
                 if (reason is null && silos.Find(name) is { } address)
@@ -105,6 +104,20 @@ internal sealed partial class Handshake(
         }
 
         return null;
+    }
+
+    private void FollowLevel(SiloHello hello, string name)
+    {
+        if (hello.Agreed is { } agreed)
+        {
+            // Groups may be at this level already, so this silo agrees to it before it starts replicas.
+            level.Raise(agreed.ToLevel());
+        }
+
+        if (!hello.IsNew && plan.Nodes.Contains(name))
+        {
+            level.NoteOldCluster();
+        }
     }
 
     [LoggerMessage(Level = LogLevel.Critical, Message = "Server {Name} cannot stay in the cluster and stops: {Reason}")]
