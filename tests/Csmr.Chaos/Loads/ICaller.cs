@@ -40,6 +40,9 @@ public enum TryEnd
 
     /// <summary>With something that a right server never answers to a right call.</summary>
     Surprise = 4,
+
+    /// <summary>It was answered before, and that answer holds no more. This is right only for a late retry of a lease.</summary>
+    Superseded = 5,
 }
 
 /// <summary>What came of one try.</summary>

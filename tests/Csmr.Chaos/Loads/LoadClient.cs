@@ -8,6 +8,9 @@ public sealed class LoadClient(string name, ICaller caller, IWorkload workload, 
 {
     private const int ThinShare = 5;
 
+    // A group's time may run faster by one part in 64.
+    private const long LeaseSecondUsMin = 1_000_000 * 63 / 64;
+
     private readonly Random _pauses = new(name.Length);
 
     /// <summary>Calls until told to stop; the call under way is brought to its end.</summary>
@@ -37,6 +40,11 @@ public sealed class LoadClient(string name, ICaller caller, IWorkload workload, 
             var sentUs = history.NowUs;
             var result = await TryAsync(request);
             tries++;
+            if (result.End == TryEnd.Superseded && !(mayBeDone && IsLeaseOver(request, firstSentUs)))
+            {
+                result = result with { End = TryEnd.Surprise };
+            }
+
             mayBeDone |= result.End is TryEnd.Unknown or TryEnd.Surprise;
             if (result.End is TryEnd.NotDone or TryEnd.Unknown)
             {
@@ -44,7 +52,7 @@ public sealed class LoadClient(string name, ICaller caller, IWorkload workload, 
             }
 
             var isOver = caller.Repeats || history.NowUs - firstSentUs > options.GiveUpAfter.TotalMicroseconds;
-            if (result.End is TryEnd.Ok or TryEnd.Refused or TryEnd.Surprise || isOver)
+            if (result.End is TryEnd.Ok or TryEnd.Refused or TryEnd.Surprise or TryEnd.Superseded || isOver)
             {
                 Record(request, result, request.IsRead ? sentUs : firstSentUs, tries, mayBeDone);
                 return result;
@@ -53,6 +61,9 @@ public sealed class LoadClient(string name, ICaller caller, IWorkload workload, 
             await Task.Delay(options.RetryPauseMs); // pause: before the call is tried again
         }
     }
+
+    private bool IsLeaseOver(CallRequest request, long firstSentUs) =>
+        request.Arguments.GetValueOrDefault("leaseSeconds") is int seconds && history.NowUs - firstSentUs >= seconds * LeaseSecondUsMin;
 
     private async Task<TryResult> TryAsync(CallRequest request)
     {

@@ -114,8 +114,10 @@ public sealed class RestCaller : ICaller
 
         var outcome = json.TryGetProperty("outcome", out var said) ? said.GetString() : null;
         var type = json.TryGetProperty("type", out var kind) ? kind.GetString() : null;
+        var code = json.TryGetProperty("code", out var named) ? named.GetString() : null;
         return (answer.StatusCode, outcome) switch
         {
+            (HttpStatusCode.Conflict, "unknown") when code == "superseded" => new TryResult(TryEnd.Superseded, null, id, Detail: body),
             (HttpStatusCode.Conflict, _) when type == "urn:csmr:problem:refused" => new TryResult(TryEnd.Refused, json, id, SlotsOf(answer), body),
             (HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable, "not-done") => new TryResult(TryEnd.NotDone, Detail: body),
             (HttpStatusCode.GatewayTimeout, "unknown") => new TryResult(TryEnd.Unknown, null, id, Detail: body),
