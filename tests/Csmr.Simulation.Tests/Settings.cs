@@ -12,8 +12,8 @@ internal static class Settings
     /// <summary>Whether the time is what counts: a run that is cut short by it is then whole.</summary>
     public static bool IsSoak { get; } = SoakSeconds is not null;
 
-    /// <summary>How long each engine runs at most: without a soak, only an engine that hangs comes to this limit.</summary>
-    public static TimeSpan Limit { get; } = TimeSpan.FromSeconds(SoakSeconds ?? 720);
+    /// <summary>How long each engine runs at most. Without a soak, the time grows with <c>CSMR_SIM_FACTOR</c>, as the seeds do.</summary>
+    public static TimeSpan Limit { get; } = TimeSpan.FromSeconds(SoakSeconds ?? FurtherSeeds.Times(720));
 
     /// <summary>Whether the whole crash matrix runs, and its table is written.</summary>
     public static bool HasAllCrashes { get; } = Environment.GetEnvironmentVariable("CSMR_SIM_CRASHES") == "all";
