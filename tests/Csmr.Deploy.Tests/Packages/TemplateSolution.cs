@@ -11,6 +11,8 @@ internal sealed class TemplateSolution(PackageFeed feed) : IDisposable
 
     public async Task CreateAsync()
     {
+        // A newcomer may make the solution inside the clone, whose package versions are central.
+        File.Copy(Repository.At("Directory.Packages.props"), _place.Sub("Directory.Packages.props"));
         var package = Path.Combine(feed.Folder, $"Csmr.Templates.{await feed.VersionAsync()}.nupkg");
         string[] hive = ["--debug:custom-hive", _place.Sub("templates")];
         await feed.RunAsync(_place.Path, ["dotnet", "new", "install", package, .. hive]);
