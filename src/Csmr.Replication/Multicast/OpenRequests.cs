@@ -156,8 +156,14 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
 
     private CommandReply ReplyPending(OrderedOperation operation) => operation is Composite { IsTentative: true } composite
         && composite.Run.IsFinished(composite.Self) && (!composite.Run.IsUndoable || composite.Votes[composite.Self] == true)
-        ? new CommandReply(CommandReplyKind.Tentative, entry.Slot, composite.PackOwnResults()) { Clock = composite.Timestamp.Clock }
+        ? ReplyTentatively(composite)
         : Waiting;
+
+    private CommandReply ReplyTentatively(Composite composite)
+    {
+        composite.IsAnswered = composite.Command.GiveUp != GiveUpRule.Never;
+        return new CommandReply(CommandReplyKind.Tentative, entry.Slot, composite.PackOwnResults()) { Clock = composite.Timestamp.Clock };
+    }
 
     /// <summary>Finds the answer of the last entry to an operation whose keys were moved or blocked. Such answers are not kept.</summary>
     private CommandReply? FindTemporary(RequestId id)

@@ -148,6 +148,9 @@ internal sealed class Composite : OrderedOperation
     /// </summary>
     public GroupId? GivenUpFor { get; set; }
 
+    /// <summary>Whether this group has given a tentative answer to a gateway. It is noted only if the operation can be given up.</summary>
+    public bool IsAnswered { get; set; }
+
     /// <summary>Whether it stands still until the reset of one of its groups decides it.</summary>
     public bool IsFrozen { get; set; }
 
@@ -230,6 +233,7 @@ internal sealed class Composite : OrderedOperation
         {
             writer.VarUInt(Unpromised);
             writer.Bool(IsOverdue);
+            writer.Bool(IsAnswered);
             writer.Bool(IsFrozen);
             writer.Bool(IsKept);
             writer.String(GivenUpFor?.Name ?? "");
@@ -270,6 +274,7 @@ internal sealed class Composite : OrderedOperation
         {
             Unpromised = reader.VarUInt();
             IsOverdue = reader.Bool();
+            IsAnswered = reader.Bool();
             IsFrozen = reader.Bool();
             IsKept = reader.Bool();
             GivenUpFor = reader.String() is { Length: > 0 } name ? new GroupId(name) : null;

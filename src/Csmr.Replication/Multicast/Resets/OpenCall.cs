@@ -8,7 +8,7 @@ internal enum CallProgress : byte
     /// <summary>It has no lasting effect in any group, and never will.</summary>
     Off = 0,
 
-    /// <summary>This group has not executed it.</summary>
+    /// <summary>This group has given no answer, and has executed nothing for good.</summary>
     Waiting = 1,
 
     /// <summary>This group has executed all its steps, and can roll them back. It may have answered tentatively.</summary>
@@ -68,8 +68,11 @@ internal sealed record OpenCall(KeptCall Known, MulticastCall Call, CallProgress
         var isCommitted = composite.Run.IsUndoable
             ? composite.Verdict == true
             : composite is { IsStarted: true, IsPromised: true } && composite.OwnResults.Any();
+
+        // A group may refuse the gateway, and take part later. Then the client may have heard that the call is not executed.
+        var mayBeAnswered = composite.IsAnswered || composite.Command.GiveUp == GiveUpRule.Never;
         return isCommitted || composite.IsKept ? CallProgress.Committed
-            : composite.Run.IsFinished(composite.Self) && !composite.Votes.Contains(false) ? CallProgress.Tentative
+            : mayBeAnswered && composite.Run.IsFinished(composite.Self) && !composite.Votes.Contains(false) ? CallProgress.Tentative
             : CallProgress.Waiting;
     }
 }
