@@ -160,7 +160,7 @@ public sealed class TroubleSimulation
             foreach (var call in Open.Where(IsToBeRetried))
             {
                 // Each try of a cut needs a new name.
-                if (call.Request.IsCut || _random.Chance(60))
+                if (call.Request.IsCut || (!call.AwaitsKeys && _random.Chance(60)))
                 {
                     call.Abandon();
                 }
@@ -175,7 +175,7 @@ public sealed class TroubleSimulation
     }
 
     private bool IsToBeRetried(TroubledCall call) =>
-        _groups.Now - call.TriedAt > (!call.IsRefused ? ProgressJudge.TryTicksMax + 1 : _groups.IsWild ? 0 : RetryTicks);
+        call.AwaitsKeys || _groups.Now - call.TriedAt > (!call.IsRefused ? ProgressJudge.TryTicksMax + 1 : _groups.IsWild ? 0 : RetryTicks);
 
     private void Try(TroubledCall call) =>
         call.Try(call.IsMove || call.Request.IsCut || _random.Chance(100) ? 0 : (_groups.TimeMs * 1000) + (10 * ++_clocks));

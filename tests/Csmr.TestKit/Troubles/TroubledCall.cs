@@ -40,6 +40,9 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
     /// <summary>Whether all groups have answered the last try, and it is not done.</summary>
     public bool IsRefused { get; private set; }
 
+    /// <summary>P2: whether it is a move that waits for other calls. Its group holds new ones back only if it comes again soon.</summary>
+    public bool AwaitsKeys => IsMove && IsRefused && _replies[asked[0]].Kind == CommandReplyKind.Moved;
+
     /// <summary>The lists that the cuts of this try have.</summary>
     public List<(string Key, long[] Items)> CutLists { get; } = [];
 
