@@ -34,6 +34,7 @@ public sealed class ReplayTests(ITestOutputHelper output)
     [InlineData("released", 71234567890460, "a damaged move would drop keys that it has not packed", Traits = ["Long", "seeds"])]
     [InlineData("released", 77123456789339, "a changed byte makes a command of a later release", Traits = ["Long", "seeds"])]
     [InlineData("released", 91350660200965, "an answer names an owner that is too long for an argument", Traits = ["Long", "seeds"])]
+    [InlineData("released", 259692719908975, "two releases refuse a bad state in other words", Traits = ["Long", "seeds"])]
     public void Replay_OfWhatOnceBrokeSomething_HoldsAllInvariants(string engine, ulong seed, string story)
     {
         output.WriteLine(story);

@@ -31,7 +31,7 @@ internal sealed class StagedState(string id, int version, MachineFactory factory
         {
             foreach (var item in StateCut.ReadItems(part))
             {
-                itemized.Take(item);
+                Take(itemized, item);
             }
         }
         else
@@ -86,6 +86,18 @@ internal sealed class StagedState(string id, int version, MachineFactory factory
         }
 
         return staged;
+    }
+
+    private void Take(IItemizedStateMachine machine, StateItem item)
+    {
+        if (machine is ILeveledStateMachine leveled)
+        {
+            leveled.Take(item, factory.Level);
+        }
+        else
+        {
+            machine.Take(item);
+        }
     }
 }
 

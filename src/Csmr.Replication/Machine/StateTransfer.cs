@@ -162,7 +162,7 @@ internal sealed class StateTransfer(MachineFactory factory)
     private Outcome Drop(WireFormatException cause)
     {
         _staged = null;
-        return Outcome.Refused("restore.bad-state", $"The machine does not take what was brought: {cause.Message}");
+        return Outcome.Refused(TransferOperations.BadState, $"The machine does not take what was brought: {cause.Message}");
     }
 
     private Outcome Missing(string id, long part) => Outcome.Refused(

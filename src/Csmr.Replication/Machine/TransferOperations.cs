@@ -10,6 +10,9 @@ public static class TransferOperations
     /// <summary>The code of a refusal: the state that a part belongs to is not being restored.</summary>
     public const string NotStaged = "restore.not-staged";
 
+    /// <summary>The code of a refusal: the machine cannot read the state that is being restored.</summary>
+    public const string BadState = "restore.bad-state";
+
     /// <summary>
     /// Cuts the state and keeps it under an id, to be read at each replica. Answers the slot; then the known key locations, by original group; last, from a level on,
     /// the version of the machine (see <see cref="ReadCut"/>).

@@ -8,6 +8,10 @@ namespace Csmr.Services.Queues;
 /// The results of completed jobs follow the dead jobs, in the same list. Format 3 is written if a queue has limits or settings.
 /// It has them after the number of deleted dead jobs.
 /// </summary>
+/// <remarks>
+/// A machine refuses the members of later versions, as their release does. But version 7 reads those of version 8: release 1.1.0
+/// did so, and its logs may have keys that were moved during an upgrade.
+/// </remarks>
 internal static class QueueCodec
 {
     private const byte Format = 1;
@@ -54,13 +58,15 @@ internal static class QueueCodec
     /// <summary>Reads a snapshot.</summary>
     /// <param name="snapshot">The bytes from <see cref="Write(QueueState, IBufferWriter{byte})"/>.</param>
     /// <param name="newQueue">Creates an empty queue.</param>
-    /// <param name="keepsMore">See <see cref="QueueState.KeepsMore"/>.</param>
+    /// <param name="version">The machine's version.</param>
     /// <exception cref="WireFormatException">The bytes are not a snapshot.</exception>
-    public static QueueState Read(ReadOnlyMemory<byte> snapshot, Func<JobQueue> newQueue, bool keepsMore)
+    public static QueueState Read(ReadOnlyMemory<byte> snapshot, Func<JobQueue> newQueue, int version)
     {
         var reader = new WireReader(snapshot);
+        var keepsMore = version >= Levels.QueuesCountDropped;
         var hasMore = keepsMore && snapshot.Span is [FormatOfMore or FormatOfLimits, ..];
         var format = hasMore ? snapshot.Span[0] : Format;
+        var ofJobs = hasMore ? version : MachineDefinition.FirstVersion;
         SnapshotFormat.Require(ref reader, format);
         var state = new QueueState(SnapshotFormat.NotNegative(ref reader), keepsMore);
         string? previous = null;
@@ -70,9 +76,9 @@ internal static class QueueCodec
             SnapshotFormat.Require(previous is null || string.CompareOrdinal(previous, name) < 0, "the queues are not in order");
             var queue = newQueue();
             queue.Dropped = hasMore ? SnapshotFormat.NotNegative(ref reader) : 0;
-            queue.Limits = format == FormatOfLimits && reader.Bool() ? QueueLimits.Read(ref reader) : null;
-            Read(ref reader, state.LastNumber, queue, isDead: false, hasMore);
-            Read(ref reader, state.LastNumber, queue, isDead: true, hasMore);
+            queue.Limits = format == FormatOfLimits && reader.Bool() ? QueueLimits.Read(ref reader, version) : null;
+            Read(ref reader, state.LastNumber, queue, isDead: false, ofJobs);
+            Read(ref reader, state.LastNumber, queue, isDead: true, ofJobs);
             SnapshotFormat.Require(!queue.IsEmpty, "a queue is empty");
             state.Add(name, queue);
             state.EndChange(name, queue);
@@ -117,7 +123,7 @@ internal static class QueueCodec
         }
     }
 
-    public static void Take(StateItem item, QueueState state, Func<JobQueue> newQueue)
+    public static void Take(StateItem item, QueueState state, Func<JobQueue> newQueue, int version)
     {
         if (item.Key is null)
         {
@@ -133,7 +139,7 @@ internal static class QueueCodec
         if (state.KeepsMore && item.Body.Span is [LimitsItem, ..])
         {
             var limits = new WireReader(item.Body[1..]);
-            var read = QueueLimits.Read(ref limits);
+            var read = QueueLimits.Read(ref limits, version);
             limits.End();
             SnapshotFormat.Require(queue.Limits is null, "a queue has limits twice");
             queue.Limits = read;
@@ -145,7 +151,7 @@ internal static class QueueCodec
         var reader = new WireReader(isFirst ? item.Body[1..] : item.Body);
         queue.Dropped += isFirst ? SnapshotFormat.Positive(ref reader) : 0;
         var isDead = isFirst ? (item.Body.Span[0] & DeadFlag) != 0 : reader.Bool();
-        ReadJob(ref reader, state.LastNumber, queue, isDead, queue.Newest?.Number ?? 0, state.KeepsMore);
+        ReadJob(ref reader, state.LastNumber, queue, isDead, queue.Newest?.Number ?? 0, version);
         state.EndChange(item.Key, queue);
         reader.End();
     }
@@ -180,11 +186,12 @@ internal static class QueueCodec
     }
 
     /// <summary>Reads the bytes from <see cref="WriteContent"/>.</summary>
-    public static Job ReadContent(ref WireReader reader, long number, bool hasMore)
+    public static Job ReadContent(ref WireReader reader, long number, int version)
     {
+        var hasMore = version >= Levels.QueuesCountDropped;
         var (body, next) = (reader.Bytes().ToArray(), reader.Value());
         string? trace = null;
-        if (hasMore && next == TraceMark)
+        if (version >= Levels.KeepsTraces && next == TraceMark)
         {
             trace = reader.String();
             next = reader.Value();
@@ -227,25 +234,25 @@ internal static class QueueCodec
         }
     }
 
-    private static void Read(ref WireReader reader, long lastNumber, JobQueue queue, bool isDead, bool hasMore)
+    private static void Read(ref WireReader reader, long lastNumber, JobQueue queue, bool isDead, int version)
     {
         var previous = 0L;
         for (var left = reader.Count(6); left > 0; left--)
         {
-            previous = ReadJob(ref reader, lastNumber, queue, isDead, previous, hasMore);
+            previous = ReadJob(ref reader, lastNumber, queue, isDead, previous, version);
         }
     }
 
-    private static long ReadJob(ref WireReader reader, long lastNumber, JobQueue queue, bool isDead, long previous, bool hasMore)
+    private static long ReadJob(ref WireReader reader, long lastNumber, JobQueue queue, bool isDead, long previous, int version)
     {
         var number = SnapshotFormat.Positive(ref reader);
         SnapshotFormat.Require(number <= lastNumber && (isDead || number > previous), "the numbers of jobs are not in order");
-        var job = ReadContent(ref reader, number, hasMore) with
+        var job = ReadContent(ref reader, number, version) with
         {
             Attempts = SnapshotFormat.NotNegative(ref reader),
             Token = SnapshotFormat.NotNegative(ref reader),
             UntilMs = SnapshotFormat.NotNegative(ref reader),
-            LeaseSeconds = hasMore ? SnapshotFormat.NotNegative(ref reader) : 0,
+            LeaseSeconds = version >= Levels.QueuesCountDropped ? SnapshotFormat.NotNegative(ref reader) : 0,
         };
         SnapshotFormat.Require(job.Token <= lastNumber && (job.Token == 0 || job.UntilMs > 0), "a job is held without an end");
         SnapshotFormat.Require(job.LeaseSeconds == 0 || job.Token > 0, "a job that nobody has is leased");

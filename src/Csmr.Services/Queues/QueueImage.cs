@@ -64,7 +64,7 @@ internal static class QueueImage
             formers[i] = new FormerJob(number, standing == Standing.Absent ? null : ReadJob(ref reader, number, queue), deadBefore);
         }
 
-        queue.Limits = reader.Remaining > 0 ? QueueLimits.Read(ref reader) : null;
+        queue.Limits = reader.Remaining > 0 ? QueueLimits.Read(ref reader, Levels.Newest) : null;
         reader.End();
         queue.PutBack(formers);
         queue.Dropped = dropped;
@@ -105,7 +105,7 @@ internal static class QueueImage
     private static Job ReadJob(ref WireReader reader, long number, JobQueue queue)
     {
         var job = reader.Bool()
-            ? QueueCodec.ReadContent(ref reader, number, hasMore: true)
+            ? QueueCodec.ReadContent(ref reader, number, Levels.Newest)
             : (queue.Find(number) ?? throw new InvalidOperationException($"job {number} is not in the queue any more")) with { Reason = null };
         return job with { Attempts = reader.Number(), Token = reader.Number(), UntilMs = reader.Number(), LeaseSeconds = reader.Number() };
     }

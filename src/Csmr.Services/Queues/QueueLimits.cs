@@ -64,10 +64,10 @@ internal sealed record QueueLimits(long? TakenMax, long? TakesPerSecond)
         }
     }
 
-    public static QueueLimits Read(ref WireReader reader)
+    public static QueueLimits Read(ref WireReader reader, int version)
     {
         var first = reader.VarInt();
-        var hasSettings = first == SettingsMark;
+        var hasSettings = first == SettingsMark && version >= Levels.ConfiguresQueues;
         var settings = hasSettings ? QueueSettings.Read(ref reader) : QueueSettings.None;
         var takenMax = hasSettings ? reader.VarInt() : first;
         var perSecond = reader.VarInt();

@@ -49,7 +49,7 @@ internal sealed class QueueMachine(MachineSettings settings)
 
     public IStateView Capture() => new StateView<QueueState>(State.Copy(), QueueCodec.Write);
 
-    public void Restore(ReadOnlyMemory<byte> snapshot) => State = QueueCodec.Read(snapshot, NewQueue, State.KeepsMore);
+    public void Restore(ReadOnlyMemory<byte> snapshot) => State = QueueCodec.Read(snapshot, NewQueue, Version);
 
     public void Raise(int version)
     {
@@ -59,7 +59,7 @@ internal sealed class QueueMachine(MachineSettings settings)
 
     public IEnumerable<StateItem> CaptureItems() => QueueCodec.Items(State.Copy());
 
-    public void Take(StateItem item) => QueueCodec.Take(item, State, NewQueue);
+    public void Take(StateItem item) => QueueCodec.Take(item, State, NewQueue, Version);
 
     public IEnumerable<StateItem> ItemsIn(string from, string? to) => QueueCodec.Items(State, from, to);
 

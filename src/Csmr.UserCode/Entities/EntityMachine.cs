@@ -18,7 +18,7 @@ namespace Csmr.UserCode.Entities;
 /// </summary>
 internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     : IDivisibleStateMachine, ITimedStateMachine, IFollowableStore, IHeirStateMachine, IParallelStateMachine,
-        IIndexedStateMachine, IMessageSender, IMessageReceiver
+        IIndexedStateMachine, ILeveledStateMachine, IMessageSender, IMessageReceiver
 {
     // A later call that throws is tried again after 1, 2, 4 … seconds, and then each 68 minutes. A new build may mend it.
     private const int RetryDoublingsMax = 12;
@@ -137,6 +137,19 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         if (!Outbox.TryTake(item))
         {
             _store.Take(item);
+        }
+    }
+
+    // A new cluster has a still lower level in its first moments. It may be restored then.
+    public void Take(StateItem item, int level)
+    {
+        if (level == Levels.NamesBuilds)
+        {
+            _store.Take(item, knowsNotes: false);
+        }
+        else
+        {
+            Take(item);
         }
     }
 

@@ -145,11 +145,11 @@ internal sealed class EntityStore
         }
     }
 
-    public void Take(StateItem item)
+    public void Take(StateItem item, bool knowsNotes = true)
     {
         var reader = new WireReader(item.Body);
         var ahead = reader;
-        var isMarked = ahead.VarUInt() == NotesMark;
+        var isMarked = knowsNotes && ahead.VarUInt() == NotesMark;
         var notes = isMarked ? ahead.Bytes().ToArray() : [];
         if (isMarked)
         {

@@ -10,6 +10,7 @@ namespace Csmr.Simulation.Tests.Released;
 internal sealed class ReleaseReplay
 {
     private readonly IBuiltPlan[] _builds;
+    private readonly Lazy<IBuiltPlan> _latest;
     private readonly int _level;
 
     /// <summary>Makes them.</summary>
@@ -19,6 +20,7 @@ internal sealed class ReleaseReplay
     {
         var path = ManifestOf(release);
         _builds = [today.Compile(path, File.ReadAllText), BuildContext.OfRelease(release).Compile(path, File.ReadAllText)];
+        _latest = new(() => BuildContext.OfRelease(ReleasedFiles.Latest).Compile(path, File.ReadAllText));
         _level = release.Level;
 
         // A released gateway lacks the operations that csmr/v3 has gained. The walk sends those straight to the replicas.
@@ -47,5 +49,5 @@ internal sealed class ReleaseReplay
     /// <summary>Runs a seed.</summary>
     /// <param name="seed">The seed.</param>
     /// <returns>How it ended.</returns>
-    public RunOutcome Run(ulong seed) => new ReplayWalk(Plan, _builds, _level, Reached).Run(seed);
+    public RunOutcome Run(ulong seed) => new ReplayWalk(Plan, _builds, _latest, _level, Reached).Run(seed);
 }

@@ -11,6 +11,8 @@ namespace Csmr.Simulation.Tests.Released;
 /// <content>Checkpoints, restores, and keys that are moved.</content>
 internal sealed partial class ReplayWalk
 {
+    private const int DamagedStates = 20;
+
     private readonly Dictionary<string, (byte[][] Parts, int Level)> _cuts = new(StringComparer.Ordinal);
     private readonly List<MovedKeys> _moved = [];
     private readonly Dictionary<RequestId, string> _jobs = [];
@@ -42,7 +44,7 @@ internal sealed partial class ReplayWalk
         {
             var machine = _random.Chance(900) ? group.Plan.Machine.Definition.Name : Any().Plan.Machine.Definition.Name;
             var (parts, cutAt) = _cuts.GetValueOrDefault(machine, ([], Levels.First));
-            Transfer(group, TransferOperations.Stage, cutAt < Levels.StagesVersions ? [Value.Of(id)] : [Value.Of(id), Value.Of(cutAt)]);
+            Stage(group, id, cutAt);
             for (var i = 0; i < parts.Length; i++)
             {
                 Transfer(group, TransferOperations.Load, Value.Of(id), Value.Of(_random.Chance(30) ? i + 1 : i), Value.OfJson(parts[i]));
@@ -58,6 +60,25 @@ internal sealed partial class ReplayWalk
 
         SendProgram(groups, TransferPrograms.Commit(brought, id), "restored");
     }
+
+    /// <summary>Each group gets parts of its machine in which one byte is changed. Small values are the marks of most formats.</summary>
+    private void LoadDamagedStates()
+    {
+        foreach (var group in _groups.Values)
+        {
+            var (parts, cutAt) = _cuts.GetValueOrDefault(group.Plan.Machine.Definition.Name, ([], Levels.First));
+            for (var left = parts is [[_, ..], ..] ? DamagedStates : 0; left > 0; left--)
+            {
+                byte[] part = [.. parts[0]];
+                part[_random.Below(part.Length)] = (byte)_random.Below(_random.Chance(500) ? 8 : 256);
+                Stage(group, "damaged", cutAt);
+                Transfer(group, TransferOperations.Load, Value.Of("damaged"), Value.Of(0), Value.OfJson(part));
+            }
+        }
+    }
+
+    private void Stage(TwinGroup group, string id, int cutAt) =>
+        Transfer(group, TransferOperations.Stage, cutAt < Levels.StagesVersions ? [Value.Of(id)] : [Value.Of(id), Value.Of(cutAt)]);
 
     private void Transfer(TwinGroup group, string operation, params Value[] arguments)
     {

@@ -12,9 +12,10 @@ namespace Csmr.Simulation.Tests.Released;
 /// </summary>
 /// <param name="plan">The composition, as today's build has it.</param>
 /// <param name="builds">The composition, as today's build and another one have it.</param>
+/// <param name="latest">The composition, as the latest release has it.</param>
 /// <param name="level">The newest level that both builds know. The groups are raised to it.</param>
 /// <param name="reached">Counts what the runs have come to.</param>
-internal sealed partial class ReplayWalk(Plan plan, IBuiltPlan[] builds, int level, Reached reached)
+internal sealed partial class ReplayWalk(Plan plan, IBuiltPlan[] builds, Lazy<IBuiltPlan> latest, int level, Reached reached)
 {
     private const int StepsMax = 500;
     private const int GatewayCount = 2;
@@ -51,11 +52,19 @@ internal sealed partial class ReplayWalk(Plan plan, IBuiltPlan[] builds, int lev
             }
 
             End();
+            LoadDamagedStates();
         }
         catch (InvariantBrokenException) when (_hasDamagedMove && _groups.Values.Any(static group => group.BothStoppedAt == "P1"))
         {
             // A damaged move may drop other keys than it has packed. A replica must stop before that, and both have.
             reached.Add("stopped by a damaged move");
+        }
+        catch (ViolationException) when (_groups.Values.FirstOrDefault(static one => one.DiffersOnBadState) is { } group)
+        {
+            // Two releases may differ on a bad state, so no build can agree with both. The latest one runs beside today's, and counts.
+            reached.Add("releases differ on a bad state");
+            var thrown = Record.Exception(() => group.ReplayBeside(latest.Value));
+            violation = thrown is null ? null : Violation.Of(thrown, _step);
         }
         catch (Exception exception)
         {

@@ -11,6 +11,7 @@ internal sealed class TwinGroup
 {
     private readonly IBuiltPlan[] _builds;
     private readonly bool _isSmall;
+    private readonly List<byte[]> _log = [];
     private IBuiltReplica[] _replicas;
     private long _slot;
 
@@ -40,26 +41,37 @@ internal sealed class TwinGroup
     /// <summary>The invariant at which both replicas have stopped; null while they run, or if only one has stopped.</summary>
     public string? BothStoppedAt { get; private set; }
 
+    /// <summary>Whether the builds differ after the last entry, in bytes where the other build refuses a restored state.</summary>
+    public bool DiffersOnBadState { get; private set; }
+
     /// <summary>Executes the next entry.</summary>
     /// <param name="entry">The packed entry.</param>
     /// <returns>What came of it.</returns>
     public ExecutedEntry Execute(byte[] entry)
     {
         _slot++;
+        _log.Add(entry);
         ExecutedEntry[] done = [ExecuteToday(entry), _replicas[1].Execute(_slot, entry)];
         for (var i = 0; i < done[0].Replies.Length; i++)
         {
-            Require("B2", "a reply", done[0].Replies[i], done[1].Replies[i]);
+            RequireOfEntry("B2", "a reply", done[0].Replies[i], done[1].Replies[i]);
         }
 
-        Require("B2", "an answer that waited", done[0].Released, done[1].Released);
+        RequireOfEntry("B2", "an answer that waited", done[0].Released, done[1].Released);
         Require("B3", "a state cut", [.. done[0].Cuts.SelectMany(static part => part)], [.. done[1].Cuts.SelectMany(static part => part)]);
         if (done[0].Digest != done[1].Digest)
         {
-            Require("B1", "the state", _replicas[0].Snapshot(), _replicas[1].Snapshot());
+            RequireOfEntry("B1", "the state", _replicas[0].Snapshot(), _replicas[1].Snapshot());
         }
 
         return done[0];
+    }
+
+    /// <summary>Executes the whole log again, beside a third build.</summary>
+    public void ReplayBeside(IBuiltPlan build)
+    {
+        var twin = new TwinGroup(Plan, [_builds[0], build], _isSmall);
+        _log.ForEach(entry => twin.Execute(entry));
     }
 
     /// <summary>Answers reads.</summary>
@@ -124,6 +136,12 @@ internal sealed class TwinGroup
             BothStoppedAt = isSame ? today.Id : null;
             throw;
         }
+    }
+
+    private void RequireOfEntry(string rule, string what, byte[] today, byte[] other)
+    {
+        DiffersOnBadState = !today.AsSpan().SequenceEqual(other) && other.AsSpan().IndexOf("restore.bad-state"u8) >= 0;
+        Require(rule, what, today, other);
     }
 
     private void Require(string rule, string what, byte[] today, byte[] other)

@@ -29,7 +29,15 @@ internal sealed class TransferClient(GroupClient groups, TimeProvider clock)
     {
         var command = new Command(id, ExpiresAtMs: 0, AcknowledgedBelow: id.Sequence, IsCallerSession: false, invocation);
         var result = await SendAsync(group, command);
-        return result.Outcome is { IsDone: true } outcome ? outcome : throw new NotDoneException($"group {group}: {Explain(result)}") { Code = result.Outcome?.Code };
+        if (result.Outcome is { IsDone: true } outcome)
+        {
+            return outcome;
+        }
+
+        var advice = result.Outcome?.Code == TransferOperations.BadState && groups.FindLevel(group) < Levels.Newest
+            ? ". If the checkpoint is of a later level, finish the upgrade first (csmr upgrade finish)"
+            : "";
+        throw new NotDoneException($"group {group}: {Explain(result)}{advice}") { Code = result.Outcome?.Code };
     }
 
     /// <summary>Moves the first keys of a range from one group to another, at one moment.</summary>
