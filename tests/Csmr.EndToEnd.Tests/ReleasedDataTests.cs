@@ -61,9 +61,7 @@ public sealed class ReleasedDataTests
         await DoJobAsync(server.Http, "/v1/checkpoints/whole/restore", new { });
         await CheckAnswersAsync(server.Http, release);
 
-        Assert.True(await Wait.UntilAsync(TimeSpan.FromMinutes(2), async () =>
-            (await server.Http.GetFromJsonAsync<JsonElement>("/v1/upgrade", TestContext.Current.CancellationToken))
-            .GetProperty("isFinished").GetBoolean()));
+        await AwaitUpgradeAsync(server.Http);
         await server.KillAsync();
         await using var released = new ReleasedServer(release);
         await using var old = ServerProcess.Start(
@@ -98,10 +96,47 @@ public sealed class ReleasedDataTests
         await CheckAnswersAsync(old.Http, release);
     }
 
+    [Fact]
+    [Trait("Long", "upgrade")]
+    public async Task Entities_OfLevel9_AreRestoredOnlyAfterTheUpgrade()
+    {
+        var (release, manifest) = Open("1.1.0");
+        using var folder = new TemporaryDirectory();
+        await using (var newer = await ServerProcess.StartReadyAsync("--manifest", manifest, "--data", folder.Sub("newer")))
+        {
+            await AwaitUpgradeAsync(newer.Http);
+            using var paid = await newer.Http.PostAsJsonAsync("/v1/pay", new { key = "new" }, TestContext.Current.CancellationToken);
+            Assert.True(paid.IsSuccessStatusCode);
+            await DoJobAsync(newer.Http, "/v1/checkpoints", new { id = "later", services = (string[])["carts"] });
+        }
+
+        release.UnpackData(folder.Path);
+        File.Move(folder.Sub("newer/checkpoints/later.checkpoint"), folder.Sub("data/checkpoints/later.checkpoint"));
+        await using var server = await ServerProcess.StartReadyAsync(
+            "--manifest", manifest, "--data", folder.Sub("data"), "--finish-upgrade-hours", "never");
+        var refused = await RunJobAsync(server.Http, "/v1/checkpoints/later/restore", new { });
+        Assert.Contains("finish the upgrade first", refused.GetProperty("error").GetString(), StringComparison.Ordinal);
+        await CheckAnswersAsync(server.Http, release);
+
+        using var finished = await server.Http.PostAsJsonAsync("/v1/upgrade/finish", new { }, TestContext.Current.CancellationToken);
+        await AwaitUpgradeAsync(server.Http);
+        await DoJobAsync(server.Http, "/v1/checkpoints/later/restore", new { });
+    }
+
     private static (ReleasedFiles Release, string Manifest) Open(string commit) =>
         (ReleasedFiles.Of(commit), Path.Combine(ReleasedFiles.Of(commit).Manifests, "released.yaml"));
 
+    private static async Task AwaitUpgradeAsync(HttpClient http) => Assert.True(await Wait.UntilAsync(TimeSpan.FromMinutes(2), async () =>
+        (await http.GetFromJsonAsync<JsonElement>("/v1/upgrade", TestContext.Current.CancellationToken))
+        .GetProperty("isFinished").GetBoolean()));
+
     private static async Task DoJobAsync(HttpClient http, string path, object body)
+    {
+        var job = await RunJobAsync(http, path, body);
+        Assert.True(job.GetProperty("state").GetString() == "done", job.ToString());
+    }
+
+    private static async Task<JsonElement> RunJobAsync(HttpClient http, string path, object body)
     {
         using var accepted = await http.PostAsJsonAsync(path, body, TestContext.Current.CancellationToken);
         var job = await accepted.Content.ReadFromJsonAsync<JsonElement>(TestContext.Current.CancellationToken);
@@ -111,7 +146,8 @@ public sealed class ReleasedDataTests
             job = await http.GetFromJsonAsync<JsonElement>($"/v1/jobs/{job.GetProperty("job").GetString()}", TestContext.Current.CancellationToken);
             return job.GetProperty("state").GetString() != "running";
         });
-        Assert.True(isOver && job.GetProperty("state").GetString() == "done", job.ToString());
+        Assert.True(isOver, job.ToString());
+        return job;
     }
 
     private static async Task CheckAnswersAsync(HttpClient http, ReleasedFiles release)

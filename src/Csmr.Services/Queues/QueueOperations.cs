@@ -100,7 +100,7 @@ internal static partial class QueueOperations
             SinceMs = machine.Since(Math.Max(untilMs, nowMs)),
             Priority = call.NumberOrNull("priority") ?? 0,
             OrderKey = call.TextOrNull("orderKey"),
-            Trace = at.Trace,
+            Trace = machine.Version >= Levels.KeepsTraces ? at.Trace : null,
         };
         queue.Add(job);
         return Outcome.Done(Value.Of(job.Number), Value.Of(true), Value.Of(job.State));

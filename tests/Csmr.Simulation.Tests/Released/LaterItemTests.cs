@@ -23,16 +23,25 @@ public sealed class LaterItemTests
     public void Item_OfLevel9_IsRefusedAtLevel8_AsByTheRelease(string name, string operation, string arguments)
     {
         var group = Plan.Group(new GroupId(name))!;
-        var part = MakePart(group, operation, arguments);
+        var part = MakePart(group, group.Machine.Definition.Version, operation, arguments);
 
         Assert.True(Load(group, Today, Levels.Newest, part).IsDone);
         Assert.Equal("restore.bad-state", Load(group, Then, Release.Level, part).Code);
     }
 
-    private static byte[] MakePart(GroupPlan group, string operation, string arguments)
+    [Fact]
+    public void Job_AtLevel8_KeepsNoTrace()
+    {
+        var group = Plan.Group(new GroupId("jobs"))!;
+        var part = MakePart(group, Release.Level, "enqueue", """{"queue": "q", "body": 1}""");
+
+        Assert.True(Load(group, Then, Release.Level, part).IsDone);
+    }
+
+    private static byte[] MakePart(GroupPlan group, int version, string operation, string arguments)
     {
         var machine = (IItemizedStateMachine)group.Machine.Create(group.Settings);
-        machine.Raise(group.Machine.Definition.Version);
+        machine.Raise(version);
         var called = group.Machine.Definition.Find(operation)!;
         Assert.True(ArgumentBinder.TryBind(called.Parameters, Encoding.UTF8.GetBytes(arguments), out var values, out _));
         Assert.True(machine.Apply(new Invocation(called, values), new ApplyContext(default, 1_000, default) { Trace = "trace" }).IsDone);
