@@ -69,6 +69,7 @@ internal sealed class ServerRun(ServerOptions options, UserProgram? program, Ser
     public async Task DrainAsync()
     {
         await Drain.RunAsync(Silos, DrainLimit, log.Information);
+        _seeds?.BeginStop();
         await log.Information.WriteLineAsync("Stopping ...");
         _isDrained = true;
     }
@@ -76,6 +77,7 @@ internal sealed class ServerRun(ServerOptions options, UserProgram? program, Ser
     public async ValueTask DisposeAsync()
     {
         await using var seeds = _seeds;
+        seeds?.BeginStop();
         _expiry?.Dispose();
         if (_silos is not null)
         {

@@ -45,6 +45,7 @@ public sealed class SeedTests(ITestOutputHelper output)
         // The gateway stops last, when no seed is left.
         Assert.All(await Task.WhenAll(cluster.Replicas.Select(static replica => replica.TerminateAsync())), code => Assert.Equal(0, code));
         Assert.Equal(0, await gateway.TerminateAsync());
+        output.WriteLine(cluster.Tails());
         Assert.All(cluster.Members, static member => Assert.DoesNotContain("has not stopped", member.Process!.Output));
         Assert.All(cluster.Replicas, static member => Assert.DoesNotContain("The seeds do not answer", member.Process!.Output));
         Assert.All(cluster.Members, static member => Assert.Equal(0, member.UnaskedExits));

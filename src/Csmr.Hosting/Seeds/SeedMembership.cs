@@ -85,18 +85,16 @@ internal sealed class SeedMembership : ILifecycleParticipant<ISiloLifecycle>, IA
             services => ActivatorUtilities.CreateInstance<SiloIdentity>(services, _lastGeneration));
     }
 
-    /// <summary>Follows the stop of the silo: its first stage, and the stage in which Orleans signs off.</summary>
-    public void Participate(ISiloLifecycle lifecycle)
-    {
-        OnStop(ServiceLifecycleStage.Last, () => _voter?.IsSiloStopping = true);
-        OnStop(ServiceLifecycleStage.BecomeActive, _client.BeginSignOff);
-
-        void OnStop(int stage, Action note) => lifecycle.Subscribe(nameof(SeedMembership), stage, static _ => Task.CompletedTask, _ =>
+    /// <summary>Follows the stop of the silo to the stage in which Orleans signs off.</summary>
+    public void Participate(ISiloLifecycle lifecycle) =>
+        lifecycle.Subscribe(nameof(SeedMembership), ServiceLifecycleStage.BecomeActive, static _ => Task.CompletedTask, _ =>
         {
-            note();
+            _client.BeginSignOff();
             return Task.CompletedTask;
         });
-    }
+
+    /// <summary>Asks the other seeds to stay. The server's services may take seconds to stop, and its silo stops after them.</summary>
+    public void BeginStop() => _voter?.IsSiloStopping = true;
 
     /// <summary>Waits after the silo has stopped: a seed stays while other silos sign off, because they need a majority.</summary>
     public async Task LeaveAsync()
@@ -110,16 +108,9 @@ internal sealed class SeedMembership : ILifecycleParticipant<ISiloLifecycle>, IA
         using var limit = new CancellationTokenSource(StayLimit);
         try
         {
-            // The leader may be stopping too, and a new one needs some ticks.
-            for (var tries = 10; tries > 0; await Task.Delay(_settings.Tick, limit.Token))
+            while (await IsNeededAsync(limit.Token))
             {
-                var answer = await _client.TryAsync(command: null, limit.Token);
-                if (answer?.Rows.Any(IsStopping) == false && !await IsSiloOfASeedStoppingAsync(limit.Token))
-                {
-                    break;
-                }
-
-                tries -= answer is null ? 1 : 0;
+                await Task.Delay(_settings.Tick, limit.Token);
             }
         }
         catch (Exception cause) when (cause is OperationCanceledException or StartException)
@@ -146,10 +137,25 @@ internal sealed class SeedMembership : ILifecycleParticipant<ISiloLifecycle>, IA
     private bool IsStopping(MemberRow row) => (SiloStatus)row.Status is SiloStatus.ShuttingDown or SiloStatus.Stopping
         && row.Name != _settings.Name && DateTimeOffset.UtcNow - DateTimeOffset.FromUnixTimeMilliseconds(row.AliveMs) < StoppingAgeMax;
 
-    // A silo hands over its leaderships before its row shows the stop.
-    private async Task<bool> IsSiloOfASeedStoppingAsync(CancellationToken cancellationToken) =>
-        (await Task.WhenAll(_links.Select(link => link.AskAsync(new ReportRequest(""), cancellationToken))))
-        .Any(static answer => answer is SeedReport { IsSiloStopping: true });
+    private async Task<bool> IsNeededAsync(CancellationToken cancellationToken)
+    {
+        var replies = await Task.WhenAll(_links.Select(link => link.AskAsync(new ReportRequest(""), cancellationToken)));
+        var members = replies.OfType<SeedReport>().Where(static report => report.Stage == SeedStage.Member);
+        if (members.Count() < _settings.List.Quorum)
+        {
+            return false;
+        }
+
+        // A server's row shows its stop only at the end.
+        if (replies.Any(static reply => reply is SeedReport { IsSiloStopping: true }))
+        {
+            return true;
+        }
+
+        // A majority without an answer is electing a leader.
+        var table = await _client.TryAsync(command: null, cancellationToken);
+        return table is null || table.Rows.Any(IsStopping);
+    }
 
     private async Task<TableAnswer> WaitForAnswerAsync(CancellationToken cancellationToken)
     {

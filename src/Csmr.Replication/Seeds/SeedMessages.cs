@@ -36,7 +36,7 @@ public sealed record ReportRequest(string Disk) : SeedMessage;
 /// <param name="Replica">Its replica, if it is a member.</param>
 public sealed record SeedReport(SeedStage Stage, ulong Draw, ReplicaReport? Replica) : SeedMessage
 {
-    /// <summary>Whether the silo of the seed's server is stopping, and still needs the table. The host sets it.</summary>
+    /// <summary>Whether the seed's server is stopping, and its silo still needs the table. The host sets it.</summary>
     public bool IsSiloStopping { get; init; }
 }
 

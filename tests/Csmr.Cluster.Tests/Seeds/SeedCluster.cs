@@ -3,6 +3,7 @@ using System.Net;
 using Csmr.Harness;
 using Csmr.Hosting.Options;
 using Csmr.Hosting.Seeds;
+using Csmr.Replication.Seeds;
 
 namespace Csmr.Cluster.Tests.Seeds;
 
@@ -61,6 +62,30 @@ internal sealed class SeedCluster : IAsyncDisposable
     /// <summary>Ends servers without telling the others.</summary>
     public Task KillAsync(params string[] names) =>
         Task.WhenAll(names.Select(name => _running.TryRemove(name, out var server) ? server.DisposeAsync().AsTask() : Task.CompletedTask));
+
+    /// <summary>Ends a server whose silo has signed off.</summary>
+    public async Task LeaveAsync(string name)
+    {
+        await this[name].LeaveAsync();
+        await KillAsync(name);
+    }
+
+    /// <summary>Asks the seeds in turn. Only the leader answers with the table.</summary>
+    public async Task<string> FindLeaderAsync()
+    {
+        var settings = new SeedSettings("test", "finder", List, DirectoryOf("finder"));
+        using var transport = new SeedTransport(settings);
+        var place = 0;
+        await Until.TrueAsync(DoesNextLeadAsync, "a seed leads");
+        return List.Seeds[place].Name;
+
+        async Task<bool> DoesNextLeadAsync()
+        {
+            place = (place + 1) % Seeds.Length;
+            await using var link = new SeedLink(List.Seeds[place], settings, transport);
+            return await link.AskAsync(new TableRequest(0, null), Cancellation) is TableAnswer;
+        }
+    }
 
     public Task<MembershipTableData> ReadAsync(string by = "gw") => this[by].Table.ReadAllAsync(Cancellation);
 

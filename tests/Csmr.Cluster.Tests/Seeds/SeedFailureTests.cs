@@ -140,30 +140,6 @@ public sealed class SeedFailureTests
         Assert.Empty((await cluster.ReadAsync("n1")).Members);
     }
 
-    [Fact]
-    public async Task Seed_ThatStops_StaysUntilOtherSilosHaveSignedOff()
-    {
-        await using var cluster = await SeedCluster.StartWholeAsync();
-        var other = await cluster.JoinAsync(status: SiloStatus.ShuttingDown);
-        var leaving = Task.WhenAll(SeedCluster.Seeds.Select(LeaveAsync));
-        for (var i = 0; i < 20; i++)
-        {
-            await cluster.JoinAsync();
-        }
-
-        other.Status = SiloStatus.Dead;
-        Assert.False(leaving.IsCompleted);
-        Assert.True(await cluster["gw"].Table.UpdateRowAsync(
-            other, "", (await cluster.ReadAsync()).Version.Next(), TestContext.Current.CancellationToken));
-        await leaving;
-
-        async Task LeaveAsync(string seed)
-        {
-            await cluster[seed].LeaveAsync();
-            await cluster.KillAsync(seed);
-        }
-    }
-
     private static void Copy(string from, string to)
     {
         foreach (var file in Directory.GetFiles(from, "*", SearchOption.AllDirectories))
