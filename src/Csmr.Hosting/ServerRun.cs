@@ -77,7 +77,7 @@ internal sealed class ServerRun(ServerOptions options, UserProgram? program, Ser
     public async ValueTask DisposeAsync()
     {
         await using var seeds = _seeds;
-        seeds?.BeginStop();
+        seeds?.BeginStop(); // a stop after a failure has no drain
         _expiry?.Dispose();
         if (_silos is not null)
         {

@@ -152,7 +152,7 @@ internal sealed class SeedMembership : ILifecycleParticipant<ISiloLifecycle>, IA
             return true;
         }
 
-        // A majority without an answer is electing a leader.
+        // A majority runs. If it gives no table, it is electing a leader.
         var table = await _client.TryAsync(command: null, cancellationToken);
         return table is null || table.Rows.Any(IsStopping);
     }

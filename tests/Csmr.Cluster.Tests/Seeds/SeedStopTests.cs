@@ -41,7 +41,7 @@ public sealed class SeedStopTests
         await leaving;
     }
 
-    /// <summary>An application stops its own services before its silo, and a background loop ends its round.</summary>
+    /// <summary>A server stops its services and background loops before its silo. That can take seconds.</summary>
     [Fact]
     public async Task Seed_ThatStops_StaysForAServerWhoseSiloHasNotBegunToStop()
     {
