@@ -49,7 +49,8 @@ public sealed class BackupTests : IDisposable
         await Until.TrueAsync(async () => (await Backups(cluster).ListAsync()).Backups.Count > 0, "the first backup is made");
         var known = await Backups(cluster).ListAsync();
 
-        (folder.BeforeList, var slowSince) = (slow.Task, DateTimeOffset.UtcNow);
+        folder.BeforeList = slow.Task;
+        var slowSince = DateTimeOffset.UtcNow;
         var late = await Backups(cluster).ListAsync();
         Assert.Equal(known.Backups, late.Backups);
         Assert.True(late.ListedAt <= slowSince);
