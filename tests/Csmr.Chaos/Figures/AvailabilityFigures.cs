@@ -158,7 +158,7 @@ public sealed class AvailabilityFigures
 
         Measured {DateTime.UtcNow:yyyy-MM-dd} in {took.TotalMinutes:F0} minutes: {_kills} kills and {_pauses} pauses. Each one hit the server that led most groups, and each group that lost its leader counts. Three servers with replicas,
         two gateways, PostgreSQL and 2 clients for each of 4 groups shared one machine of {Environment.ProcessorCount} cores (.NET {Environment.Version}). The clients write and read over REST, with 5 ms between two calls. The
-        load average of 1 and 5 minutes was {loadBefore} before and {LoadAverage()} after. Other programs ran too if it is above the number of cores. {_displaced} of the {_pauses} paused servers were
+        load average of 1 and 5 minutes was {loadBefore} before and {LoadAverage()} after. {_displaced} of the {_pauses} paused servers were
         declared dead and started again.
 
         """);
