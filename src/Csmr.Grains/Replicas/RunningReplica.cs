@@ -105,8 +105,8 @@ internal sealed class RunningReplica
         {
             _switcher = new BuildSwitcher(node, group, _execution, local, groups, grains, clock);
             var leaders = groups[group.Id].Leaders;
-            _builds = new BuildWatch(group, builds, node.Status.Last, _execution, leaders, local, _snapshots.Request, Step, clock);
-            _snapshots.Saved = _builds.NoteSnapshot;
+            _builds = new BuildWatch(group, builds, node.Status.Last, _execution, leaders, local, Step, clock);
+            _snapshots.Builds = _builds;
         }
     }
 

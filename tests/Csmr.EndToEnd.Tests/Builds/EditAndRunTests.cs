@@ -49,12 +49,27 @@ public sealed class EditAndRunTests : IDisposable
         await using (var server = await StartAsync(mended, "--replace-build", crashing))
         {
             Assert.Equal("[3,10,21]", await CallAsync(server, "book"));
-            string[] nodes = ["n1", "n2", "n3"];
-            bool IsFreed() => !Array.Exists(nodes, node => Directory.Exists(_place.Sub($"data/{node}/builds/{first}")));
-            Assert.True(await Wait.UntilAsync(Limit, () => Task.FromResult(IsFreed()), TestContext.Current.CancellationToken));
+            await WaitUntilDeletedAsync(server, first);
         }
 
         await RunAsync(mended, ("book", "[4,10,31]"));
+    }
+
+    [Fact]
+    [Trait("Long", "upgrade")]
+    public async Task Replica_ThatFetchesTheSnapshotOfAnIdleGroup_DeletesOldBuilds()
+    {
+        await RunAsync(LedgerSource.With(1), ("book", "[1,1,1]"));
+        var first = Assert.Single(Builds);
+        await RunAsync(LedgerSource.With(10), ("book", "[2,10,11]"), ("add", "10"));
+        var second = Assert.Single(Builds.Except([first]));
+
+        // Without the groups' build, n2 cannot execute the next switch.
+        Directory.Delete(_place.Sub($"data/n2/builds/{second}"), recursive: true);
+        await using var server = await StartAsync(LedgerSource.With(100));
+
+        await WaitUntilDeletedAsync(server, first);
+        Assert.Equal("[3,100,111]", await CallAsync(server, "book"));
     }
 
     private static async Task<string> CallAsync(ServerProcess server, string operation)
@@ -62,6 +77,14 @@ public sealed class EditAndRunTests : IDisposable
         using var answer = await server.Http.PostAsJsonAsync($"/v1/{operation}", operation == "add" ? new object() : new { key = "k" });
         var json = await answer.Content.ReadFromJsonAsync<JsonElement>();
         return (json.TryGetProperty("result", out var result) ? result : json).GetRawText();
+    }
+
+    private async Task WaitUntilDeletedAsync(ServerProcess server, string build)
+    {
+        string[] nodes = ["n1", "n2", "n3"];
+        string? FindKeeper() => Array.Find(nodes, node => Directory.Exists(_place.Sub($"data/{node}/builds/{build}")));
+        var isDeleted = await Wait.UntilAsync(Limit, () => Task.FromResult(FindKeeper() is null), TestContext.Current.CancellationToken);
+        Assert.True(isDeleted, $"{FindKeeper()} keeps build {build}:\n{server.Tail}");
     }
 
     private Task<ServerProcess> StartAsync(string source, params string[] flags)

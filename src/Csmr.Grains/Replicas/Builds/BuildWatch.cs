@@ -14,27 +14,23 @@ namespace Csmr.Grains.Replicas.Builds;
 /// </summary>
 internal sealed class BuildWatch(
     GroupPlan group, IBuilds builds, Slot lastAtStart, ExecutionQueue execution, LeaderFinder leaders, LocalReplicas local,
-    Action<Slot> requestSnapshot, Action<Action<ILogNode>> step, TimeProvider clock)
+    Action<Action<ILogNode>> step, TimeProvider clock)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private string? _reported;
     private string _running = group.Build!;
-    private bool _hasRequested;
+    private bool _hasReleased;
     private Deadline _nextLook;
+
+    /// <summary>Whether a snapshot of the present state would free builds.</summary>
+    public bool AwaitsSnapshot => FreesBuilds(new Slot(execution.AppliedUpTo), Named);
 
     private string? Named => execution.Build is ({ } code, true) ? code.Id : null;
 
     public void Tick(ILogNode node)
     {
         _running = group.BuildAt(node.InForce.Level)!;
-        var applied = new Slot(execution.AppliedUpTo);
-        if (!_hasRequested && builds.HasEarlier && KeptBuilds.MayRelease(_running, Named, applied, lastAtStart))
-        {
-            _hasRequested = true;
-            requestSnapshot(applied);
-        }
-
         if (execution.MissingBuild != _reported)
         {
             Report(_reported = execution.MissingBuild);
@@ -54,11 +50,15 @@ internal sealed class BuildWatch(
     /// <summary>A snapshot of this replica is on the disk.</summary>
     public void NoteSnapshot(Slot slot, string? build)
     {
-        if (builds.HasEarlier && KeptBuilds.MayRelease(_running, build, slot, lastAtStart))
+        if (FreesBuilds(slot, build))
         {
+            _hasReleased = true;
             _ = LongWork.RunAsync(builds.Release);
         }
     }
+
+    private bool FreesBuilds(Slot snapshot, string? build) =>
+        !_hasReleased && builds.HasEarlier && KeptBuilds.MayRelease(_running, build, snapshot, lastAtStart);
 
     private void Report(string? missing) => local.ReportBuild(
         group.Id,

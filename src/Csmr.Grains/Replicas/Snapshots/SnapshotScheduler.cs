@@ -1,5 +1,6 @@
 using System.Buffers;
 using Csmr.Composition.Plans;
+using Csmr.Grains.Replicas.Builds;
 using Csmr.Grains.Replicas.Hangs;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
@@ -44,8 +45,10 @@ internal sealed class SnapshotScheduler(
     /// <summary>Tells whether the replica hangs in a call. It can capture no state then.</summary>
     public HangWatch? Hangs { get; init; }
 
-    /// <summary>Called when a snapshot is on the disk, with the build that it names.</summary>
-    public Action<Slot, string?>? Saved { get; set; }
+    /// <summary>
+    /// Awaits a snapshot after a switch of builds. If the store already has that one, for example from a peer, it only verifies it.
+    /// </summary>
+    public BuildWatch? Builds { get; set; }
 
     /// <summary>Completes when no snapshot is being taken.</summary>
     public Task Taking { get; private set; } = Task.CompletedTask;
@@ -90,7 +93,8 @@ internal sealed class SnapshotScheduler(
         var newest = _store.Find(group.Id)?.Slot ?? Slot.None;
         var entries = executor is null ? 0 : node.Status.ChosenUpTo.Number - newest.Number;
         var isDue = Math.Max(_journal.HeldBytes(group.Id), entries * EntryBytes) >= ComputeDueBytes();
-        _isWanted = isDue || (_requested > newest && !node.HasDroppedState);
+        var isAwaited = _requested > newest || Builds is { AwaitsSnapshot: true };
+        _isWanted = isDue || (isAwaited && !node.HasDroppedState);
         if (!_isWanted)
         {
             return;
@@ -152,7 +156,7 @@ internal sealed class SnapshotScheduler(
             local.Snapshots.Note(saved);
             (_hasTaken, _failedAt) = (true, null);
             step(node => node.Compact(saved.Slot));
-            Saved?.Invoke(saved.Slot, view?.Build);
+            Builds?.NoteSnapshot(saved.Slot, view?.Build);
         }
         catch (OperationCanceledException) when (_captureHangs is { Task.IsCompleted: true })
         {
