@@ -30,12 +30,43 @@ public sealed class ConsoleStatusTests(ConsoleServer server)
         await page.ClickAsync("tr:has-text('monday') >> text=Restore …");
         await page.FillAsync("dialog input", ConsoleServer.Name);
         await page.ClickAsync("dialog button.first");
-        await Expect(page.Locator(".notice")).ToHaveTextAsync("Checkpoint monday is restored");
+        await Expect(page.Locator(".job-notice")).ToHaveTextAsync("Checkpoint monday is restored");
         await Expect(page.Locator(".job").First).ToContainTextAsync("The state before it is in before-restore-");
         await Expect(page.Locator("section:has(h2:text-is('Checkpoints')) tbody th")).ToContainTextAsync(["before-restore-", "tuesday", "monday"]);
         Assert.Equal("\"monday\"", await server.GetAsync("day"));
         await page.ClickAsync("nav >> text=Overview");
         await Expect(page.Locator(".events")).ToContainTextAsync("Checkpoint monday is restored");
+    }
+
+    [Theory]
+    [InlineData("done", "Checkpoint late is made")]
+    [InlineData("failed", "Checkpoint late could not be made: the disk is full")]
+    public async Task EndOfAJob_AndTheNoticeOfAnAction_DoNotHideEachOther(string state, string told)
+    {
+        const string Refusal = "is the last replica of single4";
+        var page = await server.OpenAsync("#/operate");
+        var job = new RouteFulfillOptions
+        {
+            Json = new { job = "j", kind = "create", checkpoint = "late", state, error = "the disk is full" },
+        };
+        var asked = new TaskCompletionSource<IRoute>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await page.RouteAsync(
+            "**/v1/checkpoints", route => route.Request.Method == "POST" ? route.FulfillAsync(job) : route.FallbackAsync());
+        await page.RouteAsync("**/v1/jobs/j", route => asked.TrySetResult(route));
+        await page.SelectOptionAsync("select[aria-label=Group]", "single4");
+        await page.ClickAsync("text=Make a checkpoint");
+        var question = await asked.Task.WaitAsync(TimeSpan.FromMinutes(1), Stop);
+
+        // Notices go away after some seconds.
+        await page.Clock.PauseAtAsync(DateTime.UtcNow.AddMinutes(1));
+        await page.PressAsync("text=Remove …", "Enter");
+        await Expect(page.Locator(".notice")).ToContainTextAsync(Refusal);
+        await question.FulfillAsync(job);
+        var notices = page.Locator(".notice, .job-notice");
+        await Expect(notices).ToContainTextAsync([Refusal, told]);
+
+        await page.PressAsync("text=Remove …", "Enter");
+        await Expect(notices).ToContainTextAsync([told, Refusal]);
     }
 
     [Theory]

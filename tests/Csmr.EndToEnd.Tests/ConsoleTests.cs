@@ -190,7 +190,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
         await page.FillAsync("dialog input", "webshop");
         await Assertions.Expect(restore).ToBeEnabledAsync();
         await page.Keyboard.PressAsync("Enter");
-        await Assertions.Expect(page.Locator(".notice")).ToContainTextAsync("is restored");
+        await Assertions.Expect(page.Locator(".notices")).ToContainTextAsync("is restored");
 
         // The state of before is kept in a checkpoint of its own.
         await Assertions.Expect(page.Locator("tbody >> text=Download")).ToHaveCountAsync(2);

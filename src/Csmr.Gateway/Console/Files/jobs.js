@@ -3,12 +3,10 @@ import { html, nothing } from './lit.js';
 import { read } from './api.js';
 import { visible } from './json.js';
 import { count, moment } from './parts.js';
-import { tell } from './question.js';
+import { makeTeller } from './question.js';
 
 const [shownMs, shownMax, followEveryMs, missesMax] = [3_600_000, 5, 2000, 15];
 const units = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
-
-let newest;
 
 /** A size for people. @param {number} bytes */
 export function size(bytes) {
@@ -28,8 +26,9 @@ export function describeJob({ kind, state, checkpoint, keys }) {
 
 /** Tells that a job has begun, and later how it ended, on whichever page is open then. @returns {Promise<void>} completes at its end */
 export async function follow(begun) {
+  // A job ends at any time, so it must not take away a notice such as "Nothing is saved".
+  const tell = makeTeller('job-notice');
   let [job, misses] = [begun, 0];
-  newest = job.job;
   tell(describeJob({ ...job, state: 'running' }));
   do {
     await new Promise(resolve => setTimeout(resolve, followEveryMs));
@@ -42,7 +41,7 @@ export async function follow(begun) {
 
   if (job.state !== 'done') {
     tell(`${describeJob(job)}: ${job.error}`, true);
-  } else if (newest === job.job) {
+  } else {
     tell(describeJob(job));
   }
 }

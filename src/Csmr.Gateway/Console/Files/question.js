@@ -61,14 +61,25 @@ export const ask = question => new Promise(answer => {
   document.body.append(element);
 });
 
-/** Shows a short notice. @param {string} text @param {boolean} [isBad] */
-export function tell(text, isBad = false) {
-  document.querySelector('.notice')?.remove();
-  const notice = document.createElement('div');
-  notice.className = `notice ${isBad ? 'is-bad' : ''}`;
-  notice.setAttribute('role', isBad ? 'alert' : 'status');
-  notice.textContent = visible(text);
-  notice.addEventListener('click', () => notice.remove());
-  document.body.append(notice);
-  setTimeout(() => notice.remove(), isBad ? 15_000 : 5_000);
+/**
+ * Makes a function that shows a short notice in the place of its last one. The notices of other such functions stay.
+ * @param {string} kind the class of the notices
+ * @returns {(text: string, isBad?: boolean) => void}
+ */
+export function makeTeller(kind) {
+  let last;
+  return (text, isBad = false) => {
+    const notice = document.createElement('div');
+    notice.className = `${kind} ${isBad ? 'is-bad' : ''}`;
+    notice.setAttribute('role', isBad ? 'alert' : 'status');
+    notice.textContent = visible(text);
+    notice.addEventListener('click', () => notice.remove());
+    last?.remove();
+    last = notice;
+    document.querySelector('.notices').append(notice);
+    setTimeout(() => notice.remove(), isBad ? 15_000 : 5_000);
+  };
 }
+
+/** Tells the result of the user's last action. */
+export const tell = makeTeller('notice');
