@@ -65,7 +65,7 @@ public sealed class PackageFeed : IDisposable
         if (Packed is null)
         {
             // Analyzers check the code when the repository is built.
-            await RunAsync(Repository.Root, "env", "RunAnalyzers=false", "scripts/pack", Folder);
+            await RunAsync(Repository.Root, "scripts/pack", Folder);
         }
 
         return Path.GetFileNameWithoutExtension(Assert.Single(Directory.GetFiles(Folder, "Csmr.Client.Core.*.nupkg")))["Csmr.Client.Core.".Length..];
