@@ -1,3 +1,4 @@
+using Csmr.TestKit.Simulation;
 using Csmr.Unit.Tests.Changes;
 
 namespace Csmr.Unit.Tests.Operations;
@@ -7,20 +8,17 @@ public sealed class OperationWalkTests
     [Fact]
     public void Operations_InAnyOrder_AreAllAnswered_AsByPlainObjects()
     {
-        var walks = Run(firstSeed: 1, count: 12, movesKeys: false);
+        var walks = Run(Enumerable.Range(1, 12), movesKeys: false);
         Assert.All(walks, static walk => Assert.Equal(walk.Sent, walk.Done + walk.Refused));
         Assert.InRange(walks.Sum(static walk => walk.Refused), 50, int.MaxValue);
     }
 
-    [Theory]
-    [InlineData(100, 12)]
-    [InlineData(1000, 300, Traits = ["Long", "seeds"])]
-    public void Operations_WhileKeysMove_AgreeWithPlainObjects(int firstSeed, int count)
-    {
-        var walks = Run(firstSeed, count, movesKeys: true);
-        Assert.InRange(walks.Count(static walk => walk.HasMovedKeys), count / 2, count);
-        Assert.InRange(walks.Sum(static walk => walk.Done), 15 * count, int.MaxValue);
-    }
+    [Fact]
+    public void Operations_WhileKeysMove_AgreeWithPlainObjects() => RunWithMoves(Enumerable.Range(100, 12));
+
+    [Fact]
+    [Trait("Long", "seeds")]
+    public void Operations_WithFurtherSeeds_AgreeWithPlainObjects() => RunWithMoves(FurtherSeeds.After(112, seeds: 300));
 
     /// <summary>OP6.</summary>
     [Fact]
@@ -33,10 +31,17 @@ public sealed class OperationWalkTests
         Assert.Equal("entity.too-large", store.Execute("fill-all", new { all, bytes = 1 }).Code);
     }
 
-    private static List<OperationWalk> Run(int firstSeed, int count, bool movesKeys)
+    private static void RunWithMoves(IEnumerable<int> seeds)
     {
-        var walks = Enumerable.Range(firstSeed, count).Select(static seed => new OperationWalk(seed)).ToList();
-        Assert.All(walks, walk => walk.Run(steps: 250, movesKeys));
-        return walks;
+        var walks = Run(seeds, movesKeys: true);
+        Assert.InRange(walks.Count(static walk => walk.HasMovedKeys), walks.Length / 2, walks.Length);
+        Assert.InRange(walks.Sum(static walk => walk.Done), 15 * walks.Length, int.MaxValue);
     }
+
+    private static OperationWalk[] Run(IEnumerable<int> seeds, bool movesKeys) => FurtherSeeds.Run(seeds, seed =>
+    {
+        var walk = new OperationWalk(seed);
+        walk.Run(steps: 250, movesKeys);
+        return walk;
+    });
 }
