@@ -13,13 +13,17 @@ public sealed class PaymentTests
 
     private IAccountCalls Accounts => _cluster.Service<IAccountCalls>();
 
+    private IPaymentsCalls Payments => _cluster.Service<IPaymentsCalls>();
+
     [Fact]
-    public async Task Pay_WithEnoughMoney_LeavesAJob()
+    public async Task Pay_WithEnoughMoney_MovesIt_AndLeavesAMail()
     {
         await Accounts.DepositAsync("anna", 50, cancellationToken: Cancellation);
 
-        Assert.Equal(30, await Accounts.PayAsync("anna", "ben", 20, cancellationToken: Cancellation));
-        Assert.Equal(new Payment("ben", 20), (await TakeJobAsync())?.Body.Deserialize<Payment>(JsonSerializerOptions.Web));
+        Assert.Equal(30, await Payments.PayAsync("anna", "ben", 20, cancellationToken: Cancellation));
+        Assert.Equal(20, await Accounts.GetBalanceAsync("ben", cancellationToken: Cancellation));
+        var mail = (await TakeJobAsync())?.Body.Deserialize<Mail>(JsonSerializerOptions.Web);
+        Assert.Equal(new Mail("ben", "You have received 20."), mail);
     }
 
     [Fact]
@@ -28,12 +32,13 @@ public sealed class PaymentTests
         await Accounts.DepositAsync("anna", 5, cancellationToken: Cancellation);
 
         var refusal = await Assert.ThrowsAsync<CsmrRefusedException>(
-            () => Accounts.PayAsync("anna", "ben", 20, cancellationToken: Cancellation));
+            () => Payments.PayAsync("anna", "ben", 20, cancellationToken: Cancellation));
 
         Assert.Equal("no-funds", refusal.Code);
         Assert.Equal(5, await Accounts.GetBalanceAsync("anna", cancellationToken: Cancellation));
+        Assert.Equal(0, await Accounts.GetBalanceAsync("ben", cancellationToken: Cancellation));
         Assert.Null(await TakeJobAsync());
     }
 
-    private Task<TakenJob?> TakeJobAsync() => _cluster.Service<IJobQueue>("jobs").TakeAsync("payments", cancellationToken: Cancellation);
+    private Task<TakenJob?> TakeJobAsync() => _cluster.Service<IJobQueue>("jobs").TakeAsync("mails", cancellationToken: Cancellation);
 }

@@ -20,35 +20,37 @@ public sealed class RouteTests : IClassFixture<WebApplicationFactory<Program>>
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    [Fact(Timeout = 60_000)]
+    [Fact]
     public async Task Payment_SentTwiceWithOneKey_ArrivesOnce()
     {
         _http.DefaultRequestHeaders.Add("Idempotency-Key", "rent-for-may");
         await PostAsync("/accounts/anna/deposits", new { amount = 50 });
 
-        Assert.Equal(HttpStatusCode.OK, await PostAsync("/accounts/anna/payments", new Payment("ben", 20)));
-        Assert.Equal(HttpStatusCode.OK, await PostAsync("/Accounts/anna/payments/", new Payment("ben", 20)));
+        Assert.Equal(HttpStatusCode.OK, await PostAsync("/accounts/anna/payments", new { to = "ben", amount = 20 }));
+        Assert.Equal(HttpStatusCode.OK, await PostAsync("/Accounts/anna/payments/", new { to = "ben", amount = 20 }));
 
         Assert.Equal(30, await GetBalanceAsync("anna"));
-        while (await GetBalanceAsync("ben") != 20)
-        {
-            await Task.Delay(20, TestContext.Current.CancellationToken); // until the worker has run
-        }
+        Assert.Equal(20, await GetBalanceAsync("ben"));
     }
 
     [Theory]
     [InlineData("ben", 51, HttpStatusCode.Conflict)]
+    [InlineData("ben", -100, HttpStatusCode.BadRequest)]
     [InlineData("", 20, HttpStatusCode.BadRequest)]
     public async Task Payment_ThatCannotBeMade_TakesNoMoney(string to, long amount, HttpStatusCode status)
     {
         await PostAsync("/accounts/anna/deposits", new { amount = 50 });
 
-        Assert.Equal(status, await PostAsync("/accounts/anna/payments", new Payment(to, amount)));
+        Assert.Equal(status, await PostAsync("/accounts/anna/payments", new { to, amount }));
         Assert.Equal(50, await GetBalanceAsync("anna"));
     }
 
     [Fact]
-    public Task Manifest_ExposesAllCallsOfAccounts() => _cluster.CheckServiceAsync<IAccountCalls>(cancellationToken: Cancellation);
+    public async Task Manifest_ExposesAllCalls()
+    {
+        await _cluster.CheckServiceAsync<IAccountCalls>(cancellationToken: Cancellation);
+        await _cluster.CheckServiceAsync<IPaymentsCalls>(cancellationToken: Cancellation);
+    }
 
     private Task<long> GetBalanceAsync(string name) => _http.GetFromJsonAsync<long>($"/accounts/{name}", Cancellation);
 

@@ -5,8 +5,9 @@ using Csmr.Client;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.AddCsmr();
-builder.Services.AddCsmrService<IAccountCalls>(); // The compiler makes this interface of the class Account.
-builder.Services.AddCsmrWorker<Payment, PaymentHandler>("payments", worker => worker.UsesQueueLease = true);
+builder.Services.AddCsmrService<IAccountCalls>(); // The compiler makes these interfaces of the classes Account and Payments.
+builder.Services.AddCsmrService<IPaymentsCalls>();
+builder.Services.AddCsmrWorker<Mail, MailHandler>("mails", worker => worker.UsesQueueLease = true);
 builder.Services.AddHealthChecks().AddCsmr();
 builder.Services.AddProblemDetails().AddExceptionHandler<FailedCalls>();
 
@@ -19,8 +20,8 @@ app.MapGet("/accounts/{name}", (string name, IAccountCalls accounts) => accounts
 app.MapPost("/accounts/{name}/deposits", (string name, Deposit deposit, IAccountCalls accounts, HttpRequest request) =>
     accounts.DepositAsync(name, deposit.Amount, Once(request, "deposit", name)));
 
-app.MapPost("/accounts/{name}/payments", (string name, Payment payment, IAccountCalls accounts, HttpRequest request) =>
-    accounts.PayAsync(name, payment.To, payment.Amount, Once(request, "pay", name)));
+app.MapPost("/accounts/{name}/payments", (string name, Payment payment, IPaymentsCalls payments, HttpRequest request) =>
+    payments.PayAsync(name, payment.To, payment.Amount, Once(request, "pay", name)));
 
 app.Run();
 
@@ -33,3 +34,5 @@ static CallOptions? Once(HttpRequest request, string action, string account)
 }
 
 internal sealed record Deposit(long Amount);
+
+internal sealed record Payment(string To, long Amount);

@@ -4,4 +4,4 @@ metadata: {name: composition-name}
 services:
   accounts: {machine: account}
   jobs: {machine: queue}
-expose: [accounts, jobs]
+expose: [payments, accounts, jobs]

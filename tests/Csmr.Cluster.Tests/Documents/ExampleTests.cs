@@ -35,52 +35,35 @@ public sealed partial class ExampleTests
     [InlineData("""{"a":1}""", """{"a":12}""", false)]
     [InlineData("""{"atMs":1797998397674,"slot":8}""", """{"atMs":1800000000000,"slot":21}""", true)]
     [InlineData("""{"atMs":1797998397674}""", """{"atMs":null}""", false)]
-    public void Answer_MayDifferInTimesAndSlotsOnly(string shown, string answer, bool fits) => Assert.Equal(fits, Fits(shown, answer));
+    [InlineData("""{"at":"2030-01-31T12:10:00+00:00"}""", """{"at":"2027-01-02T10:27:14.459+00:00"}""", true)]
+    [InlineData("""{"result":true}""", """{"result":null}""", false)]
+    public void Answer_MayDifferInTimesAndSlotsOnly(string shown, string answer, bool fits) =>
+        Assert.Equal(fits, new ShownCall("curl", shown).Fits(answer));
 
     private static bool FindsSample(DocumentBlock block) => block.Language == "sh" && Start().IsMatch(block.Text);
 
     private static async Task RunAsync(DocumentBlock start, IEnumerable<DocumentBlock> following)
     {
         var calls = following.Where(static block => block.Language == "console")
-            .SelectMany(static block => Call().Matches(block.Text).Select(call => (block.Place, call.Groups))).ToArray();
+            .SelectMany(static block => ShownCall.ReadAll(block.Text).Select(call => (block.Place, call))).ToArray();
         Assert.NotEmpty(calls);
 
         await using var sample = await RunningSample.StartAsync(Start().Match(start.Text).Groups["manifest"].Value);
         await sample.Cluster.UntilUpgradeAsync(static status => status.IsFinished);
         var server = sample.Rest.Http.BaseAddress!.Authority;
-        foreach (var (place, parts) in calls)
+        foreach (var (place, call) in calls)
         {
-            var (command, shown) = (parts["command"].Value, parts["answer"].Value);
             var answer = await Tool.RunAsync("bash", "-c", $$"""
                 cd '{{Repository.Root}}'
                 curl() { command curl -s "$@"; }
                 csmr() { CSMR_URL=http://{{server}} dotnet '{{Repository.OutputOf("Csmr.Cli")}}/csmr.dll' "$@"; }
-                {{command.Replace("localhost:8080", server, StringComparison.Ordinal)}} 2>&1
+                {{call.Command.Replace("localhost:8080", server, StringComparison.Ordinal)}} 2>&1
                 true
                 """);
-
-            // A page shows only the headers that matter.
-            var isWithHeaders = command.StartsWith("curl -i", StringComparison.Ordinal);
-            Assert.True(Fits(isWithHeaders ? $"…{shown}" : shown, answer), $"{place}: {command}\nshown: {shown}\nanswer: {answer}");
+            Assert.True(call.Fits(answer), $"{place}: {call}\nanswer: {answer}");
         }
-    }
-
-    /// <summary>In the page's text, <c>…</c> stands for anything. White space, times and slots do not count.</summary>
-    private static bool Fits(string shown, string answer)
-    {
-        var pattern = string.Join(".*", Plain(shown).Split('…').Select(Regex.Escape));
-        return Regex.IsMatch(Plain(answer), $"^{pattern}$", RegexOptions.None, Until.Limit);
-
-        static string Plain(string text) => Varying().Replace(string.Concat(text.Where(static sign => !char.IsWhiteSpace(sign))), "0");
     }
 
     [GeneratedRegex(@"^csmr-server --manifest samples/compositions/(?<manifest>\S+) --data \S+$", RegexOptions.ExplicitCapture)]
     private static partial Regex Start();
-
-    // A command goes on in the next line while a quote is open.
-    [GeneratedRegex(@"^\$ (?<command>('[^']*'|[^'\n])+)(?<answer>(\n(?!\$ ).*)*)", RegexOptions.ExplicitCapture | RegexOptions.Multiline)]
-    private static partial Regex Call();
-
-    [GeneratedRegex("""\b\d{13}\b|(?<="slot":)\d+""")]
-    private static partial Regex Varying();
 }

@@ -19,6 +19,7 @@ public sealed partial class PackageTests
         await using var app = builder.Build();
         var logs = app.Services.GetRequiredService<ResourceLoggerService>();
         var watched = new HashSet<string>();
+        var mailed = new TaskCompletionSource();
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(3));
         _ = app.StartAsync().ContinueWith(_ => limit.Cancel(), TaskContinuationOptions.NotOnRanToCompletion);
         await foreach (var change in app.ResourceNotifications.WatchAsync(limit.Token))
@@ -35,6 +36,7 @@ public sealed partial class PackageTests
             }
         }
 
+        await mailed.Task.WaitAsync(limit.Token);
         await app.StopAsync();
 
         async Task PrintAsync(string resource)
@@ -42,6 +44,10 @@ public sealed partial class PackageTests
             await foreach (var lines in logs.WatchAsync(resource))
             {
                 Console.WriteLine(string.Join('\n', lines.Select(line => $"{resource}: {line.Content}")));
+                if (lines.Any(line => line.Content.Contains("Mail to ben")))
+                {
+                    mailed.TrySetResult();
+                }
             }
         }
         """;
@@ -62,12 +68,7 @@ public sealed partial class PackageTests
         using var http = new HttpClient { DefaultRequestHeaders = { { "traceparent", "00-TRACE-00f067aa0ba902b7-01" } } };
         using var paid = await http.PostAsJsonAsync($"{configuration["Routes"]}/accounts/anna/payments", new { to = "ben", amount = 20 });
         var left = await paid.Content.ReadAsStringAsync();
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        long received;
-        while ((received = (await bank.InvokeAsync("get-balance", new { key = "ben" })).ResultAs<long>()) == 0)
-        {
-            await timer.WaitForNextTickAsync();
-        }
+        var received = (await bank.InvokeAsync("get-balance", new { key = "ben" })).ResultAs<long>();
 
         var store = overRest.GetRequiredService<ICsmrCaller>();
         var sum = (await store.InvokeAsync("add", new { key = "visits", amount = 7 })).ResultAs<long>();
@@ -88,7 +89,7 @@ public sealed partial class PackageTests
         // NU1603 says only that a source has a later version of a dependency than the lowest one.
         string[] strict = ["-p:TreatWarningsAsErrors=true", "-p:WarningsNotAsErrors=NU1603", "-p:NuGetAudit=false"];
         await feed.RunAsync(bank, ["dotnet", "build", "-v", "quiet", .. strict]);
-        Assert.Contains("succeeded: 6", await feed.RunAsync(bank, "dotnet", "test", "--no-build"), StringComparison.Ordinal);
+        Assert.Contains("succeeded: 7", await feed.RunAsync(bank, "dotnet", "test", "--no-build"), StringComparison.Ordinal);
         var path = $"PATH={tools}:{Environment.GetEnvironmentVariable("PATH")}";
         var dashboard = $"ASPIRE_DASHBOARD_OTLP_HTTP_ENDPOINT_URL={collector.Url}";
         var log = await feed.RunAsync(bank, "env", path, dashboard, "dotnet", "AppHost/bin/Debug/net10.0/AppHost.dll");
@@ -97,7 +98,7 @@ public sealed partial class PackageTests
         Assert.True(File.Exists(answers), log);
         Assert.Equal("30 20 7", await File.ReadAllTextAsync(answers, TestContext.Current.CancellationToken));
         Assert.All(["data/csmr", "stored"], folder => Assert.NotEmpty(Directory.GetDirectories(Path.Combine(bank, "AppHost", folder))));
-        string[] spans = ["POST /accounts/{name}/payments", "csmr pay", "csmr.call", "process payments"];
+        string[] spans = ["POST /accounts/{name}/payments", "csmr pay", "csmr.call", "process mails"];
         Assert.All(spans, span => Assert.Contains(span, collector.ListSpans(Trace)));
         Assert.DoesNotContain("take", collector.Read("traces"), StringComparison.Ordinal);
         Assert.Contains("csmr.client.operation.duration", collector.Read("metrics"), StringComparison.Ordinal);
