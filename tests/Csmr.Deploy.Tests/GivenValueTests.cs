@@ -7,6 +7,7 @@ using k8s.Models;
 namespace Csmr.Deploy.Tests;
 
 /// <summary>What users give the chart, in all forms that it may have, reaches the pods as it is meant.</summary>
+[Trait("Long", "system")]
 public sealed class GivenValueTests
 {
     private const string Lines = "apiVersion: csmr/v1\nkind: Composition\nmetadata: {name: store}\nservices:\n  store: {machine: kv}\nexpose: [store]\n";
@@ -134,6 +135,7 @@ public sealed class GivenValueTests
     [InlineData("0.1.0")]
     [InlineData("1.0.0")]
     [InlineData("1.1.0")]
+    [InlineData("1.2.0")]
     public async Task Values_OfAReleasedChartAlone_GiveWhatTheDefaultsGive(string released)
     {
         Assert.SkipWhen(HelmTool.WhyNot is not null, HelmTool.WhyNot ?? "");

@@ -70,5 +70,6 @@ public sealed class ReplayTests(ITestOutputHelper output)
     // The seed runs beside each release. A run that fails comes first.
     private static RunOutcome ReplayOfARelease(ulong seed) =>
         ReleasedFiles.All.Select(release => new ReleaseReplay(new Build(), release).Run(seed))
+            .Append(new ReleaseReplay(new Build(), ReleasedFiles.Latest, ReleaseReplay.WithMessages).Run(seed))
             .MaxBy(static run => run.Violation is not null)!;
 }

@@ -146,6 +146,7 @@ public sealed class Build : IBuild
     }
 }
 #else
+using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.Loader;
 using System.Text;
@@ -174,6 +175,8 @@ namespace Csmr.Simulation.Tests.Released;
 /// </summary>
 public sealed class Build : IBuild
 {
+    private static readonly ConcurrentDictionary<string, Lazy<Assembly>> Loaded = new();
+
     /// <summary>Compiles a manifest. It may name the entities of the assemblies beside it.</summary>
     public static Plan CompilePlan(string path, Func<string, string?> readText)
     {
@@ -182,8 +185,12 @@ public sealed class Build : IBuild
 #if !RELEASED_964F2BB
             AddAssembly = static (catalog, file) =>
                 catalog.With(UserCode.MachineAssemblies.ListEntities(Load(file)).Select(UserCode.MachineAssemblies.GetEntity)),
-            FindMachine = name =>
-                UserCode.MachineAssemblies.Find(Directory.EnumerateFiles(Path.GetDirectoryName(path)!, "*.dll").Select(Load), name),
+#endif
+#if RELEASED_FD464E0
+            FindMachine = name => UserCode.MachineAssemblies.Find(LoadBeside(path), name),
+#elif !RELEASED_964F2BB
+            FindMachine = UserCode.ManifestSources.FromFile(path, () => LoadBeside(path)).FindMachine,
+            ListClasses = UserCode.ManifestSources.FromFile(path, static () => []).ListClasses,
 #endif
         };
         var result = ManifestCompiler.Compile(source, ShippedMachines.Catalog);
@@ -194,9 +201,18 @@ public sealed class Build : IBuild
     /// <inheritdoc/>
     public IBuiltPlan Compile(string path, Func<string, string?> readText) => new BuiltPlan(CompilePlan(path, readText));
 
-    // Each build runs the user's assembly with its own Csmr.Entities.
+    private static IEnumerable<Assembly> LoadBeside(string path) =>
+        Directory.EnumerateFiles(Path.GetDirectoryName(path)!, "*.dll").Select(Load);
+
     private static Assembly Load(string file) =>
-        AssemblyLoadContext.GetLoadContext(typeof(Build).Assembly)!.LoadFromAssemblyPath(Path.GetFullPath(file));
+        Loaded.GetOrAdd(Path.GetFullPath(file), static path => new Lazy<Assembly>(() => new UserContext().LoadFromAssemblyPath(path))).Value;
+
+    /// <summary>Releases have users' assemblies of the same name. Each build runs them with its own Csmr.Entities.</summary>
+    private sealed class UserContext : AssemblyLoadContext
+    {
+        protected override Assembly Load(AssemblyName assemblyName) =>
+            GetLoadContext(typeof(Build).Assembly)!.LoadFromAssemblyName(assemblyName);
+    }
 
     private sealed class BuiltPlan(Plan plan) : IBuiltPlan
     {

@@ -19,7 +19,7 @@ internal sealed class BuildContext : AssemblyLoadContext
     private static readonly string[] Projects =
     [
         "Csmr.Abstractions", "Csmr.Administration", "Csmr.Calls", "Csmr.Composition", "Csmr.Entities", "Csmr.Grains", "Csmr.Replication",
-        "Csmr.Services", "Csmr.UserCode",
+        "Csmr.Services", "Csmr.UserCode", "Csmr.Workflows",
     ];
 
     private static readonly Dictionary<ReleasedFiles, Lazy<BuildContext>> Releases = ReleasedFiles.All.ToDictionary(

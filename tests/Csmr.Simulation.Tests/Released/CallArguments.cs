@@ -52,17 +52,23 @@ internal sealed class CallArguments(InvocationGenerator generator)
         }
     }
 
-    // Random texts are no cron expressions, time zones, prices or rules for missed runs.
+    // Random texts are no cron expressions, time zones, prices, cursors or rules for missed runs.
     private Value Draw(ParameterDefinition parameter) => parameter.Name switch
     {
         "cron" when parameter.CheckText is not null => Pick("* * * * * *", "*/2 * * * * *", "30 2 * * *"),
         "timeZone" when parameter.CheckText is not null => Pick("UTC"),
         "price" when parameter.Type == ValueType.Json => Value.OfJson(Encoding.UTF8.GetBytes(Pick("3", "1.50", "0.1").AsString())),
+        "money" => PickMoney(),
+        "from" or "to" when parameter is { CheckValue: not null, IsOptional: true } => PickMoney(),
+        "after" when parameter.CheckText is not null => Value.Null,
         "missed" when parameter.Type == ValueType.String => Pick("skip", "once", "all", "some"),
         _ => DrawAny(parameter),
     };
 
     private Value Pick(params string[] texts) => Value.Of(texts[generator.Below(texts.Length)]);
+
+    // A statement refuses the message for 13.
+    private Value PickMoney() => Value.OfJson(Encoding.UTF8.GetBytes(Pick("0", "1.50", "13", "13", "100").AsString()));
 
     private Value DrawAny(ParameterDefinition parameter) =>
         generator.Next(new OperationDefinition { Name = "draw", Summary = "", Access = OperationAccess.Update, Parameters = [parameter], Fields = [] })[0];

@@ -16,9 +16,10 @@ internal sealed class ReleaseReplay
     /// <summary>Makes them.</summary>
     /// <param name="today">Today's build, or what is tried in its place.</param>
     /// <param name="release">The release that it must agree with.</param>
-    public ReleaseReplay(IBuild today, ReleasedFiles release)
+    /// <param name="manifest">The path of the composition; null for <see cref="ManifestOf"/>.</param>
+    public ReleaseReplay(IBuild today, ReleasedFiles release, string? manifest = null)
     {
-        var path = ManifestOf(release);
+        var path = manifest ?? ManifestOf(release);
         _builds = [today.Compile(path, File.ReadAllText), BuildContext.OfRelease(release).Compile(path, File.ReadAllText)];
         _latest = new(() => BuildContext.OfRelease(ReleasedFiles.Latest).Compile(path, File.ReadAllText));
         _level = release.Level;
@@ -29,13 +30,16 @@ internal sealed class ReleaseReplay
         Plan = plan with { Operations = [.. plan.Operations.Where(operation => released.Contains(operation.UniqueName))] };
     }
 
+    /// <summary>The path of the composition with operations in C#, messages, an index and workflows.</summary>
+    public static string WithMessages { get; } = Repository.At("tests", "Csmr.Simulation.Tests", "Released", "replay-v3-messages.yaml");
+
     /// <summary>The composition.</summary>
     public Plan Plan { get; }
 
     /// <summary>What the runs have come to.</summary>
     public Reached Reached { get; } = new();
 
-    /// <summary>Finds the manifest of the composition, which calls all that a release has.</summary>
+    /// <summary>Finds the manifest of the composition, which calls all shipped machines and steps of a release.</summary>
     /// <param name="release">The release.</param>
     /// <returns>Its path.</returns>
     public static string ManifestOf(ReleasedFiles release) => Repository.At(

@@ -30,6 +30,7 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
     public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];
 
     [Theory]
+    [Trait("Long", "system")]
     [MemberData(nameof(Commits))]
     public void GoodManifests_OfTheRelease_MeanTheSame(string commit) =>
         Assert.All(CompareAll(new Build(), ReleasedFiles.Of(commit)), Assert.Fail);

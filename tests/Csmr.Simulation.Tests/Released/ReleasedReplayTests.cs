@@ -28,13 +28,35 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
     private static readonly string[] OfLevel8 =
         ["effect of add-line", "effect of reserve", "effect of due at stock", "Fault machine-failed"];
 
+    private static readonly string[] OfLevel9 =
+        ["effect of give", "Refused no-funds", "delivered", "dead message", "effect of start-workflow", "restored", "moved"];
+
     public static TheoryData<string> Names => [.. Directory.EnumerateFiles(Mutants, "*.txt").Select(static path => Path.GetFileNameWithoutExtension(path)!).Order(StringComparer.Ordinal)];
 
     public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];
 
+    public static TheoryData<string> CommitsWithMessages =>
+        [.. ReleasedFiles.All.Where(static release => release.Level >= Levels.SendsMessages).Select(static release => release.Commit)];
+
     [Theory]
     [MemberData(nameof(Commits))]
     public void FewSimulatedRuns_ReplayedByTheRelease_AreTheSame(string commit) => Replay(ReleasedFiles.Of(commit), firstSeed: 1, seeds: 5);
+
+    [Theory]
+    [MemberData(nameof(CommitsWithMessages))]
+    public void FewRunsWithMessages_ReplayedByTheRelease_AreTheSame(string commit) =>
+        Replay(ReleasedFiles.Of(commit), firstSeed: 1, seeds: 5, ReleaseReplay.WithMessages);
+
+    [Theory]
+    [Trait("Long", "seeds")]
+    [MemberData(nameof(CommitsWithMessages))]
+    public void RunsWithMessages_ReplayedByTheRelease_AreTheSame_AndReachAll(string commit)
+    {
+        var replay = Replay(ReleasedFiles.Of(commit), firstSeed: 1, seeds: 100, ReleaseReplay.WithMessages);
+        Assert.Empty(replay.Reached.Missing([.. replay.Plan.Operations.Select(static operation => $"call {operation.Name}"), .. OfLevel9]));
+
+        Replay(ReleasedFiles.Of(commit), FurtherSeeds.First + 100, seeds: 50, ReleaseReplay.WithMessages);
+    }
 
     [Theory]
     [Trait("Long", "seeds")]
@@ -51,7 +73,7 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
         var release = ReleasedFiles.Of(commit);
         var replay = Replay(release, firstSeed: 1, seeds: release.Level < Levels.ThirdManifestVersion ? 100 : 300);
 
-        // All that the released machines can do and refuse, and all that groups do with each other. (SendAgain takes 2 MiB of answers.)
+        // All that the released machines can do and refuse, and all that groups do with each other. (SendAgain and OutboxFull take 2 MiB.)
         Assert.Empty(replay.Reached.Missing(
         [
             .. replay.Plan.Operations.Select(static operation => $"call {operation.Name}"),
@@ -61,7 +83,7 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
                 .Select(static code => $"Refused {code}"),
             .. Enum.GetNames<CommandReplyKind>().Except([nameof(CommandReplyKind.SendAgain), nameof(CommandReplyKind.Tentative)])
                 .Where(kind => kind != nameof(CommandReplyKind.Blocked) || release.Level >= Levels.GivesCallsUp)
-                .Where(kind => kind != nameof(CommandReplyKind.OutboxFull) || release.Level >= Levels.SendsMessages)
+                .Where(static kind => kind != nameof(CommandReplyKind.OutboxFull))
                 .Select(static kind => $"reply {kind}"),
             "cut", "restored", "moved", "members changed", "damaged", "Refused keys-moved", "Refused restore.not-staged", "Refused restore.bad-state", "Refused step.overflow", "Fault bad-invocation",
             .. release.Level > Levels.First ? OfLevel7 : [],
@@ -80,7 +102,8 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
         var changed = BuildContext.OfToday(project, new MutantCompiler(System.Reflection.Assembly.Load(project)).Compile(mutant));
         foreach (var means in mutant.Catches)
         {
-            var replay = new ReleaseReplay(changed, ReleasedFiles.Of(means.Means));
+            var release = ReleasedFiles.Of(means.Means);
+            var replay = new ReleaseReplay(changed, release, release.Level >= Levels.SendsMessages ? ReleaseReplay.WithMessages : null);
             var found = Enumerable.Range((int)means.FirstSeed, means.SeedsMax)
                 .Select(seed => replay.Run((ulong)seed))
                 .FirstOrDefault(static outcome => outcome.Violation is not null);
@@ -91,10 +114,10 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
         }
     }
 
-    private ReleaseReplay Replay(ReleasedFiles release, ulong firstSeed, int seeds)
+    private ReleaseReplay Replay(ReleasedFiles release, ulong firstSeed, int seeds, string? manifest = null)
     {
         var runs = Settings.Runs("CSMR_SIM_RELEASED", seeds);
-        var replay = new ReleaseReplay(new Build(), release);
+        var replay = new ReleaseReplay(new Build(), release, manifest);
         var campaign = Campaign.Run("released", firstSeed, runs, Settings.Limit, failuresMax: 5, _ => replay.Run);
         output.WriteLine(string.Join('\n', replay.Reached.All));
         Closing.Check(campaign, runs, [], runsForProbes: long.MaxValue, static failure => failure.ToString(), output);

@@ -60,7 +60,7 @@ internal sealed partial class ReplayWalk
     private void CallDirectly()
     {
         var group = Any();
-        var generator = new InvocationGenerator(group.Plan.Machine.Definition, (int)_random.Between(0, int.MaxValue));
+        var generator = new InvocationGenerator(WithExamples(group.Plan.Machine.Definition), (int)_random.Between(0, int.MaxValue));
         var invocation = generator.NextUnbounded();
         var writer = new WireWriter();
         switch (_random.Below(6))
@@ -82,6 +82,15 @@ internal sealed partial class ReplayWalk
         group.CompareFootprints(writer.ToArray());
         Hear(group.Read(writer.ToArray()));
         Send(group.Name, Command(writer.ToArray(), isComposite: false), isLost: false);
+    }
+
+    /// <summary>The generator takes lists from examples, which the operations of workflows lack.</summary>
+    private static MachineDefinition WithExamples(MachineDefinition machine)
+    {
+        return machine.Name == "workflow" ? new MachineDefinition(machine.Name, "", [.. machine.Operations.Select(AddExamples)]) : machine;
+
+        static OperationDefinition AddExamples(OperationDefinition operation) =>
+            operation with { Parameters = [.. operation.Parameters.Select(static one => one with { Example = one.Example ?? "[]" })] };
     }
 
     /// <summary>A command of a gateway, of a client's session, or with a key.</summary>
@@ -132,6 +141,7 @@ internal sealed partial class ReplayWalk
             Invocation = other.Invocation,
             IsComposite = other.IsComposite,
             AllowsTentative = commands[0].AllowsTentative && other.IsComposite,
+            GiveUp = other.IsComposite ? commands[0].GiveUp : GiveUpRule.Never,
         });
         var writer = new WireWriter();
         CommandBatch.Write(commands, writer);

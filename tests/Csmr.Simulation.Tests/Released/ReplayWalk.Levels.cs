@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Multicast;
 using Csmr.Replication.Paxos;
 
 namespace Csmr.Simulation.Tests.Released;
@@ -64,13 +65,25 @@ internal sealed partial class ReplayWalk
         }
     }
 
-    /// <summary>A gateway allows a tentative execution if all groups of the call have the level.</summary>
+    /// <summary>A gateway allows a tentative execution, and lets groups give the call up, if all groups of the call have the level.</summary>
     private Command MayBeTentative(Command command, IReadOnlyList<SentCall> calls) => command with
     {
         AllowsTentative = command.SuggestedClock > 0
             && calls.All(call => _groups[call.Group].Configuration.Level >= Levels.ExecutesTentatively)
             && _random.Chance(700),
+        GiveUp = command.IsComposite && calls.All(call => _groups[call.Group].Configuration.Level >= Levels.GivesCallsUp)
+            ? GiveUpRule.UntilPromised
+            : GiveUpRule.Never,
     };
+
+    /// <summary>A leader writes into its log that all calls that wait now have waited too long.</summary>
+    private void DeclareOverdue()
+    {
+        if (level >= Levels.GivesCallsUp && _random.Chance(20) && Any() is { Configuration.Level: >= Levels.GivesCallsUp } group)
+        {
+            _flights.Add(new Flight(group.Name, new CallsOverdue(group.TimeMs).Pack(), 0));
+        }
+    }
 
     /// <summary>Counts the calls that did not answer "no" or "nothing".</summary>
     private void CountEffect(RequestId? id, Outcome outcome)

@@ -49,6 +49,8 @@ internal sealed partial class ReplayWalk(Plan plan, IBuiltPlan[] builds, Lazy<IB
                 RaiseInTime();
                 Step();
                 ProposeDue();
+                DeclareOverdue();
+                DeliverMessages();
             }
 
             End();

@@ -1,6 +1,8 @@
 using System.Text;
 using Csmr.Composition.Plans;
+using Csmr.Grains.Replicas;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Messages;
 using Csmr.Replication.Paxos;
 using Csmr.TestKit.Simulation;
 
@@ -112,6 +114,14 @@ internal sealed class TwinGroup
     /// <summary>The updates that a leader proposes without a call. They are no replicated state, so the builds may differ.</summary>
     /// <param name="build">The build that leads: 0 or 1.</param>
     public byte[][] PackDue(int build) => _replicas[build].PackDue(TimeMs);
+
+    /// <summary>The messages of entities that wait in today's replica.</summary>
+    public GroupOutboxes CaptureOutboxes()
+    {
+        var copy = new ReplicatedMachine(Plan.Machine, Plan.Settings, null, Plan.Id, new CompositeLanguage());
+        copy.Restore(_replicas[0].Snapshot());
+        return GroupOutboxes.Capture(copy);
+    }
 
     /// <summary>Each build starts again, from the snapshot of the other one.</summary>
     public void Restart()

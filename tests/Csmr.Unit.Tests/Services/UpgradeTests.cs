@@ -46,6 +46,7 @@ public sealed class RecordLogUpgradeTests() : ShippedUpgradeTests("log");
 public sealed class RegistryUpgradeTests() : ShippedUpgradeTests("registry");
 
 /// <summary>The shipped machines at level 7, beside those of the release that brought this level.</summary>
+[Trait("Long", "system")]
 public abstract class Level7UpgradeTests(string name) : ShippedUpgradeTests(name, "964f2bb");
 
 public sealed class CounterLevel7UpgradeTests() : Level7UpgradeTests("counter");
@@ -75,6 +76,7 @@ public sealed class RegistryLevel7UpgradeTests() : Level7UpgradeTests("registry"
 public sealed class ScheduleLevel7UpgradeTests() : Level7UpgradeTests("schedule");
 
 /// <summary>The shipped machines at level 8, beside those of the release that brought this level.</summary>
+[Trait("Long", "system")]
 public abstract class Level8UpgradeTests(string name) : ShippedUpgradeTests(name, "fd464e0");
 
 public sealed class CounterLevel8UpgradeTests() : Level8UpgradeTests("counter");
@@ -102,3 +104,32 @@ public sealed class RecordLogLevel8UpgradeTests() : Level8UpgradeTests("log");
 public sealed class RegistryLevel8UpgradeTests() : Level8UpgradeTests("registry");
 
 public sealed class ScheduleLevel8UpgradeTests() : Level8UpgradeTests("schedule");
+
+/// <summary>The shipped machines at level 9, beside those of the release that brought this level.</summary>
+public abstract class Level9UpgradeTests(string name) : ShippedUpgradeTests(name, "6d02eb8");
+
+public sealed class CounterLevel9UpgradeTests() : Level9UpgradeTests("counter");
+
+public sealed class KvLevel9UpgradeTests() : Level9UpgradeTests("kv");
+
+public sealed class LockLevel9UpgradeTests() : Level9UpgradeTests("lock");
+
+public sealed class LockWithDefaultLeaseLevel9UpgradeTests() : Level9UpgradeTests("lock")
+{
+    protected override (string Name, Value Value)[] Settings => [("leaseSecondsDefault", Value.Of(1))];
+}
+
+public sealed class PrngLevel9UpgradeTests() : Level9UpgradeTests("prng");
+
+public sealed class QueueLevel9UpgradeTests() : Level9UpgradeTests("queue");
+
+public sealed class QueueOfShortLivesLevel9UpgradeTests() : Level9UpgradeTests("queue")
+{
+    protected override (string Name, Value Value)[] Settings => ShortLives;
+}
+
+public sealed class RecordLogLevel9UpgradeTests() : Level9UpgradeTests("log");
+
+public sealed class RegistryLevel9UpgradeTests() : Level9UpgradeTests("registry");
+
+public sealed class ScheduleLevel9UpgradeTests() : Level9UpgradeTests("schedule");
