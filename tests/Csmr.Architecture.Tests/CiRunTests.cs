@@ -5,9 +5,9 @@ namespace Csmr.Architecture.Tests;
 /// <summary><c>.ci/run</c> in a repository of its own, whose <c>scripts/test</c> only prints its arguments.</summary>
 public sealed class CiRunTests
 {
-    private const string First = "lint chaos clients console defects seeds upgrade";
-    private const string Second = "lint packages pods seeds silos surroundings";
-    private const string All = "lint chaos clients console defects older packages pods seeds silos surroundings upgrade";
+    private const string First = "lint chaos clients console defects seeds system upgrade";
+    private const string Second = "lint packages pods seeds silos surroundings system";
+    private const string All = "lint chaos clients console defects older packages pods seeds silos surroundings system upgrade";
 
     private const string Script = """
         set -e
@@ -25,7 +25,7 @@ public sealed class CiRunTests
     [Theory]
     [InlineData("2030-01-01", "", "", Second)]
     [InlineData("2030-01-02", "", "", First)]
-    [InlineData("2030-01-01", "CI-Jobs: older, upgrade", "", "lint older packages pods seeds silos surroundings upgrade")]
+    [InlineData("2030-01-01", "CI-Jobs: older, upgrade", "", "lint older packages pods seeds silos surroundings system upgrade")]
     [InlineData("2030-01-01", "CI-Jobs: all", "", All)]
     [InlineData("2030-01-02", "", "--all", All)]
     public async Task Run_ChoosesJobsAndSeedsByTheCommit(string day, string trailer, string flag, string jobs)

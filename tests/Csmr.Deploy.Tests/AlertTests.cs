@@ -5,6 +5,7 @@ using Csmr.Harness;
 namespace Csmr.Deploy.Tests;
 
 /// <summary>The alerts of the chart are those that <c>docs/operate/metrics.md</c> explains.</summary>
+[Trait("Long", "system")]
 public sealed partial class AlertTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using k8s.Models;
 namespace Csmr.Deploy.Tests;
 
 /// <summary>The chart with a team's program.</summary>
+[Trait("Long", "system")]
 public sealed class ApplicationValueTests
 {
     private static readonly string[] Program = ["--set", "application.command={dotnet,Bank.dll},application.assemblies={Entities.dll}"];

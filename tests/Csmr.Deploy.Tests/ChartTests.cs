@@ -6,6 +6,7 @@ using k8s.Models;
 namespace Csmr.Deploy.Tests;
 
 /// <summary>The chart with every file of values: read strictly, and its objects held against each other.</summary>
+[Trait("Long", "system")]
 public sealed class ChartTests
 {
     public static TheoryData<string> Values =>

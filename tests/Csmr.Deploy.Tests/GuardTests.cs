@@ -7,6 +7,7 @@ using k8s.Models;
 namespace Csmr.Deploy.Tests;
 
 /// <summary>Upgrades that would stop a group, or end half done, are refused before anything is changed.</summary>
+[Trait("Long", "system")]
 public sealed class GuardTests
 {
     [Theory]

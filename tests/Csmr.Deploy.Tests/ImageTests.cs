@@ -13,6 +13,7 @@ public sealed partial class ImageTests
     private static readonly string[] Lines = File.ReadAllLines(Repository.At("Dockerfile"));
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Dockerfile_UserPortsAndPrograms_AreTheCharts()
     {
         Assert.SkipWhen(HelmTool.WhyNot is not null, HelmTool.WhyNot ?? "");

@@ -6,6 +6,7 @@ using k8s.Models;
 namespace Csmr.Deploy.Tests;
 
 /// <summary>What <c>kubectl apply -k k8s</c> applies is the chart, rendered with the values that stand beside it. <c>CSMR_APPROVE=1</c> writes it.</summary>
+[Trait("Long", "system")]
 public sealed class PlainManifestTests
 {
     public static TheoryData<string> Folders => ["k8s", "k8s/seeds"];

@@ -5,6 +5,7 @@ using Csmr.Harness;
 namespace Csmr.Deploy.Tests;
 
 /// <summary>The life of a release: Helm itself installs, upgrades and rolls back, at a Kubernetes API that only keeps the objects.</summary>
+[Trait("Long", "system")]
 public sealed class ReleaseTests
 {
     [Theory]

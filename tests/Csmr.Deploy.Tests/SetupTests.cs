@@ -7,6 +7,7 @@ using k8s.Models;
 namespace Csmr.Deploy.Tests;
 
 /// <summary>A new installation looks after itself, and one that exists keeps what it has.</summary>
+[Trait("Long", "system")]
 public sealed class SetupTests
 {
     private static readonly string[] OfNewOnes =

@@ -5,6 +5,7 @@ using k8s.Models;
 namespace Csmr.Deploy.Tests;
 
 /// <summary>The chart with the port for workflows.</summary>
+[Trait("Long", "system")]
 public sealed class WorkflowValueTests
 {
     public WorkflowValueTests() => Assert.SkipWhen(HelmTool.WhyNot is not null, HelmTool.WhyNot ?? "");

@@ -15,7 +15,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
     internal static readonly LoadOptions Light = new() { PauseMs = 150 };
 
     [Theory]
-    [InlineData(100, 3, "kill-leader,move-keys")]
+    [InlineData(100, 3, "kill-leader,move-keys", Traits = ["Long", "system"])]
     [InlineData(102, 3, "kill-all,double-name,pause-leader-long,stop-postgres", Traits = ["Long", "chaos"])]
     [InlineData(103, 3, "kill-lane-leader,move-keys,kill-lane-leader,lost-disk,kill-gateways", Traits = ["Long", "chaos"])]
     public async Task Cluster_UnderLoadAndFaults_KeepsItsPromises(int seed, int replicas, string faults)

@@ -50,7 +50,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
 
     /// <summary>Nothing scrolls sideways, nothing comes from another site, and neither the browser nor the accessibility checker complains.</summary>
     [Theory]
-    [InlineData("overview")]
+    [InlineData("overview", Traits = ["Long", "system"])]
     [InlineData("composition/transfer", Traits = ["Long", "console"])]
     [InlineData("data/store", Traits = ["Long", "console"])]
     [InlineData("operate", Traits = ["Long", "console"])]
@@ -76,6 +76,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Call_OfTwoSteps_ShowsWhatEachHasDone()
     {
         await CallAsync("put", new { key = "payer", value = 10 });
@@ -95,6 +96,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Data_OfUsers_AreShownAsText_AndNothingUnseenIsOverwritten()
     {
         await CallAsync("put", new { key = Hostile, value = Hostile });
@@ -126,6 +128,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
 
     /// <summary>What others write appears by itself. What was typed here stays.</summary>
     [Fact]
+    [Trait("Long", "system")]
     public async Task Data_ThatIsFollowed_ShowsWhatOthersWrite()
     {
         await CallAsync("put", new { key = "followed", value = "one" });
@@ -148,6 +151,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task DeadJob_IsPutBackByAClick_AndALockIsReleased()
     {
         await AddDeadJobAsync("mail");
@@ -177,6 +181,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Restore_NeedsTheNameOfTheCluster_AndBringsTheStateBack()
     {
         await CallAsync("put", new { key = "restored", value = "before" });
@@ -201,6 +206,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Lock_ShowsTheClientsThatWait()
     {
         await CallAsync("acquire", new { key = "lift", owner = "anna" });
@@ -221,6 +227,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Log_ShowsItsNewestEntryFirst_AndTheRegistryItsInstances()
     {
         // The two long entries do not fit one answer.
@@ -238,6 +245,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Keys_AreListedInPages_AndOneIsDeletedOnceIfItsAnswerIsLost()
     {
         await Filling.RunAsync(130, i => CallAsync("put", new { key = $"page/{100 + i}", value = 100 + i }));
@@ -264,6 +272,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
 
     /// <summary>The only operation that calls <c>more.delete</c> would delete another key than the chosen one.</summary>
     [Fact]
+    [Trait("Long", "system")]
     public async Task Operation_WithArgumentsOfItsOwn_IsNotOfferedForAKey()
     {
         await CallAsync("put", new { key = "giver", value = 1 });

@@ -9,6 +9,7 @@ using Csmr.TestKit.Simulation;
 namespace Csmr.EndToEnd.Tests;
 
 /// <summary>Bad HTTP against a real process: it is refused, by name where it is HTTP at all, and the process goes on.</summary>
+[Trait("Long", "system")]
 public sealed class HttpFuzzTests(ITestOutputHelper output)
 {
     // Of a hundred inputs of all targets, as FuzzTarget has it for the others.

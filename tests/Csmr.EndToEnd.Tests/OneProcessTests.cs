@@ -7,6 +7,7 @@ using Csmr.Harness;
 namespace Csmr.EndToEnd.Tests;
 
 /// <summary>The main job: one command, three silos and the gateway in one process, durable.</summary>
+[Trait("Long", "system")]
 public sealed class OneProcessTests
 {
     [Fact]

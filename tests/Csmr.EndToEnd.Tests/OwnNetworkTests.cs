@@ -4,6 +4,7 @@ using Csmr.Harness;
 namespace Csmr.EndToEnd.Tests;
 
 /// <summary>The real program in a network of its own, as a container has it.</summary>
+[Trait("Long", "system")]
 public sealed class OwnNetworkTests
 {
     private const string Address = "fd00::7";

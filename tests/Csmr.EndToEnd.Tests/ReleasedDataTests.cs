@@ -13,6 +13,7 @@ public sealed class ReleasedDataTests
 
     /// <summary>The released server was killed in the midst of its work: snapshots, journals behind them, moved keys, every shipped machine.</summary>
     [Theory]
+    [Trait("Long", "system")]
     [MemberData(nameof(Commits))]
     public async Task Data_OfAKilledServer_AreOpenedAgainAndAgain(string commit)
     {

@@ -44,6 +44,7 @@ public sealed class ShopTests(ITestOutputHelper output)
     private static CallOptions Once => new() { IdempotencyKey = $"{Guid.NewGuid()}", Timeout = Limit };
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Shop_InOneProcess_DoesWhatItsPageSays_AndItsBuildFitsItsCheckpoint()
     {
         using var place = new TemporaryDirectory();

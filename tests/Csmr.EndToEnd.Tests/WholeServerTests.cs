@@ -146,10 +146,12 @@ public sealed partial class WholeServerTests(WholeServerTests.Server server) : I
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task SwaggerPage_InAChromium_ShowsTheOperations() =>
         await AssertPageShowsAsync("/swagger/index.html", "/v1/put", "/v1/acquire", "/v1/place", "/v1/vote");
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task OrleansDashboard_InAChromium_ShowsTheGrains()
     {
         // The page shows what was measured, which begins with the first look at it and comes a second later.

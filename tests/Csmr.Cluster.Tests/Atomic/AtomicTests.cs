@@ -28,6 +28,7 @@ public sealed class AtomicTests
 
     /// <summary>What one group has told another is freed once, and not again and again.</summary>
     [Fact]
+    [Trait("Long", "system")]
     public async Task Record_WhenBothGroupsHaveHeardEverything_NothingMoreIsWritten()
     {
         await using var cluster = await SiloCluster.StartAsync(Plans.Store());
@@ -46,6 +47,7 @@ public sealed class AtomicTests
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Leaders_AreKilledUnderLoad_EveryCallHappensOnceInBothGroups()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
@@ -68,6 +70,7 @@ public sealed class AtomicTests
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task GroupWithoutQuorum_CallsThatNeedItStayOpenAndFinishWhenItReturns()
     {
         var store = Plans.Store();

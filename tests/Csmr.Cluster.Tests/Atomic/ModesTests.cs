@@ -13,6 +13,7 @@ public sealed class ModesTests
     private static readonly GroupId Kv = new("kv");
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Independent_GatewayDiesAfterTheFirstStep_TheRestIsDoneWhenTheCallIsRepeated()
     {
         await using var cluster = await StartWithoutEventsAsync();
@@ -30,6 +31,7 @@ public sealed class ModesTests
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Atomic_GatewayDiesAfterTheFirstMessage_TheGroupsFinishTheCall()
     {
         // The group must seem to serve, because a gateway sends an atomic call only if it knows all leaders.

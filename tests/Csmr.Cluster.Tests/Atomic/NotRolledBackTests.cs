@@ -11,6 +11,7 @@ namespace Csmr.Cluster.Tests.Atomic;
 /// <summary>
 /// Steps that cannot be rolled back: too large ones are refused before they change anything, and defects of a state machine are told.
 /// </summary>
+[Trait("Long", "system")]
 public sealed class NotRolledBackTests
 {
     private const string Manifest = """

@@ -13,6 +13,7 @@ namespace Csmr.Cluster.Tests.Atomic;
 /// What gateways and other groups send, as it is executed: whatever the bytes are, two replicas do the same with them, and the
 /// group goes on. Only a batch of a channel that can be read and contradicts the group's own state stops it, by invariant M1.
 /// </summary>
+[Trait("Long", "system")]
 public sealed class ProposalFuzzTests(ITestOutputHelper output)
 {
     private const byte Commands = 0;

@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Csmr.Cluster.Tests.Changes;
 
 /// <summary>W4. A put is acknowledged while the messages between its two groups are held, so its store does not know yet that it stays.</summary>
+[Trait("Long", "system")]
 public sealed class NewFollowerTests
 {
     private const string Manifest = """

@@ -13,6 +13,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Csmr.Cluster.Tests.Changes;
 
 /// <summary>Followers that stop reading, that are too many, or whose gateway is cut off.</summary>
+[Trait("Long", "system")]
 public sealed class SlowFollowerTests
 {
     private const string Manifest = """

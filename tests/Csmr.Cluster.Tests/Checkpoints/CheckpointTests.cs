@@ -69,6 +69,7 @@ public sealed class CheckpointTests
 
     /// <summary>R3: calls wait in front of a restore and behind it, and are executed in the same log entry.</summary>
     [Fact]
+    [Trait("Long", "system")]
     public async Task Restores_UnderReadsAndWrites_LetEachCallHaveItsAnswer()
     {
         await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(TwoPartitions));
@@ -185,6 +186,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Restore_WithTheSameKeyAgain_IsNotDoneTwice()
     {
         await using var cluster = await SiloCluster.StartAsync(Plans.Store());
@@ -225,6 +227,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task WhatDoesNotFit_IsRefusedBeforeAnythingIsChanged()
     {
         await using var cluster = await SiloCluster.StartAsync(Plans.Store(), silo => silo.Services.Configure<CheckpointOptions>(static kept => kept.KeptMax = 2));

@@ -65,6 +65,7 @@ public sealed class ClosingClientTests
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Client_DisposedOfBeforeItsLeases_GivesThemBack()
     {
         await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest));
@@ -82,6 +83,7 @@ public sealed class ClosingClientTests
 
     /// <summary>A program that hears that a lease is lost disposes of it there and then.</summary>
     [Fact]
+    [Trait("Long", "system")]
     public async Task Lease_DisposedOfWhereItsLossIsTold_Ends()
     {
         await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest));

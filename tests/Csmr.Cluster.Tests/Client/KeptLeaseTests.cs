@@ -54,6 +54,7 @@ public sealed class KeptLeaseTests(KeptLeaseTests.Shared shared) : IClassFixture
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Lock_ThatWasTakenAway_IsSaidToBeLost()
     {
         await using var client = ClientOf(shared.Cluster);
@@ -71,6 +72,7 @@ public sealed class KeptLeaseTests(KeptLeaseTests.Shared shared) : IClassFixture
 
     /// <summary>Its lease is long: the test would not end if it were not given back.</summary>
     [Fact]
+    [Trait("Long", "system")]
     public async Task Lock_WhoseWaitingWasCancelled_IsFreeForTheNext()
     {
         await using var client = ClientOf(shared.Cluster);
@@ -91,6 +93,7 @@ public sealed class KeptLeaseTests(KeptLeaseTests.Shared shared) : IClassFixture
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Lease_ThatNobodyRefersToAnyMore_Ends_AndNotWhileItsTokenIsUsed()
     {
         await using var client = ClientOf(shared.Cluster);
@@ -113,6 +116,7 @@ public sealed class KeptLeaseTests(KeptLeaseTests.Shared shared) : IClassFixture
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Registration_IsKept_AlsoWhereItsLeaseWasOver_UntilAnotherHasItsKey()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfText(Manifest));

@@ -65,6 +65,7 @@ public sealed class TestingHostTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task KillASilo_AnyOfThree_TheOthersGoOnServing()
     {
         Assert.Equal(CallStatus.Done, (await CallAsync(0, "put", """{"key":"before","value":1}""")).Status);

@@ -45,6 +45,7 @@ public sealed class OverloadTests
 
     /// <summary>Each group would take it into its log several times.</summary>
     [Fact]
+    [Trait("Long", "system")]
     public async Task AtomicCall_TooLargeInAllItsSteps_IsNotDone()
     {
         await using var cluster = await SiloCluster.StartAsync(Plans.Store(), static silo => silo.Services.Configure<GatewayOptions>(static options => options.ArgumentsBytesMax = 16 << 20));
@@ -55,6 +56,7 @@ public sealed class OverloadTests
 
     /// <summary>A replica whose journal cannot take a command would stop, and the next leader's after it.</summary>
     [Fact]
+    [Trait("Long", "system")]
     public async Task Command_TooLargeForAJournal_IsNotSent()
     {
         await using var cluster = await SiloCluster.StartAsync(Plans.Store());
@@ -71,6 +73,7 @@ public sealed class OverloadTests
     /// repetition: here it waits for that, however busy the machine is.
     /// </summary>
     [Fact]
+    [Trait("Long", "system")]
     public async Task Group_WithoutRoomForLongAnswers_RefusesCallsWithAKeyAlone()
     {
         await using var cluster = await SiloCluster.StartAsync(Plans.Store(), static silo =>

@@ -58,6 +58,7 @@ public sealed class JoinedSiloTests : IDisposable
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Silo_WithRest_HasTheConsole_AndMakesACheckpoint()
     {
         var url = $"http://127.0.0.1:{PortAllocator.Next()}";
@@ -76,6 +77,7 @@ public sealed class JoinedSiloTests : IDisposable
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Silo_WithRest_ServesThePortForWorkflows()
     {
         var manifest = Manifest.Replace("services:", "services:\n  flows: {machine: workflow, f: 0}");

@@ -62,6 +62,7 @@ public sealed class NamesakeTests
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Silo_WithTheDataOfItsName_TakesThePlaceOfOneWithout()
     {
         await using var cluster = await SiloCluster.StartAsync(Plans.Store());

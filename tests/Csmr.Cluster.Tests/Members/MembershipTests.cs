@@ -18,7 +18,7 @@ public sealed class MembershipTests
     private static readonly GroupId Events = new("events");
 
     [Theory]
-    [InlineData(1 << 30, 1)]
+    [InlineData(1 << 30, 1, Traits = ["Long", "system"])]
     [InlineData(64 << 10, 1)]
     [InlineData(64 << 10, 3, Traits = ["Long", "silos"])]
     public async Task Replica_IsAddedAndAnotherOneRemovedUnderLoad_NothingIsLostAndTheNewOneCounts(int journalBytes, int lanes)
@@ -95,6 +95,7 @@ public sealed class MembershipTests
 
     /// <summary>An addition that failed may leave a replica with an id that another node gets afterwards: what it says counts for nothing (A5).</summary>
     [Fact]
+    [Trait("Long", "system")]
     public async Task Message_InTheIdOfAMember_FromAnotherNode_CountsForNothing()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
@@ -282,6 +283,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Leadership_IsHandedToTheNodeThatIsNamed_OrKept()
     {
         await using var cluster = await SiloCluster.StartAsync(Plans.Store() with { Nodes = [.. Plans.Nodes, "n4"] });

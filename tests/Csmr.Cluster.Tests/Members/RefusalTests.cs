@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Csmr.Cluster.Tests.Members;
 
 /// <summary>What an operator is told about a cluster that cannot do what is asked.</summary>
+[Trait("Long", "system")]
 public sealed class RefusalTests
 {
     private const string Manifest = """

@@ -29,6 +29,7 @@ public sealed class MoveTests
     /// Payments go on while all accounts of a group are moved to another one, on to a third and back, and leaders are killed: no money is lost or made, and whoever looks sees all of it.
     /// </summary>
     [Fact]
+    [Trait("Long", "system")]
     public async Task Move_UnderPaymentsAndKills_LosesAndDoublesNothing()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(SamplePlan.OfManifest("payments.yaml"));

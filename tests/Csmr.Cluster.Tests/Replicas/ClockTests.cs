@@ -13,6 +13,7 @@ public sealed class ClockTests
     private static readonly TimeSpan TwoDays = TimeSpan.FromDays(2);
 
     [Theory]
+    [Trait("Long", "system")]
     [InlineData(1)]
     [InlineData(-1)]
     public async Task GatewaysClockIsDaysOff_CallsWithAndWithoutKeyAreExecutedOnce(int sign)
@@ -31,6 +32,7 @@ public sealed class ClockTests
 
     /// <summary>So it is too where the caller's clock is right and all replicas have started with a wrong one: a group comes back from that by 1/64 only.</summary>
     [Theory]
+    [Trait("Long", "system")]
     [InlineData(-10)]
     [InlineData(2 * 24 * 60)]
     public async Task CallersClockIsOff_CallsOfSessionsAreExecutedOnce(int minutes)
@@ -51,6 +53,7 @@ public sealed class ClockTests
 
     /// <summary>What one group has done must not be done again because the next one refuses the rest.</summary>
     [Fact]
+    [Trait("Long", "system")]
     public async Task OneGroupsClockIsOff_ACallThatItAloneTakesIsOfUnknownOutcome_TheNextOneIsDone()
     {
         var behind = new WrongClock(TimeSpan.FromHours(-1));
@@ -65,6 +68,7 @@ public sealed class ClockTests
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task LeaderWithAClockDaysAheadTakesOver_KeysAreStillKnown()
     {
         var wrong = new WrongClock(TimeSpan.Zero);
@@ -102,6 +106,7 @@ public sealed class ClockTests
 
     /// <summary>Orleans gives a silo five minutes to join. By the others' clocks, one that has just started had had them already, and was declared dead.</summary>
     [Fact]
+    [Trait("Long", "system")]
     public async Task OthersClocksAreDaysAhead_ASiloThatIsStillJoiningIsLeftAlone()
     {
         var wrong = new WrongClock(TimeSpan.Zero);

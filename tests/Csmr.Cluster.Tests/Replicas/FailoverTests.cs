@@ -30,6 +30,7 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Leader_Dies_OthersNoticeAndDoNotWaitForTheElectionTime()
     {
         // 25 seconds at least: longer than a call waits.
@@ -64,6 +65,7 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task AllSilos_StopAndComeBack_EverythingAcknowledgedIsThere()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());
@@ -85,6 +87,7 @@ public sealed class FailoverTests
 
     /// <summary>The gateways of a composition all see the same: who sends callers to none of them takes every group away.</summary>
     [Fact]
+    [Trait("Long", "system")]
     public async Task OneGroup_IsGone_TheGatewayTakesCallsOfTheOthers()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Place(Plans.Place(Plans.Store(), "kv", "n1"), "events", "n2"));
@@ -141,6 +144,7 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task Majority_IsGone_CallsAreNotDoneOrUnknownAndNeverHang()
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store());

@@ -94,6 +94,7 @@ public sealed class StopTests(HealthyCluster healthy) : IClassFixture<HealthyClu
 
     /// <summary>As where nobody reads what the process writes: it waits for that before it stops its silos.</summary>
     [Fact]
+    [Trait("Long", "system")]
     public async Task Stop_DoesNotComeToTheSilos_TheProcessEndsAllTheSame()
     {
         var ended = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -147,6 +148,7 @@ public sealed class StopTests(HealthyCluster healthy) : IClassFixture<HealthyClu
 
     /// <summary>An application may start and stop silos as often as it likes.</summary>
     [Fact]
+    [Trait("Long", "system")]
     public async Task Silo_HasStopped_NothingKeepsItInMemory()
     {
         var stopped = await Task.Run(StartAndStopAsync);

@@ -10,6 +10,7 @@ using Csmr.TestKit.Security;
 namespace Csmr.Cluster.Tests.Seeds;
 
 /// <summary>Which servers the seeds talk to, and how they find each other.</summary>
+[Trait("Long", "system")]
 public sealed class SeedConnectionTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

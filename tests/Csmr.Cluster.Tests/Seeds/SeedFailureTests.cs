@@ -7,6 +7,7 @@ namespace Csmr.Cluster.Tests.Seeds;
 public sealed class SeedFailureTests
 {
     [Fact]
+    [Trait("Long", "system")]
     public async Task FirstStart_WithoutOneSeed_WaitsAndNamesIt_AndALaterStartNeedsTwo()
     {
         await using var cluster = new SeedCluster();
@@ -46,6 +47,7 @@ public sealed class SeedFailureTests
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task TwoSeeds_Gone_LetNoSiloJoinUntilOneIsBack()
     {
         await using var cluster = await SeedCluster.StartWholeAsync(static settings => settings with { SilenceLimit = 30 * settings.Tick });
@@ -62,6 +64,7 @@ public sealed class SeedFailureTests
 
     /// <summary>In the end, no seed has its first disk. The logs are short, so the new replicas begin with snapshots.</summary>
     [Fact]
+    [Trait("Long", "system")]
     public async Task Seeds_WithALostADamagedAndARestoredDisk_AreReplacedAndKeepTheTable()
     {
         await using var cluster = await SeedCluster.StartWholeAsync(
@@ -111,6 +114,7 @@ public sealed class SeedFailureTests
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task MostDisks_Lost_MakeANewTable_AndServersThatKnowTheOldOneEnd()
     {
         await using var cluster = await SeedCluster.StartWholeAsync();
@@ -128,6 +132,7 @@ public sealed class SeedFailureTests
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task List_ChangedWhileAllAreStopped_MakesANewTable()
     {
         await using var cluster = new SeedCluster();

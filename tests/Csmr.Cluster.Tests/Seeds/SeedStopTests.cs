@@ -8,6 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace Csmr.Cluster.Tests.Seeds;
 
 /// <summary>All seeds stop at once. Each silo needs a majority of them to sign off.</summary>
+[Trait("Long", "system")]
 public sealed class SeedStopTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Csmr.Cluster.Tests.Upgrades;
 
 /// <summary>A new cluster is raised at once, also if its first start was cut short. No other cluster is (V11).</summary>
+[Trait("Long", "system")]
 public sealed class FirstStartTests
 {
     [Fact]

@@ -49,7 +49,7 @@ public sealed class WrongReplicaTests
     private volatile bool _isThirdDeaf;
 
     [Theory]
-    [InlineData(1)]
+    [InlineData(1, Traits = ["Long", "system"])]
     [InlineData(3, Traits = ["Long", "silos"])]
     public async Task OutvotedLeader_GivesNoAnswerNoMessageAndNoCopy_AlsoAfterARestart(int lanes)
     {
@@ -85,6 +85,7 @@ public sealed class WrongReplicaTests
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task UndecidedGroup_AnswersOnlyItsOwnCalls_UntilAnOperatorNamesTheRightReplica()
     {
         await using var cluster = await StartAsync(lanes: 1, retainedBytes: 0);

@@ -4,6 +4,7 @@ using Csmr.Cluster.Tests.Gateway;
 namespace Csmr.Cluster.Tests.UseCases;
 
 /// <summary>Feature flags that are pushed to clients (<c>docs/use/changes.md</c>).</summary>
+[Trait("Long", "system")]
 public sealed class FlagsTests
 {
     [Fact]

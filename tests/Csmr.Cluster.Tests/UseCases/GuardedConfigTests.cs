@@ -7,6 +7,7 @@ namespace Csmr.Cluster.Tests.UseCases;
 public sealed class GuardedConfigTests
 {
     [Fact]
+    [Trait("Long", "system")]
     public async Task Set_WithoutTheLock_OrWithATokenOfTheHolderBefore_ChangesNothing()
     {
         await using var sample = await RunningSample.StartAsync("guarded-config.yaml");

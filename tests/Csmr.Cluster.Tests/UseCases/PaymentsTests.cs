@@ -4,6 +4,7 @@ using System.Text.Json;
 namespace Csmr.Cluster.Tests.UseCases;
 
 /// <summary>Payments between accounts of different groups, with a ledger (<c>docs/use/cases/payments.md</c>).</summary>
+[Trait("Long", "system")]
 public sealed class PaymentsTests
 {
     private static readonly string[] Accounts = ["anna", "ben", "carla", "dan"];

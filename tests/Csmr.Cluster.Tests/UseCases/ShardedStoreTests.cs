@@ -4,6 +4,7 @@ using System.Text.Json;
 namespace Csmr.Cluster.Tests.UseCases;
 
 /// <summary>A store over several groups whose operations on several keys happen at one moment (<c>docs/use/composing.md</c>).</summary>
+[Trait("Long", "system")]
 public sealed class ShardedStoreTests
 {
     private static readonly string[] Keys = ["apple", "banana", "cherry", "damson", "elder"];

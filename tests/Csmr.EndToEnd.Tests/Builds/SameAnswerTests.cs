@@ -40,6 +40,7 @@ public sealed class SameAnswerTests : IDisposable
     public void Dispose() => _place.Dispose();
 
     [Fact]
+    [Trait("Long", "system")]
     public async Task BadCalls_FailAlone_AlsoInTheReplay()
     {
         Write("""

@@ -17,6 +17,7 @@ public sealed class MutantTests(CoreMutants core, ITestOutputHelper output) : IC
     public static TheoryData<string> Names => [.. CoreMutants.All.Select(static mutant => mutant.Name)];
 
     [Theory]
+    [Trait("Long", "system")]
     [MemberData(nameof(Names))]
     public void Mutant_OfTheCore_IsCaught(string name)
     {
@@ -53,6 +54,7 @@ public sealed class MutantTests(CoreMutants core, ITestOutputHelper output) : IC
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public void Mutant_WhoseTextIsGone_IsRefused()
     {
         var mutant = new Mutant("gone", "", ["A1"], [], [new MutantEdit("src/Csmr.Replication/Paxos/Ballot.cs", "no such text", "")]);
@@ -60,6 +62,7 @@ public sealed class MutantTests(CoreMutants core, ITestOutputHelper output) : IC
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public void Mutant_WhoseTextIsThereTwice_IsRefused()
     {
         var mutant = new Mutant("twice", "", ["A1"], [], [new MutantEdit("src/Csmr.Replication/Paxos/Ballot.cs", "operator", "")]);
@@ -67,6 +70,7 @@ public sealed class MutantTests(CoreMutants core, ITestOutputHelper output) : IC
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public void Mutant_ThatDoesNotCompile_IsRefused()
     {
         var mutant = new Mutant("broken", "", ["A1"], [], [new MutantEdit("src/Csmr.Replication/Paxos/Ballot.cs", "=> default;", "=> nothing;")]);
