@@ -29,6 +29,7 @@ public sealed class TruncationCrashTests(ITestOutputHelper output)
 
     /// <summary>Few enough to be run with every mutant.</summary>
     [Fact]
+    [Trait("Long", "system")]
     public void Crash_InAnyCallOfFewLives_RecoversTheModelWithASnapshotForEveryBase() => CrashEverywhere(Enumerable.Range(0, 10));
 
     private (int Points, int Deleted, int Resumed) CrashEverywhere(IEnumerable<int> seeds)
@@ -52,6 +53,7 @@ public sealed class TruncationCrashTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public void FailedSync_ThenRestartThenPowerLoss_KeepsWhatTheRestartRecovered()
     {
         var failures = 0;
@@ -75,6 +77,7 @@ public sealed class TruncationCrashTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Long", "system")]
     public void FailedWrite_ThenRestart_KeepsTheModel()
     {
         for (var seed = 0; seed < 40; seed++)

@@ -14,6 +14,7 @@ using Microsoft.Extensions.Logging;
 namespace Csmr.Cluster.Tests.Security;
 
 /// <summary>The issuer's keys from an address: fetched when they are needed; without them nobody gets in, and nothing breaks.</summary>
+[Trait("Long", "system")]
 public sealed class TokenKeysTests : IAsyncLifetime
 {
     private readonly AccessFiles _files = new();

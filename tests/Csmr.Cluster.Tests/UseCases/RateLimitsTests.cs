@@ -3,6 +3,7 @@ using Csmr.Client;
 namespace Csmr.Cluster.Tests.UseCases;
 
 /// <summary>Rate limits for an API (<c>docs/use/cases/rate-limits.md</c>).</summary>
+[Trait("Long", "system")]
 public sealed class RateLimitsTests
 {
     [Fact]

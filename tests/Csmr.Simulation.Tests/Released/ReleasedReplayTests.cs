@@ -39,6 +39,7 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
         [.. ReleasedFiles.All.Where(static release => release.Level >= Levels.SendsMessages).Select(static release => release.Commit)];
 
     [Theory]
+    [Trait("Long", "system")]
     [MemberData(nameof(Commits))]
     public void FewSimulatedRuns_ReplayedByTheRelease_AreTheSame(string commit) => Replay(ReleasedFiles.Of(commit), firstSeed: 1, seeds: 5);
 

@@ -9,6 +9,7 @@ using Csmr.Unit.Tests.TestKit;
 namespace Csmr.Unit.Tests.Replication;
 
 /// <summary>A replica that is restored from a snapshot is as the one that was captured, for ever (S2).</summary>
+[Trait("Long", "system")]
 public sealed class SnapshotTests
 {
     private const int Entries = 250;

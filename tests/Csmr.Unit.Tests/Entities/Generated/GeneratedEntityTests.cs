@@ -15,6 +15,7 @@ public sealed class GeneratedEntityTests
     private const int CallsPerClass = 40;
 
     [Fact]
+    [Trait("Long", "system")]
     public void Entities_OfGeneratedClasses_AgreeWithPlainObjects() => Run([1, 2]);
 
     [Fact]
