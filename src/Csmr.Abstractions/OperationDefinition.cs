@@ -192,6 +192,9 @@ public sealed record OperationDefinition
     /// <summary>Whether only the group's leader calls it (<see cref="ITimedStateMachine"/>). Manifests and clients do not see it.</summary>
     public bool IsInternal { get; init; }
 
+    /// <summary>Whether this update deletes data. A server whose memory is full refuses the other updates of a user's machine.</summary>
+    public bool FreesRoom { get; init; }
+
     /// <summary>
     /// Whether an answer whose first field is null or false will stay so, such as the missing result of a finished job. A call that waits for a result then ends. Null if a result can
     /// always come.

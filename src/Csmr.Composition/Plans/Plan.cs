@@ -143,6 +143,12 @@ public sealed record GroupPlan
     /// <summary>Why the check refuses that build; null if it is good or has run here. Only a group that has it may keep it.</summary>
     public string? BuildRefusal { get; init; }
 
+    /// <summary>The level of the oldest release that can load that build.</summary>
+    public int BuildLevel { get; init; } = Levels.NamesBuilds;
+
+    /// <summary>A member of CSMR that the build uses, and that releases below <see cref="BuildLevel"/> lack.</summary>
+    public string? BuildLevelCause { get; init; }
+
     public string? BuildAt(int level) => level < Levels.OwnLibraries ? EarlierBuild : Build;
 
     /// <summary>The machine's settings.</summary>

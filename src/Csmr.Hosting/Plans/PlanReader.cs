@@ -81,7 +81,14 @@ internal static class PlanReader
     }
 
     private static GroupPlan AddBuild(GroupPlan group, string? data) => FindBuild(group.Machine) is { } build
-        ? group with { Build = build.Id, EarlierBuild = build.EarlierId, BuildRefusal = FindRefusal(group, build, data) }
+        ? group with
+        {
+            Build = build.Id,
+            EarlierBuild = build.EarlierId,
+            BuildRefusal = FindRefusal(group, build, data),
+            BuildLevel = build.Needs.Level,
+            BuildLevelCause = build.Needs.Member,
+        }
         : group;
 
     private static string? FindRefusal(GroupPlan group, Build build, string? data) =>

@@ -16,6 +16,8 @@ public sealed record Build
 
     private static readonly ConditionalWeakTable<Assembly, Build> Known = [];
 
+    private readonly Lazy<NeededLevel> _needs;
+
     private Build(string root)
     {
         Folder = Path.GetDirectoryName(root)!;
@@ -23,6 +25,7 @@ public sealed record Build
         var hashes = new Dictionary<string, byte[]>();
         Files = ListFiles(hashes, Libraries.IsShared);
         EarlierFiles = ListFiles(hashes, static path => Libraries.HasSharedName(Path.GetFileNameWithoutExtension(path)));
+        _needs = new Lazy<NeededLevel>(() => MemberLevels.Find(Files.Keys.Select(file => Path.Combine(Folder, file))));
     }
 
     /// <summary>One file that compares no texts runs alike at each level, so it has one id.</summary>
@@ -48,6 +51,9 @@ public sealed record Build
     /// <summary>Whether the server has a library of this build too. Then it may answer differently with its earlier id.</summary>
     public bool HasLibraryOfServer =>
         !IsProgram && Files.Keys.Any(file => file != Root && Libraries.OfServer.ContainsKey(Path.GetFileNameWithoutExtension(file)));
+
+    /// <summary>The level of the oldest release that can load it.</summary>
+    public NeededLevel Needs => _needs.Value;
 
     private bool IsProgram => Libraries.IsOfProgram(Path.Combine(Folder, Root));
 
