@@ -214,4 +214,16 @@ public static class Levels
 
     /// <summary>The machine <c>workflow</c> exists, and entities can send to it.</summary>
     public const int RunsWorkflows = 9;
+
+    /// <summary>Each receiver has a share of a full outbox. A delivery waits for room only behind older messages.</summary>
+    public const int SharesOutboxes = 10;
+
+    /// <summary>The messages and later calls of one log entry end at a budget of steps. A receiver can give a delivery up.</summary>
+    public const int BoundsDeliveries = 10;
+
+    /// <summary>An operator can list and drop waiting messages.</summary>
+    public const int DropsWaitingMessages = 10;
+
+    /// <summary>A replica whose server is full tells the others. No replica answers differently for it.</summary>
+    public const int TellsShortages = 10;
 }

@@ -78,13 +78,13 @@ internal sealed class AtomicCall(Call call, IGroups groups, ClockSuggestions clo
         }
 
         var level = sent.Destinations.Min(groups.FindLevel);
-        var giveUp = GiveUpRules.Choose(level, readsOnly: call.Plan.Access == OperationAccess.Read);
+        var giveUp = GiveUpRules.Choose(level, readsOnly: call.Plan.Access == OperationAccess.Read, sent.Program);
 
         // Without a suggested clock, no group promises its part before it has heard of all others. That suits a write of a whole store.
         var suggests = giveUp != GiveUpRule.UntilPromised || !sent.Program.Steps.Any(static step => step.Store is not null);
 
         // M9: the groups remember a read that they have given up, so each try needs a new id.
-        var command = call.ToCommand(step: giveUp == GiveUpRule.Always ? _tries : 0, body, level) with
+        var command = call.ToCommand(step: giveUp.IsRemembered() ? _tries : 0, body, level) with
         {
             IsComposite = true,
             GiveUp = giveUp,

@@ -36,6 +36,9 @@ internal static class CallReplies
         $"Group '{group}' {(build is null ? "has no build yet" : $"runs build {build}, which lacks '{operation}' in this form")}"
         + $"{(obstacle is null ? "" : $": {obstacle}")}. Call again when all servers run one build (csmr upgrade status).");
 
+    public static CallReply StorageFull(string reason) =>
+        Overloaded($"{reason} This try was not executed. Reads and deletions go on.", RetryLaterMs) with { Code = "storage-full" };
+
     public static CallReply InvalidArgument(string code, string? argument, string message) =>
         NotDone(CallStatus.InvalidArgument, code, message) with { Argument = argument };
 

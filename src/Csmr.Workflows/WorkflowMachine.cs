@@ -38,12 +38,15 @@ internal sealed class WorkflowMachine(WorkflowSettings settings)
     : IDivisibleStateMachine, ITimedStateMachine, IMessageSender, IMessageReceiver
 {
     private WorkflowState _state = new();
+    private int _level = Levels.RunsWorkflows;
 
     public long DueAtMs => _state.Indexes.DueAtMs;
 
     public Outbox Outbox => _state.Outbox;
 
     public Outcome Apply(Invocation invocation, in ApplyContext context) => Apply(_state, invocation, context.TimeMs);
+
+    public void Raise(int version) => _level = version;
 
     // An event for an instance that is missing is retried, because its start may be on another way.
     public MessageFailure? Receive(Message message, in ApplyContext context)
@@ -101,7 +104,8 @@ internal sealed class WorkflowMachine(WorkflowSettings settings)
     private Outcome Apply(WorkflowState state, Invocation invocation, long nowMs)
     {
         var key = invocation.Operation.KeyParameters.Count > 0 ? invocation[0].AsString() : "";
-        return WorkflowMachineType.Operations[invocation.Operation.Name].Apply(new Instance(state, settings, key, nowMs), invocation);
+        var instance = new Instance(state, settings, key, nowMs) { Level = _level };
+        return WorkflowMachineType.Operations[invocation.Operation.Name].Apply(instance, invocation);
     }
 
     private sealed class View(WorkflowState state) : IStateView

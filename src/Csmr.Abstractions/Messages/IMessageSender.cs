@@ -15,4 +15,14 @@ internal interface IMessageReceiver : IStateMachine
     /// <summary>Executes a message, and writes only its key. After a failure or an exception, nothing has changed.</summary>
     /// <returns>Null if the message is delivered.</returns>
     MessageFailure? Receive(Message message, in ApplyContext context);
+
+    /// <summary>MS6: whether the messages and later calls of this log entry have used up its steps.</summary>
+    bool IsBudgetUsed(in ApplyContext context) => false;
+}
+
+/// <summary>A machine that retries later calls that throw.</summary>
+internal interface IRetryingMachine : IStateMachine
+{
+    /// <summary>The later calls whose last attempt has failed.</summary>
+    long FailingCalls { get; }
 }

@@ -10,6 +10,9 @@ internal readonly record struct Receiver(string Machine, string Key)
 
     /// <summary>The machine that gets the starts and events of workflows.</summary>
     public const string Workflow = "workflow";
+
+    /// <summary>Whether it is the other one, or has an empty key and so stands for all receivers of the other's machine.</summary>
+    public bool Covers(Receiver other) => Machine == other.Machine && (Key.Length == 0 || Key == other.Key);
 }
 
 /// <summary>What a call leaves for another key.</summary>
@@ -20,6 +23,9 @@ internal sealed record Message(Receiver To, string Method, byte[] Body)
 {
     /// <summary>The trace of the sender's call, for the job at the end of a chain of messages; null for none.</summary>
     public string? Trace { get; init; }
+
+    /// <summary>At its receiver: the time of its sender at which it was sent. Null below <see cref="Levels.SharesOutboxes"/>.</summary>
+    public long? SentAtMs { get; init; }
 
     /// <summary>The room that it takes in an outbox.</summary>
     public int Bytes => 64 + To.Key.Length + Method.Length + Body.Length;

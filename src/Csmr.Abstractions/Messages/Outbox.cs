@@ -13,12 +13,16 @@ internal sealed class Outbox
     private const long KeyBytesMax = 2 << 20;
     private const long BytesMax = 128 << 20;
 
+    // Two keys that answer each other have messages of nearly the same age. Without this, each would pass one message at a time.
+    private const long OlderByMs = 1000;
+
     private OrderedMap<(OrdinalKey Sender, long Number), StoredMessage> _all = new();
     private OrderedMap<(OrdinalKey Sender, long Number), StoredMessage> _failed = new();
     private OrderedMap<(MessageLine Line, long Number), StoredMessage> _waiting = new();
     private OrderedMap<(long DueAtMs, long Number, OrdinalKey Sender), StoredMessage> _firsts = new();
     private OrderedMap<OrdinalKey, long> _bytesByKey = new();
     private long _bytes;
+    private OutboxShares? _shares;
 
     public static Outcome NoRoom { get; } = Outcome.Refused(
         Full, "The sender's outbox is full. Nothing was changed. Try again later. 'csmr messages list' shows why messages wait.");
@@ -36,12 +40,25 @@ internal sealed class Outbox
     /// <summary>A user's machine may refuse with the same code. That stays an ordinary refusal.</summary>
     public static bool IsNoRoom(Outcome outcome) => outcome.Code == Full && outcome.Message == NoRoom.Message;
 
-    /// <summary>Returns the refusal if messages need more than the room from <see cref="FindRoom"/>; else null.</summary>
-    public static Outcome? Refuse(IReadOnlyList<Message> messages, long room) =>
-        messages.Sum(static message => message.Bytes) > room ? NoRoom : null;
+    /// <summary>Finds the room for the next call of a key, at a level of its group.</summary>
+    public OutboxRoom FindRoom(string sender, int level)
+    {
+        var bytes = Math.Max(0, Math.Min(KeyBytesMax - CountBytes(sender), BytesMax - _bytes));
+        return level < Levels.SharesOutboxes || bytes >= CallBytesMax
+            ? new OutboxRoom(bytes, Full: null)
+            : new OutboxRoom(bytes, [.. ListFull(sender).Select(static share => share.To)]);
+    }
 
-    /// <summary>The bytes that a key may still send.</summary>
-    public long FindRoom(string sender) => Math.Max(0, Math.Min(KeyBytesMax - CountBytes(sender), BytesMax - _bytes));
+    /// <summary>
+    /// MS7: whether the messages of a receiving method must wait for room. They wait only behind a message that is older than the
+    /// received one. So no circle of outboxes waits for itself, as with the rule "wait-die" for locks.
+    /// </summary>
+    /// <param name="sender">The key that has received a message, and sends now.</param>
+    /// <param name="messages">Its messages, which have no room.</param>
+    /// <param name="receivedSentAtMs">The time at which the received message was sent.</param>
+    public bool MustWait(string sender, IReadOnlyList<Message> messages, long receivedSentAtMs) => ListFull(sender)
+        .Where(share => messages.Any(message => share.To.Covers(message.To)))
+        .Any(share => HasOlder(share, receivedSentAtMs - OlderByMs));
 
     /// <summary>Copies it in constant time.</summary>
     public Outbox Copy() => new()
@@ -64,6 +81,39 @@ internal sealed class Outbox
     public IEnumerable<StoredMessage> ListFailedAfter(string sender, long number) =>
         _failed.From((sender, number + 1)).Select(static pair => pair.Value);
 
+    /// <summary>Lists those of them that are the first waiting one of their line.</summary>
+    public IEnumerable<StoredMessage> ListFirstsAfter(string sender, long number)
+    {
+        var firsts = new List<StoredMessage>();
+        var next = (Line: new MessageLine(sender, new Receiver("", "")), Number: 0L);
+        while (true)
+        {
+            var first = _waiting.From(next).Select(static pair => pair.Value).FirstOrDefault();
+            if (firsts.Count > 0 && first?.Sender != firsts[0].Sender)
+            {
+                foreach (var one in firsts.Where(one => one.Sender != sender || one.Number > number).OrderBy(static one => one.Number))
+                {
+                    yield return one;
+                }
+
+                firsts.Clear();
+            }
+
+            if (first is null)
+            {
+                yield break;
+            }
+
+            firsts.Add(first);
+            next = (first.Line, long.MaxValue);
+        }
+    }
+
+    /// <summary>Whether a message of the same line has died that was sent shortly before this one.</summary>
+    public bool FollowsDead(StoredMessage message) => ListFailedAfter(message.Sender, 0)
+        .TakeWhile(one => one.Sender == message.Sender && one.Number < message.Number)
+        .Any(one => one.IsDead && one.Line == message.Line && !one.IsPastRetries(message.SentAtMs));
+
     /// <summary>Lists the messages of a line that can be delivered now, in their order.</summary>
     public IEnumerable<StoredMessage> ListDue(MessageLine line, long nowMs)
     {
@@ -81,7 +131,7 @@ internal sealed class Outbox
     public void Add(StoredMessage message)
     {
         _all.Set((message.Sender, message.Number), message);
-        AddBytes(message.Sender, message.Message.Bytes);
+        AddBytes(message, message.Message.Bytes);
         if (message.Failures > 0)
         {
             _failed.Set((message.Sender, message.Number), message);
@@ -109,7 +159,7 @@ internal sealed class Outbox
         _all.Remove((message.Sender, message.Number));
         _failed.Remove((message.Sender, message.Number));
         _waiting.Remove((message.Line, message.Number));
-        AddBytes(message.Sender, -message.Message.Bytes);
+        AddBytes(message, -message.Message.Bytes);
         if (_firsts.Remove(ToTurn(message)) && FindFirst(message.Line) is { } next)
         {
             _firsts.Set(ToTurn(next), next);
@@ -142,6 +192,10 @@ internal sealed class Outbox
         var sums = senders.Select(static sender => ((OrdinalKey)sender.Key, sender.Sum()));
         Invariant.Require(_bytesByKey.HasExactly(sums), "the bytes of each sender are counted");
         Invariant.Require(_bytes == all.Sum(static one => (long)one.Message.Bytes), "all bytes are counted");
+
+        var counted = new OutboxShares(all);
+        var fits = senders.All(sender => _shares?.ListFull(sender.Key).SequenceEqual(counted.ListFull(sender.Key)) != false);
+        Invariant.Require(fits, "the full shares are known");
     }
 
     private static (long, long, OrdinalKey) ToTurn(StoredMessage message) => (message.DueAtMs, message.Number, message.Sender);
@@ -150,9 +204,28 @@ internal sealed class Outbox
 
     private long CountBytes(string sender) => _bytesByKey.TryGet(sender, out var bytes) ? bytes : 0;
 
-    private void AddBytes(string sender, long bytes)
+    private IEnumerable<Share> ListFull(string sender) => (_shares ??= new OutboxShares(ListAfter("", 0))).ListFull(sender);
+
+    // Only the first message of a line counts. A dead one does not leave by itself. A later one may stand behind a younger one that was
+    // sent again.
+    private bool HasOlder(Share share, long beforeMs)
     {
+        var candidates = share.Sender is { } sender
+            ? ListAfter(sender, 0).TakeWhile(one => one.Sender == sender && one.SentAtMs < beforeMs)
+            : Firsts.Where(one => one.SentAtMs < beforeMs);
+        return candidates.Any(one => share.To.Covers(one.Message.To) && FindFirst(one.Line)?.Number == one.Number);
+    }
+
+    private void AddBytes(StoredMessage message, long bytes)
+    {
+        var sender = message.Sender;
         _bytes += bytes;
+        _shares?.Add(message, bytes);
+        if (_bytes == 0)
+        {
+            _shares = null;
+        }
+
         if (CountBytes(sender) + bytes is > 0 and var sum)
         {
             _bytesByKey.Set(sender, sum);

@@ -17,6 +17,9 @@ internal sealed record MessageFailure(string Reason, bool IsTemporary)
 
     public string Reason { get; } = string.Concat(Reason.EnumerateRunes().Take(ReasonCharsMax));
 
+    /// <summary>Whether the message gets no retry. The receiver has gone on with the next one then.</summary>
+    public bool IsFinal { get; init; }
+
     public static MessageFailure Of(Outcome outcome, bool isTemporary) => new($"{outcome.Code}: {outcome.Message}", isTemporary);
 }
 
@@ -61,10 +64,13 @@ internal sealed record StoredMessage(string Sender, long Number, long SentAtMs, 
         writer.VarUInt((ulong)DueAtMs);
     }
 
+    /// <summary>Whether it is so old that a refusal at a retry ends it.</summary>
+    public bool IsPastRetries(long nowMs) => nowMs - SentAtMs >= RetriesMs;
+
     /// <summary>MS4. Its age ends the retries, so the pauses of many failing messages in one line do not add up.</summary>
     public StoredMessage After(MessageFailure failure, long nowMs)
     {
-        var isDead = Failures > 0 && nowMs - SentAtMs >= (failure.IsTemporary ? TemporaryRetriesMs : RetriesMs);
+        var isDead = failure.IsFinal || (Failures > 0 && nowMs - SentAtMs >= (failure.IsTemporary ? TemporaryRetriesMs : RetriesMs));
         return this with
         {
             Failures = Failures + 1,

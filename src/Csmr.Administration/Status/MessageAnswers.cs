@@ -4,7 +4,7 @@ namespace Csmr.Administration.Status;
 
 /// <summary>The outboxes of a cluster.</summary>
 /// <param name="Groups">The groups with entities.</param>
-/// <param name="Failed">A page of the messages that are dead, or wait for a retry.</param>
+/// <param name="Failed">A page of the messages that are dead, or wait for a retry. If it was asked for, a page of waiting ones.</param>
 /// <param name="Next">The value of <c>after</c> for the next page; null on the last one.</param>
 public sealed record MessagesAnswer(
     [property: JsonRequired] IReadOnlyList<GroupMessages> Groups,

@@ -4,6 +4,12 @@ using Csmr.Replication.Messages;
 
 namespace Csmr.Calls.Messages;
 
+/// <summary>How a batch has ended.</summary>
+/// <param name="IsDone">Whether both groups have answered.</param>
+/// <param name="IsBudgetUsed">Whether the receiver's log entry has used up its steps.</param>
+/// <param name="TookMs">The time from its start.</param>
+internal readonly record struct BatchEnd(bool IsDone, bool IsBudgetUsed, long TookMs);
+
 /// <summary>
 /// Chooses the next batches of a group's leader. Only progress depends on it, so a new leader begins with a new one. One thread at a
 /// time begins rounds, and any thread may end them.
@@ -15,6 +21,8 @@ internal sealed class DeliveryPlanner(Plan plan, IKeyLocations? locations)
     private readonly Dictionary<GroupId, string> _services = plan.Groups.ToDictionary(static one => one.Id, static one => one.Service);
     private readonly ConcurrentDictionary<DeliveryWay, bool> _busy = new();
     private readonly ConcurrentDictionary<RoutedKey, long> _troubledAtMs = new();
+    private readonly ConcurrentDictionary<DeliveryWay, WorkWindow> _windows = new();
+    private readonly RetriedLines _retried = new();
     private long _nowMs;
 
     /// <summary>Begins a round for each way that has due messages and no round. MS5: no way waits for another one.</summary>
@@ -26,15 +34,16 @@ internal sealed class DeliveryPlanner(Plan plan, IKeyLocations? locations)
             _troubledAtMs.TryRemove(old);
         }
 
+        _retried.Expire(nowMs);
         var busy = _busy.Keys.ToHashSet();
         var lines = outboxes.ListDue(nowMs).Select(line => (Line: line, To: Route(line)));
         var rounds = new List<DeliveryRound>();
         foreach (var way in lines.GroupBy(one => FindWay(one.To)).Where(way => !busy.Contains(way.Key)))
         {
-            rounds.Add(new DeliveryRound(way.Key));
+            rounds.Add(new DeliveryRound(way.Key, outboxes.Level, WindowOf(way.Key).Size));
             foreach (var (line, to) in way.GroupBy(static one => one.To).SelectMany(static same => same))
             {
-                rounds[^1].Add(line, to);
+                rounds[^1].Add(line, to, _retried.NextLimit(line, nowMs));
             }
         }
 
@@ -43,8 +52,9 @@ internal sealed class DeliveryPlanner(Plan plan, IKeyLocations? locations)
     }
 
     /// <summary>Ends the first batch. One blocked key fails a whole batch, so each of its receivers then gets its own.</summary>
-    public void EndBatch(DeliveryRound round, bool isDone)
+    public void EndBatch(DeliveryRound round, BatchEnd end)
     {
+        var isDone = end.IsDone;
         var batch = round.Batches[0];
         round.Batches.RemoveAt(0);
         foreach (var part in batch)
@@ -63,9 +73,33 @@ internal sealed class DeliveryPlanner(Plan plan, IKeyLocations? locations)
         {
             round.Batches.RemoveAll(later => !round.Way.IsTroubled || later[0].To == batch[0].To);
         }
+
+        if (Resize(WindowOf(round.Way), batch, end))
+        {
+            round.Batches.Clear();
+        }
     }
 
     public void End(DeliveryRound round) => _busy.TryRemove(round.Way, out _);
+
+    /// <summary>Returns whether the window has another size now. A slow server may time out before it tells of its steps.</summary>
+    private bool Resize(WorkWindow window, List<LinePart> batch, BatchEnd end)
+    {
+        var before = window.Size;
+        var nowMs = Volatile.Read(ref _nowMs);
+        if (end.IsBudgetUsed || end.TookMs >= MessagePlans.Timeout.TotalMilliseconds)
+        {
+            window.Shrink(batch.Sum(static part => part.Count), nowMs);
+        }
+        else if (end.IsDone)
+        {
+            window.Grow(end.TookMs, nowMs);
+        }
+
+        return window.Size != before;
+    }
+
+    private WorkWindow WindowOf(DeliveryWay way) => _windows.GetOrAdd(way, static _ => new WorkWindow(DeliveryRound.CallsMax));
 
     private RoutedKey Route(DueLine line)
     {

@@ -12,6 +12,8 @@ internal sealed record LinePart(DueLine Line, RoutedKey To, long First)
 {
     public long Last { get; set; }
 
+    public int Count { get; set; }
+
     public long Bytes { get; set; }
 }
 
@@ -19,11 +21,13 @@ internal sealed record LinePart(DueLine Line, RoutedKey To, long First)
 internal readonly record struct DeliveryWay(GroupId Group, bool IsTroubled);
 
 /// <summary>The batches with all messages that were due for one way.</summary>
-internal sealed class DeliveryRound(DeliveryWay way)
+/// <param name="level">The level of the sender's group.</param>
+/// <param name="callsMax">The most calls of methods in a batch.</param>
+internal sealed class DeliveryRound(DeliveryWay way, int level, int callsMax)
 {
     // MS6: callers get their turn between two batches. A job costs far less than a method.
-    private const int CallsMax = 256;
-    private const int JobsMax = 2048;
+    public const int CallsMax = 256;
+    public const int JobsMax = 2048;
     private const int LinesMax = 128;
     private const int BytesMax = 512 << 10;
 
@@ -35,14 +39,14 @@ internal sealed class DeliveryRound(DeliveryWay way)
     public List<List<LinePart>> Batches { get; } = [];
 
     public OperationPlan ToPlan(List<LinePart> batch) =>
-        way.Group == default ? MessagePlans.FailUnrouted(batch) : MessagePlans.Deliver(batch);
+        way.Group == default ? MessagePlans.FailUnrouted(batch) : MessagePlans.Deliver(batch, level);
 
-    public void Add(DueLine line, RoutedKey to)
+    public void Add(DueLine line, RoutedKey to, int messagesMax)
     {
         LinePart? part = null;
-        foreach (var (number, bytes) in way.Group == default ? line.Messages.Take(1) : line.Messages)
+        foreach (var (number, bytes) in line.Messages.Take(way.Group == default ? 1 : messagesMax))
         {
-            var isFull = _count >= (line.Machine == Receiver.Queue ? JobsMax : CallsMax) || _bytes + bytes > BytesMax;
+            var isFull = _count >= (line.Machine == Receiver.Queue ? JobsMax : callsMax) || _bytes + bytes > BytesMax;
             if (isFull || (part is null && !TakesLine(to)))
             {
                 Batches.Add([]);
@@ -56,6 +60,7 @@ internal sealed class DeliveryRound(DeliveryWay way)
             }
 
             part.Last = number;
+            part.Count++;
             part.Bytes += bytes;
             _count++;
             _bytes += bytes;

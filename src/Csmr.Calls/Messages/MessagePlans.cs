@@ -1,4 +1,6 @@
 using Csmr.Composition.Plans;
+using Csmr.Composition.Programs;
+using Csmr.Replication.Machine;
 using Csmr.Replication.Messages;
 
 namespace Csmr.Calls.Messages;
@@ -8,15 +10,37 @@ internal static class MessagePlans
 {
     private const string Name = "$messages";
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Makes the atomic call that takes each part from its outbox, executes it, and removes it there.</summary>
-    public static OperationPlan Deliver(IReadOnlyList<LinePart> parts) => ToPlan(
-    [
-        .. parts.Select(static part => AtSender(part, MessageOperations.Take, Given(Value.Of(part.Last)), Given(Value.Of(part.Bytes)))),
-        .. parts.Select(static (part, at) => Step(part.To.Group, MessageOperations.Receive, Given(Value.Of(part.To.Key)), ResultOf(at))),
-        .. parts.Select((part, at) => AtSender(part, MessageOperations.Settle, ResultOf(parts.Count + at))),
-    ]);
+    public static OperationPlan Deliver(IReadOnlyList<LinePart> parts, int level)
+    {
+        var isBounded = level >= Levels.BoundsDeliveries;
+        var take = isBounded ? MessageOperations.TakeBatch : MessageOperations.Take;
+        var receive = isBounded ? MessageOperations.ReceiveBatch : MessageOperations.Receive;
+        var settle = isBounded ? MessageOperations.SettleBatch : MessageOperations.Settle;
+        var batchField = take.Fields.Count - 1;
+        return ToPlan(
+        [
+            .. parts.Select(part => AtSender(part, take, Given(Value.Of(part.Last)), Given(Value.Of(part.Bytes)))),
+            .. parts.Select((part, at) => Step(part.To.Group, receive, Given(Value.Of(part.To.Key)), ResultOf(at, batchField))),
+            .. parts.Select((part, at) => AtSender(part, settle, ResultOf(parts.Count + at))),
+        ]);
+    }
+
+    /// <summary>Whether a program is a delivery from one group to one other. That has <see cref="GiveUpRule.UntilBegun"/>.</summary>
+    public static bool IsDelivery(CompositeProgram program)
+    {
+        var steps = program.Steps;
+        if (steps is not [var first, ..] || first.Operation != MessageOperations.TakeBatch.Name)
+        {
+            return false;
+        }
+
+        var receiver = steps[steps.Count / 3].Group;
+        return receiver != first.Group
+            && steps.All(step => step.Group == (step.Operation == MessageOperations.ReceiveBatch.Name ? receiver : first.Group));
+    }
 
     /// <summary>Makes the call that counts a failure for the first message of each part.</summary>
     public static OperationPlan FailUnrouted(IReadOnlyList<LinePart> parts) => ToPlan([.. parts.Select(static part =>
@@ -45,7 +69,7 @@ internal static class MessagePlans
         Parameters = [],
         Fields = steps[^1].Operation.Fields,
         Consistency = Consistency.Atomic,
-        Level = Levels.SendsMessages,
+        Level = MessageOperations.LevelOf(steps[0].Operation),
         Steps = steps,
         Return = [ResultOf(steps.Length - 1)],
     };
@@ -61,5 +85,5 @@ internal static class MessagePlans
 
     private static ConstantExpression Given(Value value) => new(value, value.Kind == ValueKind.Long ? ValueType.Long : ValueType.String);
 
-    private static FieldExpression ResultOf(int step) => new(step, 0, ValueType.String);
+    private static FieldExpression ResultOf(int step, int field = 0) => new(step, field, ValueType.String);
 }

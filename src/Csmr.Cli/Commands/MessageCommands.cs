@@ -9,23 +9,35 @@ internal static class MessageCommands
 {
     private const string Route = "/v1/cluster/messages";
 
-    public static Command Create(Screen screen) => new("messages", "Shows the messages of entities that have failed, and ends dead ones.")
+    public static Command Create(Screen screen) => new("messages", "Shows the messages of entities that wait or have failed, and ends them.")
     {
         List(screen),
         End(screen, "resend", "Sends dead messages again.", confirmation: null),
-        End(screen, "drop", "Deletes dead messages.", new Confirmation(screen)),
+        End(screen, "drop", "Deletes dead messages, or waiting ones.", new Confirmation(screen)),
     };
 
-    private static GatewayRequest GetPage(string? after) =>
-        GatewayRequest.Get(after is null ? Route : $"{Route}?after={Uri.EscapeDataString(after)}");
+    private static GatewayRequest GetPage(string? after, bool isWaiting)
+    {
+        string?[] parts = [isWaiting ? "waiting=true" : null, after is null ? null : $"after={Uri.EscapeDataString(after)}"];
+        return GatewayRequest.Get($"{Route}?{string.Join('&', parts.OfType<string>())}".TrimEnd('?'));
+    }
 
     private static Command List(Screen screen)
     {
         var (url, isJson) = (GatewayAddress.Option(), CallOptions.JsonOption());
         var after = new Option<string?>("--after") { Description = "Show the next page. The last line of a page has the value." };
-        var command = new Command("list", "Counts the messages, and lists those that are dead or wait for a retry.") { after, isJson, url };
+        var waiting = new Option<bool>("--waiting") { Description = "List the first waiting message of each sender and receiver." };
+        var command = new Command("list", "Counts the messages, and lists those that are dead or wait for a retry.")
+        {
+            waiting, after, isJson, url,
+        };
         command.SetAction((result, cancellation) => Gateway.ShowAsync<MessagesAnswer>(
-            screen, result.GetRequiredValue(url), GetPage(result.GetValue(after)), result.GetValue(isJson), Print, cancellation));
+            screen,
+            result.GetRequiredValue(url),
+            GetPage(result.GetValue(after), result.GetValue(waiting)),
+            result.GetValue(isJson),
+            (_, answer) => Print(screen, answer, result.GetValue(waiting)),
+            cancellation));
         return command;
     }
 
@@ -36,17 +48,32 @@ internal static class MessageCommands
         var number = new Argument<long?>("NUMBER") { Description = "The message; all by default.", Arity = ArgumentArity.ZeroOrOne };
         var url = GatewayAddress.Option();
         var command = new Command(verb, description) { service, key, number, url };
+        var waiting = new Option<bool>("--waiting") { Description = "Delete waiting messages, and no dead ones." };
+        var to = new Option<string?>("--to") { Description = "With --waiting: only those for this key or queue." };
         if (confirmation is not null)
         {
+            command.Add(waiting);
+            command.Add(to);
+            command.Validators.Add(result =>
+            {
+                if (result.GetResult(to) is not null && !result.GetValue(waiting))
+                {
+                    result.AddError("--to chooses among waiting messages. Add --waiting, or leave it out.");
+                }
+            });
             command.Add(confirmation.Yes);
         }
 
         command.SetAction((result, cancellation) =>
         {
             var name = TypedArguments.NormaliseName(result.GetRequiredValue(service));
-            var chosen = new Choice(result.GetRequiredValue(url), verb, name, result.GetValue(key), result.GetValue(number));
-            var which = chosen.Number is null ? "all dead messages" : $"message {chosen.Number}";
-            var loss = $"This deletes {which} of {chosen.Sender} at {chosen.Url}.";
+            var chosen = new Choice(result.GetRequiredValue(url), verb, name, result.GetValue(key), result.GetValue(number))
+            {
+                IsWaiting = result.GetValue(waiting),
+                Receiver = result.GetValue(to),
+            };
+            var which = chosen.Number is null ? $"all {chosen.Kind} messages" : $"message {chosen.Number}";
+            var loss = $"This deletes {which} of {chosen.Sender}{(chosen.Receiver is null ? "" : $" for {chosen.Receiver}")} at {chosen.Url}.";
             return confirmation?.RunAsync(result, loss, RunAsync, cancellation) ?? RunAsync();
 
             Task<int> RunAsync() => EndAsync(screen, chosen, cancellation);
@@ -61,7 +88,7 @@ internal static class MessageCommands
         var count = 0L;
         foreach (var key in keys.Distinct())
         {
-            var request = GatewayRequest.Post($"{Route}/{chosen.Verb}", new { service = chosen.Service, key, number = chosen.Number });
+            var request = GatewayRequest.Post($"{Route}/{chosen.Verb}", chosen.ToBody(key));
             var (answer, ended) = await Gateway.AskAsync<MessageCountAnswer>(screen, chosen.Url, request, cancellation);
             if (ended is null)
             {
@@ -78,27 +105,28 @@ internal static class MessageCommands
         }
         else if (exit == ExitCode.Good)
         {
-            screen.Tell($"csmr: {chosen.Sender} has no such dead message. 'csmr messages list' shows them.");
+            screen.Tell($"csmr: {chosen.Sender} has no such {chosen.Kind} message. '{ListCommand(chosen.IsWaiting)}' shows them.");
             return ExitCode.Bad;
         }
 
         return exit;
     }
 
-    /// <summary>Collects the keys of a service that have dead messages. Returns the exit code.</summary>
+    /// <summary>Collects the keys of a service that have such messages. Returns the exit code.</summary>
     private static async Task<int> FindSendersAsync(Screen screen, Choice chosen, List<string> keys, CancellationToken cancellation)
     {
         var silent = new SortedSet<string>(StringComparer.Ordinal);
         string? after = null;
         do
         {
-            var (answer, page) = await Gateway.AskAsync<MessagesAnswer>(screen, chosen.Url, GetPage(after), cancellation);
+            var request = GetPage(after, chosen.IsWaiting);
+            var (answer, page) = await Gateway.AskAsync<MessagesAnswer>(screen, chosen.Url, request, cancellation);
             if (page is null)
             {
                 return answer.Tell(screen);
             }
 
-            keys.AddRange(page.Failed.Where(one => one.Dead && one.Service == chosen.Service).Select(static one => one.Key));
+            keys.AddRange(page.Failed.Where(chosen.Has).Select(static one => one.Key));
             silent.UnionWith(page.Groups.Where(static one => one.Problem is not null).Select(static one => one.Group));
             after = page.Next;
         }
@@ -112,7 +140,9 @@ internal static class MessageCommands
         return silent.Count == 0 ? ExitCode.Good : ExitCode.Bad;
     }
 
-    private static void Print(Screen screen, MessagesAnswer answer)
+    private static string ListCommand(bool isWaiting) => isWaiting ? "csmr messages list --waiting" : "csmr messages list";
+
+    private static void Print(Screen screen, MessagesAnswer answer, bool isWaiting)
     {
         screen.Print($"{answer.Groups.Sum(static one => one.Waiting)} waiting, {answer.Groups.Sum(static one => one.Dead)} dead");
         foreach (var group in answer.Groups.Where(static one => one is not { Waiting: 0, Dead: 0 }))
@@ -123,17 +153,33 @@ internal static class MessageCommands
         foreach (var one in answer.Failed)
         {
             screen.Print($"{one.Service} {one.Key} {one.Number} -> {one.ToMachine} {one.ToKey}: {one.Method ?? "job"} {one.Body}");
-            screen.Print($"  {(one.Dead ? "dead" : "waits for a retry")} after attempt {one.Attempts}: {one.Reason}");
+            if (one.Attempts > 0)
+            {
+                screen.Print($"  {(one.Dead ? "dead" : "waits for a retry")} after attempt {one.Attempts}: {one.Reason}");
+            }
         }
 
         if (answer.Next is { } next)
         {
-            screen.Print($"more: csmr messages list --after={next}");
+            screen.Print($"more: {ListCommand(isWaiting)} --after={next}");
         }
     }
 
     private sealed record Choice(string Url, string Verb, string Service, string? Key, long? Number)
     {
+        public bool IsWaiting { get; init; }
+
+        public string? Receiver { get; init; }
+
         public string Sender => Key is null ? Service : $"{Service} {Key}";
+
+        public string Kind => IsWaiting ? "waiting" : "dead";
+
+        public bool Has(ListedMessage one) => one.Service == Service && one.Dead != IsWaiting && (Receiver ?? one.ToKey) == one.ToKey;
+
+        // A gateway of an earlier release refuses the members for waiting messages.
+        public object ToBody(string key) => IsWaiting
+            ? new { service = Service, key, number = Number, waiting = true, to = Receiver }
+            : new { service = Service, key, number = Number };
     }
 }

@@ -13,7 +13,7 @@ namespace Csmr.Grains.Administration;
 /// <summary>Joins the failed messages of all groups. They are sorted by original group, so a move does not change the pages.</summary>
 internal sealed class ClusterMessages(Plan plan, IMessageCalls calls) : IClusterMessages
 {
-    public async Task<MessagesAnswer?> ListAsync(string? after, int limit)
+    public async Task<MessagesAnswer?> ListAsync(string? after, int limit, bool listsWaiting = false)
     {
         if (ReadPlace(after) is not var (group, key, number))
         {
@@ -21,7 +21,9 @@ internal sealed class ClusterMessages(Plan plan, IMessageCalls calls) : ICluster
         }
 
         Value[] query = [Value.Of(group), Value.Of(key), Value.Of(number), Value.Of(limit + 1)];
-        var pages = await Task.WhenAll(plan.Groups.Where(static one => one.Definition.IsEntity).Select(one => AskAsync(one.Id, query)));
+        var operation = listsWaiting ? MessageOperations.ListWaiting : MessageOperations.List;
+        var senders = plan.Groups.Where(static one => one.Definition.IsEntity);
+        var pages = await Task.WhenAll(senders.Select(one => AskAsync(one.Id, operation, query)));
         var failed = pages.SelectMany(static page => page.Failed)
             .DistinctBy(static one => (one.OriginalGroup, one.Sender, one.Number))
             .OrderBy(static one => (new OrdinalKey(one.OriginalGroup.Name), new OrdinalKey(one.Sender), one.Number))
@@ -32,13 +34,13 @@ internal sealed class ClusterMessages(Plan plan, IMessageCalls calls) : ICluster
             failed.Length > limit ? WritePlace(failed[limit - 1]) : null);
     }
 
-    public async Task<(InvocationReply Reply, long Count)> EndDeadAsync(GroupId group, string key, long? number, bool sendsAgain)
-    {
-        var operation = sendsAgain ? MessageOperations.Resend : MessageOperations.Drop;
-        var chosen = number is { } one ? Value.Of(one) : Value.Null;
-        var (reply, count) = await calls.RunAsync(MessagePlans.Single(group, operation, Value.Of(key), chosen));
-        return (reply.ToInvocationReply(), count.IsNull ? 0 : count.AsLong());
-    }
+    public Task<(InvocationReply Reply, long Count)> EndDeadAsync(GroupId group, string key, long? number, bool sendsAgain) =>
+        CountAsync(group, sendsAgain ? MessageOperations.Resend : MessageOperations.Drop, Value.Of(key), OrNull(number));
+
+    public Task<(InvocationReply Reply, long Count)> DropWaitingAsync(GroupId group, string key, long? number, string? receiver) =>
+        CountAsync(group, MessageOperations.DropWaiting, Value.Of(key), OrNull(number), receiver is null ? Value.Null : Value.Of(receiver));
+
+    private static Value OrNull(long? number) => number is { } one ? Value.Of(one) : Value.Null;
 
     private static string WritePlace(FailedMessage last)
     {
@@ -62,9 +64,16 @@ internal sealed class ClusterMessages(Plan plan, IMessageCalls calls) : ICluster
         }
     }
 
-    private async Task<(GroupMessages Counts, IReadOnlyList<FailedMessage> Failed)> AskAsync(GroupId group, Value[] query)
+    private async Task<(InvocationReply Reply, long Count)> CountAsync(GroupId group, OperationDefinition operation, params Value[] given)
     {
-        var (reply, packed) = await calls.RunAsync(MessagePlans.Single(group, MessageOperations.List, query));
+        var (reply, count) = await calls.RunAsync(MessagePlans.Single(group, operation, given));
+        return (reply.ToInvocationReply(), count.IsNull ? 0 : count.AsLong());
+    }
+
+    private async Task<(GroupMessages Counts, IReadOnlyList<FailedMessage> Failed)> AskAsync(
+        GroupId group, OperationDefinition operation, Value[] query)
+    {
+        var (reply, packed) = await calls.RunAsync(MessagePlans.Single(group, operation, query));
         var page = packed.IsNull ? null : OutboxPage.Read(packed);
         return (new GroupMessages(group.Name, page?.Waiting, page?.Dead, page is null ? reply.Message : null), page?.Failed ?? []);
     }

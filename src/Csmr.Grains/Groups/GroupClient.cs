@@ -143,7 +143,7 @@ internal sealed class GroupClient : IGroups, IDisposable
             mayHaveRun |= pending.MayHaveRun;
 
             // The groups remember a read that they have given up.
-            var isOver = deadline.IsOver || (result.Reason == NotExecutedReason.Blocked && command.GiveUp == GiveUpRule.Always);
+            var isOver = deadline.IsOver || (result.Reason == NotExecutedReason.Blocked && command.GiveUp.IsRemembered());
             if (isOver || RetryRule.PauseAfter(RequestKind.Job, result.Reason, mayHaveRun, limit - deadline.Left) is not { } pause)
             {
                 return ExplainBlock(result).AfterTries(mayHaveRun) with { Location = KeyLocation.ForUnmoved(group), IsOrdered = true };

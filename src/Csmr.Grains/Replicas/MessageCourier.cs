@@ -51,7 +51,7 @@ internal sealed class MessageCourier(IReplicaGrain replica, IMessageCalls calls,
         while (_isLeading && round.Batches is [var batch, ..])
         {
             var isDone = (await calls.RunAsync(round.ToPlan(batch))).Reply.Status == CallStatus.Done;
-            Planner.EndBatch(round, isDone);
+            Planner.EndBatch(round, new BatchEnd(isDone, IsBudgetUsed: false, TookMs: 0));
             await Task.Delay(isDone ? TimeSpan.Zero : PauseAfterFailure, clock);
         }
     }

@@ -86,7 +86,8 @@ public readonly record struct Command(
 
     /// <summary>V2: whether each release of a level can read the command.</summary>
     internal bool IsKnownAt(int level) =>
-        (GiveUp == GiveUpRule.Never || level >= Levels.GivesCallsUp) && (Trace is null || level >= Levels.KeepsTraces);
+        (GiveUp == GiveUpRule.Never || level >= Levels.GivesCallsUp) && (Trace is null || level >= Levels.KeepsTraces)
+        && (GiveUp != GiveUpRule.UntilBegun || level >= Levels.BoundsDeliveries);
 
     /// <summary>Reads the output of <see cref="Write"/>; the invocation is a slice of the bytes.</summary>
     /// <exception cref="WireFormatException">The bytes are no command.</exception>
@@ -95,7 +96,7 @@ public readonly record struct Command(
         var id = RequestId.Read(ref reader);
         var (expiresAtMs, acknowledgedBelow, flags) = (reader.VarInt(), reader.Number(), reader.Byte());
         var giveUp = (GiveUpRule)((flags & ~TraceFlag) >> GiveUpShift);
-        if (giveUp > ((flags & CompositeFlag) != 0 ? GiveUpRule.Always : GiveUpRule.Never))
+        if (giveUp > ((flags & CompositeFlag) != 0 ? GiveUpRule.UntilBegun : GiveUpRule.Never))
         {
             throw new WireFormatException($"unknown flags {flags} of a command");
         }
@@ -132,6 +133,19 @@ public enum GiveUpRule : byte
 
     /// <summary>It writes in no group. Its results count only if all groups confirm them afterwards (M9).</summary>
     Always = 2,
+
+    /// <summary>
+    /// It is a delivery of messages. A group may give it up until it has executed a step, and then all its steps fail. That is safe because
+    /// each step that writes needs a result of the other group (MS10).
+    /// </summary>
+    UntilBegun = 3,
+}
+
+/// <summary>What follows from a <see cref="GiveUpRule"/>.</summary>
+public static class GiveUpRuleExtensions
+{
+    /// <summary>M9: whether a group gives a call up by itself, and remembers that. Then each try needs a new id.</summary>
+    public static bool IsRemembered(this GiveUpRule rule) => rule is GiveUpRule.Always or GiveUpRule.UntilBegun;
 }
 
 /// <summary>The kind of a group's answer to a command or read.</summary>

@@ -39,7 +39,8 @@ internal sealed class InvocationReader(MachineFactory factory, GroupId self)
             }
 
             reader = new WireReader(packed);
-            if (factory.Level >= Levels.SendsMessages && Invocation.Read(ref reader, MessageOperations.Definition) is { } step)
+            if (factory.Level >= Levels.SendsMessages
+                && Invocation.Read(ref reader, MessageOperations.DefinitionAt(factory.Level)) is { } step)
             {
                 return step;
             }

@@ -7,19 +7,34 @@ namespace Csmr.Replication.Messages;
 /// <param name="OriginalGroup">The sender's group in the plan.</param>
 /// <param name="Machine">The receiver's machine.</param>
 public sealed record DueLine(
-    GroupId OriginalGroup, string Sender, string Machine, string Receiver, IEnumerable<(long Number, int Bytes)> Messages);
+    GroupId OriginalGroup, string Sender, string Machine, string Receiver, IEnumerable<(long Number, int Bytes)> Messages)
+{
+    /// <summary>Whether its first message has failed before.</summary>
+    public bool HasFailed { get; init; }
+}
 
 /// <summary>The outboxes of a group: its own, and those of received keys.</summary>
 public sealed class GroupOutboxes
 {
     private readonly (GroupId OriginalGroup, Outbox Outbox)[] _all;
 
-    internal GroupOutboxes(Executor executor) => _all =
-    [
-        .. executor.Machines.Where(static one => one.Machine is IMessageSender)
-            .OrderBy(static one => one.OriginalGroup.Name, StringComparer.Ordinal)
-            .Select(static one => (one.OriginalGroup, ((IMessageSender)one.Machine).Outbox.Copy())),
-    ];
+    internal GroupOutboxes(Executor executor)
+    {
+        _all =
+        [
+            .. executor.Machines.Where(static one => one.Machine is IMessageSender)
+                .OrderBy(static one => one.OriginalGroup.Name, StringComparer.Ordinal)
+                .Select(static one => (one.OriginalGroup, ((IMessageSender)one.Machine).Outbox.Copy())),
+        ];
+        Level = executor.Factory.Level;
+        FailingCalls = executor.Machines.Sum(static one => (one.Machine as IRetryingMachine)?.FailingCalls ?? 0);
+    }
+
+    /// <summary>The level of the group.</summary>
+    public int Level { get; }
+
+    /// <summary>The later calls of the group that have failed, and wait for a retry.</summary>
+    public long FailingCalls { get; }
 
     /// <summary>The earliest time at which a message is due; <see cref="long.MaxValue"/> if none waits.</summary>
     public static long FindDueTime(ReplicatedMachine group) => group.Executor.Due.FindMessageTime();
@@ -41,7 +56,10 @@ public sealed class GroupOutboxes
         from one in _all
         from first in one.Outbox.Firsts.TakeWhile(first => first.DueAtMs <= nowMs)
         let messages = one.Outbox.ListDue(first.Line, nowMs).Select(static due => (due.Number, due.Message.Bytes))
-        select new DueLine(one.OriginalGroup, first.Sender, first.Message.To.Machine, first.Message.To.Key, messages);
+        select new DueLine(one.OriginalGroup, first.Sender, first.Message.To.Machine, first.Message.To.Key, messages)
+        {
+            HasFailed = first.Failures > 0,
+        };
 
     /// <summary>Counts the waiting and the dead messages, and finds the age of the oldest waiting one. It reads each line.</summary>
     public QueueFigures Measure(long nowMs)
@@ -50,15 +68,18 @@ public sealed class GroupOutboxes
         return new QueueFigures(CountWaiting(), CountDead(), nowMs - oldestMs);
     }
 
-    /// <summary>Answers <see cref="MessageOperations.List"/>.</summary>
+    /// <summary>Answers <see cref="MessageOperations.List"/> and <see cref="MessageOperations.ListWaiting"/>.</summary>
     internal Outcome List(Invocation query)
     {
         var begun = query["group"].AsString();
+        var listsWaiting = ReferenceEquals(query.Operation, MessageOperations.ListWaiting);
         var failed =
             from one in _all
             where string.CompareOrdinal(one.OriginalGroup.Name, begun) >= 0
             let isBegun = one.OriginalGroup.Name == begun
-            from message in one.Outbox.ListFailedAfter(isBegun ? query["key"].AsString() : "", isBegun ? query["number"].AsLong() : 0)
+            let key = isBegun ? query["key"].AsString() : ""
+            let number = isBegun ? query["number"].AsLong() : 0
+            from message in listsWaiting ? one.Outbox.ListFirstsAfter(key, number) : one.Outbox.ListFailedAfter(key, number)
             select FailedMessage.Of(one.OriginalGroup, message);
         return Outcome.Done(new OutboxPage(CountWaiting(), CountDead(), [.. failed.Take((int)query["limit"].AsLong())]).Pack());
     }

@@ -21,6 +21,19 @@ public static class MessageOperations
     public static OperationDefinition Settle { get; } = Define(
         "#settle", "Removes the delivered messages.", OperationAccess.Update, [.. Line, Text("receipt") with { IsOptional = true }]);
 
+    /// <summary>The next three take the place of the three above from <see cref="Levels.BoundsDeliveries"/> on.</summary>
+    public static OperationDefinition TakeBatch { get; } = Take with
+    {
+        Name = "#take-batch",
+        Fields = [.. Take.Fields, new FieldDefinition("batch", ValueType.Json, "", IsNullable: true)],
+        PassesStates = true,
+    };
+
+    public static OperationDefinition ReceiveBatch { get; } = Receive with { Name = "#receive-batch" };
+
+    /// <summary>It answers true if the receiver's log entry has used up its steps.</summary>
+    public static OperationDefinition SettleBatch { get; } = Settle with { Name = "#settle-batch" };
+
     public static OperationDefinition Resend { get; } = Define(
         "#resend", "Lets dead messages of a key wait again, and counts them.", OperationAccess.Update, Key, OneOrAll);
 
@@ -30,19 +43,48 @@ public static class MessageOperations
     public static OperationDefinition List { get; } = Define(
         "#list", "Packs a page of failed messages.", OperationAccess.Read, Text("group"), Key, Number("number"), Number("limit"));
 
-    internal static MachineDefinition Definition { get; } = new("messages", "", [Take, Receive, Settle, Resend, Drop, List]);
+    public static OperationDefinition DropWaiting { get; } = Define(
+        "#drop-waiting", "Deletes waiting messages of a key, and counts them.", OperationAccess.Update,
+        Key, OneOrAll, Text("receiver") with { IsOptional = true });
+
+    public static OperationDefinition ListWaiting { get; } = List with { Name = "#list-waiting" };
+
+    private static MachineDefinition OfLevel9 { get; } = new("messages", "", [Take, Receive, Settle, Resend, Drop, List]);
+
+    private static MachineDefinition OfLevel10 { get; } =
+        new("messages", "", [.. OfLevel9.Operations, TakeBatch, ReceiveBatch, SettleBatch, DropWaiting, ListWaiting]);
+
+    /// <summary>The lowest level at which groups know an operation.</summary>
+    public static int LevelOf(OperationDefinition operation) =>
+        OfLevel9.Find(operation.Name) is null ? Levels.BoundsDeliveries : Levels.SendsMessages;
+
+    /// <summary>Whether an operation executes messages at their receiver.</summary>
+    public static bool Receives(string operation) => operation == Receive.Name || operation == ReceiveBatch.Name;
+
+    internal static MachineDefinition DefinitionAt(int level) => level >= Levels.BoundsDeliveries ? OfLevel10 : OfLevel9;
 
     internal static bool Has(Invocation call) => call.Operation.Name[0] == Mark;
 
-    internal static bool IsList(Invocation call) => ReferenceEquals(call.Operation, List);
+    internal static bool IsList(Invocation call) => ReferenceEquals(call.Operation, List) || ReferenceEquals(call.Operation, ListWaiting);
 
     internal static Footprint FootprintOf(Invocation step)
     {
-        var (name, key) = (step.Operation.Name, step[0].AsString());
-        var part = name == Take.Name || name == Settle.Name ? $"{step[1]} {step[2]}" : "dead";
-        return name == List.Name ? Footprint.None
-            : name == Receive.Name ? Footprint.Write(key)
-            : Footprint.Of(new FootprintItem(key, To: null, IsWrite: true) { Part = part });
+        var name = step.Operation.Name;
+        var key = step[0].AsString();
+        if (IsList(step))
+        {
+            return Footprint.None;
+        }
+
+        if (Receives(name))
+        {
+            return Footprint.Write(key);
+        }
+
+        // An operator's call holds no line, so it also works while a delivery is stuck.
+        var isOfLine = step.Operation.Parameters.Contains(Line[1]);
+        var part = isOfLine ? $"{step[1]} {step[2]}" : "dead";
+        return Footprint.Of(new FootprintItem(key, To: null, IsWrite: true) { Part = part });
     }
 
     private static ParameterDefinition Text(string name) => new(name, ValueType.String, "");

@@ -5,30 +5,42 @@ namespace Csmr.Replication.Messages;
 /// <summary>What a receiver has done with a batch: the number of each message that it has tried, with its failure.</summary>
 public static class Receipt
 {
+    /// <summary>In the place of a message's number: the receiver's log entry has used up its steps.</summary>
+    internal const long BudgetUsed = 0;
+
     /// <summary>Makes the receipt of a message that cannot be brought to a receiver for now.</summary>
     public static Value OfUndeliverable(long number, string reason)
     {
         var receipt = new WireWriter();
-        Write(number, new MessageFailure(reason, IsTemporary: true), receipt);
+        Write(number, new MessageFailure(reason, IsTemporary: true), isBounded: false, receipt);
         return StepBytes.Pack(receipt);
     }
 
-    internal static void Write(long number, MessageFailure? failure, WireWriter receipt)
+    internal static void Write(long number, MessageFailure? failure, bool isBounded, WireWriter receipt)
     {
         receipt.VarUInt((ulong)number);
         receipt.Bool(failure is not null);
-        if (failure is not null)
+        if (failure is null)
         {
-            receipt.String(failure.Reason);
-            receipt.Bool(failure.IsTemporary);
+            return;
+        }
+
+        receipt.String(failure.Reason);
+        receipt.Bool(failure.IsTemporary);
+        if (isBounded)
+        {
+            receipt.Bool(failure.IsFinal);
         }
     }
 
-    internal static IEnumerable<(long Number, MessageFailure? Failure)> Read(Value packed)
+    internal static IEnumerable<(long Number, MessageFailure? Failure)> Read(Value packed, bool isBounded)
     {
         for (var receipt = StepBytes.Open(packed); receipt.Remaining > 0;)
         {
-            yield return (receipt.Number(), receipt.Bool() ? new MessageFailure(receipt.String(), receipt.Bool()) : null);
+            var number = receipt.Number();
+            var hasFailed = receipt.Bool();
+            var failure = hasFailed ? new MessageFailure(receipt.String(), receipt.Bool()) { IsFinal = isBounded && receipt.Bool() } : null;
+            yield return (number, failure);
         }
     }
 }

@@ -212,7 +212,7 @@ internal sealed class AtomicMulticast : IOrderedActions
         }
 
         composite.Cleared[composite.Self] = true;
-        if (composite is { GivenUpFor: { } waitsFor, ReadsOnly: false })
+        if (composite.GivenUpFor is { } waitsFor && !composite.Command.GiveUp.IsRemembered())
         {
             Channels.SendToOthers(composite.Call.Destinations, new GivenUp(composite.Command.Id, waitsFor));
             return;

@@ -118,7 +118,7 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
         if (operation is Composite { GivenUpFor: { } waitsFor } composite)
         {
             // M9: a read must not be confirmed later. A write has left no trace, so its client may retry it with the same key.
-            if (composite.ReadsOnly)
+            if (composite.Command.GiveUp.IsRemembered())
             {
                 sessions.Keep(command, command.GetFingerprint(Level), CommandReply.Blocked(waitsFor));
             }

@@ -164,6 +164,9 @@ internal sealed class Composite : OrderedOperation
 
     public bool ReadsOnly => Command.GiveUp == GiveUpRule.Always;
 
+    /// <summary>MS10: whether it is a delivery that has executed nothing here.</summary>
+    public bool IsDeliveryBeforeItsSteps => Command.GiveUp == GiveUpRule.UntilBegun && !OwnResults.Any();
+
     /// <summary>M10: whether no group can give it up any more. Until then, only steps that can be rolled back are executed.</summary>
     public bool IsPromised => Unpromised == 0 || Enumerable.Range(0, Cleared.Length).All(HasPromised);
 

@@ -24,6 +24,12 @@ internal sealed class OwnSteps(StepExecutor steps, UndecidedSteps undecided, Cha
     /// <summary>Runs the steps as far as they can run now. Returns whether all steps of this group have ended.</summary>
     public bool Proceed(Composite composite)
     {
+        // MS10: a receiver executes all its steps in one entry. Until then, it can give the delivery up.
+        if (composite.IsDeliveryBeforeItsSteps && LacksEarlierResult(composite))
+        {
+            return false;
+        }
+
         if (!composite.Run.IsUndoable)
         {
             if (!composite.IsPromised)
@@ -63,6 +69,10 @@ internal sealed class OwnSteps(StepExecutor steps, UndecidedSteps undecided, Cha
             }
         }
     }
+
+    private static bool LacksEarlierResult(Composite composite) => Enumerable.Range(0, composite.Run.StepCount)
+        .TakeWhile(step => composite.Run.GetGroup(step) != composite.Self)
+        .Any(step => !composite.Results.ContainsKey(step));
 
     private void RunSteps(Composite composite)
     {

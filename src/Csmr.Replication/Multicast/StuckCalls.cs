@@ -88,7 +88,7 @@ internal sealed class StuckCalls(
     }
 
     private static bool MayGiveUp(OrderedOperation operation) => operation is Composite composite
-        ? !composite.IsGivenUp && (composite.ReadsOnly || !composite.HasPromised(composite.Self))
+        ? !composite.IsGivenUp && (composite.ReadsOnly || composite.IsDeliveryBeforeItsSteps || !composite.HasPromised(composite.Self))
         : !operation.IsStarted;
 
     private void GiveUpAll(Func<OrderedOperation, GroupId?> findCause)

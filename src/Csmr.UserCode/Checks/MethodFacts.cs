@@ -24,6 +24,9 @@ internal sealed class MethodFacts(MethodBase method)
     /// <summary>The machines to which it sends messages or jobs.</summary>
     public List<string> Receivers { get; } = [];
 
+    /// <summary>Whether it may delete its entity.</summary>
+    public bool Deletes { get; set; }
+
     /// <summary>The static fields of the user's code that it reads.</summary>
     public List<FieldInfo> Statics { get; } = [];
 

@@ -98,6 +98,7 @@ internal static class MethodReader
         else if (called.DeclaringType == typeof(EntityContext) || called.DeclaringType == typeof(OperationContext))
         {
             facts.NeedsEntry |= called.Name is "get_Now" or "get_Random" or nameof(EntityContext.NewGuid);
+            facts.Deletes |= called.Name == nameof(EntityContext.Delete);
             if (called.Name == nameof(EntityContext.CallLater) && Instructions.FindText(facts.Code, at, later: 2) is { } later)
             {
                 facts.LaterCalls.Add(later);

@@ -47,12 +47,15 @@ internal sealed record CallLimits(long Steps, long Bytes)
 
     /// <summary>Runs code that changes nothing outside itself. It may run twice.</summary>
     /// <returns>The limit that has ended it. Then it has no result.</returns>
-    public Limit Run<T>(Func<T> code, out T? result)
+    public Limit Run<T>(Func<T> code, out T? result) => Run(code, steps: null, out result);
+
+    /// <summary>The same. It also tells the steps, even if the code throws.</summary>
+    public Limit Run<T>(Func<T> code, StrongBox<long>? steps, out T? result)
     {
-        var limit = Run(code, OrdinaryDepth, out result);
+        var limit = Run(code, OrdinaryDepth, steps, out result);
         if (limit == Limit.Stack)
         {
-            (limit, result) = RunOnLargeStack(code);
+            (limit, result) = RunOnLargeStack(code, steps);
         }
 
         return limit;
@@ -60,7 +63,7 @@ internal sealed record CallLimits(long Steps, long Bytes)
 
     // The JIT may need exponential time for loops in nested handlers, so these stay apart from those of the callers.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private Limit Run<T>(Func<T> code, int depthMax, out T? result)
+    private Limit Run<T>(Func<T> code, int depthMax, StrongBox<long>? steps, out T? result)
     {
         var meter = Meter.Begin(this, depthMax);
         try
@@ -74,13 +77,14 @@ internal sealed record CallLimits(long Steps, long Bytes)
         }
         finally
         {
+            steps?.Value = meter.Steps;
             meter.Dispose();
         }
 
         return meter.Met;
     }
 
-    private (Limit Limit, T? Result) RunOnLargeStack<T>(Func<T> code)
+    private (Limit Limit, T? Result) RunOnLargeStack<T>(Func<T> code, StrongBox<long>? steps)
     {
         var limit = Limit.None;
         T? result = default;
@@ -95,7 +99,7 @@ internal sealed record CallLimits(long Steps, long Bytes)
         {
             try
             {
-                limit = Run(code, DepthMax, out result);
+                limit = Run(code, DepthMax, steps, out result);
             }
             catch (Exception cause)
             {

@@ -53,6 +53,9 @@ public sealed class Meter : IDisposable
 
     internal Limit Met { get; private set; }
 
+    /// <summary>The steps so far. A call that has met a limit has used all.</summary>
+    internal long Steps => (_limits?.Steps ?? long.MaxValue) - Math.Max(_stepsLeft, 0);
+
     /// <summary>Begins code that runs once in a process. It must not count for the call that happens to come first.</summary>
     public static Meter BeginInitializer() => Begin(OfInitializers, CallLimits.DepthMax);
 

@@ -1,5 +1,4 @@
 using Csmr.Changes;
-using Csmr.Messages;
 using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
@@ -84,9 +83,26 @@ internal sealed class ComputedCall(
         return EntityOutcomes.Answer(result, isOtherState || areOtherCalls || call.Messages.Count > 0);
     }
 
-    private Outcome? RefuseMessages() => call.Messages.Count == 0 ? null
-        : call.Entry.Level < Levels.SendsMessages ? CannotSendYet
-        : Outbox.Refuse(call.Messages, store.Outbox.FindRoom(call.Key));
+    private Outcome? RefuseMessages()
+    {
+        if (call.Messages.Count == 0)
+        {
+            return null;
+        }
+
+        if (call.Entry.Level < Levels.SendsMessages)
+        {
+            return CannotSendYet;
+        }
+
+        var refusal = store.Outbox.FindRoom(call.Key, call.Entry.Level).Refuse(call.Messages);
+        if (refusal is not null && call.ReceivedSentAtMs is { } sentAtMs && !store.Outbox.MustWait(call.Key, call.Messages, sentAtMs))
+        {
+            return null;
+        }
+
+        return refusal;
+    }
 
     private LaterCall[] Renumber(LaterCall[] storedCalls, long taken)
     {

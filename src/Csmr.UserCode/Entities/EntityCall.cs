@@ -28,6 +28,9 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
 
     public required bool IsRead { get; init; }
 
+    /// <summary>For the call of a message: its <see cref="Message.SentAtMs"/>.</summary>
+    public long? ReceivedSentAtMs { get; set; }
+
     public required LaterCall[] LaterCalls { get; set; }
 
     /// <summary>Whether a value that does not come back fails the call. Otherwise the server warns of it.</summary>

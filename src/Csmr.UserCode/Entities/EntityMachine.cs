@@ -18,11 +18,12 @@ namespace Csmr.UserCode.Entities;
 /// </summary>
 internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     : IDivisibleStateMachine, ITimedStateMachine, IFollowableStore, IHeirStateMachine, IParallelStateMachine,
-        IIndexedStateMachine, ILeveledStateMachine, IMessageSender, IMessageReceiver
+        IIndexedStateMachine, ILeveledStateMachine, IMessageSender, IMessageReceiver, IRetryingMachine
 {
     // A later call that throws is tried again after 1, 2, 4 … seconds, and then each 68 minutes. A new build may mend it.
     private const int RetryDoublingsMax = 12;
 
+    private readonly EntryBudget _budget = new();
     private EntityStore _store = new();
     private StoreQueries? _queries;
 
@@ -41,6 +42,8 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public Outbox Outbox => _store.Outbox;
 
+    public long FailingCalls => _store.LaterCalls.FailingCount;
+
     private StoreQueries Queries => _queries ??= type.Queries.Over(_store.States);
 
     /// <summary>Makes a machine without entities.</summary>
@@ -58,16 +61,23 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
             return new OperationSteps(type, settings, _store).Apply(invocation, context);
         }
 
-        if (type.FindOperation(invocation.Operation.Name, context.Level) is not { } method)
+        var name = invocation.Operation.Name;
+        if (type.FindOperation(name, context.Level) is { } method)
         {
-            return invocation.Operation.Name == StateOperations.ListLaterCalls.Name
-                ? Outcome.Done(_store.LaterCalls.Describe(invocation[0].AsString()))
-                : invocation.Operation.Name == StateOperations.RunLaterCall.Name
-                ? RunLaterCall(invocation[0].AsString(), invocation[1].AsLong(), context)
-                : Queries.Apply(invocation, context);
+            return Compute(method, invocation, context).Commit();
         }
 
-        return Compute(method, invocation, context).Commit();
+        if (name == StateOperations.ListLaterCalls.Name)
+        {
+            return Outcome.Done(_store.LaterCalls.Describe(invocation[0].AsString()));
+        }
+
+        if (name == StateOperations.RunLaterCall.Name)
+        {
+            return RunLaterCall(invocation[0].AsString(), invocation[1].AsLong(), context);
+        }
+
+        return Queries.Apply(invocation, context);
     }
 
     public IPreparedCall? Prepare(Invocation invocation, in ApplyContext context)
@@ -97,10 +107,11 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
         var (key, entry) = (message.To.Key, context);
         string? flaw = null;
-        var outcome = RunWithinLimits(method, entry, shared =>
+        var outcome = RunWithinBudget(method, entry, shared =>
         {
             flaw = MessageArguments.TryBind(message, method, out var arguments);
             var call = Begin(method, key, _store.LaterCalls.Find(key), entry);
+            call.ReceivedSentAtMs = message.SentAtMs;
             return flaw is null
                 ? new MethodRun(type, _store, method, call, invocation: null, shared).Run(arguments)
                 : new FailedCall(EntityOutcomes.RefuseArgument(flaw));
@@ -111,6 +122,8 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         MessageFailure Misfit(string reason) =>
             new($"The receiver's build cannot run {type.Class.Name}.{message.Method}. {reason}", IsTemporary: true);
     }
+
+    public bool IsBudgetUsed(in ApplyContext context) => _budget.IsUsed(context);
 
     public Footprint FootprintOf(Invocation invocation) =>
         invocation.Operation.KeyParameters.Count == 0 ? Queries.FootprintOf(invocation)
@@ -230,11 +243,16 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
             return Outcome.Done(Value.Of(false));
         }
 
+        if (_budget.IsUsed(context))
+        {
+            return DueWork.Deferred;
+        }
+
         var pauseMs = 1000L << Math.Min(due.Failures, RetryDoublingsMax);
         _store.LaterCalls.Set(key, [due with { AtMs = context.TimeMs + pauseMs, Failures = due.Failures + 1 }, .. others]);
         var method = type.FindMethod(due.Method, context.Level) ?? throw Defect("this build has no such method");
         var entry = context;
-        var outcome = RunWithinLimits(method, entry, shared =>
+        var outcome = RunWithinBudget(method, entry, shared =>
         {
             var flaw = method.TryBind(parameter => due.Find(parameter.Name), out var arguments);
             var call = flaw is null ? Begin(method, key, others, entry) : throw Defect(flaw);
@@ -256,9 +274,23 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     }
 
     private IPreparedCall Compute(EntityMethod method, Invocation invocation, ApplyContext context) =>
-        RunWithinLimits(method, context, shared => BindAndRun(method, invocation, context, shared));
+        RunWithinLimits(method, context, steps: null, shared => BindAndRun(method, invocation, context, shared));
 
-    private IPreparedCall RunWithinLimits(EntityMethod method, in ApplyContext context, Func<SharedObjects?, IPreparedCall> run)
+    private IPreparedCall RunWithinBudget(EntityMethod method, in ApplyContext context, Func<SharedObjects?, IPreparedCall> run)
+    {
+        var steps = new StrongBox<long>();
+        try
+        {
+            return RunWithinLimits(method, context, steps, run);
+        }
+        finally
+        {
+            _budget.Spend(context, steps.Value);
+        }
+    }
+
+    private IPreparedCall RunWithinLimits(
+        EntityMethod method, in ApplyContext context, StrongBox<long>? steps, Func<SharedObjects?, IPreparedCall> run)
     {
         if (context.Level < Levels.CountsSteps)
         {
@@ -266,7 +298,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         }
 
         var shared = _store.RefusesLosses ? type.Shared?.ForOneCall() : null;
-        var limit = type.Limits.Run(() => run(shared), out var computed);
+        var limit = type.Limits.Run(() => run(shared), steps, out var computed);
         if (limit == Limit.None)
         {
             return computed!;

@@ -45,6 +45,7 @@ internal sealed class EntityMethod
             Access = IsRead && !NeedsEntry ? OperationAccess.Read : OperationAccess.Update,
             ChangesNothing = IsRead && NeedsEntry,
             KeepsTrace = reached.Exists(static facts => facts.Receivers.Count > 0),
+            FreesRoom = reached.Exists(static facts => facts.Deletes),
             ChangesNothingIf = EntityOutcomes.IsUnchanged,
             Parameters = [StateOperations.Key, .. parameters],
             Fields = [DefineResult(method, types, comments)],

@@ -25,6 +25,9 @@ internal sealed class LaterCalls
 
     public long FirstAtMs => _firsts.TryFirst(out var first, out _) ? first.AtMs : long.MaxValue;
 
+    /// <summary>The calls that have failed, and wait for a retry.</summary>
+    public long FailingCount { get; private set; }
+
     public static void Write(LaterCall[] calls, WireWriter writer)
     {
         writer.VarUInt((uint)calls.Length);
@@ -89,7 +92,7 @@ internal sealed class LaterCalls
     }
 
     /// <summary>Copies them in constant time.</summary>
-    public LaterCalls Copy() => new() { _byKey = _byKey.Copy(), _firsts = _firsts.Copy() };
+    public LaterCalls Copy() => new() { _byKey = _byKey.Copy(), _firsts = _firsts.Copy(), FailingCount = FailingCount };
 
     /// <summary>Returns the calls of a key. Do not change the array.</summary>
     public LaterCall[] Find(string key) => _byKey.Count > 0 && _byKey.TryGet(key, out var calls) ? calls : [];
@@ -121,12 +124,14 @@ internal sealed class LaterCalls
         if (_byKey.Count > 0 && _byKey.Remove(key, out var former))
         {
             _firsts.Remove((former[0].AtMs, key));
+            FailingCount -= former.Count(static call => call.Failures > 0);
         }
 
         if (calls.OrderBy(static call => (call.AtMs, call.Id)).ToArray() is [var first, ..] sorted)
         {
             _byKey.Set(key, sorted);
             _firsts.Set((first.AtMs, key), first.Id);
+            FailingCount += sorted.Count(static call => call.Failures > 0);
         }
     }
 }

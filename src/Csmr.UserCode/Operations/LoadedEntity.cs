@@ -52,7 +52,7 @@ internal sealed class LoadedEntity
             return refusal;
         }
 
-        if (Call.Messages.Count > 0 && Outbox.Refuse(Call.Messages, Taken.OutboxRoom) is { } overload)
+        if (Call.Messages.Count > 0 && Taken.OutboxRoom.Refuse(Call.Messages) is { } overload)
         {
             return overload;
         }

@@ -32,7 +32,7 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
             LaterCalls = store.LaterCalls.Find(key),
             IsStrict = store.RefusesLosses,
             TimeMs = entry.StepsAtMs > 0 ? entry.StepsAtMs : entry.TimeMs,
-            OutboxRoom = store.Outbox.FindRoom(key),
+            OutboxRoom = store.Outbox.FindRoom(key, entry.Level),
             Members = type.MemberHashes,
             Settings = type.Definition.Settings.ToDictionary(static setting => setting.Name, setting => given[setting.Name]),
         };

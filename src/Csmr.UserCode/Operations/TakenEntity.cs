@@ -1,3 +1,4 @@
+using Csmr.Messages;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.States;
 
@@ -20,7 +21,7 @@ internal sealed record TakenEntity
     public required long TimeMs { get; init; }
 
     /// <summary>How much its outbox can still take.</summary>
-    public required long OutboxRoom { get; init; }
+    public required OutboxRoom OutboxRoom { get; init; }
 
     /// <summary>Its <see cref="MemberHashes"/>.</summary>
     public required ReadOnlyMemory<byte> Members { get; init; }
@@ -37,7 +38,7 @@ internal sealed record TakenEntity
             LaterCalls = Entities.LaterCalls.Read(ref reader),
             IsStrict = reader.Bool(),
             TimeMs = reader.Number(),
-            OutboxRoom = reader.VarInt(),
+            OutboxRoom = OutboxRoom.Read(ref reader),
             Members = reader.Bytes(),
             Settings = ReadSettings(ref reader),
         };
@@ -63,7 +64,7 @@ internal sealed record TakenEntity
         Entities.LaterCalls.Write(LaterCalls, writer);
         writer.Bool(IsStrict);
         writer.VarUInt((ulong)TimeMs);
-        writer.VarInt(OutboxRoom);
+        OutboxRoom.Write(writer);
         writer.Bytes(Members.Span);
         writer.VarUInt((uint)Settings.Count);
         foreach (var (name, value) in Settings)

@@ -33,7 +33,7 @@ internal sealed class FinishedTurn(Instance instance, IReadOnlyList<WorkflowEven
         }
 
         Message[] messages = [.. actions.Select(ToMessage).OfType<Message>()];
-        if ((CheckSizes(messages) ?? Outbox.Refuse(messages, instance.State.Outbox.FindRoom(instance.Key))) is { } refusal)
+        if ((CheckSizes(messages) ?? instance.State.Outbox.FindRoom(instance.Key, instance.Level).Refuse(messages)) is { } refusal)
         {
             return refusal;
         }

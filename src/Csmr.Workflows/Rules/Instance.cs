@@ -9,6 +9,9 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
 {
     public WorkflowState State => state;
 
+    /// <summary>The level of its group.</summary>
+    public int Level { get; init; } = Levels.RunsWorkflows;
+
     public WorkflowSettings Settings => settings;
 
     public string Key => key;

@@ -13,12 +13,14 @@ public sealed class MessageProgressTests
     [Fact]
     public void Receiver_ThatIsDown_HoldsUpOnlyItsOwnMessages()
     {
+        // A sender that has passed its batch on cannot give the delivery up.
+        _cluster.IsAlwaysTentative = true;
         _cluster.Groups[0].IsDown = true;
         for (var round = 1; round <= 8; round++)
         {
             Assert.Equal(CommandReplyKind.Executed, _cluster.Execute("order", new { key = "a" }).Kind);
             Assert.Equal(CommandReplyKind.Executed, _cluster.Execute("tell", new { key = "a", to = "k" }).Kind);
-            Pass(seconds: 1);
+            _cluster.Pass(seconds: 1);
             Assert.EndsWith($" {round}", Heard("k", from: "a"), StringComparison.Ordinal);
         }
 
@@ -35,11 +37,11 @@ public sealed class MessageProgressTests
     {
         _cluster.Groups[3].IsDown = true;
         _cluster.Call("tell-both", new { key = "k", to = "x", isUndone = false });
-        Pass(seconds: 4);
+        _cluster.Pass(seconds: 4);
         Assert.Equal(CommandReplyKind.Blocked, _cluster.Execute("read-peer", new { key = "k" }).Kind);
         _cluster.Execute("tell", new { key = "a", to = "k" });
         _cluster.Execute("tell", new { key = "a", to = "l" });
-        Pass(seconds: 6);
+        _cluster.Pass(seconds: 6);
         Assert.Equal(" 1", Heard("l", from: "a"));
     }
 
@@ -67,7 +69,7 @@ public sealed class MessageProgressTests
         _cluster.RunUntil(() => peers.ReadFrom("k").Any(), "the first batch has arrived");
         Assert.InRange(GroupOutboxes.Capture(_cluster.Groups[2].Leader).Measure(0).Count, 1, 256);
         _cluster.Call("tell", new { key = "k", to = "x" });
-        Pass(seconds: 2);
+        _cluster.Pass(seconds: 2);
         Assert.Equal(" 1", Heard("x", from: "k"));
         Assert.False(_cluster.IsQuiet);
     }
@@ -77,7 +79,7 @@ public sealed class MessageProgressTests
     {
         _cluster.Execute("call", new { key = "a", to = "k", method = "Refuse" });
         _cluster.Execute("tell", new { key = "a", to = "k" });
-        Pass(seconds: 5);
+        _cluster.Pass(seconds: 5);
         Assert.Null(_cluster.Read("k"));
         Assert.Equal(0, Drop());
 
@@ -97,7 +99,7 @@ public sealed class MessageProgressTests
         _cluster.Plan = whole with { Receivers = new Dictionary<(string, string), Router>() };
         _cluster.FailOver(_cluster.Groups[1]);
         _cluster.Execute("tell", new { key = "a", to = "k" });
-        Pass(seconds: 40);
+        _cluster.Pass(seconds: 40);
         Assert.Contains("no single service with the machine 'peer'", Assert.Single(_cluster.ListFailed()).Reason, StringComparison.Ordinal);
 
         _cluster.Plan = whole;
@@ -114,9 +116,9 @@ public sealed class MessageProgressTests
         _cluster.FailOver(_cluster.Groups[1]);
         _cluster.Execute("order", new { key = "a[", count = 9000 });
         _cluster.Execute("order", new { key = "a[", count = 9000 });
-        Pass(seconds: 2);
+        _cluster.Pass(seconds: 2);
         _cluster.Move(_cluster.Groups[1].Plan.Id, "", null, _cluster.Groups[2].Plan.Id);
-        Pass(seconds: 1);
+        _cluster.Pass(seconds: 1);
         Assert.Equal([0, 18_000], _cluster.Groups[1..3].Select(static group => GroupOutboxes.Capture(group.Leader).Measure(0).Count));
     }
 
@@ -140,12 +142,6 @@ public sealed class MessageProgressTests
         var old = new PeerCluster(new Random(1), ["h"], Levels.SendsMessages - 1);
         Assert.Contains("csmr upgrade finish", old.Execute("tell", new { key = "a", to = "k" }).Outcome!.Message, StringComparison.Ordinal);
         Assert.Null(old.Read("a"));
-    }
-
-    private void Pass(int seconds)
-    {
-        var endMs = _cluster.NowMs + (1000 * seconds);
-        _cluster.RunUntil(() => _cluster.NowMs >= endMs, "the time has passed");
     }
 
     private string? Heard(string key, string from) => _cluster.Read(key)?.GetProperty("heard").GetProperty(from).GetString();

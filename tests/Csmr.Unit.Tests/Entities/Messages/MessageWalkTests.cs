@@ -27,7 +27,7 @@ public sealed class MessageWalkTests
     private static HashSet<string> Walk(int seed)
     {
         var random = new Random(seed);
-        var cluster = new PeerCluster(random, ["h", "p"]);
+        var cluster = new PeerCluster(random, ["h", "p"], seed % 4 == 0 ? Levels.SendsMessages : Levels.Newest);
         var seen = new HashSet<string>();
         for (var step = 0; step < 2500; step++)
         {

@@ -53,6 +53,53 @@ public sealed class Peer
         context.Send<Peer>(to, method);
     }
 
+    /// <summary>Sends a text back and forth. At its end, it counts as a coin.</summary>
+    public void Bounce(EntityContext context, string to, int hops, int chars) => Return(context, to, hops, new string('x', chars));
+
+    /// <summary>Lets another key add a job.</summary>
+    public void Forward(EntityContext context, string to, int chars) => context.Send<Peer>(to, nameof(Submit), new string('x', chars));
+
+    /// <summary>Lets another key use millions of steps, several times. With 0, it never ends.</summary>
+    public void Burden(EntityContext context, string to, int millions, int count = 1)
+    {
+        _jobs++;
+        for (var i = 0; i < count; i++)
+        {
+            context.Send<Peer>(to, nameof(Work), millions);
+        }
+    }
+
+    public void WorkLater(EntityContext context, int millions)
+    {
+        _jobs++;
+        context.CallLater(nameof(Work), TimeSpan.Zero, millions);
+    }
+
+    private void Return(EntityContext context, string to, int hops, string text)
+    {
+        if (hops == 0)
+        {
+            _coins++;
+            return;
+        }
+
+        context.Send<Peer>(to, nameof(Return), context.Key, hops - 1, text);
+    }
+
+    private void Submit(EntityContext context, string text) => context.Enqueue("work", new { Number = ++_jobs, Text = text });
+
+    // A sort has its price although it never runs. So this takes many steps, and no time.
+    private void Work(int millions)
+    {
+        var items = new int[20_000];
+        for (var done = 0; done < millions || millions == 0; done++)
+        {
+            _ = items.Order();
+        }
+
+        _coins++;
+    }
+
     private void Hear(EntityContext context, string from, int number, DateTimeOffset earliest)
     {
         _heard[from] = $"{_heard.GetValueOrDefault(from)} {number}";

@@ -52,6 +52,12 @@ internal sealed class PeerCluster : IKeyLocations
     /// <summary>The trace of the next commands.</summary>
     public string? Trace { get; set; }
 
+    /// <summary>Whether each call allows tentative steps, and not each second one.</summary>
+    public bool IsAlwaysTentative { get; set; }
+
+    /// <summary>The most bytes that one group sends to another at once.</summary>
+    public int ChannelBytesMax { get; init; } = int.MaxValue;
+
     public bool IsEmpty => false;
 
     public bool IsQuiet => Array.TrueForAll(Groups, static group =>
@@ -136,13 +142,46 @@ internal sealed class PeerCluster : IKeyLocations
         }
     }
 
-    public void RunUntil(Func<bool> isReached, string what)
+    public void RunUntil(Func<bool> isReached, string what, int seconds = 60)
     {
         for (var steps = 0; !isReached(); steps++)
         {
-            Assert.True(steps < 6000, $"in a minute, this has not happened: {what}");
+            if (steps == 100 * seconds)
+            {
+                Assert.Fail($"in {seconds} s, this has not happened: {what}\n{string.Join('\n', Groups.Select(Describe))}");
+            }
+
             Step();
         }
+    }
+
+    public void Pass(int seconds)
+    {
+        for (var steps = 0; steps < 100 * seconds; steps++)
+        {
+            Step();
+        }
+    }
+
+    /// <summary>Counts the coins of all keys, without a call.</summary>
+    public int CountCoins() => Groups.Skip(1).SelectMany(static group => group.Leader.Executor.Machines)
+        .SelectMany(static one => ((Csmr.Changes.IFollowableStore)one.Machine).ReadFrom(""))
+        .Sum(static stored => JsonElement.Parse(stored.Value.Span).GetProperty("coins").GetInt32());
+
+    /// <summary>Has a write executed that may have to wait, and returns its last reply.</summary>
+    public CommandReplyKind Await(string operation, object arguments, int seconds)
+    {
+        Assert.True(Bind(operation, arguments).TryNext(out var step));
+        var command = MakeCommand(step.Pack());
+        var group = Get(step.Group);
+        var kind = CommandBatch.ReadReplies(group.Apply(new Entry(NowMs, [FollowedGroup.Pack(command)]))[0], 1)[0].Kind;
+        for (var steps = 0; kind == CommandReplyKind.Waiting && steps < 100 * seconds; steps++)
+        {
+            Step();
+            kind = group.Leader.FindAwaited(command.Id)?.Kind ?? CommandReplyKind.Blocked;
+        }
+
+        return kind == CommandReplyKind.Replayed ? CommandReplyKind.Executed : kind;
     }
 
     public void Settle() => RunUntil(() => IsQuiet, "no message waits");
@@ -192,6 +231,9 @@ internal sealed class PeerCluster : IKeyLocations
         return compiled.Plan ?? throw new InvalidOperationException(string.Join('\n', compiled.Findings));
     }
 
+    private string Describe(PeerGroup group) =>
+        $"{group.Plan.Id}: {GroupOutboxes.Capture(group.Leader).Measure(NowMs)}, {group.Leader.Pending.Count()} pending calls";
+
     private PeerGroup Get(GroupId id) => Groups.Single(group => group.Plan.Id == id);
 
     private void Transmit(PeerGroup from)
@@ -200,7 +242,7 @@ internal sealed class PeerCluster : IKeyLocations
         from.Leader.ListOutgoing(channels);
         foreach (var (to, _, _) in channels.Where(channel => !Get(channel.To).IsDown && _random.Next(3) > 0))
         {
-            var reply = Get(to).Apply(new Entry(NowMs, [from.Leader.PackOutgoing(to, 0, int.MaxValue)]))[0];
+            var reply = Get(to).Apply(new Entry(NowMs, [from.Leader.PackOutgoing(to, 0, ChannelBytesMax)]))[0];
             from.Coming.Add(ReplicatedMachine.PackReceived(to, ReplicatedMachine.ReadReceived(reply)));
         }
     }
@@ -223,7 +265,7 @@ internal sealed class PeerCluster : IKeyLocations
         if (round.Batches is [var batch, ..])
         {
             var call = CompositeCall.Of(round.ToPlan(batch), [], this);
-            _deliveries.Add(new Delivery(planner, round, Send(call), call.Destinations, NowMs + _random.Next(100, 2000)));
+            _deliveries.Add(new Delivery(planner, round, Send(call), call.Destinations, NowMs, NowMs + _random.Next(100, 2000)));
         }
         else
         {
@@ -233,11 +275,14 @@ internal sealed class PeerCluster : IKeyLocations
 
     private void Follow(Delivery one)
     {
-        var isDone = one.Groups.All(group => Get(group).Leader.FindAwaited(one.Id)?.Outcome is not null);
+        var answers = one.Groups.Select(group => Get(group).Leader.FindAwaited(one.Id)?.Outcome).ToList();
+        var isDone = answers.TrueForAll(static answer => answer is not null);
         if (isDone || NowMs > one.UntilMs)
         {
             _deliveries.Remove(one);
-            one.Planner.EndBatch(one.Round, isDone);
+            var last = isDone ? answers.SelectMany(static answer => MulticastCall.ReadResults(answer!)).MaxBy(static step => step.Step) : default;
+            var isBudgetUsed = isDone && last.Result.Outcome is { IsDone: true, Fields: [{ IsNull: false }] };
+            one.Planner.EndBatch(one.Round, new BatchEnd(isDone, isBudgetUsed, NowMs - one.SinceMs));
             SendNext(one.Planner, one.Round);
         }
     }
@@ -247,7 +292,7 @@ internal sealed class PeerCluster : IKeyLocations
         var command = MakeCommand(call.Destinations, call.Program) with
         {
             SuggestedClock = (long)_requests * 10,
-            AllowsTentative = _random.Next(2) == 0,
+            AllowsTentative = _random.Next(2) == 0 || IsAlwaysTentative,
         };
         call.Destinations.ToList().ForEach(group => Get(group).Coming.Add(FollowedGroup.Pack(command)));
         return command.Id;
@@ -257,11 +302,13 @@ internal sealed class PeerCluster : IKeyLocations
     {
         var call = new MulticastCall(groups, program.ToBytes());
         var packed = (call with { Request = MulticastCall.GetRequestFingerprint(call.Pack()) }).Pack();
-        return MakeCommand(packed) with { IsComposite = true, GiveUp = GiveUpRule.UntilPromised };
+        var giveUp = GiveUpRules.Choose(Groups[0].Leader.Level, readsOnly: false, program);
+        return MakeCommand(packed) with { IsComposite = true, GiveUp = giveUp };
     }
 
     private Command MakeCommand(byte[] packed) =>
         new(new RequestId(new SessionId(1, ++_requests), 1, 0), NowMs + 60_000, 0, false, packed) { Trace = Trace };
 
-    private sealed record Delivery(DeliveryPlanner Planner, DeliveryRound Round, RequestId Id, IReadOnlyList<GroupId> Groups, long UntilMs);
+    private sealed record Delivery(
+        DeliveryPlanner Planner, DeliveryRound Round, RequestId Id, IReadOnlyList<GroupId> Groups, long SinceMs, long UntilMs);
 }

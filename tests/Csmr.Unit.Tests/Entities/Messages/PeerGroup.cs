@@ -29,8 +29,12 @@ internal sealed class PeerGroup
 
     public List<StateCut> Cuts { get; } = [];
 
+    /// <summary>The size of its log.</summary>
+    public long LogBytes { get; private set; }
+
     public List<byte[]> Apply(Entry entry)
     {
+        LogBytes += entry.Proposals.Sum(static proposal => (long)proposal.Length);
         var replies = new List<byte[]>();
         Leader.Apply(Leader.AppliedUpTo.Next, entry, replies);
         _follower.Apply(Leader.AppliedUpTo, entry, replies: null);
