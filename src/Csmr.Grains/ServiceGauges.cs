@@ -20,6 +20,7 @@ internal static class ServiceGauges
 {
     private static readonly Meter Meter = new(GrainMeter.Name);
     private static readonly ConcurrentDictionary<(string Silo, string Group), (Measured Kind, QueueFigures All)> Totals = new();
+    private static readonly ConcurrentDictionary<(string Silo, string Group), long> FailingCalls = new();
 
     static ServiceGauges()
     {
@@ -31,6 +32,11 @@ internal static class ServiceGauges
         Gauge("csmr.outbox.messages", "{message}", "Messages of entities that wait", Measured.Messages, static all => all.Count);
         Gauge("csmr.outbox.dead_messages", "{message}", "Dead messages", Measured.Messages, static all => all.Failed);
         Gauge("csmr.outbox.oldest_message_age", "s", "For how long the oldest message has waited", Measured.Messages, GetSeconds);
+        Meter.CreateObservableGauge(
+            "csmr.entity.failing_later_calls",
+            static () => FailingCalls.Select(static one => ToMeasurement(one.Value, one.Key)),
+            "{call}",
+            "Later calls of entities that have failed, and wait for a retry");
 
         static long GetSeconds(QueueFigures all) => all.WaitMs / 1000;
     }
@@ -40,13 +46,21 @@ internal static class ServiceGauges
         Totals[(silo, group)] = (kind, queues.Aggregate(default(QueueFigures), static (all, one) =>
             new(all.Count + one.Count, all.Failed + one.Failed, Math.Max(all.WaitMs, one.WaitMs))));
 
-    public static void Forget(string silo, string group) => Totals.TryRemove((silo, group), out _);
+    public static void NoteFailingCalls(string silo, string group, long count) => FailingCalls[(silo, group)] = count;
+
+    public static void Forget(string silo, string group)
+    {
+        Totals.TryRemove((silo, group), out _);
+        FailingCalls.TryRemove((silo, group), out _);
+    }
+
+    private static Measurement<long> ToMeasurement(long value, (string Silo, string Group) of) =>
+        new(value, new("silo", of.Silo), new KeyValuePair<string, object?>("group", of.Group));
 
     private static void Gauge(string name, string unit, string description, Measured kind, Func<QueueFigures, long> value) =>
         Meter.CreateObservableGauge(
             name,
-            () => Totals.Where(total => total.Value.Kind == kind).Select(total => new Measurement<long>(
-                value(total.Value.All), new("silo", total.Key.Silo), new KeyValuePair<string, object?>("group", total.Key.Group))),
+            () => Totals.Where(total => total.Value.Kind == kind).Select(total => ToMeasurement(value(total.Value.All), total.Key)),
             unit,
             description);
 }

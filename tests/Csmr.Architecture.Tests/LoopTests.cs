@@ -52,6 +52,18 @@ public sealed class LoopTests
         Assert.Equal(names.Order(StringComparer.Ordinal), rows.Select(static row => row.Split('`')[1]).Order(StringComparer.Ordinal));
     }
 
+    [Fact]
+    public void Table_OfTheManual_HasEachDutyOfALeader()
+    {
+        var names = Classes.Single(static type => type.Identifier.Text == "DutyRunner").DescendantTokens()
+            .Select(static token => token.Value as string).Where(static text => text?.StartsWith("leader-", StringComparison.Ordinal) == true);
+        var rows = File.ReadLines(Repository.At("docs", "operate", "failures.md"))
+            .SkipWhile(static line => !line.StartsWith("| duty |", StringComparison.Ordinal))
+            .Skip(2).TakeWhile(static line => line.Length > 0);
+
+        Assert.Equal(names, rows.Select(static row => row.Split('`')[1]));
+    }
+
     private static bool HasOwnLoop(ClassDeclarationSyntax type) =>
         FindBase(type, "BackgroundService") is not null
         || type.DescendantTokens().Any(static token => token.Text == "PeriodicTimer")

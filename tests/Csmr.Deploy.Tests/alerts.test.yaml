@@ -167,7 +167,7 @@ tests:
         alertname: CsmrStateLarge
         exp_alerts:
           - exp_labels: {severity: warning, namespace: shop, job: csmr, group: audit}
-            exp_annotations: {summary: 'The state of group audit has 1GiB; at 2 GiB no snapshot can be taken.'}
+            exp_annotations: {summary: 'The state of group audit has 1GiB; at 1.75 GiB it refuses new data.'}
 
   - name: the messages of one group are dead, and those of another one wait
     interval: 1m
@@ -187,6 +187,42 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: shop, job: csmr, group: stock}
             exp_annotations: {summary: 'A message of group stock has waited for more than a minute.'}
+
+  - name: the memory of one server fills, and that of another one is full
+    interval: 1m
+    input_series:
+      - {series: 'csmr_memory_fill{namespace="shop", job="csmr", silo="n1"}', values: '0.8x20'}
+      - {series: 'csmr_memory_fill{namespace="shop", job="csmr", silo="n2"}', values: '0.5x12 1.1x7'}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: CsmrMemoryFills
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, job: csmr, silo: n1}
+            exp_annotations: {summary: 'Server n1 holds 80% of the data that it may hold.'}
+      - eval_time: 15m
+        alertname: CsmrMemoryFull
+        exp_alerts:
+          - exp_labels: {severity: critical, namespace: shop, job: csmr, silo: n2}
+            exp_annotations: {summary: 'The memory of server n2 is full, so its groups refuse new data.'}
+
+  - name: a later call and a duty keep failing, and others have failed once
+    interval: 1m
+    input_series:
+      - {series: 'csmr_entity_failing_later_calls{namespace="shop", job="csmr", group="orders", silo="n1"}', values: '3x30'}
+      - {series: 'csmr_entity_failing_later_calls{namespace="shop", job="csmr", group="stock", silo="n1"}', values: '0x18 1 1 0x10'}
+      - {series: 'csmr_loop_failures_total{namespace="shop", job="csmr", loop="leader-due"}', values: '0+60x30'}
+      - {series: 'csmr_loop_failures_total{namespace="shop", job="csmr", loop="link"}', values: '0x17 1x12'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: CsmrLaterCallsFail
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, job: csmr, group: orders}
+            exp_annotations: {summary: 'The entities of group orders have 3 later calls that fail.'}
+      - eval_time: 20m
+        alertname: CsmrBackgroundWorkFails
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, job: csmr, loop: leader-due}
+            exp_annotations: {summary: 'The background work leader-due keeps failing.'}
 
   - name: workflows of one group have failed, and the workers of another one have stopped
     interval: 1m

@@ -114,12 +114,24 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The certificate for {{ $labels.use }} at {{ $labels.pod }} expires within two weeks, or has expired.'
+      - alert: CsmrMemoryFills
+        expr: max by (namespace, job, silo) (csmr_memory_fill) > 0.7
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Server {{ $labels.silo }} holds {{ $value | humanizePercentage }} of the data that it may hold.'
+      - alert: CsmrMemoryFull
+        expr: max by (namespace, job, silo) (csmr_memory_fill) >= 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The memory of server {{ $labels.silo }} is full, so its groups refuse new data.'
       - alert: CsmrStateLarge
         expr: max by (namespace, job, group) (csmr_replica_state_bytes) > 1e9
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'The state of group {{ $labels.group }} has {{ $value | humanize1024 }}B; at 2 GiB no snapshot can be taken.'
+          summary: 'The state of group {{ $labels.group }} has {{ $value | humanize1024 }}B; at 1.75 GiB it refuses new data.'
       - alert: CsmrDeadJobs
         expr: max by (namespace, job, group) (csmr_queue_dead_jobs) > 0
         for: 5m
@@ -144,6 +156,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'A message of group {{ $labels.group }} has waited for more than a minute.'
+      - alert: CsmrLaterCallsFail
+        expr: max by (namespace, job, group) (csmr_entity_failing_later_calls) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The entities of group {{ $labels.group }} have {{ $value }} later calls that fail.'
+      - alert: CsmrBackgroundWorkFails
+        expr: sum by (namespace, job, loop) (increase(csmr_loop_failures_total[5m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The background work {{ $labels.loop }} keeps failing.'
       - alert: CsmrWorkflowsFailed
         expr: max by (namespace, job, group) (csmr_workflow_instances{status="failed"}) > 0
         for: 5m

@@ -59,10 +59,11 @@ internal sealed class ServiceWatch(
                 _ => MeasureQueuesAsync(replica, nowMs),
             });
         }
-        catch (Exception)
+        catch (Exception cause)
         {
-            // The replica stops or restarts. Old figures would hide that.
+            // Old figures would hide the failure.
             Forget();
+            local.ReportFailedDuty(group, DutyRunner.Figures, cause);
         }
     }
 
@@ -82,6 +83,7 @@ internal sealed class ServiceWatch(
         var captured = await replica.CaptureOutboxesAsync();
         var figures = await Task.Run(() => captured.Outboxes.Measure(nowMs));
         ServiceGauges.Note(local.Silo, group.Name, kind, [figures]);
+        ServiceGauges.NoteFailingCalls(local.Silo, group.Name, captured.Outboxes.FailingCalls);
         local.Outboxes[group] = new OutboxReport(group.Name, nowMs, figures.Failed, figures.WaitMs);
     }
 

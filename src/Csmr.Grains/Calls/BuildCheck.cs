@@ -6,8 +6,8 @@ using Csmr.Grains.Routing;
 namespace Csmr.Grains.Calls;
 
 /// <summary>
-/// Holds a call back while its group goes over to another build, and refuses it if the group's build lacks its operation or an argument
-/// (G5). The replicas would refuse it too, but they would keep that answer for repetitions of the call.
+/// Holds a call back while its group is about to go over to another build, and refuses it if the group's build lacks its operation or an
+/// argument (G5). The replicas would refuse it too, but they would keep that answer for repetitions of the call.
 /// </summary>
 internal sealed class BuildCheck(GroupClient groups, TimeProvider clock)
 {
@@ -15,6 +15,7 @@ internal sealed class BuildCheck(GroupClient groups, TimeProvider clock)
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     private readonly GroupConnection[] _built = [.. groups.All.Where(static group => group.Group.Build is not null)];
+    private readonly ExpectedSwitches _switches = new(Patience, clock);
 
     /// <summary>Whether a group may have another build than this gateway.</summary>
     public bool IsNeeded => !Array.TrueForAll(_built, static group => HasOwnBuild(group));
@@ -63,7 +64,8 @@ internal sealed class BuildCheck(GroupClient groups, TimeProvider clock)
         {
             // The leader of an older release says nothing of builds, and runs no entities.
             var code = leaders.Code?.Status;
-            if (code is null ? leaders.Known is not null && !group.Group.Definition.IsEntity : !code.IsSwitching && fits(code))
+            var isAwaited = _switches.IsAwaited(group.Group.Id, code);
+            if (code is null ? leaders.Known is not null && !group.Group.Definition.IsEntity : !isAwaited && fits(code))
             {
                 return null;
             }

@@ -93,6 +93,13 @@ internal interface IPaxosLogGrain : IGrainWithStringKey
     [Alias("Stay"), OneWay]
     Task PinLeaderAsync(string leader);
 
+    /// <summary>Another replica tells of its shortage, each second while it lasts.</summary>
+    /// <param name="node">Its node.</param>
+    /// <param name="shortage">Null if it has ended.</param>
+    /// <returns>Completes at once.</returns>
+    [Alias("Shortage"), OneWay]
+    Task NoteShortageAsync(string node, Shortage? shortage);
+
     /// <summary>Starts a replica here, which joins the group as a learner.</summary>
     /// <param name="id">Its id, which no replica had before.</param>
     /// <param name="isWitness">Whether it is to be a witness.</param>
@@ -178,6 +185,10 @@ internal sealed record GroupReply(
     [property: Id(4)] bool HasManyResults = false,
     [property: Id(5)] long AgeMs = 0)
 {
+    /// <summary>With an answer: why the group takes no new data; null if it has room.</summary>
+    [Id(6)]
+    public Shortage? Shortage { get; init; }
+
     /// <summary>Too much is waiting.</summary>
     public static GroupReply Overloaded { get; } = new(GroupReplyKind.Overloaded, []);
 

@@ -47,6 +47,7 @@ internal sealed class LeaderFinder
         _probeTimeout = options.ProbeTimeout;
         _pause = options.ProbePause;
         Hangs = new KnownHangs(clock);
+        Shortage = new KnownShortage(clock);
         _candidates = [.. nodes.Select(node => new Candidate(node, grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, group.Id))))];
         _lanes = group.Lanes > 1 ? new LaneRoutes(silos.Self, Connect) : null;
     }
@@ -54,6 +55,8 @@ internal sealed class LeaderFinder
     public int Lanes => _group.Lanes;
 
     public KnownHangs Hangs { get; }
+
+    public KnownShortage Shortage { get; }
 
     public KnownSuspicion Suspicion { get; } = new();
 
@@ -293,6 +296,7 @@ internal sealed class LeaderFinder
         {
             Hangs.Note(status);
             Suspicion.Note(status);
+            Shortage.Note(status);
             var version = _group.Machine.Definition.VersionAt(Math.Max(status.Level, Levels.First), Math.Max(status.MachineVersion, MachineDefinition.FirstVersion));
             lock (_lock)
             {

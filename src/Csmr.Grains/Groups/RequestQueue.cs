@@ -279,6 +279,7 @@ internal sealed partial class RequestQueue(
                 {
                     time.Learn(reply.TimeMs);
                     _hasManyResults = reply.HasManyResults;
+                    leaders.Shortage.Note(reply.Shortage);
                 }
 
                 Take(requests, leader, CommandBatch.ReadReplies(reply.Replies, requests.Count));

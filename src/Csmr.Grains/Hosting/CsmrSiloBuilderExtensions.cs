@@ -14,6 +14,7 @@ using Csmr.Grains.Hosting.Compatibility;
 using Csmr.Grains.Moves;
 using Csmr.Grains.Replicas;
 using Csmr.Grains.Replicas.Membership;
+using Csmr.Grains.Replicas.Room;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
 using Csmr.Grains.Silos.Relays;
@@ -57,6 +58,7 @@ public static class CsmrSiloBuilderExtensions
         silo.Services.AddSingleton<LocalReplicas>();
         silo.Services.AddSingleton<FormationMonitor>();
         silo.Services.AddHostedService<FormedGroupsLoop>();
+        silo.Services.AddHostedService<MemoryLoop>();
         silo.Services.AddSingleton<ICompositeLanguage, CompositeLanguage>();
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, StaleDiskCheck>();
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, ReplicaLifecycle>();

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Csmr.Calls;
 using Csmr.Grains.Groups;
+using Csmr.Messages;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Grains.Replicas;
@@ -12,10 +13,15 @@ namespace Csmr.Grains.Replicas;
 /// <param name="packDue">Packs the updates that are due at a time of the group.</param>
 /// <param name="send">Sends a command to the group once, and waits at most for a time.</param>
 /// <param name="findTimeIfDue">Returns the group's time if this replica leads and work is due; else null.</param>
+/// <param name="runner">Reports exceptions.</param>
 /// <param name="clock">The time.</param>
 internal sealed class DueSender(
-    Func<long, Task<byte[][]>> packDue, Func<Command, ResultRetention, TimeSpan, Task<GroupResult>> send, Func<long?> findTimeIfDue, TimeProvider clock)
+    Func<long, Task<byte[][]>> packDue, Func<Command, ResultRetention, TimeSpan, Task<GroupResult>> send, Func<long?> findTimeIfDue,
+    DutyRunner runner, TimeProvider clock)
 {
+    /// <summary>The most updates of one machine in a batch.</summary>
+    public const int AtOnceMax = 512;
+
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
     private static readonly ResultRetention Retention = new(30_000, 30_000);
 
@@ -27,59 +33,70 @@ internal sealed class DueSender(
 
     private readonly ConcurrentDictionary<string, bool> _inFlight = new(StringComparer.Ordinal);
     private readonly GatewaySession _session = new();
-    private bool _isSending;
+    private readonly WorkWindow _window = new(AtOnceMax);
+    private Task _sending = Task.CompletedTask;
 
     /// <summary>Begins to send, if work is due.</summary>
     public void Tick()
     {
-        if (!_isSending && findTimeIfDue() is not null)
+        if (_sending.IsCompleted && findTimeIfDue() is not null)
         {
-            _isSending = true;
-            _ = SendAllAsync();
+            _sending = runner.RunAsync(DutyRunner.Due, SendAllAsync);
         }
     }
 
     private async Task SendAllAsync()
     {
-        try
+        while (findTimeIfDue() is { } nowMs)
         {
-            while (findTimeIfDue() is { } nowMs)
+            var all = await packDue(nowMs);
+            byte[][] due = [.. all.Where(one => !_inFlight.ContainsKey(Convert.ToBase64String(one))).Take(_window.Size)];
+            var sending = SendBatchAsync(due, nowMs);
+            try
             {
-                var due = await packDue(nowMs);
-
-                // Outside of the grain's turns, which are for Paxos.
-                var sending = Task.Run(() => Task.WhenAll(due.Select(SendAsync)));
-                sending.Ignore();
-                await ((Task)sending).WaitAsync(BatchWait, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-                if (sending.IsCompleted && !(await sending).Contains(true))
+                if (!await sending.WaitAsync(BatchWait, clock))
                 {
                     await Task.Delay(PauseWithoutEffect, clock);
                 }
             }
-        }
-        catch (Exception)
-        {
-            // The silo is stopping, or the replica has stopped.
-            await Task.Delay(PauseWithoutEffect, clock);
-        }
-        finally
-        {
-            _isSending = false;
+            catch (TimeoutException) when (!sending.IsFaulted)
+            {
+                _ = runner.RunAsync(DutyRunner.Due, () => sending);
+            }
         }
     }
 
-    private async Task<bool> SendAsync(byte[] invocation)
+    /// <summary>Returns whether an update has had an effect.</summary>
+    private async Task<bool> SendBatchAsync(byte[][] due, long nowMs)
+    {
+        var begun = clock.GetTimestamp();
+
+        // Outside of the grain's turns, which are for Paxos.
+        var outcomes = await Task.Run(() => Task.WhenAll(due.Select(SendAsync)));
+        if (Array.Exists(outcomes, DueWork.IsDeferred))
+        {
+            _window.Shrink(due.Length, nowMs);
+        }
+        else if (due.Length > 0)
+        {
+            _window.Grow((long)clock.GetElapsedTime(begun).TotalMilliseconds, nowMs);
+        }
+
+        return Array.Exists(outcomes, static outcome => outcome is { IsDone: true, IsNegative: false });
+    }
+
+    private async Task<Outcome?> SendAsync(byte[] invocation)
     {
         var name = Convert.ToBase64String(invocation);
         if (!_inFlight.TryAdd(name, true))
         {
-            return false;
+            return null;
         }
 
         var identity = _session.Begin(default);
         try
         {
-            return (await send(identity.ToCommand(0, invocation), Retention, Limit)).Outcome is { IsDone: true, IsNegative: false };
+            return (await send(identity.ToCommand(0, invocation), Retention, Limit)).Outcome;
         }
         finally
         {

@@ -1,5 +1,6 @@
 using Csmr.Calls;
 using Csmr.Grains.Groups;
+using Csmr.Grains.Routing;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
 using Csmr.Replication.Verifying;
@@ -43,6 +44,9 @@ internal sealed class ExecutionQueue(
 
     /// <summary>Tells whether the replica's answers are wrong. Then their callers must ask another replica.</summary>
     public Func<bool> IsWrong { get; set; } = static () => false;
+
+    /// <summary>Finds the group's shortage. Gateways get it with each answer, so they stop writing at once.</summary>
+    public Func<Shortage?> FindShortage { get; set; } = static () => null;
 
     public Suspicion Suspicion { get; private set; } = Suspicion.None;
 
@@ -226,10 +230,11 @@ internal sealed class ExecutionQueue(
             LastReset = result.LastReset;
             (AppliedUpTo, KeptBytes, DueAtMs, _hasWaitingWriters) = (result.AppliedUpTo, result.KeptBytes, result.DueAtMs, result.HasWaitingWriters);
             Suspicion = result.Suspicion ?? Suspicion;
+            var shortage = FindShortage();
             foreach (var (token, replies) in result.Answers)
             {
                 var reply = IsWrong() ? GroupReply.LeadershipLost : GroupReply.Answered(replies, result.TimeMs, result.HasManyResults);
-                pending.Complete(token, reply);
+                pending.Complete(token, shortage is null ? reply : reply with { Shortage = shortage });
             }
 
             if (MissingBuild is not null)

@@ -3,6 +3,7 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Replicas.Hangs;
 using Csmr.Grains.Replicas.Lanes;
+using Csmr.Grains.Replicas.Room;
 using Csmr.Grains.Replicas.Snapshots;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
@@ -34,6 +35,7 @@ internal sealed partial class LocalReplicas
     public LocalReplicas(ILocalSiloDetails silo, ReplicaPorts ports, IOptions<ReplicaOptions> options, TimeProvider clock, ILogger<LocalReplicas> logger)
     {
         Cuts = new CutStore(clock);
+        Memory = new ServerMemory(silo.Name, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, options.Value.MemoryFullPercent);
         Verifications = new VerificationStore(clock);
         Counters = ports.Plan.Balance is { } balance && (balance.SpreadsLeaders || ports.Plan.Groups.Any(static group => group.IsSpare))
             ? ports.Plan.Groups.ToDictionary(static group => group.Id, static _ => new CallCounter())
@@ -84,6 +86,8 @@ internal sealed partial class LocalReplicas
     public LeaderTable Leaders { get; } = new();
 
     public IdleReplicas Idle { get; } = new();
+
+    public ServerMemory Memory { get; }
 
     /// <summary>The cuts of states for checkpoints and moves.</summary>
     public CutStore Cuts { get; }
@@ -215,11 +219,12 @@ internal sealed partial class LocalReplicas
         }
     }
 
-    public void ReportNoDelivery(GroupId group, Exception cause)
+    public void ReportFailedDuty(GroupId group, string duty, Exception cause)
     {
         if (!IsStopping)
         {
-            LogNoDelivery(Silo, group.Name, cause);
+            GrainMeter.LoopFailures.Add(duty);
+            LogFailedDuty(duty, group.Name, Silo, $"{cause.GetType().Name}: {cause.Message}", cause);
         }
     }
 
@@ -258,8 +263,8 @@ internal sealed partial class LocalReplicas
     [LoggerMessage(Level = LogLevel.Information, Message = "Group {Group} has removed {Replica}. Its data at {Silo} are deleted")]
     private partial void LogFreed(ReplicaId replica, string group, string silo);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Silo} could not deliver messages of group {Group}, and tries again")]
-    private partial void LogNoDelivery(string silo, string group, Exception cause);
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The duty '{Duty}' of group {Group} has failed at {Silo}, and tries again: {Reason}")]
+    private partial void LogFailedDuty(string duty, string group, string silo, string reason, Exception cause);
 
     [LoggerMessage(Message = "Group {Group} at {Silo} {News}")]
     private partial void LogBuild(LogLevel level, string group, string silo, string news);

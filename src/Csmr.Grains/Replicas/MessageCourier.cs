@@ -4,14 +4,13 @@ using Csmr.Grains.Groups;
 namespace Csmr.Grains.Replicas;
 
 /// <summary>Delivers the messages of a group while this replica leads. It works outside the grain's turns, which are for Paxos.</summary>
-/// <param name="failed">Is told of each exception. The messages stay due.</param>
-internal sealed class MessageCourier(IReplicaGrain replica, IMessageCalls calls, Action<Exception> failed, TimeProvider clock)
+/// <param name="runner">Reports each exception. The messages stay due.</param>
+internal sealed class MessageCourier(IReplicaGrain replica, IMessageCalls calls, DutyRunner runner, TimeProvider clock)
 {
     // A search also reads the lines that wait for a group that is down. The pause keeps that at a tenth of a processor.
     private const int PausesPerSearch = 9;
 
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan PauseAfterException = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(2);
 
     private Task _searching = Task.CompletedTask;
@@ -50,22 +49,22 @@ internal sealed class MessageCourier(IReplicaGrain replica, IMessageCalls calls,
     {
         while (_isLeading && round.Batches is [var batch, ..])
         {
-            var isDone = (await calls.RunAsync(round.ToPlan(batch))).Reply.Status == CallStatus.Done;
-            Planner.EndBatch(round, new BatchEnd(isDone, IsBudgetUsed: false, TookMs: 0));
-            await Task.Delay(isDone ? TimeSpan.Zero : PauseAfterFailure, clock);
+            var begun = clock.GetTimestamp();
+            var (reply, result) = await calls.RunAsync(round.ToPlan(batch));
+            var took = clock.GetElapsedTime(begun);
+            var end = new BatchEnd(reply.Status == CallStatus.Done, IsBudgetUsed: !result.IsNull, (long)took.TotalMilliseconds);
+            Planner.EndBatch(round, end);
+            if (end.IsBudgetUsed)
+            {
+                // MS6: the receiver's callers get as much time as this batch has had.
+                await Task.Delay(took < PauseMax ? took : PauseMax, clock);
+            }
+            else if (!end.IsDone)
+            {
+                await Task.Delay(PauseAfterFailure, clock);
+            }
         }
     }
 
-    private Task StartAsync(Func<Task> work) => Task.Run(async () =>
-    {
-        try
-        {
-            await work();
-        }
-        catch (Exception cause)
-        {
-            failed(cause);
-            await Task.Delay(PauseAfterException, clock);
-        }
-    });
+    private Task StartAsync(Func<Task> work) => Task.Run(() => runner.RunAsync(DutyRunner.Messages, work));
 }

@@ -13,7 +13,7 @@ namespace Csmr.Grains.Replicas;
 /// <param name="propose">Proposes to this group's own log.</param>
 /// <param name="clock">The time.</param>
 internal sealed class OutboxSender(
-    IReplicaGrain executor, GroupClient groups, TrustGuard trust, Action<byte[]> propose, TimeProvider clock)
+    IReplicaGrain executor, GroupClient groups, TrustGuard trust, Action<byte[]> propose, DutyRunner runner, TimeProvider clock)
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(20);
 
@@ -68,6 +68,8 @@ internal sealed class OutboxSender(
         }
     }
 
+    public void Stop() => _isLeading = false;
+
     private static bool HasMessages(IReadOnlyList<(GroupId To, long Oldest, long Newest)> outgoing, GroupId to)
     {
         for (var i = 0; i < outgoing.Count; i++)
@@ -83,38 +85,27 @@ internal sealed class OutboxSender(
 
     private void Start(Outbox outbox)
     {
-        if (_isLeading && !outbox.IsSending && outbox.Received < outbox.Newest && groups.Find(outbox.To) is { } other)
+        if (_isLeading && outbox.Sending.IsCompleted && outbox.Received < outbox.Newest && groups.Find(outbox.To) is { } other)
         {
-            outbox.IsSending = true;
-            _ = SendAsync(outbox, other);
+            outbox.Sending = StartAsync(outbox, other);
         }
     }
 
+    private Task StartAsync(Outbox outbox, GroupConnection other) => runner.RunAsync(DutyRunner.Channels, () => SendAsync(outbox, other));
+
     private async Task SendAsync(Outbox outbox, GroupConnection other)
     {
-        try
+        while (_isLeading && outbox.Received < outbox.Newest)
         {
-            while (_isLeading && outbox.Received < outbox.Newest)
+            var batch = await executor.PackOutgoingAsync(outbox.To.Name, outbox.Received);
+            if (trust.IsTrusted && await other.DeliverAsync(batch) is { } received && received > outbox.Received)
             {
-                var batch = await executor.PackOutgoingAsync(outbox.To.Name, outbox.Received);
-                if (trust.IsTrusted && await other.DeliverAsync(batch) is { } received && received > outbox.Received)
-                {
-                    outbox.Received = received;
-                }
-                else
-                {
-                    await Task.Delay(PauseAfterFailure, clock);
-                }
+                outbox.Received = received;
             }
-        }
-        catch (Exception)
-        {
-            // The silo is stopping, or the replica has stopped. The next leader sends the messages again.
-            _isLeading = false;
-        }
-        finally
-        {
-            outbox.IsSending = false;
+            else
+            {
+                await Task.Delay(PauseAfterFailure, clock);
+            }
         }
     }
 
@@ -129,7 +120,7 @@ internal sealed class OutboxSender(
         /// <summary>The last message that the other group has acknowledged.</summary>
         public long Received { get; set; }
 
-        public bool IsSending { get; set; }
+        public Task Sending { get; set; } = Task.CompletedTask;
 
         public int QuietTicks { get; set; }
     }

@@ -117,6 +117,12 @@ internal sealed class PaxosLogGrain(
 
     public Task<bool> HandOverAsync(string? to) => Running?.HandOverAsync(to) ?? Task.FromResult(to is null);
 
+    public Task NoteShortageAsync(string node, Shortage? shortage)
+    {
+        _replica?.Room.NotePeer(node, shortage);
+        return Task.CompletedTask;
+    }
+
     public Task PinLeaderAsync(string leader)
     {
         _replica?.PinLeader(leader);
@@ -230,10 +236,8 @@ internal sealed class PaxosLogGrain(
         var node = await LongWork.RunAsync(() => MakeNode(MakeOptions(self, isWitness, ticket), records));
         var executor = GrainFactory.GetGrain<IReplicaGrain>(this.GetPrimaryKeyString());
         _tick ??= ticker.AddTurns(Tick);
-        _replica = new RunningReplica(node, executor, _group, _formation, _tick, local, silos, groups, levels, GrainFactory, clock, Fail)
-        {
-            Courier = new MessageCourier(executor, messages, cause => local.ReportNoDelivery(_group.Id, cause), clock),
-        };
+        _replica = new RunningReplica(
+            node, executor, _group, _formation, _tick, local, silos, groups, levels, messages, GrainFactory, clock, Fail);
     }
 
     /// <summary>Ends a removed replica, because another one joins.</summary>

@@ -20,7 +20,6 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
     : SiloOnlyGrain, IReplicaGrain
 {
     private const int ChannelBytesMax = 256 << 10;
-    private const int DueAtOnceMax = 512;
 
     private readonly List<byte[]> _replies = [];
     private ReplicatedMachine _machine = null!;
@@ -144,7 +143,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
 
     public Task<byte[]> PackOutgoingAsync(string to, long after) => Task.FromResult(_machine.PackOutgoing(new GroupId(to), after, ChannelBytesMax));
 
-    public Task<byte[][]> PackDueAsync(long nowMs) => Task.FromResult(_machine.PackDue(nowMs, DueAtOnceMax));
+    public Task<byte[][]> PackDueAsync(long nowMs) => Task.FromResult(_machine.PackDue(nowMs, DueSender.AtOnceMax));
 
     public Task<PendingStatus> PendingAsync(long nowMs) => Task.FromResult(PendingStatuses.Of(_machine, Math.Max(nowMs, _machine.TimeMs)));
 

@@ -4,6 +4,7 @@ using Csmr.Grains.Replicas.Builds;
 using Csmr.Grains.Replicas.Hangs;
 using Csmr.Grains.Replicas.Lanes;
 using Csmr.Grains.Replicas.Membership;
+using Csmr.Grains.Replicas.Room;
 using Csmr.Grains.Replicas.Snapshots;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
@@ -17,7 +18,7 @@ namespace Csmr.Grains.Replicas;
 /// Drives the <see cref="ILogNode"/> of one replica: each call runs a step of the node, and gives its effects to the
 /// <see cref="EffectRunner"/>. Work that ends after <see cref="Stop"/> has no effect. Used within the log grain's turns only.
 /// </summary>
-internal sealed class RunningReplica
+internal sealed partial class RunningReplica
 {
     private static readonly TimeSpan PlacementLimit = TimeSpan.FromMilliseconds(200);
 
@@ -29,10 +30,7 @@ internal sealed class RunningReplica
     private readonly TimeProvider _clock;
     private readonly Action<Exception> _fail;
     private readonly PendingReplies _pending;
-    private readonly OutboxSender _outboxes;
     private readonly ExecutionQueue _execution;
-    private readonly DueSender _due;
-    private readonly StuckWatch _stuck;
     private readonly PeerLinks _peers;
     private readonly ReplicaPace _pace;
     private readonly LeaderHandOver _handOver;
@@ -42,8 +40,7 @@ internal sealed class RunningReplica
     private readonly LeaderCheck _leaderCheck;
     private readonly LeaderPlacement _placement;
     private readonly MemberChanges _members;
-    private readonly LevelRaiser _levelRaiser;
-    private readonly BuildSwitcher? _switcher;
+    private readonly LeaderDuties _duties;
     private readonly BuildWatch? _builds;
     private readonly LaneLog? _laneLog;
     private readonly ReadGuard _reads;
@@ -52,7 +49,8 @@ internal sealed class RunningReplica
 
     public RunningReplica(
         ILogNode node, IReplicaGrain executor, GroupPlan group, ReplicaFormation formation, Ticker.Duty ticks, LocalReplicas local,
-        SiloMap silos, GroupClient groups, AgreedLevels levels, IGrainFactory grains, TimeProvider clock, Action<Exception> fail)
+        SiloMap silos, GroupClient groups, AgreedLevels levels, IMessageCalls messages, IGrainFactory grains, TimeProvider clock,
+        Action<Exception> fail)
     {
         Node = node;
         _executor = executor;
@@ -71,22 +69,17 @@ internal sealed class RunningReplica
             DropState = () => Step(static node => node.DropState()),
         };
         Waits = new ReplicaWaits(_execution, _pending, () => AnswersFromState, clock);
-        _stuck = new StuckWatch(executor, _execution, local.Options, notice => _ = ProposeNowAsync(notice));
-        _due = new DueSender(
-            executor.PackDueAsync,
-            (command, retention, limit) => groups.SendOnceAsync(group.Id, command, retention, limit),
-            () => _isServing && !IsStopped && node.TimeMs >= _execution.DueAtMs ? node.TimeMs : null,
-            clock);
         _peers = new PeerLinks(node, group.Id, local.Silo, silos, grains, clock);
         _pace = new ReplicaPace(node, ticks, local.Idle, _peers, Now);
         _handOver = new LeaderHandOver(_pace, _pending, local, Step, clock);
         Trust = new TrustGuard(node, _execution, groups[group.Id].Leaders, _handOver, clock);
         _execution.IsWrong = () => Trust.IsWrong;
-        _outboxes = new OutboxSender(executor, groups, Trust, batch => _ = ProposeNowAsync(batch), clock);
         Hangs = new HangWatch(group.Id, node, _execution, _handOver, local, grains, clock);
         _reads = new ReadGuard(() => Hangs.LongCalls, clock);
         _snapshots = new SnapshotScheduler(
             node, group, local, IsWitness ? null : executor, () => _execution.AppliedUpTo, Step, clock) { Hangs = Hangs };
+        Room = new ReplicaRoom(node, local.Silo, _peers, () => _snapshots.Shortage, clock);
+        _execution.FindShortage = () => Room.Shortage;
         _transfer = new SnapshotTransfer(group, local, _peers, Step, _snapshots.Request) { MaySend = Trust.MaySend };
         _runner = new EffectRunner(node, group.Id, local.GetJournal(group), _peers, _execution, _transfer, _pending, fail);
 
@@ -100,10 +93,9 @@ internal sealed class RunningReplica
             CannotLead = CannotLead,
         };
         _members = new MemberChanges(node, group, _peers, grains, _pending, Step, Now, _reset);
-        _levelRaiser = new LevelRaiser(node, group, levels, _pending, Step, Now, () => _execution.Build.Code?.Type.Definition.Version);
+        _duties = CreateDuties(groups, levels, messages, grains);
         if (!IsWitness && local.FindBuilds(group) is { } builds)
         {
-            _switcher = new BuildSwitcher(node, group, _execution, local, groups, grains, clock);
             var leaders = groups[group.Id].Leaders;
             _builds = new BuildWatch(group, builds, node.Status.Last, _execution, leaders, local, Step, clock);
             _snapshots.Builds = _builds;
@@ -112,13 +104,13 @@ internal sealed class RunningReplica
 
     public ILogNode Node { get; }
 
-    public required MessageCourier Courier { get; init; }
-
     public HangWatch Hangs { get; }
 
     public ReplicaWaits Waits { get; }
 
     public TrustGuard Trust { get; }
+
+    public ReplicaRoom Room { get; }
 
     public bool IsStopped { get; private set; }
 
@@ -152,12 +144,8 @@ internal sealed class RunningReplica
 
     // Work that counts ticks, or that must not wait for a beat.
     private bool HasWork =>
-        _pending.Bytes > 0 || _execution.HasWork || _snapshots.HasWork || _members.HasWork || (_isServing && HasLeaderWork)
-        || Hangs.LongCalls.Length > 0 || Trust.IsWrong;
-
-    private bool HasLeaderWork => _outboxes.HasWork || _stuck.HasWork || _placement.WantsMove || _levelRaiser.IsBehind
-        || _switcher is { HasWork: true }
-        || Node.TimeMs + (2_000L * _local.Options.BeatSeconds) >= Math.Min(_execution.DueAtMs, _execution.MessagesAtMs);
+        _pending.Bytes > 0 || _execution.HasWork || _snapshots.HasWork || _members.HasWork
+        || (_isServing && (_duties.HasWork || _placement.WantsMove)) || Hangs.LongCalls.Length > 0 || Trust.IsWrong;
 
     public void Wake() => _pace.Wake();
 
@@ -281,7 +269,7 @@ internal sealed class RunningReplica
     public void Stop()
     {
         IsStopped = true;
-        Courier.Stop();
+        _duties.Stop();
         _pace.End();
         _runner.Stop();
         _execution.Stop();
@@ -299,11 +287,12 @@ internal sealed class RunningReplica
 
     private ReplicaStatus Describe(StatusDigest? digest) => ReplicaStatuses.Of(Node, _group, _local, _peers) with
     {
-        Code = _switcher?.Describe(),
+        Code = _duties.Switcher?.Describe(),
         IsServing = Node.Status.IsServing && !AwaitsReset,
         AwaitsReset = Node.Status.IsServing && AwaitsReset,
         PackedSuspicion = Trust.Packed,
-        Stuck = _stuck.Stuck,
+        Shortage = Room.Shortage,
+        Stuck = _duties.Stuck.Stuck,
         Hang = Hangs.Own,
         LongCalls = Hangs.LongCalls,
         Leader = _runner.FindLeaderNode(),
@@ -319,6 +308,7 @@ internal sealed class RunningReplica
     {
         Hangs.Tick();
         Trust.Tick();
+        Room.Tick();
         if (node.Status.IsServing != _isServing)
         {
             _isServing = node.Status.IsServing;
@@ -333,14 +323,9 @@ internal sealed class RunningReplica
         }
 
         _placement.Tick(node.Status);
-        _outboxes.Tick(_isServing);
-        _stuck.Tick(_isServing, node.TimeMs);
         _execution.Tick();
-        _due.Tick();
-        Courier.Tick(_isServing && !IsStopped, node.TimeMs, _execution.MessagesAtMs);
         _members.Tick();
-        _levelRaiser.Tick();
-        _switcher?.Tick();
+        _duties.Tick(_isServing && !IsStopped);
         _builds?.Tick(node);
         _local.Cuts.Expire();
         _pace.OnTick(HasWork);
@@ -391,7 +376,7 @@ internal sealed class RunningReplica
     private void OnExecuted(IReadOnlyList<(GroupId To, long Oldest, long Newest)> outgoing)
     {
         Node.Executed(Trust.Executed);
-        _outboxes.Update(outgoing);
+        _duties.Channels.Update(outgoing);
     }
 
     private bool CannotLead(string? node) => Hangs.HangsAt(node) || Trust.IsWrongAt(node);

@@ -55,6 +55,7 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
             (options.Cluster, options.AcceptsOlderData) = (settings.Cluster, settings.AcceptsOlderData);
             options.SnapshotJournalBytes = settings.SnapshotJournalBytes;
             options.SnapshotJournalPercent = settings.SnapshotJournalPercent;
+            options.MemoryFullPercent = settings.MemoryFullPercent;
         });
         silo.Configure<UpgradeOptions>(options => options.FinishAfter = settings.FinishUpgradeAfter);
         silo.Configure<UpkeepOptions>(options => options.FindZone = settings.FindZone);

@@ -60,6 +60,7 @@ internal static class SiloPlanner
             Backups = options.Backups.ToOptions(cluster, doesTheWork: index == siloNames.Length - 1),
             SnapshotJournalBytes = (long)options.SnapshotJournalMib << 20,
             SnapshotJournalPercent = options.SnapshotJournalPercent,
+            MemoryFullPercent = options.MemoryFullPercent,
             Rest = options.Rest,
             Traces = options.Otlp is { } collector && index == siloNames.Length - 1 ? services => Telemetry.AddTraces(services, collector, options.TracePercent) : null,
             Further = options.DeadAfterSeconds is { } seconds

@@ -39,6 +39,8 @@ internal abstract class FakeReplica : IPaxosLogGrain
 
     public Task PinLeaderAsync(string leader) => throw new NotSupportedException();
 
+    public Task NoteShortageAsync(string node, Shortage? shortage) => throw new NotSupportedException();
+
     public Task<string?> JoinAsync(int id, bool isWitness, byte[] ticket, long lastReset) => throw new NotSupportedException();
 
     public Task<ChangeReply> ChangeAsync(MemberChange change) => throw new NotSupportedException();

@@ -98,6 +98,36 @@ public sealed class OperationUpgradeTests(ITestOutputHelper output) : IDisposabl
         }
     }
 
+    /// <summary>G12. A program with its own server changes both at once.</summary>
+    [Fact]
+    public async Task OldServer_AfterANewOneWithANewBuild_HasAllData()
+    {
+        await using var client = new CsmrRestClient(new CsmrRestClientOptions { Address = _url.OriginalString, Timeout = Limit });
+        await using var release = new ReleasedServer(ReleasedFiles.Of("1.1.0"));
+        var old = new Place { Build = release.Folder };
+        await using (var first = await StartAsync(old, First, "accounts, jobs"))
+        {
+            Assert.Equal(10, await DepositAsync());
+            Assert.Equal(0, await first.TerminateAsync());
+        }
+
+        await using (var server = await StartAsync(new Place(), First + Added, "bank, accounts, jobs"))
+        {
+            Assert.Equal(20, await DepositAsync());
+            await using var status = ServerProcess.StartCli("upgrade", "status", "--url", _url.OriginalString);
+            Assert.Equal(1, await status.WaitForExitAsync(Limit));
+            output.WriteLine(status.Output);
+            Assert.Matches(@"accounts\.0.*: .* needs level 9 for Csmr\.Entities\.\S+\. Run 'csmr upgrade finish'", status.Output);
+            Assert.Equal(30, await DepositAsync());
+            Assert.Equal(0, await server.TerminateAsync());
+        }
+
+        await using var again = await StartAsync(old, First, "accounts, jobs");
+        Assert.Equal(40, await DepositAsync());
+
+        async Task<int> DepositAsync() => (await client.InvokeAsync("deposit", new { key = "anna", amount = 10 }, null, Token)).ResultAs<int>();
+    }
+
     private async Task<ServerProcess> StartAsync(Place program, string source, string exposed)
     {
         SourceAssembly.Write(_place.Sub("Entities.dll"), source);

@@ -14,7 +14,7 @@ import './chart.js';
 const groupsOfPage = 50;
 const nodesInTable = 8;
 
-// The state of a group can have 2 GiB. The alert CsmrStateLarge warns at the same size.
+// The state of a group can have 1.75 GiB. The alert CsmrStateLarge warns at the same size.
 const largeStateBytes = 1e9;
 
 // With very many groups, the gateway asks the replicas rarely.
@@ -154,7 +154,7 @@ class Overview extends Part {
           <div>
             <header><h2>Groups and nodes</h2><div class="legend">${['leader', 'follower', 'behind', 'down'].map(state => mark({ state }, true))}</div></header>
             <div class="panel">${this.now.nodes.length > nodesInTable ? this.#longTable() : this.#table()}</div>
-            <p class="quiet note">The size is that of the newest snapshot or verification. A group can have 2 GiB.
+            <p class="quiet note">The size is that of the newest snapshot or verification. A group can have 1.75 GiB.
               ${this.me.areas.includes('members')
                 ? html`<button class="plain" ?disabled=${this.isMeasuring} @click=${() => this.#measure()}>Measure now</button>` : nothing}</p>
             ${this.#pages()}
@@ -259,7 +259,7 @@ class Overview extends Part {
 
   #figures(group) {
     const isLarge = group.stateBytes > largeStateBytes;
-    const state = group.stateBytes ? `${size(group.stateBytes)}${isLarge ? ' of 2 GiB' : ''}` : '–';
+    const state = group.stateBytes ? `${size(group.stateBytes)}${isLarge ? ' of 1.75 GiB' : ''}` : '–';
     return html`<td class="number wide quiet">${measure(Math.max(0, this.rates.get(group.group)?.rate ?? 0))}</td><td class="number wide quiet">${count(group.lastSlot)}</td>
       <td class="number ${isLarge ? 'warn' : 'quiet'}">${state}</td>`;
   }

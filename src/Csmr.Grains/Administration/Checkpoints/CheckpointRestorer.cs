@@ -186,6 +186,7 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
         public async Task SendAsync(byte[] part)
         {
             await _sending;
+            await calls.RequireRoomAsync(group.Id);
             _sending = ExecuteAsync(TransferOperations.Load, Value.Of(id), Value.Of(Parts++), Value.OfJson(part));
         }
 

@@ -1,6 +1,7 @@
 using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
+using Csmr.Grains.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;
@@ -40,6 +41,16 @@ internal sealed class TransferClient(GroupClient groups, TimeProvider clock)
         throw new NotDoneException($"group {group}: {Explain(result)}{advice}") { Code = result.Outcome?.Code };
     }
 
+    /// <summary>FS1: ends a restore or a move before it takes the last memory of a group's servers.</summary>
+    /// <exception cref="NotDoneException">The group is full.</exception>
+    public async Task RequireRoomAsync(GroupId group)
+    {
+        if (await RoomCheck.FindAsync(groups[group]) is { IsSevere: true } shortage)
+        {
+            throw new NotDoneException($"group {group}: {shortage.Reason}");
+        }
+    }
+
     /// <summary>Moves the first keys of a range from one group to another, at one moment.</summary>
     /// <param name="id">The request, the same in every try.</param>
     /// <param name="originalGroup">The group that the plan leads the keys to.</param>
@@ -52,6 +63,7 @@ internal sealed class TransferClient(GroupClient groups, TimeProvider clock)
     /// <exception cref="OutcomeUnknownException">No group has said in time what became of it.</exception>
     public async Task<Outcome> MoveAsync(RequestId id, GroupId originalGroup, string from, string? to, GroupId source, GroupId into)
     {
+        await RequireRoomAsync(into);
         GroupId[] destinations = [.. new[] { source, into }.OrderBy(static group => group.Name, StringComparer.Ordinal)];
         GroupId? told = groups[into].Leaders.Level >= Levels.SpreadsOperations ? source : null;
         var level = destinations.Min(groups.FindLevel);

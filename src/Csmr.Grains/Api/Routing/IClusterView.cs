@@ -262,6 +262,10 @@ public sealed record ReplicaStatus
     [Id(43)]
     internal bool AwaitsReset { get; init; }
 
+    /// <summary>Why the group takes no new data, as far as this replica knows; null if it has room.</summary>
+    [Id(45)]
+    internal Shortage? Shortage { get; init; }
+
     /// <summary>Its <see cref="Suspicion"/>; null if the group's replicas have never differed.</summary>
     [Id(44)]
     internal byte[]? PackedSuspicion { get; init; }

@@ -15,7 +15,7 @@ namespace Csmr.Grains.Replicas.Builds;
 /// </summary>
 internal sealed class BuildSwitcher(
     ILogNode node, GroupPlan group, ExecutionQueue execution, LocalReplicas local, GroupClient groups, IGrainFactory grains,
-    TimeProvider clock)
+    DutyRunner runner, TimeProvider clock)
 {
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan SwitchLimit = TimeSpan.FromSeconds(10);
@@ -25,13 +25,16 @@ internal sealed class BuildSwitcher(
     private readonly GatewaySession _session = new();
     private Deadline _nextTry;
     private string? _obstacle;
-    private bool _isTrying;
+    private Task _trying = Task.CompletedTask;
+
+    // Why the last switch that was sent has not begun. It stays during the next try, which would fail alike.
+    private string? _delay;
 
     // Each try would convert the whole state again.
     private bool _wasRefused;
 
     /// <summary>Whether it tries to switch the build.</summary>
-    public bool HasWork => IsWanted && !_wasRefused && Refusal is null;
+    public bool HasWork => IsWanted && !_wasRefused && Refusal is null && !AwaitsFinish;
 
     private string? Named => execution.Build is ({ } code, true) ? code.Id : null;
 
@@ -41,6 +44,24 @@ internal sealed class BuildSwitcher(
 
     private bool HasLevel => node.InForce.Level >= Levels.NamesBuilds;
 
+    // G12: until the upgrade is finished, the release of the group's level must be able to execute its log.
+    private bool AwaitsFinish => HasLevel && node.InForce.Level < group.BuildLevel;
+
+    private string? Obstacle
+    {
+        get
+        {
+            if (!HasLevel)
+            {
+                return "the upgrade of the cluster is not finished";
+            }
+
+            return AwaitsFinish
+                ? $"build {group.Build} needs level {group.BuildLevel} for {group.BuildLevelCause}. Run 'csmr upgrade finish'"
+                : Refusal ?? _obstacle ?? _delay;
+        }
+    }
+
     // The step from a build's earlier id to its other one brings no new code.
     private string? Refusal => group.BuildRefusal is { } finding && Named != group.EarlierBuild
         ? $"the check refuses build {group.Build}. {finding}"
@@ -49,8 +70,8 @@ internal sealed class BuildSwitcher(
     public BuildStatus Describe() => new(Running, Named)
     {
         Missing = execution.MissingBuild,
-        IsSwitching = IsWanted && HasLevel && (Refusal ?? _obstacle) is null,
-        Obstacle = !IsWanted ? null : HasLevel ? Refusal ?? _obstacle : "the upgrade of the cluster is not finished",
+        IsSwitching = IsWanted && Obstacle is null,
+        Obstacle = IsWanted ? Obstacle : null,
         Signatures = execution.Build is ({ } code, true)
             ? [.. code.Type.Definition.Operations.Select(static operation => operation.Signature).OfType<string>()]
             : [],
@@ -61,32 +82,27 @@ internal sealed class BuildSwitcher(
         if (!IsWanted)
         {
             _obstacle = _wasRefused ? _obstacle : null;
+            _delay = null;
         }
-        else if (HasLevel && !_isTrying && HasWork && _nextTry.IsOver)
+        else if (HasLevel && _trying.IsCompleted && HasWork && _nextTry.IsOver)
         {
-            _isTrying = true;
-            _ = TryAsync(execution.Build.Code!.Id, Running);
+            _trying = runner.RunAsync(DutyRunner.Build, () => TryAsync(execution.Build.Code!.Id, Running));
         }
     }
 
     private async Task TryAsync(string from, string to)
     {
-        try
+        var members = node.Configuration.Members;
+        var running = (await Task.WhenAll(members.Select(static member => member.Node).Distinct().Select(AskAsync))).ToDictionary();
+        var behind = BuildSwitch.FindBehind(members, to, running.GetValueOrDefault);
+        var reasons = behind.Select(name => running[name] is { } other ? $"{name} runs build {other}" : $"{name} does not answer");
+        _obstacle = behind.Length > 0 && !local.HasAllNodes ? string.Join(", ", reasons) : null;
+        if (behind.Length == 0 && IsWanted)
         {
-            var members = node.Configuration.Members;
-            var running = (await Task.WhenAll(members.Select(static member => member.Node).Distinct().Select(AskAsync))).ToDictionary();
-            var behind = BuildSwitch.FindBehind(members, to, running.GetValueOrDefault);
-            var reasons = behind.Select(name => running[name] is { } other ? $"{name} runs build {other}" : $"{name} does not answer");
-            _obstacle = behind.Length > 0 && !local.HasAllNodes ? string.Join(", ", reasons) : null;
-            if (behind.Length == 0 && IsWanted)
-            {
-                await SwitchAsync(from, to);
-            }
+            await SwitchAsync(from, to);
         }
-        finally
-        {
-            (_isTrying, _nextTry) = (false, Deadline.After(Pause, clock));
-        }
+
+        _nextTry = Deadline.After(Pause, clock);
     }
 
     private async Task<(string Node, string? Build)> AskAsync(string name) =>
@@ -97,6 +113,7 @@ internal sealed class BuildSwitcher(
         var identity = _session.Begin(default);
         var result = await groups.SendOnceAsync(group.Id, identity.ToCommand(0, BuildSwitch.Pack(from, to)), Retention, SwitchLimit);
         _session.End(identity.Sequence);
+        _delay = result.Reason == NotExecutedReason.Blocked ? $"an atomic call waits for group {result.WaitsFor}" : null;
         if (result.Outcome is { IsDone: false } failure)
         {
             var reason = failure.Kind == OutcomeKind.Fault ? "It cannot read the group's snapshot." : failure.Message;

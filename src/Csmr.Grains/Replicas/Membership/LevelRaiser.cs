@@ -15,16 +15,15 @@ namespace Csmr.Grains.Replicas.Membership;
 /// <param name="pending">The replies that are still to be sent.</param>
 /// <param name="step">Runs a step of the node and performs its effects.</param>
 /// <param name="now">Reads the clocks.</param>
-/// <param name="findVersionMax">Returns the newest version of the machine in the build that executes the group's log.</param>
 internal sealed class LevelRaiser(
     ILogNode node, GroupPlan group, AgreedLevels levels, PendingReplies pending, Action<Action<ILogNode>> step, Func<HostTime> now,
-    Func<int?> findVersionMax)
+    ExecutionQueue execution, DutyRunner runner)
 {
     /// <summary>Ticks between two checks.</summary>
     private const int CheckTicks = 8;
 
     private int _ticks;
-    private bool _isChecking;
+    private Task _checking = Task.CompletedTask;
 
     /// <summary>Whether this silo has agreed to more than the group has reached.</summary>
     public bool IsBehind => levels.IsBehind(node.Configuration, group.Machine.Definition);
@@ -32,18 +31,16 @@ internal sealed class LevelRaiser(
     /// <summary>Checks from time to time whether the group can be raised.</summary>
     public void Tick()
     {
-        if (++_ticks % CheckTicks == 0 && !_isChecking && node.Status.IsServing && IsBehind)
+        if (++_ticks % CheckTicks == 0 && _checking.IsCompleted && node.Status.IsServing && IsBehind)
         {
-            _isChecking = true;
-            _ = RaiseAsync();
+            _checking = runner.RunAsync(DutyRunner.Level, RaiseAsync);
         }
     }
 
     private async Task RaiseAsync()
     {
         var next = await levels.ComputeNextAsync(node.Configuration, group);
-        _isChecking = false;
-        if (next is not null && next.MachineVersion > findVersionMax())
+        if (next is not null && next.MachineVersion > execution.Build.Code?.Type.Definition.Version)
         {
             // The version rises after the group has gone over to the build that has it.
             var current = node.Configuration;

@@ -1,7 +1,10 @@
 using System.Buffers;
+using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Replicas.Builds;
 using Csmr.Grains.Replicas.Hangs;
+using Csmr.Grains.Replicas.Room;
+using Csmr.Grains.Routing;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
@@ -30,7 +33,14 @@ internal sealed class SnapshotScheduler(
     /// <summary>The size that each entry counts at least. After a restart, executing an entry takes longer than writing so many bytes of a snapshot.</summary>
     private const int EntryBytes = 1 << 10;
 
+    // Each further failure in a row doubles the pause, because each try may write gigabytes.
+    private const int PauseDoublingsMax = 4;
+
+    // While it is full, a replica spends a tenth of its time at most on snapshots.
+    private const int PausesPerSnapshot = 10;
+
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PauseWhileFull = TimeSpan.FromSeconds(2);
 
     private readonly IJournal _journal = local.GetJournal(group);
     private readonly ISnapshotStore _store = local.GetSnapshots(group);
@@ -38,7 +48,11 @@ internal sealed class SnapshotScheduler(
     private long _ticks;
     private bool _hasTaken;
     private bool _isWanted;
-    private long? _failedAt;
+    private int _failures;
+    private Deadline _nextTry;
+    private Deadline _nextWhileFull;
+    private long _liveBytesAtSnapshot = long.MaxValue;
+    private Shortage? _ofState;
     private Slot _requested;
     private TaskCompletionSource? _captureHangs;
 
@@ -49,6 +63,9 @@ internal sealed class SnapshotScheduler(
     /// Awaits a snapshot after a switch of builds. If the store already has that one, for example from a peer, it only verifies it.
     /// </summary>
     public BuildWatch? Builds { get; set; }
+
+    /// <summary>Why this replica can take no more data; null if it has room. A witness has no state.</summary>
+    public Shortage? Shortage => executor is null ? null : Shortage.Worse(local.Memory.Shortage, _ofState);
 
     /// <summary>Completes when no snapshot is being taken.</summary>
     public Task Taking { get; private set; } = Task.CompletedTask;
@@ -78,8 +95,15 @@ internal sealed class SnapshotScheduler(
             _captureHangs?.TrySetResult();
         }
 
-        if ((++_ticks % CheckTicks != 0 && !isIdle) || !Taking.IsCompleted
-            || (_failedAt is { } at && clock.GetElapsedTime(at) < PauseAfterFailure))
+        if (++_ticks % CheckTicks != 0 && !isIdle)
+        {
+            return;
+        }
+
+        var stored = _store.Find(group.Id);
+        var size = MeasureState(stored);
+        _ofState = size.FindShortage(group.Id);
+        if (!Taking.IsCompleted || !_nextTry.IsOver)
         {
             return;
         }
@@ -90,16 +114,23 @@ internal sealed class SnapshotScheduler(
             return;
         }
 
-        var newest = _store.Find(group.Id)?.Slot ?? Slot.None;
+        var newest = stored?.Slot ?? Slot.None;
         var entries = executor is null ? 0 : node.Status.ChosenUpTo.Number - newest.Number;
         var isDue = Math.Max(_journal.HeldBytes(group.Id), entries * EntryBytes) >= ComputeDueBytes();
-        var isAwaited = _requested > newest || Builds is { AwaitsSnapshot: true };
-        _isWanted = isDue || (isAwaited && !node.HasDroppedState);
-        if (!_isWanted)
-        {
-            return;
-        }
 
+        // A snapshot frees the memory of the log, and shows what deletions have freed.
+        var needsRoom = entries > 0 && (size.NeedsSnapshot || (Shortage is not null && _nextWhileFull.IsOver));
+        var isAwaited = _requested > newest || Builds is { AwaitsSnapshot: true } || needsRoom;
+        _isWanted = isDue || (isAwaited && !node.HasDroppedState);
+        if (_isWanted)
+        {
+            Begin(isDue, newest, isHanging);
+        }
+    }
+
+    /// <summary>Takes a snapshot, or shortens the journal in the way of a replica that has no state of its own.</summary>
+    private void Begin(bool isDue, Slot newest, bool isHanging)
+    {
         if (node.Status.Role is NodeRole.Forming or NodeRole.DiskLost)
         {
             // The group may exist without this replica. Then no snapshot shortens its journal.
@@ -135,13 +166,29 @@ internal sealed class SnapshotScheduler(
     /// </summary>
     private long ComputeDueBytes()
     {
-        var bytes = local.Snapshots.ComputeDueBytes(local.Options);
+        var bytes = Math.Min(local.Snapshots.ComputeDueBytes(local.Options), local.Memory.LogBytesMax);
         var members = node.Configuration.Members;
         return _hasTaken ? bytes : bytes * (1 + members.Count(member => member.Id.Ordinal < node.Options.Self.Ordinal)) / Math.Max(1, members.Count);
     }
 
+    // The log bounds what callers have sent. The memory also shows what the methods of entities have made of it.
+    private StateSize MeasureState(StoredSnapshot? newest)
+    {
+        var live = local.Memory.LiveBytes;
+        if (live > 0)
+        {
+            _liveBytesAtSnapshot = Math.Min(_liveBytesAtSnapshot, live);
+        }
+
+        var hasChanged = executedUpTo() > (newest?.Slot.Number ?? 0);
+        var growth = hasChanged ? Math.Max(_journal.HeldBytes(group.Id), live - _liveBytesAtSnapshot) : 0;
+        return new StateSize(newest?.FileBytes ?? 0, growth);
+    }
+
     private async Task TakeAsync(Slot atLeast, Slot newest)
     {
+        var begun = clock.GetTimestamp();
+        var liveBytes = local.Memory.LiveBytes;
         try
         {
             var view = executor is null ? null : await CaptureAsync(executor);
@@ -154,7 +201,10 @@ internal sealed class SnapshotScheduler(
 
             var saved = await _store.SaveAsync(group.Id, slot, view is null ? FailToWrite : view.Write);
             local.Snapshots.Note(saved);
-            (_hasTaken, _failedAt) = (true, null);
+            _hasTaken = true;
+            _failures = 0;
+            _liveBytesAtSnapshot = liveBytes;
+            _nextWhileFull = Deadline.After(PauseWhileFull + (PausesPerSnapshot * clock.GetElapsedTime(begun)), clock);
             step(node => node.Compact(saved.Slot));
             Builds?.NoteSnapshot(saved.Slot, view?.Build);
         }
@@ -165,7 +215,7 @@ internal sealed class SnapshotScheduler(
         catch (Exception cause)
         {
             // The journal grows until the next try succeeds.
-            _failedAt = clock.GetTimestamp();
+            _nextTry = Deadline.After(PauseAfterFailure * (1 << Math.Min(_failures++, PauseDoublingsMax)), clock);
             local.ReportNoSnapshot(group.Id, cause);
         }
         finally

@@ -1,0 +1,77 @@
+using Csmr.Calls;
+using Csmr.Grains.Groups;
+using Csmr.Grains.Routing;
+using Csmr.Replication.Machine;
+
+namespace Csmr.Grains.Calls;
+
+/// <summary>FS1: refuses a call that would add data to a full group, before any group gets it.</summary>
+internal sealed class RoomCheck(GroupClient groups, TimeProvider clock)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    /// <summary>Finds a group's shortage. Before an old one refuses anything, the leader confirms it.</summary>
+    public static async ValueTask<Shortage?> FindAsync(GroupConnection group)
+    {
+        if (group.Leaders.Shortage.IsStale)
+        {
+            await group.Leaders.CheckAsync();
+        }
+
+        return group.Leaders.Shortage.Last;
+    }
+
+    /// <summary>Returns the refusal; null if the call may go on.</summary>
+    public async ValueTask<CallReply?> RefuseAsync(Call call)
+    {
+        if (call.Plan.Access == OperationAccess.Read)
+        {
+            return null;
+        }
+
+        var steps = ListSteps(call);
+        Shortage? shortage = null;
+        foreach (var group in steps.Where(static step => RoomRules.MayAdd(step.Group.Group.Definition, step.Operation))
+            .Select(static step => step.Group).Distinct())
+        {
+            shortage = Shortage.Worse(shortage, await FindAsync(group));
+        }
+
+        // A deletion may come with an entry of an audit log, and the end of a job with its result.
+        var frees = steps.Exists(static step => RoomRules.Frees(step.Group.Group.Definition, step.Operation));
+        if (shortage is null || (frees && !shortage.IsSevere) || await IsKnownAsync(call, steps[0].Group))
+        {
+            return null;
+        }
+
+        return CallReplies.StorageFull(shortage.Reason);
+    }
+
+    private List<(GroupConnection Group, OperationDefinition Operation)> ListSteps(Call call)
+    {
+        var composite = call.Run.Call;
+        return
+        [
+            .. from step in composite.Program.Steps.Index()
+               let connection = groups.Find(composite.Destinations[step.Item.Group])
+               where connection is not null
+               select (connection, call.Plan.Steps[composite.PlanSteps[step.Index]].Operation),
+        ];
+    }
+
+    /// <summary>Whether the call is a retry of one that its first group has. That gets its first answer.</summary>
+    private async Task<bool> IsKnownAsync(Call call, GroupConnection first)
+    {
+        if (!call.Identity.IsRepeatable || first.Leaders.Known is not { } leader)
+        {
+            return false;
+        }
+
+        var ids = CommandBatch.PackIds([call.Identity.ToCommand(0, []).Id]);
+        var asking = leader.Grain.AwaitAsync(ids);
+        asking.Ignore();
+        await ((Task)asking).WaitAsync(Patience, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return asking.IsCompletedSuccessfully && await asking is { Kind: GroupReplyKind.Answered } reply
+            && CommandBatch.ReadReplies(reply.Replies, 1)[0].Kind != CommandReplyKind.SendAgain;
+    }
+}

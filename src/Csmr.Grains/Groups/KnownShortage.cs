@@ -1,0 +1,43 @@
+using Csmr.Calls;
+using Csmr.Grains.Routing;
+
+namespace Csmr.Grains.Groups;
+
+/// <summary>What a group's leader has said last of its <see cref="Shortage"/>, in a status or with an answer. Thread-safe.</summary>
+internal sealed class KnownShortage(TimeProvider clock)
+{
+    private static readonly TimeSpan FreshFor = TimeSpan.FromSeconds(1);
+    private static int _groupsInProcess;
+
+    private Report? _last;
+
+    /// <summary>False if no gateway of this process knows of a shortage. That saves each call the search for its groups.</summary>
+    public static bool MayExist => Volatile.Read(ref _groupsInProcess) > 0;
+
+    public Shortage? Last => _last?.Shortage;
+
+    /// <summary>Whether the shortage may have ended meanwhile.</summary>
+    public bool IsStale => _last is { FreshUntil.IsOver: true };
+
+    public void Note(Shortage? shortage)
+    {
+        if (shortage is null && _last is null)
+        {
+            return;
+        }
+
+        var before = Interlocked.Exchange(ref _last, shortage is null ? null : new Report(shortage, Deadline.After(FreshFor, clock)));
+        Interlocked.Add(ref _groupsInProcess, (shortage is null ? 0 : 1) - (before is null ? 0 : 1));
+    }
+
+    /// <summary>Takes the status of any replica.</summary>
+    public void Note(ReplicaStatus status)
+    {
+        if (status.IsServing)
+        {
+            Note(status.Shortage);
+        }
+    }
+
+    private sealed record Report(Shortage Shortage, Deadline FreshUntil);
+}

@@ -1,0 +1,36 @@
+using Csmr.Calls;
+using Csmr.Grains.Groups;
+using Csmr.Grains.Replicas.Builds;
+using Csmr.Grains.Replicas.Membership;
+using Csmr.Grains.Silos;
+using Csmr.Replication.Machine;
+
+namespace Csmr.Grains.Replicas;
+
+/// <content>Connects the <see cref="LeaderDuties"/> with the other parts.</content>
+internal sealed partial class RunningReplica
+{
+    private LeaderDuties CreateDuties(GroupClient groups, AgreedLevels levels, IMessageCalls messages, IGrainFactory grains)
+    {
+        var runner = new DutyRunner((duty, cause) => _local.ReportFailedDuty(_group.Id, duty, cause), _clock);
+        var hasBuilds = !IsWitness && _local.FindBuilds(_group) is not null;
+        return new LeaderDuties(Node, _execution, _local.Options, runner)
+        {
+            Channels = new OutboxSender(_executor, groups, Trust, batch => _ = ProposeNowAsync(batch), runner, _clock),
+            Stuck = new StuckWatch(_executor, _execution, _local.Options, notice => _ = ProposeNowAsync(notice)),
+            Due = new DueSender(_executor.PackDueAsync, SendAsync, FindTimeIfDue, runner, _clock),
+            Courier = new MessageCourier(_executor, messages, runner, _clock),
+            Raiser = new LevelRaiser(Node, _group, levels, _pending, Step, Now, _execution, runner),
+            Switcher = hasBuilds ? new BuildSwitcher(Node, _group, _execution, _local, groups, grains, runner, _clock) : null,
+        };
+
+        Task<GroupResult> SendAsync(Command due, ResultRetention kept, TimeSpan limit) => groups.SendOnceAsync(_group.Id, due, kept, limit);
+    }
+
+    // FS1: a user's code may add data in a later call. The platform's machines only end what has expired, and plan runs.
+    private long? FindTimeIfDue()
+    {
+        var isDue = _isServing && !IsStopped && Node.TimeMs >= _execution.DueAtMs;
+        return isDue && (_group.Definition.IsPartOfPlatform || Room.Shortage is not { IsSevere: true }) ? Node.TimeMs : null;
+    }
+}

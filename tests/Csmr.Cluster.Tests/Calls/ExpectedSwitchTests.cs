@@ -1,0 +1,24 @@
+using Csmr.Grains.Calls;
+using Csmr.Grains.Routing;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Csmr.Cluster.Tests.Calls;
+
+/// <summary>G13.</summary>
+public sealed class ExpectedSwitchTests
+{
+    [Fact]
+    public void Switch_ThatIsAnnouncedWithoutEnd_HoldsCallsOnlyAtFirst_AndTheNextOneAgain()
+    {
+        var clock = new FakeTimeProvider();
+        var switches = new ExpectedSwitches(TimeSpan.FromSeconds(5), clock);
+        var group = new GroupId("senders");
+        var announced = new BuildStatus("second", "first") { IsSwitching = true };
+
+        Assert.True(switches.IsAwaited(group, announced));
+        clock.Advance(TimeSpan.FromSeconds(6));
+        Assert.False(switches.IsAwaited(group, announced));
+        Assert.True(switches.IsAwaited(new GroupId("halls"), announced));
+        Assert.True(switches.IsAwaited(group, announced with { Running = "third" }));
+    }
+}

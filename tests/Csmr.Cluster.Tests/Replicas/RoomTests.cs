@@ -1,0 +1,74 @@
+using Csmr.Grains.Calls;
+using Csmr.Grains.Replicas.Room;
+using Csmr.Grains.Routing;
+using Csmr.Services;
+
+namespace Csmr.Cluster.Tests.Replicas;
+
+/// <summary>FS1 and FS2 without silos.</summary>
+public sealed class RoomTests
+{
+    private const long Mib = 1 << 20;
+
+    /// <summary>If this fails for a new update, decide whether a full server may execute it.</summary>
+    [Fact]
+    public void Updates_OfTheShippedMachines_ThatAFullServerExecutes_AreKnown()
+    {
+        var executed =
+            from machine in ShippedMachines.Catalog.Machines.Select(static one => one.Definition)
+            from operation in machine.Operations
+            where operation is { Access: OperationAccess.Update, ChangesNothing: false } && !RoomRules.MayAdd(machine, operation)
+            select $"{machine.Name}.{operation.Name}";
+
+        const string Known = "counter.add kv.delete kv.delete-all kv.delete-all-v3 kv.delete-many kv.expire kv.touch lock.release "
+            + "lock.renew log.truncate prng.next queue.abandon queue.cancel queue.complete queue.complete-many queue.configure-queue "
+            + "queue.discard queue.drop-results queue.extend queue.purge queue.redrive queue.redrive-all queue.redrive-all-v3 "
+            + "queue.set-limits queue.take queue.take-many registry.unregister schedule.abandon-run schedule.complete-run "
+            + "schedule.extend-run schedule.pause-schedule schedule.plan-run schedule.resume-schedule schedule.run-now "
+            + "schedule.take-run schedule.unschedule";
+        Assert.Equal(Known.Split(' '), executed.Distinct().Order(StringComparer.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(35, 349, null)]
+    [InlineData(35, 350, false)]
+    [InlineData(35, 400, true)]
+    [InlineData(0, 999, null)]
+    public void Memory_IsFullFromItsShareOn_AndSevereAboveIt(int percent, int liveMib, bool? isSevere)
+    {
+        var memory = new ServerMemory("n1", 1000 * Mib, percent);
+        memory.Note(liveMib * Mib);
+
+        Assert.Equal(isSevere, memory.Shortage?.IsSevere);
+    }
+
+    /// <summary>Callers write 100 MiB in each second in which they may, and a snapshot takes so many seconds.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(30)]
+    [InlineData(300)]
+    public void State_ThatGrowsWithoutEnd_StaysBelowTheLargestSnapshot(int snapshotSeconds)
+    {
+        var group = new GroupId("store");
+        long state = 0, snapshot = 0;
+        (long Bytes, int EndsAt)? writing = null;
+        for (var second = 0; second < 5000; second++)
+        {
+            var size = new StateSize(snapshot, state - snapshot);
+            var isFull = size.FindShortage(group) is not null;
+            if (writing is { } taken && second >= taken.EndsAt)
+            {
+                snapshot = taken.Bytes;
+                writing = null;
+            }
+            else if (writing is null && state > snapshot && (size.NeedsSnapshot || isFull))
+            {
+                writing = (state, second + snapshotSeconds);
+            }
+
+            state += isFull ? 0 : 100 * Mib;
+        }
+
+        Assert.InRange(state, 1792 * Mib, 2047 * Mib);
+    }
+}

@@ -1,0 +1,215 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using Csmr.Harness;
+using Csmr.Harness.Clusters;
+using Csmr.Mutation;
+
+namespace Csmr.EndToEnd.Tests;
+
+/// <summary>FS1 with real servers, whose objects have the 384 MiB of a container of 512 MiB.</summary>
+[Collection(AloneCollection.Name)]
+[Trait("Long", "system")]
+public sealed class FullServerTests(ITestOutputHelper output) : IDisposable
+{
+    private const string Manifest = """
+        apiVersion: csmr/v3
+        kind: Composition
+        metadata: {name: full}
+        assemblies: [Notes.dll]
+        services:
+          store: {machine: kv}
+          audit: {machine: log}
+          jobs: {machine: queue}
+          notes: {machine: note}
+        compose:
+          audited:
+            extend: store
+            operations:
+              forget:
+                in: {key: string}
+                steps:
+                  - {call: store.delete}
+                  - {id: entry, call: audit.append, with: {entry: $in.key}}
+                return: $entry.index
+              remember:
+                in: {key: string}
+                steps:
+                  - {call: store.put, with: {key: $in.key, value: 1}}
+                  - {id: entry, call: audit.append, with: {entry: $in.key}}
+                return: $entry.index
+        expose: [audited, audit, jobs, notes]
+        """;
+
+    private const string Source = """
+        using Csmr.Entities;
+        [Entity] public sealed class Note
+        {
+            private string _text = "";
+            public void Write(int chars) => _text = new string('x', chars);
+            public void Erase(EntityContext context) => context.Delete();
+            public void Spread(EntityContext context, int number)
+            {
+                Write(200_000);
+                context.Send<Note>($"sent-{number}", nameof(Spread), number + 1);
+            }
+            public void Grow(EntityContext context, int number)
+            {
+                context.Send<Note>($"later-{number}", nameof(Write), 200_000);
+                context.CallLater(nameof(Grow), System.TimeSpan.Zero, number + 1);
+            }
+        }
+        """;
+
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+    private static readonly string Large = new('v', 100_000);
+    private static readonly Dictionary<string, string> Small = new(StringComparer.Ordinal) { ["DOTNET_GCHeapHardLimit"] = "0x18000000" };
+
+    private readonly TemporaryDirectory _place = new();
+    private readonly Uri _url = new($"http://127.0.0.1:{PortAllocator.Next()}");
+    private int _keys;
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _place.Dispose();
+
+    [Fact]
+    public async Task Server_ThatIsFull_RefusesNewData_Restarts_AndHasRoomAfterDeletions()
+    {
+        await using (var first = await StartAsync())
+        {
+            var http = first.Http;
+            Assert.Equal("", await CallAsync(http, "write", new { key = "note", chars = 10 }));
+            Assert.Equal("", await CallAsync(http, "enqueue", new { queue = "mail", body = 1 }));
+            Assert.Equal("", await CallAsync(http, "remember", new { key = "early" }, "first"));
+            await FillAsync(http);
+
+            Assert.Equal("storage-full", await CallAsync(http, "append", new { entry = 1 }));
+            Assert.Equal("storage-full", await CallAsync(http, "enqueue", new { queue = "mail", body = 2 }));
+            Assert.Equal("storage-full", await CallAsync(http, "write", new { key = "other", chars = 10 }));
+            Assert.Equal("storage-full", await CallAsync(http, "remember", new { key = "late" }, "second"));
+            Assert.Equal("", await CallAsync(http, "remember", new { key = "early" }, "first"));
+            Assert.Equal("", await CallAsync(http, "get", new { key = "key-1" }));
+            Assert.Equal("", await CallAsync(http, "take", new { queue = "mail" }));
+            Assert.Equal("", await CallAsync(http, "erase", new { key = "note" }));
+            Assert.Matches("(?s)it refuses new data.*is full: its objects take", first.Output);
+            Assert.Matches(@"csmr_memory_fill\{[^}]*\} 1\.", await http.GetStringAsync("/metrics", Cancellation));
+            await first.KillAsync();
+        }
+
+        await using var second = await StartAsync();
+        Assert.Equal("", await CallAsync(second.Http, "get", new { key = "key-1" }));
+        await FillAsync(second.Http);
+        Assert.Equal("", await CallAsync(second.Http, "delete", new { key = "early" }));
+        for (var key = 1; key <= _keys; key++)
+        {
+            Assert.Equal("", await CallAsync(second.Http, "delete", new { key = $"key-{key}" }));
+        }
+
+        await UntilAsync(async () => await CallAsync(second.Http, "remember", new { key = "late" }, "second") == "");
+        Assert.DoesNotContain("OutOfMemory", second.Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("spread")]
+    [InlineData("grow")]
+    public async Task MessagesAndLaterCalls_WithoutEnd_WaitBeforeTheMemoryEnds(string operation)
+    {
+        await using (var first = await StartAsync())
+        {
+            Assert.Equal("", await CallAsync(first.Http, operation, new { key = "start", number = 0 }));
+            await UntilAsync(() => HasStoppedAsync(first.Http));
+            Assert.Equal("storage-full", await CallAsync(first.Http, "write", new { key = "other", chars = 10 }));
+            Assert.Equal(0, await first.TerminateAsync());
+            Assert.DoesNotContain("OutOfMemory", first.Output, StringComparison.Ordinal);
+        }
+
+        await using var second = await StartAsync();
+        Assert.Equal("", await CallAsync(second.Http, "erase", new { key = "start" }));
+        await UntilAsync(() => HasStoppedAsync(second.Http));
+        Assert.DoesNotContain("OutOfMemory", second.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Follower_ThatAloneIsFull_StopsTheWritesOfItsGroup_UntilItIsGone()
+    {
+        var options = new ServerClusterOptions
+        {
+            Manifest = static _ => "{apiVersion: csmr/v3, kind: Composition, metadata: {name: full}, services: {store: {machine: kv}}, expose: [store]}",
+            Gateways = 1,
+            IsArchived = false,
+            UsesSeeds = true,
+            Log = output.WriteLine,
+        };
+        options.Change("n3", static place => place with { Environment = Small });
+        await using var cluster = await ServerCluster.StartAsync(options, Cancellation);
+        var http = cluster["gw1"].Process!.Http;
+        await UntilAsync(async () => await CallAsync(http, "groups/store/leader", new { node = "n1" }) == "");
+
+        await FillAsync(http);
+        using var refused = await http.PostAsJsonAsync("/v1/put", new { key = "more", value = 1 }, Cancellation);
+        Assert.Contains("The memory of n3 is full", await refused.Content.ReadAsStringAsync(Cancellation), StringComparison.Ordinal);
+        Assert.DoesNotContain("OutOfMemory", cluster["n3"].Process!.Output, StringComparison.Ordinal);
+
+        await cluster["n3"].KillAsync();
+        await UntilAsync(async () => await CallAsync(http, "put", new { key = "more", value = 1 }) == "");
+    }
+
+    /// <summary>Returns the code of the problem; empty if the call is done.</summary>
+    private static async Task<string> CallAsync(HttpClient http, string operation, object arguments, string? idempotencyKey = null)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"/v1/{operation}") { Content = JsonContent.Create(arguments) };
+        if (idempotencyKey is not null)
+        {
+            request.Headers.Add("Idempotency-Key", idempotencyKey);
+        }
+
+        using var answer = await http.SendAsync(request, Cancellation);
+        var text = await answer.Content.ReadAsStringAsync(Cancellation);
+        return answer.StatusCode switch
+        {
+            HttpStatusCode.OK => "",
+            HttpStatusCode.TooManyRequests => JsonElement.Parse(text).GetProperty("code").GetString()!,
+            _ => text,
+        };
+    }
+
+    private static async Task UntilAsync(Func<Task<bool>> isThere) => Assert.True(await Wait.SparinglyAsync(Limit, isThere, Cancellation));
+
+    /// <summary>Whether a message has waited for a quarter of a minute.</summary>
+    private static async Task<bool> HasStoppedAsync(HttpClient http)
+    {
+        var listed = await http.GetFromJsonAsync<JsonElement>("/v1/cluster/messages?waiting=true", Cancellation);
+        var beforeMs = DateTimeOffset.UtcNow.AddSeconds(-15).ToUnixTimeMilliseconds();
+        return listed.GetProperty("failed").EnumerateArray().Any(one => one.GetProperty("sentAtMs").GetInt64() < beforeMs);
+    }
+
+    /// <summary>Writes until the refusals last. A snapshot frees the memory of the log, so the first ones end again.</summary>
+    private async Task FillAsync(HttpClient http)
+    {
+        var doneAt = DateTime.UtcNow;
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => UntilAsync(async () =>
+        {
+            string code;
+            while ((code = await CallAsync(http, "put", new { key = $"key-{Interlocked.Increment(ref _keys)}", value = Large })) == "")
+            {
+                doneAt = DateTime.UtcNow;
+            }
+
+            Assert.Equal("storage-full", code);
+            return DateTime.UtcNow - doneAt > TimeSpan.FromSeconds(12);
+        })));
+        output.WriteLine($"{_keys} keys were tried");
+    }
+
+    private async Task<ServerProcess> StartAsync()
+    {
+        SourceAssembly.Write(_place.Sub("Notes.dll"), Source);
+        await File.WriteAllTextAsync(_place.Sub("csmr.yaml"), Manifest, Cancellation);
+        string[] files = ["--manifest", _place.Sub("csmr.yaml"), "--data", _place.Sub("data")];
+        var server = ServerProcess.Start(
+            _url, new Place { Environment = Small }, null, [.. files, "--urls", _url.OriginalString, "--gateway-port", "0"]);
+        await server.WaitReadyAsync(Cancellation);
+        return server;
+    }
+}
