@@ -11,7 +11,7 @@ public sealed class CrashMatrixTests(ITestOutputHelper output)
         ["gets the call", "has met it", "sends messages to", "gets messages of", "knows the final timestamp", "has executed its steps", "answers the gateway", "has it exposed"];
 
     [Theory]
-    [InlineData(CrashPart.First)]
+    [InlineData(CrashPart.First, Traits = ["Long", "system"])]
     [InlineData(CrashPart.Second, Traits = ["Long", "seeds"])]
     public void EveryStep_WithEveryFaultOfEverybody_IsAtomicAndEnds(CrashPart part)
     {
