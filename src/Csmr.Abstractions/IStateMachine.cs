@@ -107,6 +107,9 @@ public readonly record struct ApplyContext(Slot Slot, long TimeMs, SessionId Ses
     /// <summary>The call's place in its trace, as in the header <c>traceparent</c>; null if the command has none.</summary>
     internal string? Trace { get; init; }
 
+    /// <summary>For an entity: whether its group is full, so that the call must not add data.</summary>
+    internal bool MustNotGrow { get; init; }
+
     /// <summary>For an entity: the group that executes the call.</summary>
     internal GroupId Group { get; init; }
 

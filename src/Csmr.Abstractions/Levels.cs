@@ -226,4 +226,7 @@ public static class Levels
 
     /// <summary>A replica whose server is full tells the others. No replica answers differently for it.</summary>
     public const int TellsShortages = 10;
+
+    /// <summary>A command can forbid its entity to grow. So a full group can execute the calls that free room.</summary>
+    public const int ForbidsGrowth = 10;
 }

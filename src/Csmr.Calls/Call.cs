@@ -35,6 +35,9 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
     /// <summary>The trace that the jobs of this call keep; null for none.</summary>
     public string? Trace { get; set; }
 
+    /// <summary>FS1: why the group of this call is full, if the call may go on without adding data; else null.</summary>
+    public string? Shortage { get; set; }
+
     /// <summary>Cancelled when the caller does not wait any more.</summary>
     public CancellationToken Abandoned { get; init; }
 
@@ -68,8 +71,11 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
     };
 
     /// <summary>Makes the command of a step, for groups that have at least a level.</summary>
-    public Command ToCommand(int step, byte[] invocation, int level) =>
-        Identity.ToCommand(step, invocation) with { Trace = level >= Levels.KeepsTraces ? Trace : null };
+    public Command ToCommand(int step, byte[] invocation, int level) => Identity.ToCommand(step, invocation) with
+    {
+        Trace = level >= Levels.KeepsTraces ? Trace : null,
+        MustNotGrow = Shortage is not null && level >= Levels.ForbidsGrowth,
+    };
 
     public long GetSlot(int step) => _slots[step];
 

@@ -184,7 +184,9 @@ internal static class CallReplies
         }
 
         // Without a key or session there was no earlier request that may have been executed.
-        var reply = NotExecuted(result, group);
+        var reply = result.Reason == NotExecutedReason.OutboxFull && call.Shortage is { } shortage
+            ? StorageFull(shortage)
+            : NotExecuted(result, group);
         return changesNothing || !call.Identity.IsRepeatable ? reply with { Certainty = Certainty.NotDone } : reply;
     }
 

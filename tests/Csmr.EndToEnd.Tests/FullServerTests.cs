@@ -48,6 +48,15 @@ public sealed class FullServerTests(ITestOutputHelper output) : IDisposable
             private string _text = "";
             public void Write(int chars) => _text = new string('x', chars);
             public void Erase(EntityContext context) => context.Delete();
+            public void Set(EntityContext context, int chars)
+            {
+                if (chars == 0) context.Delete(); else Write(chars);
+            }
+            public void EraseWhenShort(EntityContext context)
+            {
+                if (_text.Length < 10) context.Delete(); else context.CallLater(nameof(EraseWhenShort), System.TimeSpan.FromSeconds(1));
+            }
+            [Read] public int Length() => _text.Length;
             public void Spread(EntityContext context, int number)
             {
                 Write(200_000);
@@ -91,7 +100,9 @@ public sealed class FullServerTests(ITestOutputHelper output) : IDisposable
             Assert.Equal("", await CallAsync(http, "remember", new { key = "early" }, "first"));
             Assert.Equal("", await CallAsync(http, "get", new { key = "key-1" }));
             Assert.Equal("", await CallAsync(http, "take", new { queue = "mail" }));
-            Assert.Equal("", await CallAsync(http, "erase", new { key = "note" }));
+            Assert.Equal("storage-full", await CallAsync(http, "set", new { key = "note", chars = 11 }, "third"));
+            Assert.Equal("", await CallAsync(http, "write", new { key = "note", chars = 5 }));
+            Assert.Equal("", await CallAsync(http, "set", new { key = "note", chars = 0 }));
             Assert.Matches("(?s)it refuses new data.*is full: its objects take", first.Output);
             Assert.Matches(@"csmr_memory_fill\{[^}]*\} 1\.", await http.GetStringAsync("/metrics", Cancellation));
             await first.KillAsync();
@@ -128,6 +139,26 @@ public sealed class FullServerTests(ITestOutputHelper output) : IDisposable
         Assert.Equal("", await CallAsync(second.Http, "erase", new { key = "start" }));
         await UntilAsync(() => HasStoppedAsync(second.Http));
         Assert.DoesNotContain("OutOfMemory", second.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task LaterCalls_ThatDelete_RunAboveTheSecondMark()
+    {
+        await using var server = await StartAsync();
+        var http = server.Http;
+        Assert.Equal("", await CallAsync(http, "write", new { key = "note", chars = 10 }));
+        Assert.Equal("", await CallAsync(http, "erase-when-short", new { key = "note" }));
+        Assert.Equal("", await CallAsync(http, "spread", new { key = "start", number = 0 }));
+        await UntilAsync(() => HasStoppedAsync(http));
+
+        Assert.Equal("", await CallAsync(http, "write", new { key = "note", chars = 5 }));
+        await UntilAsync(async () =>
+        {
+            using var answer = await http.PostAsJsonAsync("/v1/length", new { key = "note" }, Cancellation);
+            return (await answer.Content.ReadFromJsonAsync<JsonElement>(Cancellation)).GetProperty("result").GetInt32() == 0;
+        });
+
+        Assert.Equal("storage-full", await CallAsync(http, "set", new { key = "note", chars = 10 }));
     }
 
     [Fact]

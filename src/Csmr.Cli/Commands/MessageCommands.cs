@@ -115,7 +115,7 @@ internal static class MessageCommands
     /// <summary>Collects the keys of a service that have such messages. Returns the exit code.</summary>
     private static async Task<int> FindSendersAsync(Screen screen, Choice chosen, List<string> keys, CancellationToken cancellation)
     {
-        var silent = new SortedSet<string>(StringComparer.Ordinal);
+        var silent = new SortedDictionary<string, string?>(StringComparer.Ordinal);
         string? after = null;
         do
         {
@@ -127,14 +127,18 @@ internal static class MessageCommands
             }
 
             keys.AddRange(page.Failed.Where(chosen.Has).Select(static one => one.Key));
-            silent.UnionWith(page.Groups.Where(static one => one.Problem is not null).Select(static one => one.Group));
+            foreach (var one in page.Groups.Where(static one => one.Problem is not null))
+            {
+                silent[one.Group] = one.Problem;
+            }
+
             after = page.Next;
         }
         while (after is not null);
 
-        foreach (var group in silent)
+        foreach (var (group, problem) in silent)
         {
-            screen.Tell($"csmr: {group} has not listed its messages. Run the command again when it serves.");
+            screen.Tell($"csmr: {group} has not listed its messages. {problem}");
         }
 
         return silent.Count == 0 ? ExitCode.Good : ExitCode.Bad;

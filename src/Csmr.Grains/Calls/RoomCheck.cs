@@ -8,6 +8,9 @@ namespace Csmr.Grains.Calls;
 /// <summary>FS1: refuses a call that would add data to a full group, before any group gets it.</summary>
 internal sealed class RoomCheck(GroupClient groups, TimeProvider clock)
 {
+    // A call that its group refuses has taken room in the log.
+    private const int TriedBytesMax = 1024;
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     /// <summary>Finds a group's shortage. Before an old one refuses anything, the leader confirms it.</summary>
@@ -31,10 +34,16 @@ internal sealed class RoomCheck(GroupClient groups, TimeProvider clock)
 
         var steps = ListSteps(call);
         Shortage? shortage = null;
-        foreach (var group in steps.Where(static step => RoomRules.MayAdd(step.Group.Group.Definition, step.Operation))
-            .Select(static step => step.Group).Distinct())
+        var adding = steps.Where(static step => RoomRules.MayAdd(step.Group.Group.Definition, step.Operation, step.Group.Leaders.Level));
+        foreach (var group in adding.Select(static step => step.Group).Distinct())
         {
             shortage = Shortage.Worse(shortage, await FindAsync(group));
+        }
+
+        if (shortage is not null && CanBeTried(call, steps[0].Group))
+        {
+            call.Shortage = shortage.Reason;
+            return null;
         }
 
         // A deletion may come with an entry of an audit log, and the end of a job with its result.
@@ -46,6 +55,13 @@ internal sealed class RoomCheck(GroupClient groups, TimeProvider clock)
 
         return CallReplies.StorageFull(shortage.Reason);
     }
+
+    // The groups of an atomic call would keep the refusal as the answer of its idempotency key.
+    private static bool CanBeTried(Call call, GroupConnection group) =>
+        call.Plan.Steps.Count == 1
+        && !AtomicCall.IsNeeded(call)
+        && RoomRules.CanForbidGrowth(group.Group.Definition, group.Leaders.Level)
+        && call.Run.Call.Program.ToBytes().Length <= TriedBytesMax;
 
     private List<(GroupConnection Group, OperationDefinition Operation)> ListSteps(Call call)
     {

@@ -4,7 +4,7 @@ namespace Csmr.Grains.Calls;
 internal static class RoomRules
 {
     /// <summary>Whether it may store new data. The platform's other updates only change or end what is there.</summary>
-    public static bool MayAdd(MachineDefinition machine, OperationDefinition operation)
+    public static bool MayAdd(MachineDefinition machine, OperationDefinition operation, int level)
     {
         if (operation.Access == OperationAccess.Read || operation.ChangesNothing)
         {
@@ -13,7 +13,7 @@ internal static class RoomRules
 
         if (!machine.IsPartOfPlatform)
         {
-            return !operation.FreesRoom;
+            return !operation.FreesRoom || CanForbidGrowth(machine, level);
         }
 
         return (machine.Name, NameOf(operation)) is ("kv", "put" or "put-many" or "cas" or "add")
@@ -24,6 +24,9 @@ internal static class RoomRules
             or ("schedule", "schedule")
             or ("workflow", "start-workflow" or "raise-event");
     }
+
+    /// <summary>Whether its group can execute a call, and refuse it if it has added data. Code that may delete an entity may also fill it.</summary>
+    public static bool CanForbidGrowth(MachineDefinition machine, int level) => machine.IsEntity && level >= Levels.ForbidsGrowth;
 
     /// <summary>Whether it is there to delete data.</summary>
     public static bool Frees(MachineDefinition machine, OperationDefinition operation) => machine.IsPartOfPlatform

@@ -52,6 +52,8 @@ internal sealed class MessageCourier(IReplicaGrain replica, IMessageCalls calls,
             var begun = clock.GetTimestamp();
             var (reply, result) = await calls.RunAsync(round.ToPlan(batch));
             var took = clock.GetElapsedTime(begun);
+
+            // The last step of a delivery answers null unless the receiver has used up its steps.
             var end = new BatchEnd(reply.Status == CallStatus.Done, IsBudgetUsed: !result.IsNull, (long)took.TotalMilliseconds);
             Planner.EndBatch(round, end);
             if (end.IsBudgetUsed)

@@ -1,4 +1,5 @@
 using Csmr.Calls;
+using Csmr.Grains.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas.Builds;
 using Csmr.Grains.Replicas.Membership;
@@ -10,6 +11,9 @@ namespace Csmr.Grains.Replicas;
 /// <content>Connects the <see cref="LeaderDuties"/> with the other parts.</content>
 internal sealed partial class RunningReplica
 {
+    // Due updates are sent outside of the grain's turns.
+    private volatile bool _dueMustNotGrow;
+
     private LeaderDuties CreateDuties(GroupClient groups, AgreedLevels levels, IMessageCalls messages, IGrainFactory grains)
     {
         var runner = new DutyRunner((duty, cause) => _local.ReportFailedDuty(_group.Id, duty, cause), _clock);
@@ -24,13 +28,20 @@ internal sealed partial class RunningReplica
             Switcher = hasBuilds ? new BuildSwitcher(Node, _group, _execution, _local, groups, grains, runner, _clock) : null,
         };
 
-        Task<GroupResult> SendAsync(Command due, ResultRetention kept, TimeSpan limit) => groups.SendOnceAsync(_group.Id, due, kept, limit);
+        Task<GroupResult> SendAsync(Command due, ResultRetention kept, TimeSpan limit) =>
+            groups.SendOnceAsync(_group.Id, due with { MustNotGrow = _dueMustNotGrow }, kept, limit);
     }
 
     // FS1: a user's code may add data in a later call. The platform's machines only end what has expired, and plan runs.
     private long? FindTimeIfDue()
     {
-        var isDue = _isServing && !IsStopped && Node.TimeMs >= _execution.DueAtMs;
-        return isDue && (_group.Definition.IsPartOfPlatform || Room.Shortage is not { IsSevere: true }) ? Node.TimeMs : null;
+        if (!_isServing || IsStopped || Node.TimeMs < _execution.DueAtMs)
+        {
+            return null;
+        }
+
+        var lacksRoom = !_group.Definition.IsPartOfPlatform && Room.Shortage is { IsSevere: true };
+        _dueMustNotGrow = lacksRoom && RoomRules.CanForbidGrowth(_group.Definition, Node.InForce.Level);
+        return !lacksRoom || _dueMustNotGrow ? Node.TimeMs : null;
     }
 }

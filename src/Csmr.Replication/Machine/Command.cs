@@ -24,6 +24,7 @@ public readonly record struct Command(
     private const byte TentativeFlag = 8;
     private const int GiveUpShift = 4;
     private const byte TraceFlag = 64;
+    private const byte NoGrowthFlag = 128;
 
     /// <summary>
     /// For a composite operation: the logical clock that all its groups should propose, in microseconds of their time; 0 for none. It is not part of the request,
@@ -42,6 +43,9 @@ public readonly record struct Command(
 
     /// <summary>The call's <c>traceparent</c>, or null. It is not part of the request, and may differ between tries.</summary>
     public string? Trace { get; init; }
+
+    /// <summary>FS1: whether an entity refuses the call if it would add data. It is not part of the request, and may differ between tries.</summary>
+    public bool MustNotGrow { get; init; }
 
     /// <summary>The fingerprint of the request. It is the same in every try, wherever the keys are.</summary>
     internal ulong Request => IsComposite ? Multicast.MulticastCall.GetRequestFingerprint(Invocation.Span) : SessionTable.Fingerprint(Keys.MovedKeyCall.Unwrap(Invocation).Span);
@@ -71,7 +75,7 @@ public readonly record struct Command(
         writer.VarUInt((ulong)AcknowledgedBelow);
         writer.Byte((byte)((IsCallerSession ? CallerSessionFlag : 0) | (IsComposite ? CompositeFlag : 0)
             | (SuggestedClock > 0 ? ClockFlag : 0) | (AllowsTentative ? TentativeFlag : 0) | ((int)GiveUp << GiveUpShift)
-            | (Trace is null ? 0 : TraceFlag)));
+            | (Trace is null ? 0 : TraceFlag) | (MustNotGrow ? NoGrowthFlag : 0)));
         if (SuggestedClock > 0)
         {
             writer.VarUInt((ulong)SuggestedClock);
@@ -87,7 +91,7 @@ public readonly record struct Command(
     /// <summary>V2: whether each release of a level can read the command.</summary>
     internal bool IsKnownAt(int level) =>
         (GiveUp == GiveUpRule.Never || level >= Levels.GivesCallsUp) && (Trace is null || level >= Levels.KeepsTraces)
-        && (GiveUp != GiveUpRule.UntilBegun || level >= Levels.BoundsDeliveries);
+        && (GiveUp != GiveUpRule.UntilBegun || level >= Levels.BoundsDeliveries) && (!MustNotGrow || level >= Levels.ForbidsGrowth);
 
     /// <summary>Reads the output of <see cref="Write"/>; the invocation is a slice of the bytes.</summary>
     /// <exception cref="WireFormatException">The bytes are no command.</exception>
@@ -95,7 +99,7 @@ public readonly record struct Command(
     {
         var id = RequestId.Read(ref reader);
         var (expiresAtMs, acknowledgedBelow, flags) = (reader.VarInt(), reader.Number(), reader.Byte());
-        var giveUp = (GiveUpRule)((flags & ~TraceFlag) >> GiveUpShift);
+        var giveUp = (GiveUpRule)((flags & ~(TraceFlag | NoGrowthFlag)) >> GiveUpShift);
         if (giveUp > ((flags & CompositeFlag) != 0 ? GiveUpRule.UntilBegun : GiveUpRule.Never))
         {
             throw new WireFormatException($"unknown flags {flags} of a command");
@@ -118,6 +122,7 @@ public readonly record struct Command(
             AllowsTentative = (flags & TentativeFlag) != 0,
             GiveUp = giveUp,
             Trace = (flags & TraceFlag) != 0 ? reader.String() : null,
+            MustNotGrow = (flags & NoGrowthFlag) != 0,
         };
     }
 }
@@ -196,7 +201,7 @@ public enum CommandReplyKind : byte
     /// <summary>The request would have to wait for <see cref="CommandReply.WaitsFor"/>. This try is executed in no group.</summary>
     Blocked = 11,
 
-    /// <summary>The command's messages have no room. It has changed nothing and is not remembered, so it can be sent again.</summary>
+    /// <summary>The command's messages have no room, or it must not add data. It has changed nothing and is not remembered, so it can be sent again.</summary>
     OutboxFull = 12,
 }
 

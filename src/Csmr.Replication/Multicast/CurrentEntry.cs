@@ -10,7 +10,11 @@ internal sealed class CurrentEntry
     public long TimeMs { get; set; }
 
     public ApplyContext GetContext(in Command command) =>
-        new(Slot, TimeMs, command.IsCallerSession ? command.Id.Session : SessionId.None) { Trace = command.Trace };
+        new(Slot, TimeMs, command.IsCallerSession ? command.Id.Session : SessionId.None)
+        {
+            Trace = command.Trace,
+            MustNotGrow = command.MustNotGrow,
+        };
 
     public CommandReply Answer(Outcome outcome) => new(CommandReplyKind.Executed, Slot, outcome);
 }

@@ -1,4 +1,5 @@
 using Csmr.Changes;
+using Csmr.Messages;
 using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
@@ -54,7 +55,7 @@ internal sealed class ComputedCall(
 
     private Outcome Store(long taken)
     {
-        if ((EntityOutcomes.RefuseSize(state, call.LaterCalls) ?? RefuseMessages()) is { } refusal)
+        if ((EntityOutcomes.RefuseSize(state, call.LaterCalls) ?? RefuseMessages() ?? RefuseGrowth()) is { } refusal)
         {
             return refusal;
         }
@@ -102,6 +103,21 @@ internal sealed class ComputedCall(
         }
 
         return refusal;
+    }
+
+    // FS1: like a call that finds its outbox full, this one leaves no answer, and a later call stays.
+    private Outcome? RefuseGrowth()
+    {
+        if (!call.Entry.MustNotGrow)
+        {
+            return null;
+        }
+
+        var stored = store.Find(call.Key);
+        var kept = call.IsDeleted ? null : isOtherState ? state : stored;
+        var before = EntityOutcomes.CountBytes(stored ?? default, store.LaterCalls.Find(call.Key));
+        var after = EntityOutcomes.CountBytes(kept ?? default, call.LaterCalls) + call.Messages.Sum(static message => message.Bytes);
+        return after > before ? Outbox.NoRoom : null;
     }
 
     private LaterCall[] Renumber(LaterCall[] storedCalls, long taken)

@@ -31,11 +31,14 @@ internal static class EntityOutcomes
     /// <summary>Returns null if the entity fits.</summary>
     public static Outcome? RefuseSize(EntityBytes state, LaterCall[] laterCalls)
     {
-        var bytes = state.Json.Length + state.Notes.Length + laterCalls.Sum(static later => later.Bytes);
+        var bytes = CountBytes(state, laterCalls);
         return bytes > BytesMax
             ? Outcome.Refused(TooLarge, $"The entity would have {bytes} bytes, and may have {BytesMax}. Spread its data over more keys.")
             : null;
     }
+
+    public static long CountBytes(EntityBytes state, LaterCall[] laterCalls) =>
+        state.Json.Length + state.Notes.Length + laterCalls.Sum(static later => later.Bytes);
 
     public static Outcome MeetsLimit(Limit limit, string method, CallLimits limits) => limit switch
     {

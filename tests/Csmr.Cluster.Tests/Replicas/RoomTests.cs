@@ -17,7 +17,8 @@ public sealed class RoomTests
         var executed =
             from machine in ShippedMachines.Catalog.Machines.Select(static one => one.Definition)
             from operation in machine.Operations
-            where operation is { Access: OperationAccess.Update, ChangesNothing: false } && !RoomRules.MayAdd(machine, operation)
+            where operation is { Access: OperationAccess.Update, ChangesNothing: false }
+            where !RoomRules.MayAdd(machine, operation, Levels.Newest)
             select $"{machine.Name}.{operation.Name}";
 
         const string Known = "counter.add kv.delete kv.delete-all kv.delete-all-v3 kv.delete-many kv.expire kv.touch lock.release "

@@ -100,6 +100,23 @@ public sealed class MessageRoomTests
             _cluster.Execute(_cluster.Groups[1].Plan.Id, MessageOperations.DropWaiting, Value.Of("a"), number, receiver).AsLong();
     }
 
+    /// <summary>FS1. In JSON, <c>false</c> is longer than <c>true</c>.</summary>
+    [Fact]
+    public void Calls_OfAFullGroup_AreExecutedOnlyIfTheyAddNothing()
+    {
+        _cluster.Execute("tell", new { key = "a", to = "k" });
+        _cluster.Settle();
+        _cluster.IsFull = true;
+
+        Assert.Equal(CommandReplyKind.OutboxFull, _cluster.Execute("close", new { key = "b", isClosed = true }).Kind);
+        Assert.Equal(CommandReplyKind.OutboxFull, _cluster.Execute("order", new { key = "a" }).Kind);
+        Assert.Equal(CommandReplyKind.OutboxFull, _cluster.Execute("order-later", new { key = "a", chars = 1 }).Kind);
+        Assert.Equal(CommandReplyKind.Executed, _cluster.Execute("close", new { key = "a", isClosed = true }).Kind);
+        Assert.Equal(CommandReplyKind.OutboxFull, _cluster.Execute("close", new { key = "a", isClosed = false }).Kind);
+        Assert.Null(_cluster.Read("b"));
+        Assert.Equal(0, CountWaiting(group: 1));
+    }
+
     private IReadOnlyList<FailedMessage> ListWaiting(string key, long number)
     {
         var group = _cluster.Groups[1].Plan.Id;

@@ -52,6 +52,9 @@ internal sealed class PeerCluster : IKeyLocations
     /// <summary>The trace of the next commands.</summary>
     public string? Trace { get; set; }
 
+    /// <summary>Whether the next commands forbid growth.</summary>
+    public bool IsFull { get; set; }
+
     /// <summary>Whether each call allows tentative steps, and not each second one.</summary>
     public bool IsAlwaysTentative { get; set; }
 
@@ -307,7 +310,7 @@ internal sealed class PeerCluster : IKeyLocations
     }
 
     private Command MakeCommand(byte[] packed) =>
-        new(new RequestId(new SessionId(1, ++_requests), 1, 0), NowMs + 60_000, 0, false, packed) { Trace = Trace };
+        new(new RequestId(new SessionId(1, ++_requests), 1, 0), NowMs + 60_000, 0, false, packed) { Trace = Trace, MustNotGrow = IsFull };
 
     private sealed record Delivery(
         DeliveryPlanner Planner, DeliveryRound Round, RequestId Id, IReadOnlyList<GroupId> Groups, long SinceMs, long UntilMs);
