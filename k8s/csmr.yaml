@@ -598,7 +598,7 @@ metadata:
     app.kubernetes.io/component: replica
   annotations:
     # Tells the next upgrade whether it replaces the pods.
-    checksum/pod: "8efcf534b244e17baeeedd373770c477e59ddc3983040910c893f85a70f370f3"
+    checksum/pod: "57ef41994d58e6f7e744485256d9d581fd9576d09bfeb545d301101c8bcd1d6d"
 spec:
   serviceName: csmr-replica
   replicas: 3

@@ -764,7 +764,7 @@ metadata:
     app.kubernetes.io/component: replica
   annotations:
     # Tells the next upgrade whether it replaces the pods.
-    checksum/pod: "a4278f499b9c1a3223e088b7a20c3fbefdbcd2438a7b7897701a93a0e5448c21"
+    checksum/pod: "d3de4695b82e8f60a8398e3912370eb327bd0aacafa5ffb63e08c7f411902168"
 spec:
   serviceName: csmr-replica
   replicas: 3
