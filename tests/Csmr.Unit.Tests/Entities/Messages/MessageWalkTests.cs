@@ -29,9 +29,12 @@ public sealed class MessageWalkTests
         var random = new Random(seed);
         var cluster = new PeerCluster(random, ["h", "p"], seed % 4 == 0 ? Levels.SendsMessages : Levels.Newest);
         var seen = new HashSet<string>();
+        var line = random.GetItems(Keys, 2);
         for (var step = 0; step < 2500; step++)
         {
-            Call(cluster, random);
+            // Several calls in a row use one line, so that their messages meet in a batch.
+            line = random.Next(20) == 0 ? random.GetItems(Keys, 2) : line;
+            Call(cluster, random, line[0], line[1]);
             Disturb(cluster, random);
             cluster.Step();
             cluster.CheckIndexes();
@@ -51,9 +54,8 @@ public sealed class MessageWalkTests
         return seen;
     }
 
-    private static void Call(PeerCluster cluster, Random random)
+    private static void Call(PeerCluster cluster, Random random, string key, string to)
     {
-        var (key, to) = (random.GetItems(Keys, 1)[0], random.GetItems(Keys, 1)[0]);
         (string Operation, object Arguments)? call = random.Next(80) switch
         {
             < 5 => ("tell", new { key, to, isEarly = random.Next(4) == 0 }),

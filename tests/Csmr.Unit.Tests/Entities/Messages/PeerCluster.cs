@@ -137,6 +137,10 @@ internal sealed class PeerCluster : IKeyLocations
         _planners[group].Begin(GroupOutboxes.Capture(group.Leader), NowMs).ForEach(round => SendNext(_planners[group], round));
     }
 
+    /// <summary>Finds a group that has begun a delivery to another one in the last step.</summary>
+    public PeerGroup? FindBeginningSender() => Array.Find(Groups, group =>
+        _deliveries.Exists(one => one.Planner == _planners[group] && one.SinceMs == NowMs && one.Groups.Count > 1));
+
     public void CheckIndexes()
     {
         foreach (var (_, machine) in Groups.SelectMany(static group => group.Leader.Executor.Machines))

@@ -29,10 +29,7 @@ public sealed class ProgressWalkTests
         var seen = new HashSet<string>();
         MoveAKey(cluster, random);
         var coins = SendCircles(cluster, random, seen);
-        var left = random.Next(100);
-        cluster.RunUntil(() => left-- == 0, "a group is lost");
-
-        var lost = random.GetItems(cluster.Groups, 1)[0];
+        var lost = seed % 2 == 1 ? AwaitSender(cluster) : AwaitAnyGroup(cluster, random);
         lost.IsDown = true;
         cluster.Pass(seconds: 1);
         if (random.Next(2) == 0)
@@ -58,6 +55,19 @@ public sealed class ProgressWalkTests
 
     private static string DrawKey(Random random) => random.GetItems(Keys, 1)[0];
 
+    private static PeerGroup AwaitSender(PeerCluster cluster)
+    {
+        cluster.RunUntil(() => cluster.FindBeginningSender() is not null, "a delivery begins");
+        return cluster.FindBeginningSender()!;
+    }
+
+    private static PeerGroup AwaitAnyGroup(PeerCluster cluster, Random random)
+    {
+        var left = random.Next(100);
+        cluster.RunUntil(() => left-- == 0, "a group is lost");
+        return random.GetItems(cluster.Groups, 1)[0];
+    }
+
     private static void MoveAKey(PeerCluster cluster, Random random)
     {
         var key = DrawKey(random);
@@ -73,11 +83,16 @@ public sealed class ProgressWalkTests
         cluster.Execute("order", new { key = DrawKey(random), count = 5 });
         var coins = 1;
         var pair = random.GetItems(Keys, 2);
+
+        // With messages of one size, none fits into the room that is left in a full outbox.
+        var chars = random.Next(80_000, 150_000);
         for (var call = 0; call < 70; call++)
         {
             random.Shuffle(pair);
-            var to = random.Next(6) == 0 ? DrawKey(random) : pair[1];
-            var circle = new { key = pair[0], to, hops = random.Next(1, 4), chars = random.Next(40_000, 150_000) };
+
+            // Messages for other keys come last. Else their delivery would make room for the pair.
+            var to = call >= 55 ? DrawKey(random) : pair[1];
+            var circle = new { key = pair[0], to, hops = random.Next(2, 4), chars };
             if (cluster.Execute("bounce", circle).Kind == CommandReplyKind.OutboxFull)
             {
                 seen.Add("full");
