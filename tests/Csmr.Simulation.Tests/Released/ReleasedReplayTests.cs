@@ -14,9 +14,9 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
 {
     private static readonly string Mutants = Repository.At("tests", "Csmr.Simulation.Tests", "Released", "Mutants");
 
-    // These refusals need 1,000 claims or keys, or 1 MiB of values.
+    // These refusals need 1,000 claims or keys, 1 MiB of values, or more dead jobs than the manifest's queues keep.
     private static readonly string[] TooLargeToReach =
-        ["lock.too-many-claims", "kv.too-many-keys", "kv.answer-too-large", "entity.too-large"];
+        ["lock.too-many-claims", "kv.too-many-keys", "kv.answer-too-large", "entity.too-large", "queue.too-many-dead"];
 
     private static readonly string[] OfLevel7 =
     [
