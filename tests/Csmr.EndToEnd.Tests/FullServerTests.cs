@@ -122,22 +122,22 @@ public sealed class FullServerTests(ITestOutputHelper output) : IDisposable
     }
 
     [Theory]
-    [InlineData("spread")]
-    [InlineData("grow")]
-    public async Task MessagesAndLaterCalls_WithoutEnd_WaitBeforeTheMemoryEnds(string operation)
+    [InlineData("spread", "sent")]
+    [InlineData("grow", "later")]
+    public async Task MessagesAndLaterCalls_WithoutEnd_WaitBeforeTheMemoryEnds(string operation, string prefix)
     {
         await using (var first = await StartAsync())
         {
             Assert.Equal("", await CallAsync(first.Http, operation, new { key = "start", number = 0 }));
-            await UntilAsync(() => HasStoppedAsync(first.Http));
+            await AwaitLastNoteAsync(first.Http, prefix);
             Assert.Equal("storage-full", await CallAsync(first.Http, "write", new { key = "other", chars = 10 }));
             Assert.Equal(0, await first.TerminateAsync());
             Assert.DoesNotContain("OutOfMemory", first.Output, StringComparison.Ordinal);
         }
 
         await using var second = await StartAsync();
-        Assert.Equal("", await CallAsync(second.Http, "erase", new { key = "start" }));
-        await UntilAsync(() => HasStoppedAsync(second.Http));
+        Assert.Equal("", await CallAsync(second.Http, "erase", new { key = $"{prefix}-0" }));
+        await AwaitLastNoteAsync(second.Http, prefix);
         Assert.DoesNotContain("OutOfMemory", second.Output, StringComparison.Ordinal);
     }
 
@@ -152,11 +152,7 @@ public sealed class FullServerTests(ITestOutputHelper output) : IDisposable
         await UntilAsync(() => HasStoppedAsync(http));
 
         Assert.Equal("", await CallAsync(http, "write", new { key = "note", chars = 5 }));
-        await UntilAsync(async () =>
-        {
-            using var answer = await http.PostAsJsonAsync("/v1/length", new { key = "note" }, Cancellation);
-            return (await answer.Content.ReadFromJsonAsync<JsonElement>(Cancellation)).GetProperty("result").GetInt32() == 0;
-        });
+        await UntilAsync(async () => !await HasTextAsync(http, "note"));
 
         Assert.Equal("storage-full", await CallAsync(http, "set", new { key = "note", chars = 10 }));
     }
@@ -207,12 +203,33 @@ public sealed class FullServerTests(ITestOutputHelper output) : IDisposable
 
     private static async Task UntilAsync(Func<Task<bool>> isThere) => Assert.True(await Wait.SparinglyAsync(Limit, isThere, Cancellation));
 
+    private static async Task<bool> HasTextAsync(HttpClient http, string key)
+    {
+        using var answer = await http.PostAsJsonAsync("/v1/length", new { key }, Cancellation);
+        return (await answer.Content.ReadFromJsonAsync<JsonElement>(Cancellation)).GetProperty("result").GetInt32() > 0;
+    }
+
     /// <summary>Whether a message has waited for a quarter of a minute.</summary>
     private static async Task<bool> HasStoppedAsync(HttpClient http)
     {
         var listed = await http.GetFromJsonAsync<JsonElement>("/v1/cluster/messages?waiting=true", Cancellation);
         var beforeMs = DateTimeOffset.UtcNow.AddSeconds(-15).ToUnixTimeMilliseconds();
         return listed.GetProperty("failed").EnumerateArray().Any(one => one.GetProperty("sentAtMs").GetInt64() < beforeMs);
+    }
+
+    /// <summary>Follows the numbered notes until no new one has come for a quarter of a minute.</summary>
+    private Task AwaitLastNoteAsync(HttpClient http, string prefix)
+    {
+        var cameAt = DateTime.UtcNow;
+        return UntilAsync(async () =>
+        {
+            for (; await HasTextAsync(http, $"{prefix}-{_keys}"); _keys++)
+            {
+                cameAt = DateTime.UtcNow;
+            }
+
+            return _keys > 0 && DateTime.UtcNow - cameAt > TimeSpan.FromSeconds(15);
+        });
     }
 
     /// <summary>Writes until the refusals last. A snapshot frees the memory of the log, so the first ones end again.</summary>
