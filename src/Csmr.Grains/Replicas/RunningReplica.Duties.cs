@@ -1,5 +1,4 @@
 using Csmr.Calls;
-using Csmr.Grains.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas.Builds;
 using Csmr.Grains.Replicas.Membership;

@@ -1,4 +1,4 @@
-using Csmr.Grains.Calls;
+using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas.Room;
 using Csmr.Grains.Routing;
 using Csmr.Services;

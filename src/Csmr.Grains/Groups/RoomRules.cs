@@ -1,4 +1,4 @@
-namespace Csmr.Grains.Calls;
+namespace Csmr.Grains.Groups;
 
 /// <summary>FS1: what an operation does to the size of its group's state.</summary>
 internal static class RoomRules
