@@ -8,6 +8,9 @@ namespace Csmr.EndToEnd.Tests;
 /// <summary>Debian's Chromium, once for all tests. It starts when the first profile is opened.</summary>
 public sealed class Chromium : IAsyncDisposable
 {
+    // This limit only ends a test that hangs. Beside other jobs, a page that loads in 4 s can take 30 s.
+    private const float PatienceMs = 120_000;
+
     private static readonly Lazy<Task<(IPlaywright Driver, IBrowser Browser)>> Started = new(StartAsync);
 
     /// <summary>Finds the program. The test is skipped if there is none.</summary>
@@ -23,8 +26,12 @@ public sealed class Chromium : IAsyncDisposable
     }
 
     /// <summary>Opens a profile, which shares nothing with the others. The test is skipped if there is no Chromium.</summary>
-    public static async Task<IBrowserContext> OpenProfileAsync(BrowserNewContextOptions options) =>
-        await (await Started.Value).Browser.NewContextAsync(options);
+    public static async Task<IBrowserContext> OpenProfileAsync(BrowserNewContextOptions options)
+    {
+        var profile = await (await Started.Value).Browser.NewContextAsync(options);
+        profile.SetDefaultTimeout(PatienceMs);
+        return profile;
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -43,7 +50,7 @@ public sealed class Chromium : IAsyncDisposable
             ExecutablePath = Find(),
             Args = ["--disable-background-networking", "--disable-component-update", "--disable-gpu", "--disable-sync", "--no-first-run"],
         };
-        Assertions.SetDefaultExpectTimeout(30_000);
+        Assertions.SetDefaultExpectTimeout(PatienceMs);
         var driver = await Playwright.CreateAsync();
         return (driver, await driver.Chromium.LaunchAsync(options));
     }
