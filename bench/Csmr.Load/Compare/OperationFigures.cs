@@ -12,9 +12,6 @@ internal sealed class OperationFigures(Contest contest, Results results, Action<
     private const string Part = "operations";
     private const int Clients = 64;
 
-    // It comes behind all other keys, so Orleans holds its lock for the shortest time.
-    private const string HotKey = "shop";
-
     private static readonly TimeSpan ShortWarmUp = TimeSpan.FromSeconds(6);
 
     private static readonly Load Spread = new("transfer", "a transfer between any two of 10,000 accounts", Loads.Pair.Call);
@@ -92,7 +89,7 @@ internal sealed class OperationFigures(Contest contest, Results results, Action<
         await contest.MeasureAsync(Part, Deposit, Clients, sides);
 
         // Messages that pile up would be delivered in the time of the other sides.
-        await ClosedLoop.RunAsync(Clients, contest.Options.Time, (_, _) => new(LeaveJobAsync(client, HotKey)), seed: 0);
+        await ClosedLoop.RunAsync(Clients, contest.Options.Time, (_, _) => new(LeaveJobAsync(client, Paying.HotKey)), seed: 0);
         var queue = await client.InvokeAsync("stats", new { queue = "by-message" }, cancellationToken: cancellation);
         Note("messages on their way at the end of a round", _jobs - queue.ResultAs<long>());
     }
@@ -123,23 +120,5 @@ internal sealed class OperationFigures(Contest contest, Results results, Action<
     {
         results.Figures.Add(new FurtherFigure(Part, what, count.ToString("N0", CultureInfo.InvariantCulture), ""));
         log($"{Part}: {what}: {count}");
-    }
-
-    /// <summary>A put pays the hot account, and a pair of puts pays any account.</summary>
-    private sealed class Paying(string name, Func<string, string, Task> pay) : ILoadTarget
-    {
-        public string Name => name;
-
-        public Task OpenAsync(int clients) => Task.CompletedTask;
-
-        public ValueTask PutAsync(int client, int key, int value) => new(pay(Data.Keys[key], HotKey));
-
-        public ValueTask PutPairAsync(int client, int one, int other, int value) => new(pay(Data.Keys[one], Data.Keys[other]));
-
-        public ValueTask GetAsync(int client, int key) => throw new NotSupportedException();
-
-        public ValueTask LockAsync(int client) => throw new NotSupportedException();
-
-        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 }

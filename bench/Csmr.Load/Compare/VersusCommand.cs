@@ -25,9 +25,10 @@ public static class VersusCommand
         {
             Description = "In place of --loads: atomic calls over two groups, and puts beside a tenth of them, as shares of plain puts.",
         };
+        var messages = new Option<bool>("--messages") { Description = "In place of --loads: calls of entities that leave a job as a message." };
         var command = new Command("versus", "Two builds of the server, or two settings of its run time, measured in turn.")
         {
-            folder, environment, hold, pairs, seconds, clients, loads, atomic,
+            folder, environment, hold, pairs, seconds, clients, loads, atomic, messages,
         };
         command.SetAction(async (result, cancellation) =>
         {
@@ -37,14 +38,28 @@ public static class VersusCommand
             var hasPairs = result.GetValue(atomic)
                 || Array.Exists(result.GetValue(loads)!, static load => load.EndsWith(Loads.Pair.Name, StringComparison.Ordinal));
             var composition = hasPairs ? CsmrSystem.Pairs : CsmrSystem.Plain;
-            await using var first = await CsmrSystem.StartAsync(composition, Console.WriteLine, cancellationToken: cancellation);
+            var apiVersion = "csmr/v1";
+            if (result.GetValue(messages))
+            {
+                composition = MessageVersus.Composition;
+                apiVersion = "csmr/v3";
+            }
+
+            await using var first = await CsmrSystem.StartAsync(composition, Console.WriteLine, place: null, apiVersion, cancellation);
             if (result.GetValue(hold))
             {
                 await HoldAsync(contest, first, result.GetValue(loads)!, cancellation);
                 return 0;
             }
 
-            await using var second = await CsmrSystem.StartAsync(composition, Console.WriteLine, PlaceOf(result.GetValue(folder), result.GetValue(environment) ?? []), cancellationToken: cancellation);
+            var place = PlaceOf(result.GetValue(folder), result.GetValue(environment) ?? []);
+            await using var second = await CsmrSystem.StartAsync(composition, Console.WriteLine, place, apiVersion, cancellation);
+            if (result.GetValue(messages))
+            {
+                await MessageVersus.MeasureAsync(contest, first, second);
+                return 0;
+            }
+
             if (result.GetValue(atomic))
             {
                 await AtomicShares.MeasureAsync(contest, first, second);
