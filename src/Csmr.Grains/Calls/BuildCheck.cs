@@ -64,7 +64,7 @@ internal sealed class BuildCheck(GroupClient groups, TimeProvider clock)
         {
             // The leader of an older release says nothing of builds, and runs no entities.
             var code = leaders.Code?.Status;
-            var isAwaited = _switches.IsAwaited(group.Group.Id, code);
+            var isAwaited = _switches.IsAwaited(group.Group.Id, code is { IsSwitching: true } ? (code.Named, code.Running) : null);
             if (code is null ? leaders.Known is not null && !group.Group.Definition.IsEntity : !isAwaited && fits(code))
             {
                 return null;

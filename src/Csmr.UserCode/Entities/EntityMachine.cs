@@ -23,6 +23,9 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     // A later call that throws is tried again after 1, 2, 4 … seconds, and then each 68 minutes. A new build may mend it.
     private const int RetryDoublingsMax = 12;
 
+    // One that lacks room is tried each minute, so that it runs soon when there is some.
+    private const int RoomDoublingsMax = 6;
+
     private readonly EntryBudget _budget = new();
     private EntityStore _store = new();
     private StoreQueries? _queries;
@@ -248,8 +251,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
             return DueWork.Deferred;
         }
 
-        var pauseMs = 1000L << Math.Min(due.Failures, RetryDoublingsMax);
-        _store.LaterCalls.Set(key, [due with { AtMs = context.TimeMs + pauseMs, Failures = due.Failures + 1 }, .. others]);
+        _store.LaterCalls.Set(key, [due.Postpone(context.TimeMs, RetryDoublingsMax), .. others]);
         var method = type.FindMethod(due.Method, context.Level) ?? throw Defect("this build has no such method");
         var entry = context;
         var outcome = RunWithinBudget(method, entry, shared =>
@@ -266,6 +268,10 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         if ((!outcome.IsDone && !Outbox.IsNoRoom(outcome)) || method.IsRead)
         {
             _store.LaterCalls.Set(key, others);
+        }
+        else if (!outcome.IsDone && context.Level >= Levels.ForbidsGrowth)
+        {
+            _store.LaterCalls.Set(key, [due.Postpone(context.TimeMs, RoomDoublingsMax), .. others]);
         }
 
         return Outcome.Done(Value.Of(true));

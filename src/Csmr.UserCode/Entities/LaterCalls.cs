@@ -15,6 +15,10 @@ internal sealed record LaterCall(long Id, long AtMs, string Method, (string Name
         24 + Method.Length + Arguments.Sum(static one => one.Name.Length + (one.Value.IsNull ? 0 : one.Value.AsJson().Length));
 
     public Value Find(string name) => GivenArguments.Find(Arguments, name);
+
+    /// <summary>Counts a failure. The pause is one second, and doubles with each one.</summary>
+    public LaterCall Postpone(long nowMs, int doublingsMax) =>
+        this with { AtMs = nowMs + (1000L << Math.Min(Failures, doublingsMax)), Failures = Failures + 1 };
 }
 
 /// <summary>The later calls of all entities of a machine. Those of a key are sorted by time, then by number.</summary>

@@ -117,6 +117,31 @@ public sealed class MessageRoomTests
         Assert.Equal(0, CountWaiting(group: 1));
     }
 
+    [Fact]
+    public void LaterCall_ThatLacksRoom_IsTriedEachMinute()
+    {
+        _cluster.Execute("order-later", new { key = "a", chars = 1000 });
+        _cluster.IsFull = true;
+        for (var tries = 0; tries < 20; tries++)
+        {
+            _cluster.NowMs += 64_000;
+            Assert.Equal(1, RunDueCalls());
+        }
+
+        _cluster.IsFull = false;
+        _cluster.NowMs += 64_000;
+        Assert.Equal(1, RunDueCalls());
+        Assert.Equal(1, CountWaiting(group: 1));
+    }
+
+    private int RunDueCalls()
+    {
+        var group = _cluster.Groups[1];
+        var due = group.Leader.Executor.Machines.SelectMany(one => ((ITimedStateMachine)one.Machine).FindDue(_cluster.NowMs)).ToList();
+        due.ForEach(call => _cluster.Execute(group.Plan.Id, call.Operation, call[0], call[1]));
+        return due.Count;
+    }
+
     private IReadOnlyList<FailedMessage> ListWaiting(string key, long number)
     {
         var group = _cluster.Groups[1].Plan.Id;

@@ -71,6 +71,29 @@ internal sealed class PeerCluster : IKeyLocations
     public static CompilationResult Compile(string body) => ManifestCompiler.Compile(
         ManifestSource.FromText("peers.yaml", Manifest(body)), ShippedMachines.Catalog.With(MachineAssemblies.GetEntity(typeof(Peer))));
 
+    public static Plan CompilePeers(string[] borders, int jobsMax = 100_000)
+    {
+        var ranges = string.Concat(borders.Select(static border => $"to: {border}}}, {{from: {border}, "));
+        var compiled = Compile($$$"""
+            services:
+              peers: {machine: peer, partitions: {ranges: [{ {{{ranges}}} }]}}
+              jobs: {machine: queue, settings: {jobsMax: {{{jobsMax}}} }}
+            compose:
+              api:
+                extend: peers
+                operations:
+                  tell-both:
+                    in: {key: string, to: string, isUndone: bool}
+                    steps:
+                      - {id: one, call: peers.tell, with: {key: $in.key, to: $in.to}}
+                      - {id: other, call: peers.tell, with: {key: $in.to, to: $in.key}}
+                      - {call: peers.refuse, with: {key: $in.to}, when: $in.isUndone}
+                    return: $one.result
+            expose: [api, jobs]
+            """);
+        return compiled.Plan ?? throw new InvalidOperationException(string.Join('\n', compiled.Findings));
+    }
+
     public KeyLocation Find(GroupId originalGroup, string key) =>
         Groups.Select(group => group.Leader.Executor.Locations.Find(originalGroup, key)).MaxBy(static range => range?.Epoch) is { } newest
             ? new KeyLocation(originalGroup, newest.Group, newest.Epoch)
@@ -111,6 +134,14 @@ internal sealed class PeerCluster : IKeyLocations
     public void Cut() =>
         Groups[0].Coming.Add(FollowedGroup.Pack(
             MakeCommand([.. Plan.Groups.Select(static group => group.Id)], TransferPrograms.Cut(Plan.Groups, $"cut{_requests}"))));
+
+    /// <summary>Sends a switch of builds on its way.</summary>
+    public RequestId SwitchBuild(PeerGroup group)
+    {
+        var command = MakeCommand(BuildSwitch.Pack("next", "next"));
+        group.Coming.Add(FollowedGroup.Pack(command));
+        return command.Id;
+    }
 
     /// <summary>The batches of the old leader are still on their way.</summary>
     public void FailOver(PeerGroup group)
@@ -213,29 +244,6 @@ internal sealed class PeerCluster : IKeyLocations
             ];
             Assert.All(steps, step => Assert.Equal("", Execute(group.Plan.Id, step).Outcome!.Message));
         }
-    }
-
-    private static Plan CompilePeers(string[] borders)
-    {
-        var ranges = string.Concat(borders.Select(static border => $"to: {border}}}, {{from: {border}, "));
-        var compiled = Compile($$$"""
-            services:
-              peers: {machine: peer, partitions: {ranges: [{ {{{ranges}}} }]}}
-              jobs: {machine: queue}
-            compose:
-              api:
-                extend: peers
-                operations:
-                  tell-both:
-                    in: {key: string, to: string, isUndone: bool}
-                    steps:
-                      - {id: one, call: peers.tell, with: {key: $in.key, to: $in.to}}
-                      - {id: other, call: peers.tell, with: {key: $in.to, to: $in.key}}
-                      - {call: peers.refuse, with: {key: $in.to}, when: $in.isUndone}
-                    return: $one.result
-            expose: [api, jobs]
-            """);
-        return compiled.Plan ?? throw new InvalidOperationException(string.Join('\n', compiled.Findings));
     }
 
     private string Describe(PeerGroup group) =>

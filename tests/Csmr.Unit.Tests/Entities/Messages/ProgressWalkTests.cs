@@ -4,42 +4,43 @@ using Csmr.TestKit.Simulation;
 namespace Csmr.Unit.Tests.Entities.Messages;
 
 /// <summary>
-/// What is full, slow or down stops nothing else. Keys send circles of large messages, jobs and refused messages, beside a move. Then a
-/// group is lost, and a checkpoint begins. The other groups must answer each key in time. After the group's return, all accepted work must
-/// end, and slow messages must keep the bound of an entry.
+/// What is full, slow or down stops nothing else. Keys send circles of large messages, jobs for a small queue, and messages that fail. Then
+/// a group is lost, and upkeep begins: a checkpoint, a move, a failover, switches of builds. The other groups must answer each key in time.
+/// After the group's return, all accepted work must end, and slow messages must keep the bound of an entry.
 /// </summary>
 public sealed class ProgressWalkTests
 {
+    private const int Jobs = 5;
+
     private static readonly string[] Keys = ["a", "b", "k", "l", "x", "y"];
 
     [Fact]
     public void Calls_BesideTrouble_AreAnswered_AndAcceptedWorkEnds() => Assert.Equal(
-        ["dead", "full", "waited"],
-        FurtherSeeds.Run(Enumerable.Range(1, 3), Walk).SelectMany(static seen => seen).Distinct().Order(StringComparer.Ordinal));
+        ["blocked switch", "dead", "full", "waited"],
+        FurtherSeeds.Run(Enumerable.Range(1, 4), Walk).SelectMany(static seen => seen).Distinct().Order(StringComparer.Ordinal));
 
     [Fact]
     [Trait("Long", "seeds")]
     public void Calls_WithFurtherSeeds_AreAnswered_AndAcceptedWorkEnds() =>
-        Assert.Contains("full", FurtherSeeds.Run(FurtherSeeds.After(3, seeds: 15), Walk).SelectMany(static seen => seen));
+        Assert.Contains("full", FurtherSeeds.Run(FurtherSeeds.After(4, seeds: 15), Walk).SelectMany(static seen => seen));
 
     private static HashSet<string> Walk(int seed)
     {
         var random = new Random(seed);
-        var cluster = new PeerCluster(random, ["h", "p"]);
+        var cluster = new PeerCluster(random, PeerCluster.CompilePeers(["h", "p"], jobsMax: random.Next(1, Jobs + 2)));
         var seen = new HashSet<string>();
         MoveAKey(cluster, random);
+        cluster.Settle();
+        CallWhileFull(cluster, random);
         var coins = SendCircles(cluster, random, seen);
         var lost = seed % 2 == 1 ? AwaitSender(cluster) : AwaitAnyGroup(cluster, random);
         lost.IsDown = true;
         cluster.Pass(seconds: 1);
-        if (random.Next(2) == 0)
-        {
-            cluster.Cut();
-        }
-
+        var rollouts = BeginUpkeep(cluster, random);
+        AwaitGateway(cluster, rollouts, seen);
         CallHealthyKeys(cluster, lost, seen);
         lost.IsDown = false;
-        cluster.RunUntil(() => cluster.IsQuiet, "no message waits", seconds: 300);
+        AwaitAllWork(cluster, rollouts);
         Assert.Equal(coins, cluster.CountCoins());
         foreach (var failed in cluster.ListFailed())
         {
@@ -73,14 +74,68 @@ public sealed class ProgressWalkTests
         var key = DrawKey(random);
         var home = cluster.Groups.Skip(1).Single(group => group.Has(key));
         cluster.Move(home.Plan.Id, key, $"{key}\0", random.GetItems(cluster.Groups[1..], 1)[0].Plan.Id);
-        cluster.Settle();
+    }
+
+    /// <summary>A call that would add data leaves nothing, also for the next leader.</summary>
+    private static void CallWhileFull(PeerCluster cluster, Random random)
+    {
+        var key = DrawKey(random);
+        cluster.IsFull = true;
+        Assert.Equal(CommandReplyKind.OutboxFull, cluster.Execute("pay", new { key, to = DrawKey(random) }).Kind);
+        cluster.IsFull = false;
+        Array.ForEach(cluster.Groups, cluster.FailOver);
+        Assert.Null(cluster.Read(key));
+    }
+
+    private static List<Rollout> BeginUpkeep(PeerCluster cluster, Random random)
+    {
+        var healthy = Array.FindAll(cluster.Groups, static group => !group.IsDown);
+        Action[] kinds = [cluster.Cut, () => MoveAKey(cluster, random), () => cluster.FailOver(random.GetItems(healthy, 1)[0])];
+        random.Shuffle(kinds);
+        foreach (var begin in kinds.Take(random.Next(kinds.Length + 1)))
+        {
+            begin();
+            cluster.Pass(seconds: random.Next(2));
+        }
+
+        return [.. healthy.Where(static group => group.Plan.Definition.IsEntity).Select(group => new Rollout(cluster, group))];
+    }
+
+    private static void AwaitGateway(PeerCluster cluster, List<Rollout> rollouts, HashSet<string> seen)
+    {
+        cluster.RunUntil(() => rollouts.Count(static one => one.HoldsCalls()) == 0, "the gateway lets calls pass", seconds: 8);
+        if (rollouts.Exists(static one => !one.IsDone))
+        {
+            seen.Add("blocked switch");
+        }
+    }
+
+    /// <summary>A worker takes the jobs, so that the next ones have room.</summary>
+    private static void AwaitAllWork(PeerCluster cluster, List<Rollout> rollouts)
+    {
+        var jobs = 0;
+        var take = cluster.Plan.Operations.Single(static one => one.Name == "take");
+        var token = take.Fields.Index().Single(static one => one.Item.Name == "token").Index;
+        cluster.RunUntil(IsDone, "no message, job or switch waits", seconds: 300);
+
+        bool IsDone()
+        {
+            if (cluster.NowMs / 10 % 50 == 0 && cluster.Execute("take", new { queue = "work" }).Outcome is { IsNegative: false } taken)
+            {
+                var job = new { queue = "work", job = taken.Fields[0].AsLong(), token = taken.Fields[token].AsLong() };
+                Assert.Equal(CommandReplyKind.Executed, cluster.Await("complete", job, seconds: 8));
+                jobs++;
+            }
+
+            return rollouts.Count(static one => !one.Follow()) == 0 && jobs == Jobs && cluster.IsQuiet;
+        }
     }
 
     /// <summary>Returns the coins that the accepted calls make: one for the refused message, and one for each circle.</summary>
     private static int SendCircles(PeerCluster cluster, Random random, HashSet<string> seen)
     {
         cluster.Execute("call", new { key = DrawKey(random), to = "z", method = "Refuse" });
-        cluster.Execute("order", new { key = DrawKey(random), count = 5 });
+        cluster.Execute("order", new { key = DrawKey(random), count = Jobs });
         var coins = 1;
         var pair = random.GetItems(Keys, 2);
 

@@ -1,8 +1,7 @@
-using Csmr.Grains.Calls;
-using Csmr.Grains.Routing;
+using Csmr.Calls;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Csmr.Cluster.Tests.Calls;
+namespace Csmr.Unit.Tests.Entities.Messages;
 
 /// <summary>G13.</summary>
 public sealed class ExpectedSwitchTests
@@ -13,12 +12,12 @@ public sealed class ExpectedSwitchTests
         var clock = new FakeTimeProvider();
         var switches = new ExpectedSwitches(TimeSpan.FromSeconds(5), clock);
         var group = new GroupId("senders");
-        var announced = new BuildStatus("second", "first") { IsSwitching = true };
+        var announced = ("first", "second");
 
         Assert.True(switches.IsAwaited(group, announced));
         clock.Advance(TimeSpan.FromSeconds(6));
         Assert.False(switches.IsAwaited(group, announced));
         Assert.True(switches.IsAwaited(new GroupId("halls"), announced));
-        Assert.True(switches.IsAwaited(group, announced with { Running = "third" }));
+        Assert.True(switches.IsAwaited(group, ("first", "third")));
     }
 }

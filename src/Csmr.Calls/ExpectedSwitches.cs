@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
-using Csmr.Calls;
-using Csmr.Grains.Routing;
 
-namespace Csmr.Grains.Calls;
+namespace Csmr.Calls;
 
 /// <summary>
 /// G13: calls wait for a switch of builds only for a bounded time, whatever the leader says. A leader of an older release announces its
@@ -10,20 +8,22 @@ namespace Csmr.Grains.Calls;
 /// </summary>
 internal sealed class ExpectedSwitches(TimeSpan patience, TimeProvider clock)
 {
-    private readonly ConcurrentDictionary<GroupId, (string? From, string To, Deadline End)> _announced = new();
+    private readonly ConcurrentDictionary<GroupId, ((string? From, string To) Switch, Deadline End)> _announced = new();
 
     /// <summary>Whether calls wait for the switch that a group's leader announces.</summary>
-    public bool IsAwaited(GroupId group, BuildStatus? code)
+    /// <param name="group">The group.</param>
+    /// <param name="announced">The builds of the switch; null if the leader announces none.</param>
+    public bool IsAwaited(GroupId group, (string? From, string To)? announced)
     {
-        if (code is not { IsSwitching: true })
+        if (announced is not { } next)
         {
             _announced.TryRemove(group, out _);
             return false;
         }
 
-        if (!_announced.TryGetValue(group, out var known) || known.From != code.Named || known.To != code.Running)
+        if (!_announced.TryGetValue(group, out var known) || known.Switch != next)
         {
-            known = _announced[group] = (code.Named, code.Running, Deadline.After(patience, clock));
+            known = _announced[group] = (next, Deadline.After(patience, clock));
         }
 
         return !known.End.IsOver;
