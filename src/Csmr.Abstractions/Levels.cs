@@ -224,8 +224,8 @@ public static class Levels
     /// <summary>An operator can list and drop waiting messages.</summary>
     public const int DropsWaitingMessages = 10;
 
-    /// <summary>A replica whose server is full tells the others. No replica answers differently for it.</summary>
-    public const int TellsShortages = 10;
+    /// <summary>A replica whose server is full tells the others, and gateways then refuse new data.</summary>
+    public const int RefusesWhenFull = 10;
 
     /// <summary>A command can forbid its entity to grow. So a full group can execute the calls that free room.</summary>
     public const int ForbidsGrowth = 10;

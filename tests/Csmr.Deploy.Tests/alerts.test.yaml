@@ -205,6 +205,23 @@ tests:
           - exp_labels: {severity: critical, namespace: shop, job: csmr, silo: n2}
             exp_annotations: {summary: 'The memory of server n2 is full, so its groups refuse new data.'}
 
+  - name: the disk of one server fills, and that of another one is full
+    interval: 1m
+    input_series:
+      - {series: 'csmr_disk_fill{namespace="shop", job="csmr", silo="n1"}', values: '0.9x20'}
+      - {series: 'csmr_disk_fill{namespace="shop", job="csmr", silo="n2"}', values: '0.8x12 1.1x7'}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: CsmrDiskFills
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, job: csmr, silo: n1}
+            exp_annotations: {summary: 'The disk of server n1 has 90% of the data that it may have.'}
+      - eval_time: 15m
+        alertname: CsmrDiskFull
+        exp_alerts:
+          - exp_labels: {severity: critical, namespace: shop, job: csmr, silo: n2}
+            exp_annotations: {summary: 'The disk of server n2 is full.'}
+
   - name: a later call and a duty keep failing, and others have failed once
     interval: 1m
     input_series:

@@ -4,13 +4,15 @@ using Csmr.Harness.Clusters;
 
 namespace Csmr.EndToEnd.Tests;
 
-/// <summary>A replica's small file system becomes full while the group serves, and gets space again later.</summary>
+/// <summary>A small file system becomes full while the group serves, and gets space again later.</summary>
 [Collection(AloneCollection.Name)]
 [Trait("Long", "surroundings")]
 public sealed class FullDiskTests(ITestOutputHelper output)
 {
     private const int Writers = 4;
     private const int PutsMax = 4_000;
+    private const string OneReplica =
+        "{apiVersion: csmr/v3, kind: Composition, metadata: {name: full}, services: {store: {machine: kv, f: 0}}, expose: [store]}";
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
     private static readonly string Value = new('v', 200_000);
@@ -58,6 +60,61 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         finally
         {
             await Tool.RunAsync("umount", "--lazy", directory.Path);
+        }
+    }
+
+    [Fact]
+    public async Task Server_WhoseDiskIsNearlyFull_RefusesNewData_Restarts_AndHasRoomAfterDeletions()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "mounting needs root");
+        using var directory = new TemporaryDirectory();
+        await Tool.RunAsync("mount", "-t", "tmpfs", "-o", "size=700m", "csmr", directory.Path);
+        try
+        {
+            await File.WriteAllTextAsync(directory.Sub("csmr.yaml"), OneReplica, TestContext.Current.CancellationToken);
+            string[] flags = ["--manifest", directory.Sub("csmr.yaml"), "--data", directory.Sub("data")];
+            int keys;
+            await using (var first = await ServerProcess.StartReadyAsync(flags))
+            {
+                keys = await FillAsync(first.Http);
+                var group = await first.Http.GetStringAsync(new Uri("/v1/groups/store", UriKind.Relative), TestContext.Current.CancellationToken);
+                Assert.Matches(@"""full"":""The disk of \w+ is full", group);
+                Assert.Matches("(?s)will soon be full.*is full: ", first.Output);
+                await first.KillAsync();
+            }
+
+            await using var second = await ServerProcess.StartReadyAsync(flags);
+            for (var key = 0; key < keys; key++)
+            {
+                using var deleted = await second.Http.PostAsJsonAsync("/v1/delete", new { key = $"a-{key}" }, TestContext.Current.CancellationToken);
+                Assert.True(deleted.IsSuccessStatusCode);
+            }
+
+            Assert.True(await Wait.UntilAsync(Limit, () => TryPutAsync(second.Http, "again")));
+            Assert.DoesNotContain("No space left", second.Output, StringComparison.Ordinal);
+        }
+        finally
+        {
+            await Tool.RunAsync("umount", "--lazy", directory.Path);
+        }
+    }
+
+    /// <summary>Puts until the refusals last, and returns the number of keys. A snapshot frees the log, so the first ones end again.</summary>
+    private static async Task<int> FillAsync(HttpClient http)
+    {
+        var keys = 0;
+        var doneAt = DateTime.UtcNow;
+        Assert.True(await Wait.SparinglyAsync(Limit, IsFullAsync, TestContext.Current.CancellationToken));
+        return keys;
+
+        async Task<bool> IsFullAsync()
+        {
+            for (; await TryPutAsync(http, $"a-{keys}"); keys++)
+            {
+                doneAt = DateTime.UtcNow;
+            }
+
+            return DateTime.UtcNow - doneAt > TimeSpan.FromSeconds(15);
         }
     }
 

@@ -142,11 +142,12 @@ public sealed class FullServerTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task LaterCalls_ThatDelete_RunAboveTheSecondMark()
+    public async Task AboveTheSecondMark_LaterCallsThatDeleteRun_AndARestoreFails()
     {
         await using var server = await StartAsync();
         var http = server.Http;
         Assert.Equal("", await CallAsync(http, "write", new { key = "note", chars = 10 }));
+        Assert.Contains("\"done\"", await RunJobAsync(http, "checkpoints", new { id = "early" }), StringComparison.Ordinal);
         Assert.Equal("", await CallAsync(http, "erase-when-short", new { key = "note" }));
         Assert.Equal("", await CallAsync(http, "spread", new { key = "start", number = 0 }));
         await UntilAsync(() => HasStoppedAsync(http));
@@ -155,6 +156,9 @@ public sealed class FullServerTests(ITestOutputHelper output) : IDisposable
         await UntilAsync(async () => !await HasTextAsync(http, "note"));
 
         Assert.Equal("storage-full", await CallAsync(http, "set", new { key = "note", chars = 10 }));
+        Assert.Contains("is full", await RunJobAsync(http, "checkpoints/early/restore", new { }), StringComparison.Ordinal);
+        Assert.False(await HasTextAsync(http, "note"));
+        Assert.Contains("\"code\":\"full\"", await http.GetStringAsync("/v1/overview", Cancellation), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -199,6 +203,19 @@ public sealed class FullServerTests(ITestOutputHelper output) : IDisposable
             HttpStatusCode.TooManyRequests => JsonElement.Parse(text).GetProperty("code").GetString()!,
             _ => text,
         };
+    }
+
+    /// <summary>Returns the job as JSON when it has ended.</summary>
+    private static async Task<string> RunJobAsync(HttpClient http, string route, object body)
+    {
+        using var begun = await http.PostAsJsonAsync($"/v1/{route}", body, Cancellation);
+        var job = "";
+        await UntilAsync(async () =>
+        {
+            job = await http.GetStringAsync(begun.Headers.Location, Cancellation);
+            return !job.Contains("\"running\"", StringComparison.Ordinal);
+        });
+        return job;
     }
 
     private static async Task UntilAsync(Func<Task<bool>> isThere) => Assert.True(await Wait.SparinglyAsync(Limit, isThere, Cancellation));

@@ -126,6 +126,18 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The memory of server {{ $labels.silo }} is full, so its groups refuse new data.'
+      - alert: CsmrDiskFills
+        expr: max by (namespace, job, silo) (csmr_disk_fill) > 0.85
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The disk of server {{ $labels.silo }} has {{ $value | humanizePercentage }} of the data that it may have.'
+      - alert: CsmrDiskFull
+        expr: max by (namespace, job, silo) (csmr_disk_fill) >= 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The disk of server {{ $labels.silo }} is full.'
       - alert: CsmrStateLarge
         expr: max by (namespace, job, group) (csmr_replica_state_bytes) > 1e9
         for: 10m

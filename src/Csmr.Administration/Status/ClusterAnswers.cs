@@ -76,6 +76,9 @@ public sealed record GroupAnswer : GroupSummary
     [Description("The oldest atomic call that holds keys, if it has waited for another group for seconds."), JsonPropertyOrder(1)]
     public PendingCall? Stuck { get; init; }
 
+    [Description("The reason why the group refuses new data, and the remedy. Present only in that case."), JsonPropertyOrder(1)]
+    public string? Full { get; init; }
+
     [Description("The number of its configuration; 0 for the initial one."), JsonPropertyOrder(1)]
     public long Configuration { get; init; }
 

@@ -174,6 +174,11 @@ internal static class GroupCommands
 
     private static void PrintCalls(Screen screen, GroupAnswer group)
     {
+        if (group.Full is { } reason)
+        {
+            screen.Print($"{group.Group}: refuses new data. {reason}");
+        }
+
         if (group.Stuck is { } call)
         {
             screen.Print($"{group.Group}: {call.DescribeWait()}");

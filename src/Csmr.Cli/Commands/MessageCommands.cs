@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Csmr.Administration.Status;
 using Csmr.Cli.Calls;
+using Csmr.Composition.Findings;
 
 namespace Csmr.Cli.Commands;
 
@@ -124,6 +125,13 @@ internal static class MessageCommands
             if (page is null)
             {
                 return answer.Tell(screen);
+            }
+
+            string[] services = [.. page.Groups.Select(static one => one.Group.Split('.')[0]).Distinct()];
+            if (!services.Contains(chosen.Service))
+            {
+                screen.Tell($"csmr: '{chosen.Service}' is no service of entities: {Suggestion.Among(chosen.Service, "there are", services)}");
+                return ExitCode.Bad;
             }
 
             keys.AddRange(page.Failed.Where(chosen.Has).Select(static one => one.Key));

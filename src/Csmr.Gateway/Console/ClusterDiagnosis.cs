@@ -116,8 +116,9 @@ internal sealed record DiagnosedGroup(GroupStatus Status, GroupProblem Problem, 
 }
 
 /// <summary>The state of the cluster in one word, with what it is about. The page makes a sentence of it.</summary>
-/// <param name="Code"><c>group-hangs</c>, <c>lost</c>, <c>no-leader</c>, <c>call-stuck</c>, <c>stopped</c>, <c>replica-hangs</c>,
-/// <c>emptied</c>, <c>lacks-build</c>, <c>node-down</c>, <c>replica-down</c>, <c>behind</c>, <c>starting</c> or <c>well</c>.</param>
+/// <param name="Code"><c>group-hangs</c>, <c>lost</c>, <c>no-leader</c>, <c>call-stuck</c>, <c>full</c>, <c>stopped</c>,
+/// <c>replica-hangs</c>, <c>emptied</c>, <c>lacks-build</c>, <c>node-down</c>, <c>replica-down</c>, <c>behind</c>, <c>starting</c> or
+/// <c>well</c>.</param>
 internal sealed record ClusterDiagnosis(string Code)
 {
     /// <summary>The groups, the worst first.</summary>
@@ -160,7 +161,7 @@ internal sealed record ClusterDiagnosis(string Code)
         var silent = replicas.GroupBy(static one => one.Replica.Entry.Node, StringComparer.Ordinal)
             .Where(static node => node.All(static one => one.Replica.State == ReplicaState.Down))
             .Select(static node => node.Key).Order(StringComparer.Ordinal).ToArray();
-        if (FindFailingCalls(groups, silent) is { } failing)
+        if ((FindFailingCalls(groups, silent) ?? FindFull(groups)) is { } failing)
         {
             return failing;
         }
@@ -226,6 +227,23 @@ internal sealed record ClusterDiagnosis(string Code)
         }
 
         return wait is null ? null : new ClusterDiagnosis("call-stuck") { Groups = groups, Group = stuck[0].Status.Id.Name, Detail = wait };
+    }
+
+    private static ClusterDiagnosis? FindFull(DiagnosedGroup[] groups)
+    {
+        var full = Array.FindAll(groups, static group => ClusterAnswers.FindShortage(group.Status) is not null);
+        if (full is not [{ Status: var first }, ..])
+        {
+            return null;
+        }
+
+        return new ClusterDiagnosis("full")
+        {
+            Groups = groups,
+            Group = first.Id.Name,
+            Detail = ClusterAnswers.FindShortage(first),
+            Count = full.Length,
+        };
     }
 
     private static bool LacksBuild(DiagnosedReplica replica) => replica.Entry.Status?.Code?.Missing is not null;

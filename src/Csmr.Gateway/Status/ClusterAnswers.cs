@@ -32,6 +32,7 @@ internal static class ClusterAnswers
             Trouble = group.Trouble,
             Lost = group.IsLost ? true : null,
             Stuck = FindStuck(group),
+            Full = FindShortage(group),
             Configuration = group.Configuration,
             GroupTimeMs = group.TimeMs > 0 ? group.TimeMs : null,
             Pending = pending is null ? null : Of(pending),
@@ -49,6 +50,8 @@ internal static class ClusterAnswers
         : new(keys.Home, keys.From.Length == 0 ? "" : HiddenKey, keys.To is null ? null : HiddenKey, keys.Group, keys.Moves);
 
     public static PendingCall? FindStuck(GroupStatus group) => group.FindLeader()?.Stuck is { } call ? Of(call) : null;
+
+    public static string? FindShortage(GroupStatus group) => group.FindLeader()?.WhyFull;
 
     private static T Summarize<T>(GroupPlan group, GroupStatus? status)
         where T : GroupSummary, new() => new()

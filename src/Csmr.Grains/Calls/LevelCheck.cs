@@ -23,9 +23,11 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, GatewaySt
             || (operation.Level > Levels.First && leaders.Level < operation.Level));
 
     /// <summary>Returns the refusal; null if the call may go on.</summary>
-    public async ValueTask<CallReply?> RefuseAsync(Call call)
+    /// <param name="call">The call.</param>
+    /// <param name="name">What its caller has asked for, if that is not the operation's name.</param>
+    public async ValueTask<CallReply?> RefuseAsync(Call call, string? name = null)
     {
-        var name = call.Plan.UniqueName;
+        name ??= call.Plan.UniqueName;
         foreach (var (id, version) in call.Run.Versions)
         {
             if (groups.Find(id) is { } group

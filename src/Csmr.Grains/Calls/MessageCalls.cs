@@ -19,7 +19,7 @@ internal sealed class MessageCalls(
     public async Task<(CallReply Reply, Value Result)> RunAsync(OperationPlan operation)
     {
         var call = MessagePlans.Bind(operation, locations, clock);
-        var reply = await _levels.RefuseAsync(call) ?? await RefuseFullAsync(call) ?? await _steps.RunAsync(call);
+        var reply = await _levels.RefuseAsync(call, "csmr messages") ?? await RefuseFullAsync(call) ?? await _steps.RunAsync(call);
         return (reply, reply.Status == CallStatus.Done ? call.Run.Result().Fields[0] : Value.Null);
     }
 

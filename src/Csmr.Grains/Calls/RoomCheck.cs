@@ -5,7 +5,10 @@ using Csmr.Replication.Machine;
 
 namespace Csmr.Grains.Calls;
 
-/// <summary>FS1: refuses a call that would add data to a full group, before any group gets it.</summary>
+/// <summary>
+/// FS1: refuses a call that may add data to a full group, before any group gets it. A small call of one entity goes on with
+/// <see cref="Command.MustNotGrow"/> instead, because only its execution shows whether it adds data.
+/// </summary>
 internal sealed class RoomCheck(GroupClient groups, TimeProvider clock)
 {
     // A call that its group refuses has taken room in the log.

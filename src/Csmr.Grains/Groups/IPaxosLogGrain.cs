@@ -95,10 +95,11 @@ internal interface IPaxosLogGrain : IGrainWithStringKey
 
     /// <summary>Another replica tells of its shortage, each second while it lasts.</summary>
     /// <param name="node">Its node.</param>
-    /// <param name="shortage">Null if it has ended.</param>
+    /// <param name="memory">That of its memory or its state; null if there is none.</param>
+    /// <param name="disk">That of its disk; null if there is none.</param>
     /// <returns>Completes at once.</returns>
     [Alias("Shortage"), OneWay]
-    Task NoteShortageAsync(string node, Shortage? shortage);
+    Task NoteShortageAsync(string node, Shortage? memory, Shortage? disk);
 
     /// <summary>Starts a replica here, which joins the group as a learner.</summary>
     /// <param name="id">Its id, which no replica had before.</param>

@@ -59,6 +59,7 @@ public static class CsmrSiloBuilderExtensions
         silo.Services.AddSingleton<FormationMonitor>();
         silo.Services.AddHostedService<FormedGroupsLoop>();
         silo.Services.AddHostedService<MemoryLoop>();
+        silo.Services.AddHostedService<DiskLoop>();
         silo.Services.AddSingleton<ICompositeLanguage, CompositeLanguage>();
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, StaleDiskCheck>();
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, ReplicaLifecycle>();

@@ -36,6 +36,7 @@ internal sealed partial class LocalReplicas
     {
         Cuts = new CutStore(clock);
         Memory = new ServerMemory(silo.Name, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, options.Value.MemoryFullPercent);
+        Disk = new ServerDisk(silo.Name);
         Verifications = new VerificationStore(clock);
         Counters = ports.Plan.Balance is { } balance && (balance.SpreadsLeaders || ports.Plan.Groups.Any(static group => group.IsSpare))
             ? ports.Plan.Groups.ToDictionary(static group => group.Id, static _ => new CallCounter())
@@ -88,6 +89,11 @@ internal sealed partial class LocalReplicas
     public IdleReplicas Idle { get; } = new();
 
     public ServerMemory Memory { get; }
+
+    public ServerDisk Disk { get; }
+
+    /// <inheritdoc cref="ReplicaPorts.MeasureDisk"/>
+    public Func<Space?>? MeasureDisk => _ports.MeasureDisk;
 
     /// <summary>The cuts of states for checkpoints and moves.</summary>
     public CutStore Cuts { get; }

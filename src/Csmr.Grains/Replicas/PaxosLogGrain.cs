@@ -3,6 +3,7 @@ using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas.Membership;
+using Csmr.Grains.Replicas.Room;
 using Csmr.Grains.Replicas.Snapshots;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
@@ -117,9 +118,9 @@ internal sealed class PaxosLogGrain(
 
     public Task<bool> HandOverAsync(string? to) => Running?.HandOverAsync(to) ?? Task.FromResult(to is null);
 
-    public Task NoteShortageAsync(string node, Shortage? shortage)
+    public Task NoteShortageAsync(string node, Shortage? memory, Shortage? disk)
     {
-        _replica?.Room.NotePeer(node, shortage);
+        _replica?.Room.NotePeer(node, new RoomReport(memory, disk));
         return Task.CompletedTask;
     }
 

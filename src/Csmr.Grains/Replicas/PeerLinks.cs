@@ -96,6 +96,9 @@ internal sealed class PeerLinks
         }
     }
 
+    /// <summary>Finds the node of another replica; null if its server is not in the cluster now.</summary>
+    public string? FindRunningNode(ReplicaId id) => FindPeer(id) is { } peer && _silos.Find(peer.Node) is not null ? peer.Node : null;
+
     /// <summary>Wakes another replica, one-way.</summary>
     public void Wake(ReplicaId id)
     {

@@ -78,7 +78,7 @@ internal sealed partial class RunningReplica
         _reads = new ReadGuard(() => Hangs.LongCalls, clock);
         _snapshots = new SnapshotScheduler(
             node, group, local, IsWitness ? null : executor, () => _execution.AppliedUpTo, Step, clock) { Hangs = Hangs };
-        Room = new ReplicaRoom(node, local.Silo, _peers, () => _snapshots.Shortage, clock);
+        Room = new ReplicaRoom(node, local.Silo, _peers, () => _snapshots.Room, clock);
         _execution.FindShortage = () => Room.Shortage;
         _transfer = new SnapshotTransfer(group, local, _peers, Step, _snapshots.Request) { MaySend = Trust.MaySend };
         _runner = new EffectRunner(node, group.Id, local.GetJournal(group), _peers, _execution, _transfer, _pending, fail);

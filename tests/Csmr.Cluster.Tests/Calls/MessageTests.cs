@@ -62,6 +62,7 @@ public sealed class MessageTests
 
         const string Listed = @"boxes bob \d+ -> letterbox shut: Put \{""number"":1\}\n  dead after attempt \d: shut: It is shut\.";
         await rest.RequireAsync(ExitCode.Good, Listed, "messages", "list");
+        await rest.RequireAsync(ExitCode.Bad, "'boxs' is no service of entities", "messages", "drop", "boxs", "--waiting");
         await rest.RequireAsync(ExitCode.Bad, "has no such dead message", "messages", "drop", "boxes", "tom", "999999");
         await rest.RequireAsync(ExitCode.Good, "drop boxes tom: 1 message", "messages", "drop", "boxes", "tom");
         await CallAsync(cluster, "open", new { key = "shut" });

@@ -39,7 +39,7 @@ internal abstract class FakeReplica : IPaxosLogGrain
 
     public Task PinLeaderAsync(string leader) => throw new NotSupportedException();
 
-    public Task NoteShortageAsync(string node, Shortage? shortage) => throw new NotSupportedException();
+    public Task NoteShortageAsync(string node, Shortage? memory, Shortage? disk) => throw new NotSupportedException();
 
     public Task<string?> JoinAsync(int id, bool isWitness, byte[] ticket, long lastReset) => throw new NotSupportedException();
 

@@ -5,7 +5,7 @@ using Csmr.Services;
 
 namespace Csmr.Cluster.Tests.Replicas;
 
-/// <summary>FS1 and FS2 without silos.</summary>
+/// <summary>FS1 to FS3 without silos.</summary>
 public sealed class RoomTests
 {
     private const long Mib = 1 << 20;
@@ -41,6 +41,55 @@ public sealed class RoomTests
         memory.Note(liveMib * Mib);
 
         Assert.Equal(isSevere, memory.Shortage?.IsSevere);
+    }
+
+    [Theory]
+    [InlineData(10_000, 1_257, null, true)]
+    [InlineData(10_000, 1_256, false, true)]
+    [InlineData(10_000, 1_128, true, true)]
+    [InlineData(1_000_000, 50_000, null, false)]
+    [InlineData(2_000, 1_900, null, false)]
+    public void Disk_IsFull_IfItLacksRoomForItsSnapshotsAndAMargin(int mib, int freeMib, bool? isSevere, bool isNearlyFull)
+    {
+        var disk = new ServerDisk("n1");
+        disk.Note(new Space((mib - freeMib) * Mib, mib * Mib), snapshotBytes: 1000 * Mib, isWritingSnapshot: false);
+
+        Assert.Equal((isSevere, isNearlyFull), (disk.Shortage?.IsSevere, disk.IsNearlyFull));
+        Assert.Equal(isSevere is not null, disk.Fill >= 1);
+    }
+
+    [Theory]
+    [InlineData(1_500, false)]
+    [InlineData(1_200, true)]
+    public void Disk_WhileASnapshotIsWritten_StaysAsFullAsBefore(int freeMib, bool isFull)
+    {
+        var disk = new ServerDisk("n1");
+        disk.Note(new Space((10_000 - freeMib) * Mib, 10_000 * Mib), 1000 * Mib, isWritingSnapshot: false);
+        disk.Note(new Space((10_000 - freeMib + 900) * Mib, 10_000 * Mib), 1000 * Mib, isWritingSnapshot: true);
+
+        Assert.Equal(isFull, disk.Shortage is not null);
+    }
+
+    /// <summary>A letter for each voter: it has room, is full, is severely full, or is down.</summary>
+    [Theory]
+    [InlineData("rrs", null)]
+    [InlineData("rdd", null)]
+    [InlineData("rfs", false)]
+    [InlineData("rfd", false)]
+    [InlineData("rsd", true)]
+    [InlineData("fss", true)]
+    [InlineData("f", false)]
+    [InlineData("rrrss", null)]
+    public void Group_IsFull_IfNoMajorityRunsWithRoomOnItsDisks(string voters, bool? isSevere)
+    {
+        var reports = voters.Select(static RoomReport? (voter) => voter switch
+        {
+            'r' => default(RoomReport),
+            'd' => null,
+            _ => new RoomReport(Memory: null, new Shortage("Full.", IsSevere: voter == 's')),
+        });
+
+        Assert.Equal(isSevere, RoomReport.JudgeDisks([.. reports])?.IsSevere);
     }
 
     /// <summary>Callers write 100 MiB in each second in which they may, and a snapshot takes so many seconds.</summary>

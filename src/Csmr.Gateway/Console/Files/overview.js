@@ -39,6 +39,9 @@ function diagnose({ state, nodes, groupCount }) {
           + state.detail, 'bad'];
     case 'call-stuck':
       return [`A call is stuck in ${state.group}`, `${state.detail} Calls on these keys fail. Other keys are not affected.`, 'bad'];
+    case 'full':
+      return [state.count === 1 ? `${state.group} refuses new data` : `${count(state.count)} of ${some(groupCount, 'group')} refuse new data`,
+        `${state.detail} Reads and deletions go on.`, 'bad'];
     case 'group-hangs':
       return [`A method hangs in ${state.group}`,
         `${state.detail} Reads and writes that need the group fail. The log of ${node} says what to do.`, 'bad'];

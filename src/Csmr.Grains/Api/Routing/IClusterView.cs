@@ -270,6 +270,9 @@ public sealed record ReplicaStatus
     [Id(44)]
     internal byte[]? PackedSuspicion { get; init; }
 
+    /// <summary>Why the group refuses new data, and what to do; null if it has room.</summary>
+    public string? WhyFull => Shortage?.Reason;
+
     /// <summary>What it may pass on, by the verdicts that it knows.</summary>
     public Trust Trust => Suspicion.GetTrust(new ReplicaId(Replica));
 

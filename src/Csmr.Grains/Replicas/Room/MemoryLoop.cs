@@ -114,7 +114,7 @@ internal sealed partial class MemoryLoop(LocalReplicas local, LoopContext contex
         Message = "The objects of {Silo} take {Mib} MiB. At {FullMib} MiB it refuses new data (docs/operate/failures.md)")]
     private partial void LogFilling(string silo, long mib, long fullMib);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Reason} Until then, its groups answer reads and deletions, and refuse new data")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Reason} Its groups refuse new data, unless an upgrade is not finished")]
     private partial void LogFull(string reason);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "The memory of {Silo} has room again")]

@@ -5,35 +5,47 @@ using Csmr.Replication.Paxos;
 namespace Csmr.Grains.Replicas.Room;
 
 /// <summary>
-/// FS1: knows whether a replica or one of its peers is full. One full replica is enough, because it cannot leave out an entry that the
-/// others have. Used within the log grain's turns only.
+/// FS1 to FS3: knows whether a group is full, from the reports of its replicas. One replica without memory is enough, because it could not
+/// start again. A replica without disk only stops until there is room, so there a majority decides. Used within the log grain's turns only.
 /// </summary>
-/// <param name="findOwn">Finds this replica's shortage.</param>
-internal sealed class ReplicaRoom(ILogNode node, string silo, PeerLinks peers, Func<Shortage?> findOwn, TimeProvider clock)
+/// <param name="findOwn">Finds this replica's shortages.</param>
+internal sealed class ReplicaRoom(ILogNode node, string silo, PeerLinks peers, Func<RoomReport> findOwn, TimeProvider clock)
 {
     private static readonly TimeSpan ReportPause = TimeSpan.FromSeconds(1);
 
     // A replica that is down or removed holds nothing up.
     private static readonly TimeSpan ReportLife = TimeSpan.FromSeconds(10);
 
-    private readonly Dictionary<string, (Shortage Shortage, Deadline End)> _ofPeers = new(StringComparer.Ordinal);
-    private Shortage? _reported;
+    private readonly Dictionary<string, (RoomReport Report, Deadline End)> _ofPeers = new(StringComparer.Ordinal);
+    private RoomReport _reported;
     private Deadline _nextReport;
 
-    /// <summary>The worst shortage of the group; null if all its replicas have room.</summary>
-    public Shortage? Shortage => _ofPeers.Count == 0
-        ? findOwn()
-        : _ofPeers.Values.Select(static peer => peer.Shortage).Aggregate(findOwn(), Shortage.Worse);
-
-    public void NotePeer(string peer, Shortage? shortage)
+    /// <summary>The worst shortage of the group; null if it has room.</summary>
+    public Shortage? Shortage
     {
-        if (shortage is null)
+        get
+        {
+            var own = FindOwn();
+            if (own.HasRoom && _ofPeers.Count == 0)
+            {
+                return null;
+            }
+
+            var ofMemory = _ofPeers.Values.Select(static peer => peer.Report.Memory).Aggregate(own.Memory, Shortage.Worse);
+            var voters = node.Configuration.Members.Where(static member => !member.IsLearner);
+            return Shortage.Worse(ofMemory, RoomReport.JudgeDisks([.. voters.Select(member => FindReport(member, own))]));
+        }
+    }
+
+    public void NotePeer(string peer, RoomReport report)
+    {
+        if (report.HasRoom)
         {
             _ofPeers.Remove(peer);
         }
         else
         {
-            _ofPeers[peer] = (shortage, Deadline.After(ReportLife, clock));
+            _ofPeers[peer] = (report, Deadline.After(ReportLife, clock));
         }
     }
 
@@ -47,13 +59,25 @@ internal sealed class ReplicaRoom(ILogNode node, string silo, PeerLinks peers, F
             }
         }
 
-        var own = findOwn();
-        var isDue = own?.IsSevere != _reported?.IsSevere || (own is not null && _nextReport.IsOver);
-        if (isDue && node.InForce.Level >= Levels.TellsShortages)
+        var own = FindOwn();
+        if (!own.IsAsGraveAs(_reported) || (!own.HasRoom && _nextReport.IsOver))
         {
             _reported = own;
             _nextReport = Deadline.After(ReportPause, clock);
-            peers.Broadcast(peer => _ = peer.NoteShortageAsync(silo, own));
+            peers.Broadcast(peer => _ = peer.NoteShortageAsync(silo, own.Memory, own.Disk));
         }
+    }
+
+    // Until the upgrade is finished, a group takes all writes that the old release takes.
+    private RoomReport FindOwn() => node.InForce.Level >= Levels.RefusesWhenFull ? findOwn() : default;
+
+    private RoomReport? FindReport(Member member, RoomReport own)
+    {
+        if (member.Id == node.Options.Self)
+        {
+            return own;
+        }
+
+        return peers.FindRunningNode(member.Id) is { } running ? _ofPeers.GetValueOrDefault(running).Report : null;
     }
 }

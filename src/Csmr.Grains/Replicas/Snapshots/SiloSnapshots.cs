@@ -10,6 +10,11 @@ internal sealed class SiloSnapshots
     private long _allBytes;
     private int _isBusy;
 
+    /// <summary>The size of the newest snapshots of all replicas.</summary>
+    public long AllBytes => Interlocked.Read(ref _allBytes);
+
+    public bool IsBusy => Volatile.Read(ref _isBusy) == 1;
+
     /// <summary>Begins a snapshot, unless another replica takes one. After a success, the caller must call <see cref="End"/>.</summary>
     /// <returns>Whether the replica may take it.</returns>
     public bool TryBegin() => Interlocked.Exchange(ref _isBusy, 1) == 0;
@@ -31,7 +36,7 @@ internal sealed class SiloSnapshots
     /// <param name="options">The lower limit, and the share of the snapshots.</param>
     /// <returns>The size in bytes.</returns>
     public long ComputeDueBytes(ReplicaOptions options) =>
-        Math.Max(options.SnapshotJournalBytes, Interlocked.Read(ref _allBytes) * options.SnapshotJournalPercent / 100);
+        Math.Max(options.SnapshotJournalBytes, AllBytes * options.SnapshotJournalPercent / 100);
 
     private void SetBytes(GroupId group, long bytes)
     {

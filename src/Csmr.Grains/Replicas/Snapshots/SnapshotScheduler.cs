@@ -64,14 +64,16 @@ internal sealed class SnapshotScheduler(
     /// </summary>
     public BuildWatch? Builds { get; set; }
 
-    /// <summary>Why this replica can take no more data; null if it has room. A witness has no state.</summary>
-    public Shortage? Shortage => executor is null ? null : Shortage.Worse(local.Memory.Shortage, _ofState);
+    /// <summary>Why this replica can take no more data. A witness has no state in memory.</summary>
+    public RoomReport Room => new(executor is null ? null : Shortage.Worse(local.Memory.Shortage, _ofState), Disk?.Shortage);
 
     /// <summary>Completes when no snapshot is being taken.</summary>
     public Task Taking { get; private set; } = Task.CompletedTask;
 
     /// <summary>Whether a snapshot is being taken, or waits for its turn.</summary>
     public bool HasWork => _isWanted || !Taking.IsCompleted;
+
+    private ServerDisk? Disk => group.Durability == Durability.Memory ? null : local.Disk;
 
     /// <summary>
     /// Requests a snapshot for a peer. An idle group would take none by itself. Repeated requests for one slot lead to one snapshot.
@@ -118,8 +120,8 @@ internal sealed class SnapshotScheduler(
         var entries = executor is null ? 0 : node.Status.ChosenUpTo.Number - newest.Number;
         var isDue = Math.Max(_journal.HeldBytes(group.Id), entries * EntryBytes) >= ComputeDueBytes();
 
-        // A snapshot frees the memory of the log, and shows what deletions have freed.
-        var needsRoom = entries > 0 && (size.NeedsSnapshot || (Shortage is not null && _nextWhileFull.IsOver));
+        // A snapshot frees the room of the log, and shows what deletions have freed.
+        var needsRoom = entries > 0 && (size.NeedsSnapshot || (!Room.HasRoom && _nextWhileFull.IsOver));
         var isAwaited = _requested > newest || Builds is { AwaitsSnapshot: true } || needsRoom;
         _isWanted = isDue || (isAwaited && !node.HasDroppedState);
         if (_isWanted)
@@ -167,6 +169,7 @@ internal sealed class SnapshotScheduler(
     private long ComputeDueBytes()
     {
         var bytes = Math.Min(local.Snapshots.ComputeDueBytes(local.Options), local.Memory.LogBytesMax);
+        bytes = Math.Min(bytes, Disk?.LogBytesMax ?? long.MaxValue);
         var members = node.Configuration.Members;
         return _hasTaken ? bytes : bytes * (1 + members.Count(member => member.Id.Ordinal < node.Options.Self.Ordinal)) / Math.Max(1, members.Count);
     }
