@@ -37,14 +37,9 @@ public static class VersusCommand
                 new ContestOptions(result.GetValue(pairs), TimeSpan.FromSeconds(result.GetValue(seconds)), result.GetValue(clients)!), await Machine.FindAsync(), Results.Empty, static _ => { });
             var hasPairs = result.GetValue(atomic)
                 || Array.Exists(result.GetValue(loads)!, static load => load.EndsWith(Loads.Pair.Name, StringComparison.Ordinal));
-            var composition = hasPairs ? CsmrSystem.Pairs : CsmrSystem.Plain;
-            var apiVersion = "csmr/v1";
-            if (result.GetValue(messages))
-            {
-                composition = MessageVersus.Composition;
-                apiVersion = "csmr/v3";
-            }
-
+            var (composition, apiVersion) = result.GetValue(messages)
+                ? (MessageVersus.Composition, "csmr/v3")
+                : (hasPairs ? CsmrSystem.Pairs : CsmrSystem.Plain, "csmr/v1");
             await using var first = await CsmrSystem.StartAsync(composition, Console.WriteLine, place: null, apiVersion, cancellation);
             if (result.GetValue(hold))
             {
