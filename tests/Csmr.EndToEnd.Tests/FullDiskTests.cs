@@ -1,6 +1,8 @@
+using System.Net;
 using System.Net.Http.Json;
 using Csmr.Harness;
 using Csmr.Harness.Clusters;
+using Csmr.Mutation;
 
 namespace Csmr.EndToEnd.Tests;
 
@@ -11,8 +13,14 @@ public sealed class FullDiskTests(ITestOutputHelper output)
 {
     private const int Writers = 4;
     private const int PutsMax = 4_000;
-    private const string OneReplica =
-        "{apiVersion: csmr/v3, kind: Composition, metadata: {name: full}, services: {store: {machine: kv, f: 0}}, expose: [store]}";
+    private const string Pages = """
+        [Csmr.Entities.Entity] public sealed class Page
+        {
+            private string _text = "";
+            public void Put(string value) => _text = new string(value[0], 200_000);
+            public void Delete(Csmr.Entities.EntityContext context) => context.Delete();
+        }
+        """;
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
     private static readonly string Value = new('v', 200_000);
@@ -63,23 +71,39 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         }
     }
 
-    [Fact]
-    public async Task Server_WhoseDiskIsNearlyFull_RefusesNewData_Restarts_AndHasRoomAfterDeletions()
+    /// <summary>The method of the entity makes its state of a small entry of the log.</summary>
+    [Theory]
+    [InlineData("kv")]
+    [InlineData("page")]
+    public async Task Server_WhoseDiskIsNearlyFull_RefusesNewData_Restarts_AndHasRoomAfterDeletions(string machine)
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "mounting needs root");
         using var directory = new TemporaryDirectory();
         await Tool.RunAsync("mount", "-t", "tmpfs", "-o", "size=700m", "csmr", directory.Path);
         try
         {
-            await File.WriteAllTextAsync(directory.Sub("csmr.yaml"), OneReplica, TestContext.Current.CancellationToken);
+            SourceAssembly.Write(directory.Sub("Pages.dll"), Pages);
+            var manifest = $$"""
+                apiVersion: csmr/v3
+                kind: Composition
+                metadata: {name: full}
+                assemblies: [Pages.dll]
+                services: {store: {machine: {{machine}}, f: 0} }
+                expose: [store]
+                """;
+            await File.WriteAllTextAsync(directory.Sub("csmr.yaml"), manifest, TestContext.Current.CancellationToken);
+            var value = machine == "kv" ? Value : "v";
             string[] flags = ["--manifest", directory.Sub("csmr.yaml"), "--data", directory.Sub("data")];
             int keys;
             await using (var first = await ServerProcess.StartReadyAsync(flags))
             {
-                keys = await FillAsync(first.Http);
+                keys = await FillAsync(first.Http, value);
                 var group = await first.Http.GetStringAsync(new Uri("/v1/groups/store", UriKind.Relative), TestContext.Current.CancellationToken);
                 Assert.Matches(@"""full"":""The disk of \w+ is full", group);
                 Assert.Matches("(?s)will soon be full.*is full: ", first.Output);
+                using var checkpoint = await first.Http.PostAsJsonAsync("/v1/checkpoints", new { }, TestContext.Current.CancellationToken);
+                Assert.Equal(HttpStatusCode.Conflict, checkpoint.StatusCode);
+                Assert.DoesNotContain("No space left", first.Output, StringComparison.Ordinal);
                 await first.KillAsync();
             }
 
@@ -90,7 +114,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
                 Assert.True(deleted.IsSuccessStatusCode);
             }
 
-            Assert.True(await Wait.UntilAsync(Limit, () => TryPutAsync(second.Http, "again")));
+            Assert.True(await Wait.UntilAsync(Limit, () => TryPutAsync(second.Http, "again", value)));
             Assert.DoesNotContain("No space left", second.Output, StringComparison.Ordinal);
         }
         finally
@@ -100,7 +124,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     }
 
     /// <summary>Puts until the refusals last, and returns the number of keys. A snapshot frees the log, so the first ones end again.</summary>
-    private static async Task<int> FillAsync(HttpClient http)
+    private static async Task<int> FillAsync(HttpClient http, string value)
     {
         var keys = 0;
         var doneAt = DateTime.UtcNow;
@@ -109,7 +133,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
 
         async Task<bool> IsFullAsync()
         {
-            for (; await TryPutAsync(http, $"a-{keys}"); keys++)
+            for (; await TryPutAsync(http, $"a-{keys}", value); keys++)
             {
                 doneAt = DateTime.UtcNow;
             }
@@ -139,7 +163,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
             {
                 var number = Interlocked.Increment(ref count);
                 Assert.True(number < PutsMax, "the disk does not become full");
-                var isDone = await Wait.UntilAsync(Limit, () => TryPutAsync(http, $"a-{number}"));
+                var isDone = await Wait.UntilAsync(Limit, () => TryPutAsync(http, $"a-{number}", Value));
                 Assert.True(isDone, "the group goes on");
             }
         })));
@@ -152,9 +176,9 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         return answer.StartsWith("200", StringComparison.Ordinal);
     }
 
-    private static async Task<bool> TryPutAsync(HttpClient http, string key)
+    private static async Task<bool> TryPutAsync(HttpClient http, string key, string value)
     {
-        using var answer = await http.PostAsJsonAsync(new Uri("/v1/put", UriKind.Relative), new { key, value = Value });
+        using var answer = await http.PostAsJsonAsync(new Uri("/v1/put", UriKind.Relative), new { key, value });
         return answer.IsSuccessStatusCode;
     }
 }

@@ -38,7 +38,7 @@ public sealed class FullServerTests(ITestOutputHelper output) : IDisposable
                   - {call: store.put, with: {key: $in.key, value: 1}}
                   - {id: entry, call: audit.append, with: {entry: $in.key}}
                 return: $entry.index
-        expose: [audited, audit, jobs, notes]
+        expose: [audited, audit, jobs, notes, desk]
         """;
 
     private const string Source = """
@@ -67,6 +67,10 @@ public sealed class FullServerTests(ITestOutputHelper output) : IDisposable
                 context.Send<Note>($"later-{number}", nameof(Write), 200_000);
                 context.CallLater(nameof(Grow), System.TimeSpan.Zero, number + 1);
             }
+        }
+        [Operations] public static class Desk
+        {
+            public static void Fill(Note note, int chars) => note.Write(chars);
         }
         """;
 
@@ -101,6 +105,8 @@ public sealed class FullServerTests(ITestOutputHelper output) : IDisposable
             Assert.Equal("", await CallAsync(http, "get", new { key = "key-1" }));
             Assert.Equal("", await CallAsync(http, "take", new { queue = "mail" }));
             Assert.Equal("storage-full", await CallAsync(http, "set", new { key = "note", chars = 11 }, "third"));
+            Assert.Equal("storage-full", await CallAsync(http, "fill", new { note = "note", chars = 11 }));
+            Assert.Equal("", await CallAsync(http, "fill", new { note = "note", chars = 9 }));
             Assert.Equal("", await CallAsync(http, "write", new { key = "note", chars = 5 }));
             Assert.Equal("", await CallAsync(http, "set", new { key = "note", chars = 0 }));
             Assert.Matches("(?s)it refuses new data.*is full: its objects take", first.Output);

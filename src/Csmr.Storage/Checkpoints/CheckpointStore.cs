@@ -28,6 +28,22 @@ public sealed class CheckpointStore : ICheckpointStore, IDisposable
         directory.Files.SyncDirectory(directory.DirectoryPath);
     }
 
+    /// <inheritdoc/>
+    public long? DiskBytes
+    {
+        get
+        {
+            try
+            {
+                return new DriveInfo(_directory.DirectoryPath).TotalSize;
+            }
+            catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or ArgumentException)
+            {
+                return null;
+            }
+        }
+    }
+
     /// <summary>Opens a directory, and deletes unfinished files in it.</summary>
     /// <param name="path">The directory; created when missing.</param>
     /// <returns>The store.</returns>

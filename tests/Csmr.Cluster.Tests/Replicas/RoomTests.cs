@@ -52,10 +52,11 @@ public sealed class RoomTests
     public void Disk_IsFull_IfItLacksRoomForItsSnapshotsAndAMargin(int mib, int freeMib, bool? isSevere, bool isNearlyFull)
     {
         var disk = new ServerDisk("n1");
-        disk.Note(new Space((mib - freeMib) * Mib, mib * Mib), snapshotBytes: 1000 * Mib, isWritingSnapshot: false);
+        disk.Note(new Space((mib - freeMib) * Mib, mib * Mib), new DiskNeed(800 * Mib, Growth: 100 * Mib), isWritingSnapshot: false);
 
         Assert.Equal((isSevere, isNearlyFull), (disk.Shortage?.IsSevere, disk.IsNearlyFull));
         Assert.Equal(isSevere is not null, disk.Fill >= 1);
+        Assert.Equal((freeMib < 2_000, false), (disk.LacksRoomForCopy(mib * Mib), disk.LacksRoomForCopy(diskBytes: 1)));
     }
 
     [Theory]
@@ -64,8 +65,8 @@ public sealed class RoomTests
     public void Disk_WhileASnapshotIsWritten_StaysAsFullAsBefore(int freeMib, bool isFull)
     {
         var disk = new ServerDisk("n1");
-        disk.Note(new Space((10_000 - freeMib) * Mib, 10_000 * Mib), 1000 * Mib, isWritingSnapshot: false);
-        disk.Note(new Space((10_000 - freeMib + 900) * Mib, 10_000 * Mib), 1000 * Mib, isWritingSnapshot: true);
+        disk.Note(new Space((10_000 - freeMib) * Mib, 10_000 * Mib), new DiskNeed(1000 * Mib), isWritingSnapshot: false);
+        disk.Note(new Space((10_000 - freeMib + 900) * Mib, 10_000 * Mib), new DiskNeed(1000 * Mib), isWritingSnapshot: true);
 
         Assert.Equal(isFull, disk.Shortage is not null);
     }

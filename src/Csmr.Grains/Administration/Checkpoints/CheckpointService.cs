@@ -5,6 +5,7 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
+using Csmr.Grains.Replicas.Room;
 using Csmr.Grains.Silos;
 using Csmr.Replication.Multicast;
 using Csmr.Replication.Ports;
@@ -60,6 +61,13 @@ internal sealed class CheckpointService : ICheckpoints
         if (store.Find(name) is not null)
         {
             throw new JobRefusedException(JobRefusal.Conflict, $"checkpoint '{name}' is there already: delete it first, or take another name");
+        }
+
+        if (store.DiskBytes is { } diskBytes && DiskLoop.FindServerWithoutRoom(diskBytes) is { } server)
+        {
+            throw new JobRefusedException(
+                JobRefusal.Conflict,
+                $"a checkpoint would take the room that {server} needs for its snapshots: make room, or give --checkpoints another disk");
         }
 
         var groups = FindGroups(services);

@@ -24,6 +24,9 @@ internal sealed partial class DiskLoop(LocalReplicas local, LoopContext context,
 
     private ServerDisk Disk => local.Disk;
 
+    /// <summary>Finds a server of this process whose next snapshots need the room that a checkpoint on a disk would take.</summary>
+    public static string? FindServerWithoutRoom(long diskBytes) => Watched.FirstOrDefault(one => one.Value.LacksRoomForCopy(diskBytes)).Key;
+
     protected override Task<TimeSpan?> RunOnceAsync(CancellationToken stopping)
     {
         if (local.MeasureDisk is not { } measure)
@@ -36,7 +39,8 @@ internal sealed partial class DiskLoop(LocalReplicas local, LoopContext context,
         if (measure() is { Bytes: > 0 } space)
         {
             var wasFull = Disk.Shortage is not null;
-            Disk.Note(space, local.Snapshots.AllBytes, wasWriting || local.Snapshots.IsBusy);
+            var need = new DiskNeed(local.Snapshots.AllBytes, local.Snapshots.GrowthBytes, local.HasAllNodes ? local.Nodes.Count : 1);
+            Disk.Note(space, need, wasWriting || local.Snapshots.IsBusy);
             Watched.TryAdd(local.Silo, Disk);
             Report(wasFull);
         }
@@ -71,7 +75,9 @@ internal sealed partial class DiskLoop(LocalReplicas local, LoopContext context,
         Message = "The disk of {Silo} will soon be full: {Mib} MiB are left beside its next snapshots (docs/operate/failures.md)")]
     private partial void LogFilling(string silo, long mib);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Reason} A group refuses new data if no majority of its replicas has room")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "{Reason} A group refuses new data if no majority has room, unless an upgrade is not finished")]
     private partial void LogFull(string reason);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "The disk of {Silo} has room again")]

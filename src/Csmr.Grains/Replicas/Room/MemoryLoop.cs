@@ -6,7 +6,7 @@ namespace Csmr.Grains.Replicas.Room;
 
 /// <summary>
 /// Measures the live objects of the process for <see cref="ServerMemory"/>. Only a full collection tells them from garbage. So the loop
-/// asks for one in the background, but only while objects and garbage together would fill the server.
+/// asks for one in the background, but only while objects and garbage together could fill the server or its disk.
 /// </summary>
 internal sealed partial class MemoryLoop(LocalReplicas local, LoopContext context, ILogger<MemoryLoop> logger)
     : BackgroundLoop("memory", OnFailure.Retry(TimeSpan.FromSeconds(1)), context)
@@ -57,6 +57,12 @@ internal sealed partial class MemoryLoop(LocalReplicas local, LoopContext contex
 
     private bool NeedsCollection(long heap)
     {
+        // FS3: the methods of entities may make much state of a small log.
+        if (heap - _heapAfterCollection >= local.Disk.GrowthBytesMax && local.Disk.RoomBytes < Memory.FullBytes)
+        {
+            return true;
+        }
+
         if (heap < Memory.FullBytes && Memory.Shortage is null)
         {
             return false;

@@ -21,7 +21,9 @@ internal readonly record struct RoomReport(Shortage? Memory, Shortage? Disk)
         }
 
         var isSevere = disks.Count(static disk => disk is not { IsSevere: true }) < majority;
-        return disks.Aggregate((Shortage?)null, Shortage.Worse) is { } worst ? worst with { IsSevere = isSevere } : null;
+        string[] reasons = [.. disks.OfType<Shortage>().Select(static disk => disk.Reason)];
+        var advice = disks.Count < voters.Count ? " Or start the replica that is down." : "";
+        return reasons.Length > 0 ? new Shortage(string.Join(' ', reasons) + advice, isSevere) : null;
     }
 
     public bool IsAsGraveAs(RoomReport other) => Memory?.IsSevere == other.Memory?.IsSevere && Disk?.IsSevere == other.Disk?.IsSevere;

@@ -13,8 +13,8 @@ internal sealed class ServerDisk(string silo)
     private const int MarginsInDiskMin = 4;
     private const int MarginsOfWarning = 4;
     private const double WarningFill = 0.7;
-    private const int LogsInRoom = 4;
-    private const long LogBytesMin = 32L << 20;
+    private const int GrowthsInRoom = 8;
+    private const long GrowthBytesMin = 16L << 20;
 
     private volatile Measured? _last;
 
@@ -29,29 +29,54 @@ internal sealed class ServerDisk(string silo)
     /// <summary>Whether it will soon be full. A large disk that others have filled to 90 % is not.</summary>
     public bool IsNearlyFull => Fill >= WarningFill && RoomBytes < MarginsOfWarning * MarginMax;
 
-    /// <summary>The size of a replica's log at which it takes a snapshot at the latest. That snapshot may be larger by as much.</summary>
-    public long LogBytesMax => Math.Max(LogBytesMin, RoomBytes / LogsInRoom);
+    /// <summary>The growth of a replica's log or state at which it takes a snapshot at the latest. Only that tells its size.</summary>
+    public long GrowthBytesMax => Math.Max(GrowthBytesMin, RoomBytes / GrowthsInRoom);
 
     /// <summary>Takes a measurement.</summary>
     /// <param name="space">The file system of the data directory.</param>
-    /// <param name="snapshotBytes">The newest snapshots of all replicas.</param>
+    /// <param name="need">What its replicas will write.</param>
     /// <param name="isWritingSnapshot">Whether a part of the room for snapshots is in use now.</param>
-    public void Note(Space space, long snapshotBytes, bool isWritingSnapshot)
+    public void Note(Space space, DiskNeed need, bool isWritingSnapshot)
     {
         var free = space.Bytes - space.UsedBytes;
-        var room = isWritingSnapshot ? Math.Min(RoomBytes, free) : free - snapshotBytes;
+        var room = isWritingSnapshot ? Math.Min(RoomBytes, free) : free - need.Bytes;
         var margin = Math.Min(MarginMax, space.Bytes / MarginsInDiskMin);
-        var fill = (double)(space.Bytes - room + margin) / space.Bytes;
+        var measured = new Measured(space.Bytes, room, Fill: (double)(space.Bytes - room + margin) / space.Bytes)
+        {
+            HasRoomForCopy = room - need.StateBytes > margin / 2,
+        };
         if (room > margin)
         {
-            _last = new Measured(room, fill, Shortage: null);
+            _last = measured;
             return;
         }
 
-        var reason = $"The disk of {silo} is full: {free >> 20} MiB are free, and its log and snapshots need {(snapshotBytes + margin) >> 20} MiB. "
+        var reason = $"The disk of {silo} is full: {free >> 20} MiB are free, and its log and snapshots need {(need.Bytes + margin) >> 20} MiB. "
             + "Delete data, or give the server a larger disk.";
-        _last = new Measured(room, fill, new Shortage(reason, IsSevere: room <= margin / 2));
+        _last = measured with { Shortage = new Shortage(reason, IsSevere: room <= margin / 2) };
     }
 
-    private sealed record Measured(long RoomBytes, double Fill, Shortage? Shortage);
+    /// <summary>Whether a copy of the data on a file system of this size would take the room of the next snapshots.</summary>
+    public bool LacksRoomForCopy(long diskBytes) => _last is { HasRoomForCopy: false } last && last.DiskBytes == diskBytes;
+
+    private sealed record Measured(long DiskBytes, long RoomBytes, double Fill)
+    {
+        public bool HasRoomForCopy { get; init; }
+
+        public Shortage? Shortage { get; init; }
+    }
+}
+
+/// <summary>The room that the replicas of a server need for their next snapshots.</summary>
+/// <param name="Snapshots">The size of their newest ones.</param>
+/// <param name="Growth">The most that their states may have grown since.</param>
+/// <param name="Servers">The servers that write the same to this disk.</param>
+internal readonly record struct DiskNeed(long Snapshots, long Growth = 0, int Servers = 1)
+{
+    public long StateBytes => Snapshots + Growth;
+
+    /// <summary>
+    /// The growth counts twice: it stays on the disk with the next snapshot, and the one after that needs its room again.
+    /// </summary>
+    public long Bytes => Servers * (StateBytes + Growth);
 }

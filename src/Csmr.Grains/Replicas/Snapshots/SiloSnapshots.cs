@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Csmr.Grains.Hosting;
 using Csmr.Replication.Ports;
 
@@ -7,11 +8,15 @@ namespace Csmr.Grains.Replicas.Snapshots;
 internal sealed class SiloSnapshots
 {
     private readonly Dictionary<GroupId, long> _bytes = [];
+    private readonly ConcurrentDictionary<GroupId, long> _growth = new();
     private long _allBytes;
     private int _isBusy;
 
     /// <summary>The size of the newest snapshots of all replicas.</summary>
     public long AllBytes => Interlocked.Read(ref _allBytes);
+
+    /// <summary>The most that the states may have grown since. The estimate of each replica covers the whole server.</summary>
+    public long GrowthBytes => _growth.Select(static one => one.Value).DefaultIfEmpty().Max();
 
     public bool IsBusy => Volatile.Read(ref _isBusy) == 1;
 
@@ -27,7 +32,13 @@ internal sealed class SiloSnapshots
     public void Note(in StoredSnapshot snapshot) => SetBytes(snapshot.Group, snapshot.FileBytes);
 
     /// <summary>Notes that a replica has no snapshot any more.</summary>
-    public void Forget(GroupId group) => SetBytes(group, 0);
+    public void Forget(GroupId group)
+    {
+        SetBytes(group, 0);
+        NoteGrowth(group, 0);
+    }
+
+    public void NoteGrowth(GroupId group, long bytes) => _growth[group] = bytes;
 
     /// <summary>
     /// Computes the size of a replica's journal at which it takes a snapshot: by default the size of all snapshots of the silo. So

@@ -105,6 +105,7 @@ internal sealed class SnapshotScheduler(
         var stored = _store.Find(group.Id);
         var size = MeasureState(stored);
         _ofState = size.FindShortage(group.Id);
+        local.Snapshots.NoteGrowth(group.Id, Disk is null ? 0 : size.Growth);
         if (!Taking.IsCompleted || !_nextTry.IsOver)
         {
             return;
@@ -121,7 +122,8 @@ internal sealed class SnapshotScheduler(
         var isDue = Math.Max(_journal.HeldBytes(group.Id), entries * EntryBytes) >= ComputeDueBytes();
 
         // A snapshot frees the room of the log, and shows what deletions have freed.
-        var needsRoom = entries > 0 && (size.NeedsSnapshot || (!Room.HasRoom && _nextWhileFull.IsOver));
+        var hasGrown = size.NeedsSnapshot || size.Growth >= Disk?.GrowthBytesMax;
+        var needsRoom = entries > 0 && (hasGrown || (!Room.HasRoom && _nextWhileFull.IsOver));
         var isAwaited = _requested > newest || Builds is { AwaitsSnapshot: true } || needsRoom;
         _isWanted = isDue || (isAwaited && !node.HasDroppedState);
         if (_isWanted)
@@ -169,7 +171,7 @@ internal sealed class SnapshotScheduler(
     private long ComputeDueBytes()
     {
         var bytes = Math.Min(local.Snapshots.ComputeDueBytes(local.Options), local.Memory.LogBytesMax);
-        bytes = Math.Min(bytes, Disk?.LogBytesMax ?? long.MaxValue);
+        bytes = Math.Min(bytes, Disk?.GrowthBytesMax ?? long.MaxValue);
         var members = node.Configuration.Members;
         return _hasTaken ? bytes : bytes * (1 + members.Count(member => member.Id.Ordinal < node.Options.Self.Ordinal)) / Math.Max(1, members.Count);
     }
@@ -204,6 +206,7 @@ internal sealed class SnapshotScheduler(
 
             var saved = await _store.SaveAsync(group.Id, slot, view is null ? FailToWrite : view.Write);
             local.Snapshots.Note(saved);
+            local.Snapshots.NoteGrowth(group.Id, 0);
             _hasTaken = true;
             _failures = 0;
             _liveBytesAtSnapshot = liveBytes;

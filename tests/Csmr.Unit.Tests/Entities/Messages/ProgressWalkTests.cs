@@ -103,7 +103,7 @@ public sealed class ProgressWalkTests
 
     private static void AwaitGateway(PeerCluster cluster, List<Rollout> rollouts, HashSet<string> seen)
     {
-        cluster.RunUntil(() => rollouts.Count(static one => one.HoldsCalls()) == 0, "the gateway lets calls pass", seconds: 8);
+        cluster.RunUntil(() => !rollouts.Select(static one => one.HoldsCalls()).ToList().Contains(true), "the gateway lets calls pass", seconds: 8);
         if (rollouts.Exists(static one => !one.IsDone))
         {
             seen.Add("blocked switch");
@@ -127,7 +127,8 @@ public sealed class ProgressWalkTests
                 jobs++;
             }
 
-            return rollouts.Count(static one => !one.Follow()) == 0 && jobs == Jobs && cluster.IsQuiet;
+            var ended = rollouts.Select(static one => one.Follow()).ToList();
+            return !ended.Contains(false) && jobs == Jobs && cluster.IsQuiet;
         }
     }
 
