@@ -10,6 +10,7 @@ public sealed class Account
     public long Balance { get; private set; }
 
     /// <summary>Brings money in.</summary>
+    [Creates]
     public long Deposit([Range(1, 1_000_000)] long amount) => Balance += amount;
 
     /// <summary>Takes money out, if there is enough.</summary>

@@ -11,7 +11,7 @@ public sealed record Receipt(long Cents, long Balance);
 public static class Checkout
 {
     /// <summary>Moves money from one account to another, and returns what is left.</summary>
-    public static long Transfer(Account from, Account to, [Range(1, 1_000_000)] long amount)
+    public static long Transfer(Account from, [Creates] Account to, [Range(1, 1_000_000)] long amount)
     {
         from.Withdraw(amount);
         to.Deposit(amount);
@@ -19,7 +19,7 @@ public static class Checkout
     }
 
     /// <summary>Pays for the reserved pieces of an item, and has them shipped.</summary>
-    public static Receipt Order(OperationContext context, Account customer, Stock item, [FixedKey("shop")] Account shop)
+    public static Receipt Order(OperationContext context, Account customer, Stock item, [FixedKey("shop"), Creates] Account shop)
     {
         var buyer = context.For(customer).Key;
         var sale = item.Sell(context.For(item), buyer);
@@ -31,7 +31,7 @@ public static class Checkout
     /// <summary>Orders pieces that the customer pays for later. If that takes too long, the order expires and gives them back.</summary>
     public static Purchase Place(
         OperationContext context,
-        CustomerOrder order,
+        [Creates] CustomerOrder order,
         [Home] Stock item,
         [Length(1, 100)] string customer,
         [Range(1, 100)] int count,
@@ -45,7 +45,7 @@ public static class Checkout
     /// <summary>Orders pieces that are paid by card. A workflow fulfils the order.</summary>
     public static Purchase Buy(
         OperationContext context,
-        CustomerOrder order,
+        [Creates] CustomerOrder order,
         [Home] Stock item,
         [Length(1, 100)] string customer,
         [Range(1, 100)] int count,
@@ -76,7 +76,7 @@ public static class Checkout
     }
 
     /// <summary>Pays for an open order, and has it shipped.</summary>
-    public static Receipt Pay(OperationContext context, CustomerOrder order, Account customer, [FixedKey("shop")] Account shop)
+    public static Receipt Pay(OperationContext context, CustomerOrder order, Account customer, [FixedKey("shop"), Creates] Account shop)
     {
         var cents = order.MarkPaid(context.For(order));
         return new Receipt(cents, Transfer(customer, shop, cents));

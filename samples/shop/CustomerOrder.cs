@@ -1,5 +1,6 @@
 using Csmr.Entities;
 using Csmr.Entities.Indexes;
+using Csmr.Work;
 
 namespace Shop;
 
@@ -24,11 +25,17 @@ public sealed record Payment(string Order, string Item, string Card, long Cents)
 
 /// <summary>One order. Only operations and messages can call its internal methods.</summary>
 [Entity("order")]
-[Index(nameof(Status), nameof(PlacedAt))]
+[Index(nameof(Status), nameof(PlacedAt), NullIsValue = true)]
 public sealed class CustomerOrder
 {
     /// <summary>The event for the order's workflow.</summary>
     public const string Packed = "packed";
+
+    /// <summary>The queue of paid orders. The compiler checks the type of its jobs, here and at the worker.</summary>
+    public static readonly QueueName<Parcel> Parcels = new("parcels");
+
+    /// <summary>The workflow of an order by card.</summary>
+    public static readonly WorkflowName<Payment> Fulfilment = new("Fulfil");
 
     public OrderStatus Status { get; private set; }
 
@@ -49,11 +56,12 @@ public sealed class CustomerOrder
         context.RaiseEvent(context.Key, Packed);
     }
 
+    [Creates]
     internal void OpenWithCard(EntityContext context, Purchase purchase, string card)
     {
         Begin(context, purchase);
         Status = OrderStatus.Charging;
-        context.StartWorkflow("Fulfil", context.Key, new Payment(context.Key, purchase.Item, card, purchase.Cents));
+        context.StartWorkflow(Fulfilment, context.Key, new Payment(context.Key, purchase.Item, card, purchase.Cents));
     }
 
     /// <summary>Ends an order that is paid by card. It is shipped if it is packed.</summary>
@@ -64,12 +72,14 @@ public sealed class CustomerOrder
         _ => Advance(OrderStatus.Charging, OrderStatus.Cancelled),
     };
 
+    [Creates]
     internal void Open(EntityContext context, Purchase purchase, TimeSpan timeToPay)
     {
         Begin(context, purchase);
         context.CallLater(nameof(Expire), timeToPay);
     }
 
+    [Creates]
     internal void OpenAsPaid(EntityContext context, Purchase purchase)
     {
         Begin(context, purchase);
@@ -81,7 +91,7 @@ public sealed class CustomerOrder
     {
         var purchase = Advance(OrderStatus.Open, OrderStatus.Paid);
         context.CancelCalls(nameof(Expire));
-        context.Enqueue("parcels", new Parcel(purchase.Customer, purchase.Item, purchase.Count, context.Key));
+        context.Enqueue(Parcels, new Parcel(purchase.Customer, purchase.Item, purchase.Count, context.Key));
         return purchase.Cents;
     }
 
@@ -99,8 +109,7 @@ public sealed class CustomerOrder
 
     private Purchase Advance(OrderStatus from, OrderStatus to)
     {
-        var purchase = Purchase ?? throw new RefusedException("no-order", "There is no such order.");
         Status = Status == from ? to : throw new RefusedException("wrong-status", $"The order is {Status}, not {from}.");
-        return purchase;
+        return Purchase!;
     }
 }

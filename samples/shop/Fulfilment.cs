@@ -8,5 +8,8 @@ namespace Shop;
 public static class Fulfilment
 {
     public static IServiceCollection AddFulfilment(this IServiceCollection services) => services.AddDurableTaskWorker(worker =>
-        worker.UseCsmr().AddTasks(tasks => tasks.AddOrchestrator<Fulfil>().AddActivity<ChargeCard>().AddActivity<RefundCard>()));
+        worker.UseCsmr().AddTasks(tasks => tasks
+            .AddWorkflow(CustomerOrder.Fulfilment, () => new Fulfil())
+            .AddActivity<ChargeCard>()
+            .AddActivity<RefundCard>()));
 }

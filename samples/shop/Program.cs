@@ -4,7 +4,8 @@ using Shop;
 
 return await CsmrServer.RunAsync(args, services =>
 {
-    services.AddCsmrWorker<Parcel, Shipping>("parcels", worker => (worker.Parallelism, worker.Lease) = (4, TimeSpan.FromSeconds(5)));
+    services.AddCsmrWorker<Parcel, Shipping>(
+        CustomerOrder.Parcels, worker => (worker.Parallelism, worker.Lease) = (4, TimeSpan.FromSeconds(5)));
     services.AddSingleton<ICardProvider, TrialCards>();
     services.AddFulfilment();
 });

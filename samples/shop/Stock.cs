@@ -20,6 +20,7 @@ public sealed class Stock
     private int _shipped;
 
     /// <summary>Adds pieces, and sets the price of one in cents.</summary>
+    [Creates]
     public int Supply([Range(1, 10_000)] int count, [Range(1, 10_000)] long price)
     {
         _price = price;

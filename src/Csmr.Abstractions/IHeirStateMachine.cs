@@ -3,6 +3,9 @@ namespace Csmr;
 /// <summary>A state machine that takes the state of another build of itself at once, without a snapshot.</summary>
 internal interface IHeirStateMachine : IStateMachine
 {
+    /// <summary>Whether it has ever stored something. Jobs and workflows outlive the entities that have sent them.</summary>
+    bool HasEverStored { get; }
+
     /// <summary>Takes a copy of the state; false if the other machine is of another kind.</summary>
     bool TryInherit(IStateMachine former);
 

@@ -119,7 +119,7 @@ public sealed class Invocation(OperationDefinition operation, Value[] arguments)
         {
             var parameter = operation.Parameters[i];
             var fits = arguments[i].IsNull ? parameter.IsOptional : arguments[i].Kind == parameter.Type.Carrier;
-            if (!fits)
+            if (!fits && !(parameter.Null == NullMeaning.Value && GivenNull.Is(arguments[i])))
             {
                 return false;
             }

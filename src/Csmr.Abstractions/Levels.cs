@@ -229,4 +229,10 @@ public static class Levels
 
     /// <summary>A command can forbid its entity to grow. So a full group can execute the calls that free room.</summary>
     public const int ForbidsGrowth = 10;
+
+    /// <summary>A given null is a value, a typed id can be a key, and a payload names its derived class.</summary>
+    public const int KeepsValuesWhole = 10;
+
+    /// <summary>A switch of builds carries the leader's comparison of all that the builds store.</summary>
+    public const int ComparesStoredTypes = 10;
 }

@@ -73,6 +73,9 @@ public sealed record ParameterDefinition(string Name, ValueType Type, string Sum
     /// <summary>Whether it takes a state from an earlier step (<see cref="OperationDefinition.PassesStates"/>).</summary>
     internal bool IsState { get; init; }
 
+    /// <summary>What a null means, if the argument is optional.</summary>
+    internal NullMeaning Null { get; init; }
+
     /// <inheritdoc cref="FieldDefinition.Schema"/>
     public string? Schema { get; init; }
 

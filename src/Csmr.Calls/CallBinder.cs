@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Csmr.Composition.Compiling;
 using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
+using Csmr.Replication.Ports;
 
 namespace Csmr.Calls;
 
@@ -11,6 +12,9 @@ internal sealed class CallBinder(Plan plan, IKeyLocations? locations, CallLimits
     private readonly OperationIndex _operations = new(plan);
 
     private readonly TransactionCompiler? _transactions = plan.AllowsTransactions ? new TransactionCompiler(plan) : null;
+
+    /// <summary>The level that this server has agreed to; null for the newest one.</summary>
+    public ISiloLevel? Level { get; init; }
 
     /// <summary>Finds the operation of a request. A transaction is compiled into one.</summary>
     public bool TryFind(in CallRequest request, [NotNullWhen(true)] out OperationPlan? operation, out CallReply refusal)
@@ -75,7 +79,8 @@ internal sealed class CallBinder(Plan plan, IKeyLocations? locations, CallLimits
         }
         else
         {
-            call = new Call(operation, new PlanRun(operation, arguments, locations), request.IsExplained, clock)
+            var given = Level?.Current.Level < Levels.KeepsValuesWhole ? GivenNull.Remove(arguments) : arguments;
+            call = new Call(operation, new PlanRun(operation, given, locations), request.IsExplained, clock)
             {
                 Identity = identity,
                 AgeMsMax = request.AgeMsMax,

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Csmr.Composition.Findings;
 using Csmr.UserCode;
 using Csmr.UserCode.Checks;
@@ -8,6 +9,8 @@ namespace Csmr.Check;
 /// <summary>A finding in the form that MSBuild and editors read: <c>Account.cs(12): error CSMR0203: …</c>.</summary>
 internal sealed record BuildLine(string Origin, bool IsError, string Text)
 {
+    private FindingCode Warning { get; init; } = FindingCodes.MayDiffer;
+
     /// <summary>Loads the entities and operations of an assembly as a server does.</summary>
     public static List<BuildLine> Find(string assembly) => Catch(assembly, () =>
     {
@@ -15,15 +18,27 @@ internal sealed record BuildLine(string Origin, bool IsError, string Text)
         var ofEntities = MachineAssemblies.ListEntities(loaded)
             .SelectMany(entity => Find(assembly, () => MachineAssemblies.ReadEntity(entity).Code.Findings));
         var ofOperations = OperationClasses.List(loaded).SelectMany(one => Find(assembly, () => OperationClasses.Read(one).Findings));
-        return ofEntities.Concat(ofOperations);
+        List<BuildLine> lines = [.. ofEntities, .. ofOperations];
+        return lines.Exists(static line => line.IsError) ? lines : lines.Concat(ListAdvice(assembly, loaded));
     });
 
     public override string ToString() => IsError
         ? $"{Origin}: error {FindingCodes.BadAssembly.Id}: {Text}"
-        : $"{Origin}: warning {FindingCodes.MayDiffer.Id}: {Text}";
+        : $"{Origin}: warning {Warning.Id}: {Text}";
 
     private static List<BuildLine> Find(string assembly, Func<IEnumerable<CodeFinding>> check) =>
         Catch(assembly, () => check().Select(finding => Of(assembly, finding)));
+
+    private static IEnumerable<BuildLine> ListAdvice(string assembly, Assembly loaded)
+    {
+        var entities = MachineAssemblies.ListEntities(loaded).ToList();
+        var hidden = entities.Select(MachineAssemblies.ReadEntity).SelectMany(BuildAdvice.ListHiddenData)
+            .Concat(OperationClasses.List(loaded).SelectMany(BuildAdvice.ListHiddenData));
+        return entities.SelectMany(BuildAdvice.ListOlderRules).Select(text => Warn(FindingCodes.OlderRule, text))
+            .Concat(hidden.Select(text => Warn(FindingCodes.HiddenData, text)));
+
+        BuildLine Warn(FindingCode code, string text) => new(assembly, IsError: false, text) { Warning = code };
+    }
 
     private static BuildLine Of(string assembly, CodeFinding finding) =>
         new(finding.Line is var (file, number) ? $"{file}({number})" : assembly, finding.IsError, $"{finding.Method} {finding.Text}");

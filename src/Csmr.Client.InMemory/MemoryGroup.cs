@@ -13,7 +13,7 @@ internal sealed class MemoryGroup
     private readonly WireWriter _writer = new();
 
     /// <summary>Creates the machine in its first state, and at its newest version.</summary>
-    public MemoryGroup(GroupPlan plan, long timeMs, Action<string, Exception> failed)
+    public MemoryGroup(GroupPlan plan, long timeMs, Action<string, Exception, string?> failed)
     {
         Machine = new ReplicatedMachine(plan.Machine, plan.Settings, limits: null, plan.Id, new CompositeLanguage()) { Failed = failed };
         Machine.Writes.Changes = plan.IsFollowed ? new ChangeHistory() : null;

@@ -17,7 +17,8 @@ internal sealed class MemoryGroups : IGroups
     public MemoryGroups(Plan plan, TimeProvider clock)
     {
         _clock = clock;
-        _groups = plan.Groups.ToDictionary(static group => group.Id, group => new MemoryGroup(group, NowMs, (_, cause) => Fault = cause));
+        _groups = plan.Groups.ToDictionary(
+            static group => group.Id, group => new MemoryGroup(group, NowMs, (_, cause, _) => Fault = cause));
     }
 
     /// <summary>The last exception of a state machine.</summary>

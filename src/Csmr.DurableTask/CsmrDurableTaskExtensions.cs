@@ -5,6 +5,7 @@ using Grpc.Net.Client;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 using Microsoft.DurableTask.Client.Grpc;
+using Microsoft.DurableTask.Converters;
 using Microsoft.DurableTask.Worker;
 using Microsoft.DurableTask.Worker.Grpc;
 using Microsoft.Extensions.DependencyInjection;
@@ -80,7 +81,18 @@ public static class CsmrDurableTaskExtensions
         ArgumentNullException.ThrowIfNull(client);
         AddServices(client.Services).AddOptions<GrpcDurableTaskClientOptions>(client.Name)
             .Configure<IServiceProvider>((options, services) => options.CallInvoker = connect(services));
+        client.Services.AddOptions<DurableTaskClientOptions>(client.Name).PostConfigure<DataConverter>(UseStrictConverter);
         return client.UseGrpc();
+    }
+
+    // A converter that the program has chosen stays.
+    private static void UseStrictConverter(DurableTaskClientOptions options, DataConverter registered)
+    {
+        if (registered is PayloadConverter
+            && (options.DataConverter is PayloadConverter || options.DataConverter == JsonDataConverter.Default))
+        {
+            options.DataConverter = new PayloadConverter { IsStrict = true };
+        }
     }
 
     private static IServiceCollection AddServices(IServiceCollection services)

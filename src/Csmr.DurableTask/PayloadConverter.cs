@@ -1,21 +1,34 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Csmr.Client;
+using Csmr.Comparing;
 using Microsoft.DurableTask;
-using Microsoft.DurableTask.Converters;
 
 namespace Csmr.DurableTask;
 
-/// <summary>Writes payloads as the SDK does. It also reads those of entities and REST, with camel case and the names of enums.</summary>
+/// <summary>
+/// Writes payloads with the members' names of C#, as the SDK does, and with the names of enums. It also reads those of entities and REST,
+/// which have camel case, and the numbers that the SDK writes for enums.
+/// </summary>
 internal sealed class PayloadConverter : DataConverter
 {
-    private readonly JsonDataConverter _reader = new(new JsonSerializerOptions
+    private static readonly ValueFormat Written = new(new JsonSerializerOptions { Converters = { new EnumTexts() } });
+
+    private static readonly ValueFormat Read = new(new JsonSerializerOptions
     {
-        IncludeFields = true,
         PropertyNameCaseInsensitive = true,
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
     });
 
-    public override string? Serialize(object? value) => JsonDataConverter.Default.Serialize(value);
+    /// <summary>
+    /// Whether it refuses to write a value that would not come back. A client does. A worker has done its work by then, and nobody may
+    /// read that value in .NET.
+    /// </summary>
+    public bool IsStrict { get; init; }
 
-    public override object? Deserialize(string? data, Type targetType) => _reader.Deserialize(data, targetType);
+    public override string? Serialize(object? value) =>
+        value is null ? null : IsStrict ? Written.Write(value).GetRawText() : JsonSerializer.Serialize(value, Written.Contracts);
+
+    public override object? Deserialize(string? data, Type targetType) =>
+        data is null ? null : Read.ReadWaiting(JsonElement.Parse(data), targetType);
 }

@@ -34,11 +34,12 @@ internal class WorkflowProxy : DispatchProxy
         var format = InterfaceFormat.OfClasses;
         var service = method.GetOptions(values)?.Service ?? _service ?? method.Class;
         var name = $"{WorkflowSteps.OperationPrefix}{(service is null ? "" : $"{service}.")}{method.Operation}";
-        var arguments = JsonSerializer.SerializeToElement(method.ListArguments(values, format), format);
+        var arguments = JsonSerializer.SerializeToElement(OperationProxy.ListArguments(method, values, format.Writing), format.Contracts);
 
         // The SDK runs a workflow on one thread, so the rest must go on in its context.
         var answer = await _context.CallActivityAsync<JsonElement>(name, arguments, _options).ConfigureAwait(true);
-        return (T?)OperationProxy.Read(method, new CallResult(Encoding.UTF8.GetBytes(answer.GetRawText()).AsSpan()), check: null, format);
+        var result = new CallResult(Encoding.UTF8.GetBytes(answer.GetRawText()).AsSpan());
+        return (T?)OperationProxy.Read(method, result, check: null, format.Contracts, format.ReadWaiting);
     }
 
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)

@@ -11,7 +11,9 @@ public abstract class EntityContext
     /// <summary>The time of the call in UTC, in whole milliseconds. It never goes back in a group.</summary>
     public abstract DateTimeOffset Now { get; }
 
-    /// <summary>Whether the entity is not stored yet. The first update that is not refused stores it.</summary>
+    /// <summary>
+    /// Whether the entity is not stored yet. The first update that is not refused stores it (<see cref="CreatesAttribute"/>).
+    /// </summary>
     public abstract bool IsNew { get; }
 
     /// <summary>Random numbers. They can be predicted, so they are no secrets.</summary>

@@ -9,11 +9,17 @@ public sealed class CallsGenerator : IIncrementalGenerator
     /// <inheritdoc/>
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
-        var files = context.CompilationProvider.SelectMany(static (compilation, _) => ListFiles(compilation));
-        context.RegisterSourceOutput(files, static (output, file) => output.AddSource($"{file.Name}.g.cs", file.Text));
+        var files = context.CompilationProvider.SelectMany(static (compilation, _) =>
+            ListClasses(compilation).Select(static type => new CallsInterface(type))
+                .Select(static calls => (calls.FullName, Text: calls.Write())));
+        context.RegisterSourceOutput(files, static (output, file) => output.AddSource($"{file.FullName}.g.cs", file.Text));
+
+        var warnings = context.CompilationProvider.SelectMany(static (compilation, _) =>
+            ListClasses(compilation).Where(Symbols.IsEntity).SelectMany(entity => OlderRules.List(entity, compilation)));
+        context.RegisterSourceOutput(warnings, static (output, warning) => output.ReportDiagnostic(warning));
     }
 
-    private static IEnumerable<(string Name, string Text)> ListFiles(Compilation compilation)
+    private static IEnumerable<INamedTypeSymbol> ListClasses(Compilation compilation)
     {
         if (compilation.GetTypeByMetadataName("Csmr.Client.CsmrClassAttribute") is null)
         {
@@ -26,9 +32,8 @@ public sealed class CallsGenerator : IIncrementalGenerator
             where assembly.Modules.Any(static module => module.ReferencedAssemblies.Any(static one => one.Name == "Csmr.Entities"))
             from type in ListTypes(assembly.GlobalNamespace)
             where (type.IsEntity() || type.Has(Symbols.Operations)) && !type.IsGenericType && !type.IsFileLocal && IsVisible(type)
-            let calls = new CallsInterface(type)
-            where compilation.GetTypesByMetadataName(calls.FullName).Count(IsVisible) != 1
-            select (calls.FullName, calls.Write());
+            where compilation.GetTypesByMetadataName(new CallsInterface(type).FullName).Count(IsVisible) != 1
+            select type;
 
         bool IsVisible(ISymbol symbol) => compilation.IsSymbolAccessibleWithin(symbol, compilation.Assembly);
     }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Security;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
@@ -69,17 +70,42 @@ internal sealed class CallsInterface(INamedTypeSymbol type)
         .Where(static method => method.IsStatic || method.Parameters.All(static parameter => parameter.Name != "key"))
         .GroupBy(static method => method.Name, static (_, named) => named.First(), StringComparer.Ordinal);
 
+    /// <summary>Copies the default of a parameter of which null is a value. For the others, null leaves the argument out.</summary>
+    private static string WriteDefault(IParameterSymbol parameter)
+    {
+        if (!parameter.Type.IsNullable() || !parameter.HasExplicitDefaultValue || parameter.ExplicitDefaultValue is not { } value)
+        {
+            return "null";
+        }
+
+        var literal = value switch
+        {
+            double or float when Convert.ToDouble(value, CultureInfo.InvariantCulture) is var number && number - number != 0 =>
+                double.IsNaN(number) ? "0d / 0" : $"{Math.Sign(number)}d / 0",
+            double number => $"{number.ToString("R", CultureInfo.InvariantCulture)}d",
+            float number => $"{number.ToString("R", CultureInfo.InvariantCulture)}f",
+            decimal number => $"{number.ToString(CultureInfo.InvariantCulture)}m",
+            _ => SymbolDisplay.FormatPrimitive(value, quoteStrings: true, useHexadecimalNumbers: false),
+        };
+        return $"({parameter.Type.ToCode().TrimEnd('?')})({literal})";
+    }
+
     private static string WriteMethod(IMethodSymbol method)
     {
         var given =
             from parameter in method.Parameters.Where(IsOfCaller)
             let written = (method.IsStatic ? FindKeyType(parameter.Type) : null) ?? parameter.Type.ToCode()
-            select new CallParameter(written, parameter.Name, parameter.IsOptional || parameter.Type.IsNullable());
+            select new CallParameter(written, parameter.Name, parameter.IsOptional || parameter.Type.IsNullable())
+            {
+                Default = WriteDefault(parameter),
+                StoredName = parameter.FindStoredName(),
+            };
         CallParameter[] key = method.IsStatic ? [] : [new("string", "key")];
         var result = method.ReturnsVoid ? Task : $"{Task}<{method.ReturnType.ToCode()}>";
+        var named = method.FindStoredName() is { } stored ? $"[global::Csmr.Client.CsmrName({Quote(stored)})] " : "";
         return $"""
                 /// <inheritdoc cref="{SecurityElement.Escape(method.OriginalDefinition.GetDocumentationCommentId())}"/>
-                {result} {method.Name}Async({CallParameter.WriteAll([.. key, .. given])});
+                {named}{result} {method.Name}Async({CallParameter.WriteAll([.. key, .. given])});
             """;
     }
 }

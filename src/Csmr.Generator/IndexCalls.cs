@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis;
 namespace Csmr.Generator;
 
 /// <summary>Writes the two methods of an index, and the record of its members.</summary>
-internal sealed class IndexCalls(INamedTypeSymbol type, string entity, string[] members, string? givenName)
+internal sealed class IndexCalls(INamedTypeSymbol type, string entity, string[] members, string? givenName, bool isNullValue)
 {
     private const string AnyJson = "global::System.Text.Json.JsonElement";
 
@@ -16,13 +16,21 @@ internal sealed class IndexCalls(INamedTypeSymbol type, string entity, string[] 
         ?? string.Join("-and-", members.Take(Math.Max(1, members.Length - 1)).Select(static one => one.TrimStart('_').Replace('_', '-')));
 
     public static IEnumerable<string> WriteAll(INamedTypeSymbol type, string entity) =>
-        from index in type.WithBases().SelectMany(static owner => owner.Find("Csmr.Entities.Indexes.IndexAttribute"))
+        from index in ListIndexes(type)
         from list in index.ConstructorArguments
         where list is { Kind: TypedConstantKind.Array, IsNull: false, Values.Length: > 0 }
         let members = list.Values.Select(static member => $"{member.Value}").Distinct(StringComparer.Ordinal).ToArray()
-        let calls = new IndexCalls(type, entity, members, index.NamedArguments.FirstOrDefault().Value.Value as string)
+        let calls = new IndexCalls(type, entity, members, FindOption(index, "Name") as string, IsNullValue(index))
         group calls by calls.Name into named
         select named.First().Write();
+
+    public static IEnumerable<AttributeData> ListIndexes(INamedTypeSymbol type) =>
+        type.WithBases().SelectMany(static owner => owner.Find("Csmr.Entities.Indexes.IndexAttribute"));
+
+    public static bool IsNullValue(AttributeData index) => FindOption(index, "NullIsValue") is true;
+
+    private static object? FindOption(AttributeData index, string name) =>
+        index.NamedArguments.FirstOrDefault(option => option.Key == name).Value.Value;
 
     private static string WithFirst(string name, Func<char, char> convert) =>
         string.Concat(name.TrimStart('_').Select((letter, position) => position == 0 ? convert(letter) : letter));
@@ -58,18 +66,23 @@ internal sealed class IndexCalls(INamedTypeSymbol type, string entity, string[] 
     private IEnumerable<CallParameter> ListFilter()
     {
         var last = members[members.Length - 1];
-        foreach (var member in members)
+        foreach (var member in members.Take(members.Length - 1))
         {
-            yield return Define(member, NameArgument(member), isOptional: member == last || FindType(member)?.IsNullable() != false);
+            yield return Define(member, NameArgument(member), isOptional: FindType(member)?.IsNullable() != false);
         }
 
-        yield return Define(last, "from", isOptional: true);
-        yield return Define(last, "to", isOptional: true);
+        var written = FindType(last)?.ToCode() ?? "object?";
+        yield return DefineFilter(written, NameArgument(last));
+        yield return DefineFilter(written.TrimEnd('?'), "from");
+        yield return DefineFilter(written.TrimEnd('?'), "to");
         if (FindType(last)?.IsNullable() == true)
         {
-            yield return new CallParameter("bool", "isNull", isOptional: true);
+            yield return DefineFilter("bool", "isNull");
         }
     }
+
+    private CallParameter DefineFilter(string written, string name) =>
+        isNullValue ? CallParameter.Given(written, name) : new CallParameter(written, name, isOptional: true);
 
     private CallParameter Define(string member, string name, bool isOptional) =>
         new(FindType(member)?.ToCode() ?? "object", name, isOptional);

@@ -16,6 +16,9 @@ internal static class Symbols
 
     public static bool Has(this ISymbol symbol, string attribute) => symbol.Find(attribute).Any();
 
+    public static string? FindStoredName(this ISymbol symbol) =>
+        symbol.Find("Csmr.Entities.StoredNameAttribute").FirstOrDefault()?.ConstructorArguments.FirstOrDefault().Value as string;
+
     public static bool IsEntity(this ITypeSymbol type) => type.Has(Entity);
 
     public static bool IsNullable(this ITypeSymbol type) => type.NullableAnnotation == NullableAnnotation.Annotated;

@@ -17,7 +17,7 @@ public sealed partial class ReferenceTableTests
         ["Csmr.Workflows"] = ["Csmr.Abstractions"],
         ["Csmr.TaskHub"] = ["Csmr.Abstractions", "Csmr.Client.Core", "Csmr.Workflows"],
         ["Csmr.DurableTask"] = ["Csmr.Abstractions", "Csmr.Client.Core", "Csmr.TaskHub", "Csmr.Workflows"],
-        ["Csmr.Entities"] = [],
+        ["Csmr.Entities"] = ["Csmr.Abstractions"],
         ["Csmr.UserCode"] = ["Csmr.Abstractions", "Csmr.Composition", "Csmr.Entities", "Csmr.Services", "Csmr.Workflows"],
         ["Csmr.Storage"] = ["Csmr.Abstractions", "Csmr.Replication"],
         ["Csmr.Client.Core"] = ["Csmr.Abstractions"],

@@ -75,7 +75,7 @@ public sealed class ShopTests(ITestOutputHelper output)
         var released = Path.Combine(ReleasedFiles.Latest.Manifests, "shop", "Shop.dll");
         var checks = await CsmrAsync("check", Manifest, "--assembly", assembly, "--against", saved, "--earlier", released);
         Assert.Contains("can read 4 of 4 entities", checks);
-        Assert.Contains("keeps the stored names of its entities", checks);
+        Assert.Contains("keeps the stored names and types of its entities", checks);
         var without = place.Sub("without.yaml");
         File.WriteAllText(without, "{apiVersion: csmr/v3, kind: Composition, metadata: {name: shop}, services: {jobs: {machine: queue}}, "
             + "expose: [jobs]}");

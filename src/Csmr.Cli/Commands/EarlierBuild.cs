@@ -11,7 +11,7 @@ internal static class EarlierBuild
 {
     public static Option<string?> Option() => new("--earlier")
     {
-        Description = "The assembly with the entities of the build that runs now. The command fails if a stored member looks renamed.",
+        Description = "The assembly with the entities of the build that runs now. The command fails if stored or waiting data would not fit.",
         HelpName = "FILE",
     };
 
@@ -28,6 +28,12 @@ internal static class EarlierBuild
             return screen.Refuse(File.Exists(file) ? $"'{file}' cannot be loaded: {cause.Message}" : ManifestFiles.Unreadable(file));
         }
 
+        if (FindRenamedClass(plan, earlier) is { } renamed)
+        {
+            screen.Tell($"{file}: the check has failed. {renamed}");
+            return ExitCode.Bad;
+        }
+
         var pairs = (
             from next in plan.Groups.Select(static planned => planned.Machine).OfType<EntityType>().Distinct()
             join one in earlier on next.Definition.Name equals one.Definition.Name
@@ -37,12 +43,32 @@ internal static class EarlierBuild
             return screen.Refuse($"'{file}' has no entity of the manifest. Give the assembly with the classes that have [Entity].");
         }
 
-        var renames = pairs.Select(static pair => (pair.Next.Definition.Name, Flaw: pair.Next.FindRename(pair.Earlier)))
-            .Where(static found => found.Flaw is not null).ToList();
-        renames.ForEach(found => screen.Tell($"{found.Name}: {found.Flaw}"));
-        screen.Tell(renames.Count == 0
-            ? $"{file}: this build keeps the stored names of its entities"
-            : $"{file}: the check has failed. The groups of {renames.Count} of {pairs.Length} entities would refuse this build");
-        return renames.Count == 0 ? ExitCode.Good : ExitCode.Bad;
+        var misfits = pairs
+            .Select(pair => (pair.Next.Definition.Name, Flaw: pair.Next.FindMisfit(pair.Earlier, IsCalledByWorkflows(plan, pair.Next))))
+            .Where(static found => found.Flaw is not null)
+            .ToList();
+        misfits.ForEach(found => screen.Tell($"{found.Name}: {found.Flaw}"));
+        screen.Tell(misfits.Count == 0
+            ? $"{file}: this build keeps the stored names and types of its entities"
+            : $"{file}: the check has failed. The groups of {misfits.Count} of {pairs.Length} entities would refuse this build");
+        return misfits.Count == 0 ? ExitCode.Good : ExitCode.Bad;
+    }
+
+    private static bool IsCalledByWorkflows(Plan plan, EntityType entity) =>
+        plan.Groups.Any(group => group.Machine == entity && plan.IsCalledByWorkflows(group.Service));
+
+    private static string? FindRenamedClass(Plan plan, EntityType[] earlier)
+    {
+        var planned = plan.Groups.Select(static group => group.Machine).OfType<EntityType>().Distinct().ToList();
+        var names = planned.Select(static one => one.Code.Written.Assembly).Distinct().SelectMany(MachineAssemblies.ListEntities)
+            .Select(EntityType.GetName);
+        var earlierNames = Array.ConvertAll(earlier, static one => one.Definition.Name);
+        var assembly = earlier.FirstOrDefault()?.Code.Written.Assembly.GetName().Name;
+        var gained = planned.Find(
+            one => one.Code.Written.Assembly.GetName().Name == assembly && !earlierNames.Contains(one.Definition.Name));
+        return gained is not null && earlierNames.Except(names).FirstOrDefault() is { } lost
+            ? $"The entity '{lost}' is gone, and '{gained.Definition.Name}' is new. If you renamed the class, give it its old name: "
+                + $"[Entity(\"{lost}\")]. Otherwise roll out the two changes one after the other."
+            : null;
     }
 }

@@ -82,14 +82,20 @@ public sealed class CsmrTransaction
     /// <summary>
     /// Executes steps of one service. They name it only if the gateway asks for that, because older manifests refuse such names.
     /// </summary>
-    internal async Task<CallResult> RunInAsync(string? service, CallOptions options, CancellationToken cancellationToken)
+    internal async Task<CallResult> RunInAsync(
+        Func<CancellationToken, Task<string?>> findService, CallOptions options, CancellationToken cancellationToken)
     {
         try
         {
             return await RunAsync(options, cancellationToken).ConfigureAwait(false);
         }
-        catch (CsmrInvalidCallException invalid) when (invalid.Code == SharedName && service is not null)
+        catch (CsmrInvalidCallException invalid) when (invalid.Code == SharedName)
         {
+            if (await findService(cancellationToken).ConfigureAwait(false) is not { } service)
+            {
+                throw;
+            }
+
             _steps.ForEach(step => step["call"] = $"{service}.{step["call"]}");
             return await RunAsync(options, cancellationToken).ConfigureAwait(false);
         }

@@ -1,6 +1,8 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using Csmr.Client;
 using Csmr.Client.Hosting;
+using Csmr.Work;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 
@@ -24,8 +26,19 @@ public static class CsmrHandlerServiceExtensions
     {
         ArgumentException.ThrowIfNullOrEmpty(queue);
         var options = Configure<CsmrWorkerOptions, THandler>(configure);
-        return services.AddHandler<THandler>(options, (provider, caller) =>
-            new Worker(provider, queue, new QueueSource<T, THandler>(caller, queue, options), options, options.Parallelism));
+        return services.AddHandler<THandler>(options, (provider, caller) => JobFormat.Of(caller.Format)?.FindFlaw(typeof(T)) is { } flaw
+            ? throw new InvalidOperationException($"{typeof(THandler).Name} would get other jobs than were sent. {flaw}")
+            : new Worker(provider, queue, new QueueSource<T, THandler>(caller, queue, options), options, options.Parallelism));
+    }
+
+    /// <inheritdoc cref="AddCsmrWorker{T, THandler}(IServiceCollection, string, Action{CsmrWorkerOptions}?)"/>
+    [SuppressMessage("ApiDesign", "RS0026", Justification = "The types of the second parameters cannot be confused.")]
+    public static IServiceCollection AddCsmrWorker<T, THandler>(
+        this IServiceCollection services, QueueName<T> queue, Action<CsmrWorkerOptions>? configure = null)
+        where THandler : class, IJobHandler<T>
+    {
+        ArgumentNullException.ThrowIfNull(queue);
+        return services.AddCsmrWorker<T, THandler>(queue.Name, configure);
     }
 
     /// <summary>Adds or changes a schedule at the start, and gives each of its runs to a handler in one of the processes.</summary>

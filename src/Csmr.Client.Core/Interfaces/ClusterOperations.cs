@@ -72,7 +72,14 @@ internal sealed class ClusterOperations(Func<Task<byte[]>> describe, TimeSpan ti
 
 /// <summary>The parts of an operation's description that an interface must fit.</summary>
 internal sealed record DescribedOperation(
-    string Name, string Service, string? Removed, DescribedValue[] Arguments, DescribedValue[] Answer);
+    string Name, string Service, string? Removed, DescribedValue[] Arguments, DescribedValue[] Answer, DescribedRefusal[]? Refusals = null)
+{
+    /// <summary>Whether it runs a method of a user's class. Each of those declares this refusal.</summary>
+    public bool IsOfClass => Array.Exists(Refusals ?? [], static refusal => refusal.Code == "entity.invalid-argument");
+}
+
+/// <summary>A refusal that an operation declares.</summary>
+internal sealed record DescribedRefusal(string Code);
 
 /// <summary>An argument, a field, or the elements of a list. Elements have no name.</summary>
 internal sealed record DescribedValue(

@@ -18,12 +18,11 @@ internal static class InterfaceFormat
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Known = [];
 
     /// <summary>The format in which the server reads and writes the types of an entity's methods.</summary>
-    public static JsonSerializerOptions OfClasses => field ??= JsonArguments.CreateFormat(static format =>
+    public static ValueFormat OfClasses => field ??= new(JsonArguments.CreateFormat(static format =>
     {
-        format.IncludeFields = true;
         format.Converters.Add(new JsonStringEnumConverter(JsonNamingPolicy.CamelCase));
-        format.TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(AddHiddenSetters);
-    });
+        format.TypeInfoResolver = new DefaultJsonTypeInfoResolver();
+    }));
 
     public static JsonSerializerOptions Of(ICsmrCaller caller) => Known.GetValue(
         JsonArguments.FormatOf(caller),
@@ -47,12 +46,4 @@ internal static class InterfaceFormat
         && (!isResultObject || (fields > 1 && type.Properties.Any(static member => member.HasName(ResultField))));
 
     public static bool HasName(this JsonPropertyInfo member, string name) => member.Name.Equals(name, StringComparison.OrdinalIgnoreCase);
-
-    private static void AddHiddenSetters(JsonTypeInfo type)
-    {
-        foreach (var member in type.Properties.Where(static member => member is { Set: null, Get: not null }))
-        {
-            member.Set = HiddenSetters.Find(member.AttributeProvider);
-        }
-    }
 }

@@ -13,6 +13,7 @@ internal sealed class OperationMethod
 
     private readonly int _options;
     private readonly int _token;
+    private readonly Lazy<string?> _loss;
 
     private OperationMethod(MethodInfo method)
     {
@@ -23,13 +24,15 @@ internal sealed class OperationMethod
         Class = method.DeclaringType.GetCustomAttribute<CsmrClassAttribute>()?.Name;
         var name = method.GetCustomAttribute<CsmrNameAttribute>()?.Name ?? ToOperation(method.Name);
         Operation = Class is null ? name : JsonNamingPolicy.KebabCaseLower.ConvertName(name);
-        Arguments = [.. parameters.Where(parameter => parameter.Position != _options && parameter.Position != _token).Select(ReadArgument)];
+        var given = parameters.Where(parameter => parameter.Position != _options && parameter.Position != _token);
+        Arguments = [.. given.Select(parameter => MethodArgument.Of(parameter, isGenerated: Class is not null))];
         if (FindProblem(method) is { } problem)
         {
             throw new NotSupportedException($"{Title} cannot call an operation. {problem}");
         }
 
         Result = method.ReturnType.GenericTypeArguments.FirstOrDefault();
+        _loss = new Lazy<string?>(FindLoss);
         Typed = Result is null || Result.ContainsGenericParameters
             ? static call => call
             : typeof(OperationMethod).GetMethod(nameof(CastAsync))!.MakeGenericMethod(Result).CreateDelegate<Func<Task<object?>, Task>>();
@@ -43,10 +46,13 @@ internal sealed class OperationMethod
 
     public string Operation { get; }
 
-    public IReadOnlyList<(string Name, int Position, Type Type)> Arguments { get; }
+    public IReadOnlyList<MethodArgument> Arguments { get; }
 
     /// <summary>The type of the task's result; null if it has none.</summary>
     public Type? Result { get; }
+
+    /// <summary>Why an argument or the result of a generated method would not come back; null if all do.</summary>
+    public string? Loss => _loss.Value;
 
     /// <summary>Converts a call to the task that the method returns.</summary>
     public Func<Task<object?>, Task> Typed { get; }
@@ -63,12 +69,9 @@ internal sealed class OperationMethod
     public Dictionary<string, object?> ListArguments(object?[] values, JsonSerializerOptions format)
     {
         var arguments = new Dictionary<string, object?>(StringComparer.Ordinal);
-        foreach (var (name, position, type) in Arguments)
+        foreach (var argument in Arguments)
         {
-            if (DeclaredValue.ToArgument(values[position], type, format) is { } value)
-            {
-                arguments[name] = value;
-            }
+            argument.AddTo(arguments, values[argument.Position], format);
         }
 
         return arguments;
@@ -78,10 +81,11 @@ internal sealed class OperationMethod
 
     public CancellationToken GetToken(object?[] values) => _token < 0 ? default : (CancellationToken)values[_token]!;
 
-    private (string Name, int Position, Type Type) ReadArgument(ParameterInfo parameter)
+    private string? FindLoss()
     {
-        var name = parameter.GetCustomAttribute<CsmrNameAttribute>()?.Name ?? parameter.Name!;
-        return (Class is null ? name : JsonNamingPolicy.CamelCase.ConvertName(name), parameter.Position, parameter.ParameterType);
+        var types = Class is null ? [] : Arguments.Select(static argument => argument.Type).Append(Result).OfType<Type>();
+        var flaw = types.Select(InterfaceFormat.OfClasses.FindFlaw).FirstOrDefault(static one => one is not null);
+        return flaw is null ? null : $"{Title} was not called, because a value would not come back. {flaw}";
     }
 
     private string? FindProblem(MethodInfo method) =>

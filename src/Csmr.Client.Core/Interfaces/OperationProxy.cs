@@ -40,7 +40,8 @@ internal class OperationProxy : DispatchProxy
             $"{_caller.GetType().Name} does not know the cluster's operations. Check the interface with the client itself.");
         var operations = await cluster.LoadAsync(null, cancellationToken).ConfigureAwait(false) ?? throw new CsmrInvalidCallException(
             "forbidden", "The gateway does not show its operations to this client. Check its address and its API key.");
-        string[] problems = [.. _methods.Select(method => Check(cluster, operations, method, _service).Problem).OfType<string>()];
+        string[] problems =
+            [.. _methods.Select(method => method.Loss ?? Check(cluster, operations, method, _service).Problem).OfType<string>()];
         if (problems.Length > 0)
         {
             throw new CsmrInvalidCallException(Mismatch, string.Join(Environment.NewLine, problems));
@@ -62,17 +63,22 @@ internal class OperationProxy : DispatchProxy
     private async Task<object?> CallAsync(OperationMethod method, object?[] values)
     {
         var (options, cancellationToken) = (method.GetOptions(values) ?? CallOptions.None, method.GetToken(values));
-        var format = GetFormat(method);
-        var arguments = method.ListArguments(values, format);
+        var arguments = ListArguments(method, values, method.Class is null ? GetFormat(method) : InterfaceFormat.OfClasses.Writing);
         var service = options.Service ?? _service;
         var check = await CheckAsync(method, service, options, cancellationToken).ConfigureAwait(false);
         var given = options with { Service = check?.Service ?? service };
         var answer = await _caller.InvokeAsync(GetName(method), arguments, given, cancellationToken).ConfigureAwait(false);
-        return Read(method, answer, check, format);
+        return Read(method, answer, check, GetFormat(method), (json, type) =>
+            json.Deserialize(type, method.Class is null ? GetFormat(method) : InterfaceFormat.OfClasses.Reading));
     }
 
+    /// <summary>Converts the arguments of a call, unless one of them or its result would lose data.</summary>
+    public static Dictionary<string, object?> ListArguments(OperationMethod method, object?[] values, JsonSerializerOptions format) =>
+        method.Loss is { } loss ? throw new CsmrInvalidCallException(Mismatch, loss) : method.ListArguments(values, format);
+
     /// <summary>Makes the method's result of an answer.</summary>
-    public static object? Read(OperationMethod method, CallResult answer, MethodCheck? check, JsonSerializerOptions format)
+    public static object? Read(
+        OperationMethod method, CallResult answer, MethodCheck? check, JsonSerializerOptions format, Func<JsonElement, Type, object?> read)
     {
         if (method.Result is null || method.Result == typeof(CallResult))
         {
@@ -83,7 +89,7 @@ internal class OperationProxy : DispatchProxy
         {
             var isWhole = check?.IsWholeAnswer ?? format.GetContract(method.Result!)
                 .IsWholeAnswer(answer.Result.ValueKind is JsonValueKind.Object or JsonValueKind.Null, answer.Json.GetPropertyCount());
-            return (isWhole ? answer.Json : answer.Result).Deserialize(method.Result!, format);
+            return read(isWhole ? answer.Json : answer.Result, method.Result!);
         }
         catch (Exception cause) when (cause is JsonException or NotSupportedException)
         {
@@ -129,7 +135,7 @@ internal class OperationProxy : DispatchProxy
     }
 
     private JsonSerializerOptions GetFormat(OperationMethod method) =>
-        method.Class is null ? InterfaceFormat.Of(_caller) : InterfaceFormat.OfClasses;
+        method.Class is null ? InterfaceFormat.Of(_caller) : InterfaceFormat.OfClasses.Contracts;
 
     private string GetName(OperationMethod method) => _names?.GetValueOrDefault(method.Operation) ?? method.Operation;
 

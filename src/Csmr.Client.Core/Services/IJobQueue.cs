@@ -288,7 +288,7 @@ public sealed record TakenJob(long Job, JsonElement Body, long Token, long Attem
     /// <typeparam name="T">The type.</typeparam>
     /// <returns>The value.</returns>
     /// <exception cref="JsonException">The body cannot be read as this type.</exception>
-    public T? As<T>() => Body.Deserialize<T>(Format);
+    public T? As<T>() => JobFormat.Read<T>(Body, Format);
 }
 
 /// <summary>Says when workers get a job.</summary>
@@ -333,7 +333,7 @@ public sealed record DeadJob(long Job, JsonElement Body, string Reason)
     /// <summary>Reads the body as a value of a type, with member names in camel case.</summary>
     /// <typeparam name="T">The type.</typeparam>
     /// <returns>The value.</returns>
-    public T? As<T>() => Body.Deserialize<T>(Format);
+    public T? As<T>() => JobFormat.Read<T>(Body, Format);
 }
 
 /// <summary>What has become of a job.</summary>
@@ -347,5 +347,5 @@ public sealed record JobResult(string State, JsonElement Value, string? Reason)
     /// <summary>Reads the result as a value of a type, with member names in camel case.</summary>
     /// <typeparam name="T">The type.</typeparam>
     /// <returns>The value.</returns>
-    public T? As<T>() => Value.Deserialize<T>(Format);
+    public T? As<T>() => JobFormat.Read<T>(Value, Format);
 }

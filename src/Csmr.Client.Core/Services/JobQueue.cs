@@ -14,7 +14,8 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
     async Task<EnqueuedJob> IJobQueue.SubmitAsync<T>(string queue, T body, JobOptions job, CallOptions? options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(job);
-        var value = job.IsTraced ? JobTrace.Add(caller.ToValue(body), options) : caller.ToValue(body);
+        var written = JobFormat.Write(body, caller.Format);
+        var value = job.IsTraced ? JobTrace.Add(written, options) : written;
         var answer = await caller.InvokeAsync(
             "enqueue",
             options,
@@ -76,7 +77,10 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
             "complete",
             options,
             cancellationToken,
-            [("queue", queue), ("job", job.Job), ("token", job.Token), ("value", caller.ToValue(result)), ("ttlSeconds", ttlSeconds)])
+            [
+                ("queue", queue), ("job", job.Job), ("token", job.Token),
+                ("value", JobFormat.Write(result, caller.Format)), ("ttlSeconds", ttlSeconds),
+            ])
             .ConfigureAwait(false);
         return answer.Result.GetBoolean();
     }

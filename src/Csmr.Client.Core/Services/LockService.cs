@@ -38,7 +38,7 @@ internal sealed class LockService(ServiceCaller caller) : ILockService
         given = owner is null && given.IdempotencyKey is null && !caller.IsSession ? given with { OnLateAnswer = late => ReleaseLateAsync(keys, late) } : given;
         try
         {
-            var service = options?.Service ?? caller.Service;
+            var service = options?.Service is { } named ? _ => Task.FromResult<string?>(named) : caller.FindServiceOf("acquire");
             return ParseGrants(await transaction.RunInAsync(service, given, cancellationToken).ConfigureAwait(false), keys.Count);
         }
         catch (CsmrRefusedException refusal) when (refusal.Code == CsmrTransaction.NotMet)

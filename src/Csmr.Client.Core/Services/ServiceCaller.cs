@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -10,6 +11,10 @@ namespace Csmr.Client;
 /// <param name="names">The names of the machine's operations in the composition, if they differ.</param>
 internal sealed class ServiceCaller(ICsmrCaller caller, string? service, IReadOnlyDictionary<string, string>? names)
 {
+    private const string ServiceNeeded = "service-needed";
+
+    private ImmutableDictionary<string, string> _found = ImmutableDictionary<string, string>.Empty;
+
     public string? Service => service;
 
     /// <summary>Whether a session sends the calls.</summary>
@@ -37,8 +42,11 @@ internal sealed class ServiceCaller(ICsmrCaller caller, string? service, IReadOn
     public Task<CallResult> InvokeAsync(
         string operation, CallOptions? options, CancellationToken cancellationToken, params ReadOnlySpan<(string Name, object? Value)> arguments)
     {
-        var callOptions = (options ?? new CallOptions()) with { Service = options?.Service ?? service };
-        return caller.InvokeAsync(GetName(operation), JsonArguments.Seal(WithoutNulls(arguments), Format), callOptions, cancellationToken);
+        var name = GetName(operation);
+        var callOptions = (options ?? new CallOptions()) with { Service = options?.Service ?? service ?? _found.GetValueOrDefault(name) };
+        var given = JsonArguments.Seal(WithoutNulls(arguments), Format);
+        var call = caller.InvokeAsync(name, given, callOptions, cancellationToken);
+        return callOptions.Service is null ? RepeatWithServiceAsync(call, name, given, callOptions, cancellationToken) : call;
     }
 
     /// <summary>Returns the name of an operation in the composition.</summary>
@@ -49,7 +57,11 @@ internal sealed class ServiceCaller(ICsmrCaller caller, string? service, IReadOn
 
     /// <summary>Starts a transaction that is refused unless its first step completes a job or a run.</summary>
     public Completion NewCompletion(string operation, params ReadOnlySpan<(string Name, object? Value)> arguments) =>
-        new(NewTransaction().Call("complete", GetName(operation), WithoutNulls(arguments), require: "$complete.ok"), service);
+        new(NewTransaction().Call("complete", GetName(operation), WithoutNulls(arguments), require: "$complete.ok"), FindServiceOf(operation));
+
+    /// <summary>Returns the search for the service of an operation, for a transaction that needs it.</summary>
+    public Func<CancellationToken, Task<string?>> FindServiceOf(string operation) =>
+        cancellationToken => FindServiceAsync(GetName(operation), cancellationToken);
 
     /// <summary>Reads all pages of a list whose field <c>next</c> is the argument <c>after</c> of the next page.</summary>
     public async IAsyncEnumerable<T> ReadPagesAsync<T>(
@@ -98,5 +110,46 @@ internal sealed class ServiceCaller(ICsmrCaller caller, string? service, IReadOn
         }
 
         return given;
+    }
+
+    /// <summary>
+    /// Finds the service of an operation whose name several services have. The methods of a user's classes do not count, so an entity may
+    /// have a method <c>Complete</c> or <c>Get</c>.
+    /// </summary>
+    /// <returns>Null unless exactly one is left.</returns>
+    private async Task<string?> FindServiceAsync(string name, CancellationToken cancellationToken)
+    {
+        if ((service ?? _found.GetValueOrDefault(name)) is { } known)
+        {
+            return known;
+        }
+
+        var operations = caller is IClusterCaller cluster
+            ? await cluster.Operations.LoadAsync(null, cancellationToken).ConfigureAwait(false)
+            : null;
+        if (operations?[name].Where(static one => one is { Removed: null, IsOfClass: false }).ToArray() is not [var only])
+        {
+            return null;
+        }
+
+        return ImmutableInterlocked.GetOrAdd(ref _found, name, only.Service);
+    }
+
+    private async Task<CallResult> RepeatWithServiceAsync(
+        Task<CallResult> call, string name, object arguments, CallOptions options, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await call.ConfigureAwait(false);
+        }
+        catch (CsmrInvalidCallException shared) when (shared.Code == ServiceNeeded)
+        {
+            if (await FindServiceAsync(name, cancellationToken).ConfigureAwait(false) is not { } found)
+            {
+                throw;
+            }
+
+            return await caller.InvokeAsync(name, arguments, options with { Service = found }, cancellationToken).ConfigureAwait(false);
+        }
     }
 }

@@ -44,11 +44,11 @@ internal static class JobTrace
             || format.GetTypeInfo(typeof(T)).Properties.Any(
                 static member => Member.Equals(member.Name, StringComparison.OrdinalIgnoreCase)))
         {
-            return body.Deserialize<T>(format);
+            return JobFormat.Read<T>(body, format);
         }
 
         var plain = JsonObject.Create(body)!;
         plain.Remove(Member);
-        return plain.Deserialize<T>(format);
+        return JobFormat.Read<T>(JsonSerializer.SerializeToElement(plain, JsonArguments.Options), format);
     }
 }

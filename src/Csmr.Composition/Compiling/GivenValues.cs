@@ -1,6 +1,8 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using Csmr.Composition.Findings;
 using Csmr.Composition.Json;
+using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 
 namespace Csmr.Composition.Compiling;
@@ -32,6 +34,19 @@ internal sealed class GivenValues
 
     /// <summary>The names of the values that nothing has referred to.</summary>
     public IEnumerable<string> Unused => Parameters.Where((_, index) => !_taken.Contains(index)).Select(static parameter => parameter.Name);
+
+    /// <summary>Reports a null that would take the default of a method, or drop the filter of an index. Returns false then.</summary>
+    public static bool CheckNull(ParameterDefinition parameter, Located<Expression> argument, FindingList findings)
+    {
+        if (parameter.Null == NullMeaning.Missing || argument.Value is not ConstantExpression { Constant.IsNull: true })
+        {
+            return true;
+        }
+
+        var cure = "leave it out if you mean its default, or call the operation by itself";
+        findings.Add(FindingCodes.MissingArgument, argument.Position, $"a transaction cannot pass null as '{parameter.Name}'", cure);
+        return false;
+    }
 
     /// <summary>Returns a value for one reference to it.</summary>
     /// <param name="index">Its position in <see cref="Parameters"/>.</param>

@@ -196,6 +196,7 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
             var parameter = callee.Parameters[i];
             if (given.TryGetValue(parameter.Name, out var argument))
             {
+                isWhole &= scope.Given is null || GivenValues.CheckNull(parameter, argument, _findings);
                 isWhole &= Fit(parameter, argument, facts, keys.Contains(i), out arguments[i]) && PassOn(callee, i, new Located<Expression>(arguments[i], argument.Position), facts);
                 continue;
             }

@@ -178,7 +178,8 @@ public static class ArgumentBinder
             value = default;
             if (reader.TokenType == JsonTokenType.Null)
             {
-                return parameter.IsOptional ? null : WrongType(parameter, JsonTokenType.Null);
+                value = parameter.Null == NullMeaning.Value ? GivenNull.Value : Value.Null;
+                return parameter is { IsOptional: true, Null: not NullMeaning.Error } ? null : WrongType(parameter, JsonTokenType.Null);
             }
 
             var type = parameter.Type;

@@ -60,6 +60,9 @@ public sealed record Plan
     /// <summary>Null if no service has the machine <c>workflow</c>.</summary>
     public WorkflowPlan? Workflows { get; init; }
 
+    /// <summary>Whether the server has written the manifest, from the entities of a program.</summary>
+    public bool IsOfClasses { get; init; }
+
     /// <summary>Null if replicas are compared only on demand.</summary>
     public VerifySettings? Verify { get; init; }
 
@@ -83,6 +86,10 @@ public sealed record Plan
         Groups.FirstOrDefault(group => (group.AllowedNodes ?? Nodes).Except(drained).Count() < group.Replicas.Count) is { } crowded
             ? $"group '{crowded.Id}' needs {crowded.Replicas.Count} nodes, but fewer are left without {string.Join(", ", drained)}"
             : null;
+
+    /// <summary>Whether workflows may call an operation that reaches a service.</summary>
+    public bool IsCalledByWorkflows(string service) =>
+        Workflows?.Calls.Any(call => call.Steps.Any(step => step.Service == service)) == true;
 
     /// <summary>Finds a group.</summary>
     /// <param name="id">Its name.</param>
@@ -148,6 +155,9 @@ public sealed record GroupPlan
 
     /// <summary>A member of CSMR that the build uses, and that releases below <see cref="BuildLevel"/> lack.</summary>
     public string? BuildLevelCause { get; init; }
+
+    /// <inheritdoc cref="Plan.IsCalledByWorkflows"/>
+    public bool IsCalledByWorkflows { get; init; }
 
     public string? BuildAt(int level) => level < Levels.OwnLibraries ? EarlierBuild : Build;
 

@@ -271,7 +271,7 @@ public sealed class PlanRun : IEvaluationScope
     }
 
     /// <inheritdoc/>
-    Value IEvaluationScope.Argument(int index) => _arguments[index];
+    Value IEvaluationScope.Argument(int index) => GivenNull.Is(_arguments[index]) ? Value.Null : _arguments[index];
 
     /// <inheritdoc/>
     Value IEvaluationScope.Field(int step, int field)

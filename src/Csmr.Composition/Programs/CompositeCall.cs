@@ -29,7 +29,7 @@ public sealed class CompositeCall
     public static CompositeCall Of(OperationPlan plan, Value[] arguments, IKeyLocations? locations = null)
     {
         var positions = new int[plan.Steps.Count];
-        var evaluation = new PartialEvaluation(arguments, positions);
+        var evaluation = new PartialEvaluation(GivenNull.Remove(arguments), positions);
         var reached = new List<(ProgramStep Step, GroupId Group)>(positions.Length);
         var planSteps = new List<int>(positions.Length);
         for (var i = 0; i < positions.Length; i++)
@@ -43,7 +43,7 @@ public sealed class CompositeCall
 
             positions[i] = reached.Count;
             planSteps.Add(i);
-            reached.Add(Reach(plan.Steps[i], when is ConstantExpression ? null : when, evaluation, locations));
+            reached.Add(Reach(plan.Steps[i], when is ConstantExpression ? null : when, evaluation, arguments, locations));
         }
 
         GroupId[] destinations = [.. reached.Select(static pair => pair.Group).Distinct().OrderBy(static group => group.Name, StringComparer.Ordinal)];
@@ -65,7 +65,8 @@ public sealed class CompositeCall
                 !argument.expression.IsKnownAtStart()
                 && (ArgumentBounds.Has(step.Operation.Parameters[argument.index]) || argument.expression.MayRefuse()))));
 
-    private static (ProgramStep Step, GroupId Group) Reach(StepPlan step, Expression? when, PartialEvaluation evaluation, IKeyLocations? locations)
+    private static (ProgramStep Step, GroupId Group) Reach(
+        StepPlan step, Expression? when, PartialEvaluation evaluation, Value[] given, IKeyLocations? locations)
     {
         var parameters = step.Operation.Parameters;
         var arguments = new ProgramArgument[parameters.Count];
@@ -73,6 +74,13 @@ public sealed class CompositeCall
         var mayNotFit = when is not null && when.MayRefuse();
         for (var i = 0; i < arguments.Length; i++)
         {
+            // To conditions and computations, a given null is a missing argument.
+            if (parameters[i].Null == NullMeaning.Value && step.Arguments[i] is ArgumentExpression own && GivenNull.Is(given[own.Index]))
+            {
+                arguments[i] = new ProgramArgument(new ConstantExpression(GivenNull.Value, ValueType.Json), null);
+                continue;
+            }
+
             var expression = evaluation.Reduce(step.Arguments[i]);
             known[i] = expression is ConstantExpression constant ? constant.Constant : Value.Null;
             var fits = expression is ConstantExpression && ArgumentBounds.FindInStep(parameters[i], known[i]) is null;

@@ -14,4 +14,10 @@ public sealed class IndexAttribute(params string[] members) : Attribute
 
     /// <summary>The end of the operations' names: <c>age</c> gives <c>find-order-by-age</c>. By default, the members give it.</summary>
     public string? Name { get; set; }
+
+    /// <summary>
+    /// Whether a null that a caller gives is a value. Then only a missing argument finds all values, so a search never widens because a
+    /// variable was null. Set it for each new index.
+    /// </summary>
+    public bool NullIsValue { get; set; }
 }

@@ -49,7 +49,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         RestoreGate? gate = null)
     {
         (_plan, _options, _clock, _level, _gate) = (plan, options.Value, clock, level, gate);
-        _binder = new CallBinder(plan, locations, _options.Limits, clock);
+        _binder = new CallBinder(plan, locations, _options.Limits, clock) { Level = level };
         _isNew = group => groups[group].Leaders.IsNew;
         _steps = new StepRunner(groups);
         _waiting = new WaitingCalls(groups, _options, clock, clients);

@@ -5,16 +5,17 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Routing;
+using Csmr.Replication.Ports;
 using Microsoft.Extensions.Options;
 
 namespace Csmr.Grains.Calls;
 
 /// <inheritdoc cref="IWorkflowHost"/>
 internal sealed class WorkflowHost(
-    Plan plan, CallRunner calls, KnownLocations locations, IOptions<GatewayOptions> options, IClusterView view, TimeProvider clock)
-    : IWorkflowHost
+    Plan plan, CallRunner calls, KnownLocations locations, IOptions<GatewayOptions> options, IClusterView view, TimeProvider clock,
+    ISiloLevel level) : IWorkflowHost
 {
-    private readonly WorkflowBinding? _binding = WorkflowBinding.Of(plan, locations, options.Value.Limits, clock);
+    private readonly WorkflowBinding? _binding = WorkflowBinding.Of(plan, locations, options.Value.Limits, clock, level);
     private readonly RolloutCheck _rollout = new(plan, view);
 
     public WorkflowService? Workflows => _binding?.Service;

@@ -1,3 +1,8 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using Csmr.Composition.Plans;
+using Csmr.Grains.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Csmr.Grains.Replicas;
@@ -11,9 +16,14 @@ namespace Csmr.Grains.Replicas;
 internal sealed partial class MachineFaults(string group, string silo, ILogger logger)
 {
     private const int KindsMax = 50;
-    private const int CharsMax = 8192;
+    private const int CharsMax = 4096;
+
+    private static readonly ConditionalWeakTable<GroupPlan, ConcurrentDictionary<(string Operation, string Source), string>> Reporters = [];
 
     private readonly Dictionary<(string Operation, string? Source), long> _counts = [];
+
+    /// <summary>The group, if all its replicas write to one log. Then only the first one that meets a defect reports it.</summary>
+    public GroupPlan? SharedBy { get; init; }
 
     /// <summary>
     /// Logs the first exception of each operation and place in the code in full, up to 50 of them. The following ones are counted: the 10th, the 100th, the 1000th and so on log their
@@ -21,9 +31,15 @@ internal sealed partial class MachineFaults(string group, string silo, ILogger l
     /// </summary>
     /// <param name="operation">The operation.</param>
     /// <param name="exception">The exception.</param>
-    public void Note(string operation, Exception exception)
+    /// <param name="key">The key of the entity; null for other machines.</param>
+    public void Note(string operation, Exception exception, string? key = null)
     {
         var source = GetSource(exception);
+        if (SharedBy is not null && Reporters.GetOrCreateValue(SharedBy).GetOrAdd((operation, source), silo) != silo)
+        {
+            return;
+        }
+
         if (_counts.TryGetValue((operation, source), out var count))
         {
             _counts[(operation, source)] = ++count;
@@ -42,21 +58,28 @@ internal sealed partial class MachineFaults(string group, string silo, ILogger l
 
         _counts.Add((operation, source), 1);
 
-        // The message contains the exception, since the console prints only messages.
-        var text = exception.ToString();
-        LogThrown(operation, group, silo, text.Length > CharsMax ? text[..CharsMax] : text);
+        var text = $"{exception.GetType()}: {exception.Message[..Math.Min(exception.Message.Length, CharsMax)]} {FindLine(exception)}";
+        LogThrown(operation, key is null ? "" : $" for key '{key}'", group, silo, text, exception);
         if (_counts.Count == KindsMax)
         {
             LogNoMore(group, silo, KindsMax);
         }
     }
 
-    /// <summary>Gets the exception's type and the first line of its stack.</summary>
+    /// <summary>
+    /// Gets the exception's type and the first place of its stack. Its text would differ by whether the lines are loaded.
+    /// </summary>
     private static string GetSource(Exception exception)
     {
-        var stack = exception.StackTrace.AsSpan();
-        var end = stack.IndexOf('\n');
-        return $"{exception.GetType()} {(end < 0 ? stack : stack[..end]).Trim()}";
+        var frame = new StackTrace(exception, fNeedFileInfo: false).GetFrame(0);
+        return $"{exception.GetType()} at {frame?.GetMethod()?.DeclaringType}.{frame?.GetMethod()?.Name}+{frame?.GetILOffset()}";
+    }
+
+    /// <summary>Finds the first place of the stack that has a line, which is mostly in the user's code.</summary>
+    private static string FindLine(Exception exception)
+    {
+        var places = (exception.StackTrace ?? "").Split('\n', StringSplitOptions.TrimEntries);
+        return Array.Find(places, static place => place.Contains(":line ", StringComparison.Ordinal)) ?? places[0];
     }
 
     private static bool IsPowerOfTen(long number)
@@ -69,8 +92,12 @@ internal sealed partial class MachineFaults(string group, string silo, ILogger l
         return number == 1;
     }
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "The state machine of group {Group} at {Silo} failed in operation '{Operation}', whose callers get 'machine-failed'. Further failures at this place are only counted. {Exception}")]
-    private partial void LogThrown(string operation, string group, string silo, string exception);
+    [LoggerMessage(
+        EventName = LogEvents.MachineFailed,
+        Level = LogLevel.Error,
+        Message = "The state machine of group {Group} at {Silo} failed in operation '{Operation}'{OfKey}, whose callers get "
+            + "'machine-failed'. Further failures at this place are only counted. {Exception}")]
+    private partial void LogThrown(string operation, string ofKey, string group, string silo, string exception, Exception cause);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "The state machine of group {Group} at {Silo} has failed {Count} times in operation '{Operation}' with {Source}. The first time is logged in full")]
     private partial void LogCount(string operation, string group, string silo, long count, string source);

@@ -34,7 +34,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
     {
         _group = local.ClaimExecution(this.GetPrimaryKeyString());
         _running = local.Running.GetValueOrDefault(_group.Id);
-        _faults = new MachineFaults(_group.Id.Name, local.Silo, logger);
+        _faults = new MachineFaults(_group.Id.Name, local.Silo, logger) { SharedBy = local.HasAllNodes ? _group : null };
         Begin();
         return Task.CompletedTask;
     }

@@ -45,7 +45,9 @@ internal static class PlanReader
             warnings.WriteLine(finding);
         }
 
-        return plan with { Groups = [.. plan.Groups.Select(group => AddBuild(group, data))] };
+        var groups = plan.Groups.Select(
+            group => AddBuild(group, data) with { IsCalledByWorkflows = plan.IsCalledByWorkflows(group.Service) });
+        return plan with { Groups = [.. groups], IsOfClasses = path is null && program is not null };
     }
 
     /// <summary>The installed server has the samples beside its program.</summary>
@@ -80,16 +82,25 @@ internal static class PlanReader
         }
     }
 
-    private static GroupPlan AddBuild(GroupPlan group, string? data) => FindBuild(group.Machine) is { } build
-        ? group with
+    private static GroupPlan AddBuild(GroupPlan group, string? data)
+    {
+        if (FindBuild(group.Machine) is not { } build)
+        {
+            return group;
+        }
+
+        var needs = group.Machine is EntityType { HasTypedIds: true } && build.Needs.Level < Levels.KeepsValuesWhole
+            ? new NeededLevel(Levels.KeepsValuesWhole, "a typed id as a key or in an index")
+            : build.Needs;
+        return group with
         {
             Build = build.Id,
             EarlierBuild = build.EarlierId,
             BuildRefusal = FindRefusal(group, build, data),
-            BuildLevel = build.Needs.Level,
-            BuildLevelCause = build.Needs.Member,
-        }
-        : group;
+            BuildLevel = needs.Level,
+            BuildLevelCause = needs.Member,
+        };
+    }
 
     private static string? FindRefusal(GroupPlan group, Build build, string? data) =>
         data is not null && group.Machine is EntityType { Code.HasErrors: true } entity && !BuildStore.HasRun(data, build, group.Id)

@@ -99,7 +99,16 @@ internal sealed class BuildStore
         }
 
         var settings = group.Definition.Settings.ToDictionary(static one => one.Name, one => group.Settings[one.Name].ToString());
-        var code = new CodeRecord(build.Root, settings, build.TextOrder, build.Id) { IsRefused = group.BuildRefusal is not null };
+        if (before.Kept is { IsReleased: true, Ids: [_, ..] } or { Ids: [_] })
+        {
+            before.Code[before.Kept.Ids[^1]].HasRun = true;
+        }
+
+        var code = new CodeRecord(build.Root, settings, build.TextOrder, build.Id)
+        {
+            IsRefused = group.BuildRefusal is not null,
+            HasRun = before.Code.GetValueOrDefault(build.Id)?.HasRun ?? false,
+        };
         var kept = (executes ? before.Kept : before.Kept.Release()).Start(build.Id, build.EarlierId, level);
         Copy(build, build.Id, build.Files);
         if (build.EarlierId != build.Id && kept.Ids.Contains(build.EarlierId))
@@ -215,6 +224,9 @@ internal sealed class BuildStore
         /// <summary>Whether the check refuses the build, and this server has no snapshot that shows that the group runs it.</summary>
         public bool IsRefused { get; set; }
 
+        /// <summary>Whether the group is known to have run it.</summary>
+        public bool HasRun { get; set; }
+
         public bool IsOtherThan(Build build) => PrintedId is not null && PrintedId != build.Id;
 
         public string? FindOtherOrder() => TextOrder == TextOrders.OfServer ? null : TextOrder;
@@ -238,6 +250,8 @@ internal sealed class BuildStore
             !group.Definition.IsEntity && _kept.First is { } first && Find(first) is not null ? first : group.Build!;
 
         public bool HasEarlier => _awaitsSnapshot || _kept is { Ids.Length: > 1, IsReleased: false };
+
+        public bool IsWayBack { get; } = store._groups[group.Id.Name].Code[group.Build!].HasRun;
 
         public bool Has(string build) => _kept.Ids.Contains(build) || store._replaced.Contains(build);
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Csmr.Client;
 using Csmr.Composition.Findings;
+using Csmr.Grains.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
@@ -26,7 +27,7 @@ internal sealed class ConsoleLine() : ConsoleFormatter(FormatterName)
         // Messages contain paths and names of callers, which must not control a terminal.
         var text = VisibleText.Escape($"{level}{origin}{logEntry.Formatter(logEntry.State, logEntry.Exception)}{cause}".ReplaceLineEndings(" "));
         textWriter.WriteLine($"{DateTime.UtcNow.ToString("HH:mm:ss", CultureInfo.InvariantCulture)} {text}");
-        if (logEntry.Exception is { } whole && IsOfProgram(logEntry.Category))
+        if (logEntry.Exception is { } whole && (IsOfProgram(logEntry.Category) || logEntry.EventId.Name == LogEvents.MachineFailed))
         {
             foreach (var line in whole.ToString().ReplaceLineEndings("\n").Split('\n'))
             {

@@ -161,6 +161,14 @@ internal sealed class GroupPropertiesFile
                     $"group '{name}' has data in {Path.GetDirectoryName(_path)}, but the manifest assigns its keys to '{successor.Id}'. Callers would not find the data. " +
                     $"If you renamed the service, restore its old name. If '{successor.Id}' should start empty, keep the old service in the manifest too, without exposing it");
             }
+            else if (FindNewClass(begun, plan) is { } renamed && hasData(id))
+            {
+                throw new StartException(
+                    StartException.Usage,
+                    $"the entity '{name}' has data in {Path.GetDirectoryName(_path)}, but its class is gone, and '{renamed.Id}' is new. "
+                    + $"If you renamed the class, give it its old name: [Entity(\"{name}\")]. "
+                    + "If it is another entity, start once without the new class");
+            }
             else
             {
                 warn($"group '{name}' has data in {Path.GetDirectoryName(_path)}, but is not in the manifest. The data are kept, but no call can read them. Unfinished atomic calls to the group block their keys until you add it again");
@@ -193,6 +201,12 @@ internal sealed class GroupPropertiesFile
             DurableFile.Replace(_path, file => JsonSerializer.Serialize(file, _kept, Readable));
         }
     }
+
+    /// <summary>Without a manifest, finds an entity that has come at the same start at which a stored one has gone.</summary>
+    private GroupPlan? FindNewClass(GroupProperties gone, Plan plan) =>
+        plan.IsOfClasses && gone is { Operations: not [], Machine: not ("queue" or "workflow") }
+            ? plan.Groups.FirstOrDefault(group => group.Definition.IsEntity && !_kept.ContainsKey(group.Id.Name))
+            : null;
 
     /// <summary>
     /// Whether callers may look in a group for the keys of a stored one: the group is new or has additional keys, and is reached by an operation that reached the stored one.

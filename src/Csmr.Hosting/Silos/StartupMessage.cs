@@ -47,6 +47,11 @@ internal static class StartupMessage
             await Task.Delay(Pause, CancellationToken.None);
         }
 
+        if (options.Role == ServerRole.All && plan.Groups.Any(static group => group.Build is not null))
+        {
+            await RefusedBuilds.RequireNoneAsync(view, () => watch.Elapsed >= Patience || stop.IsCancellationRequested || silos.IsStopping);
+        }
+
         var state = options.Role == ServerRole.Replica ? "is running"
             : view.IsReady ? "is ready"
             : view.AwaitedRestore is not null ? "is waiting for its restore"

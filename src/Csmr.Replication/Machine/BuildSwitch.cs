@@ -16,7 +16,13 @@ public static class BuildSwitch
     public static string[] FindBehind(IEnumerable<Paxos.Member> members, string next, Func<string, string?> findRunning) =>
         [.. members.Where(member => !member.IsWitness && findRunning(member.Node) != next).Select(static member => member.Node)];
 
-    public static byte[] Pack(string from, string to) => TransferOperations.Pack(Operation, Value.Of(from), Value.Of(to));
+    /// <summary>Packs the operation.</summary>
+    /// <param name="from">The group's build.</param>
+    /// <param name="to">The next one.</param>
+    /// <param name="misfit">Why data would not fit that one; null if they would. Only a group that has never had any takes it then.</param>
+    public static byte[] Pack(string from, string to, string? misfit = null) => misfit is null
+        ? TransferOperations.Pack(Operation, Value.Of(from), Value.Of(to))
+        : TransferOperations.Pack(Operation, Value.Of(from), Value.Of(to), Value.Of(misfit));
 
     /// <summary>Gives all states of the group to machines of the next build. If one of them throws, nothing has changed.</summary>
     /// <exception cref="MissingBuildException">The server lacks a build. The replica's state must not be used again.</exception>
@@ -41,11 +47,17 @@ public static class BuildSwitch
             return Outcome.Refused("build.older", $"It lacks version {factory.Version} of the machine, which the group has reached.");
         }
 
-        var renames = locations.ReceivedMachines.Append(machine).OfType<IHeirStateMachine>().Select(former => former.FindRename(next.Type));
+        var heirs = locations.ReceivedMachines.Append(machine).OfType<IHeirStateMachine>().ToList();
+        var renames = heirs.Select(former => former.FindRename(next.Type));
         if (factory.Level >= Levels.RefusesRenames && factory.Build is not null
             && renames.FirstOrDefault(static one => one is not null) is { } rename)
         {
             return Outcome.Refused("build.renames", rename);
+        }
+
+        if (invocation[2] is { IsNull: false } misfit && heirs.Exists(static heir => heir.HasEverStored))
+        {
+            return Outcome.Refused("build.misfits", misfit.AsString());
         }
 
         if (factory.Build is null && from == to)

@@ -5,7 +5,7 @@ namespace Csmr.Replication.Machine;
 
 /// <summary>Asks a group's own machine, and those of received keys, for work that is due. It changes no replicated state.</summary>
 /// <param name="failed">Is told of each exception of a machine.</param>
-internal readonly struct DueCalls(GroupId self, IStateMachine own, KeyLocations locations, Action<string, Exception>? failed)
+internal readonly struct DueCalls(GroupId self, IStateMachine own, KeyLocations locations, Action<string, Exception, string?>? failed)
 {
     /// <summary>The earliest time at which a machine of this group has work; <see cref="long.MaxValue"/> if none has.</summary>
     public long FindTime()
@@ -65,7 +65,7 @@ internal readonly struct DueCalls(GroupId self, IStateMachine own, KeyLocations 
         }
         catch (Exception exception)
         {
-            failed?.Invoke(nameof(ITimedStateMachine.FindDue), exception);
+            failed?.Invoke(nameof(ITimedStateMachine.FindDue), exception, null);
             return otherwise;
         }
     }

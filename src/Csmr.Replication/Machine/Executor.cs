@@ -24,7 +24,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     public long Faults { get; private set; }
 
     /// <summary>Called for each exception of the state machine, with the operation. Not part of the replicated state. It does not affect the outcome.</summary>
-    public Action<string, Exception>? Failed { get; set; }
+    public Action<string, Exception, string?>? Failed { get; set; }
 
     /// <summary>Called for each update that is rolled back. Not part of the replicated state.</summary>
     public Action<Invocation>? RolledBack { get; set; }
@@ -134,7 +134,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         }
         catch (Exception exception) when (isRead ? exception is not InvariantBrokenException : IsAtEveryReplica(exception))
         {
-            return Fail(invocation.Operation.Title, exception);
+            return Fail(invocation.Operation.Title, exception, factory.Definition.IsEntity ? GetKey(invocation) : null);
         }
     }
 
@@ -182,15 +182,15 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         }
     }
 
-    private void NoteFault(string operation, Exception exception)
+    private void NoteFault(string operation, Exception exception, string? key = null)
     {
         Faults++;
-        Failed?.Invoke(operation, exception);
+        Failed?.Invoke(operation, exception, key);
     }
 
-    public Outcome Fail(string operation, Exception exception)
+    public Outcome Fail(string operation, Exception exception, string? key = null)
     {
-        NoteFault(operation, exception);
+        NoteFault(operation, exception, key);
         return Outcome.Fault(
             "machine-failed", $"Operation '{operation}' of machine '{factory.Definition.Name}' failed: {exception.GetType().Name}.");
     }

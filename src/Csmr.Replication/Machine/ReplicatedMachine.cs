@@ -93,7 +93,7 @@ public sealed class ReplicatedMachine
     public long Faults => _executor.Faults;
 
     /// <summary>Called for each exception of the state machine, with the operation. Not part of the replicated state.</summary>
-    public Action<string, Exception>? Failed
+    public Action<string, Exception, string?>? Failed
     {
         get => _executor.Failed;
         set => _executor.Failed = value;

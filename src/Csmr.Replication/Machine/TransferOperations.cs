@@ -84,7 +84,11 @@ public static class TransferOperations
         Of(Commit, Id, Identity),
         Of(Identify, Identity) with { Since = Levels.KeepsIdentity },
         Of(Discard, Id),
-        Of(BuildSwitch.Operation, new("from", ValueType.String, "The last build."), new("to", ValueType.String, "The next build."))
+        Of(
+            BuildSwitch.Operation,
+            new("from", ValueType.String, "The last build."),
+            new("to", ValueType.String, "The next build."),
+            new("misfit", ValueType.String, "Why stored data would not fit it.") { IsOptional = true, Since = Levels.ComparesStoredTypes })
             with { Since = Levels.NamesBuilds },
         Of(Verify, Id) with { Since = Levels.VerifiesReplicas },
         Of(Note, new ParameterDefinition("stay", ValueType.Json, "Where they live; the bytes are no JSON.")),

@@ -97,7 +97,7 @@ internal readonly struct MessageSteps(Executor executor, IStateMachine machine, 
         }
         catch (Exception cause) when (executor.IsAtEveryReplica(cause))
         {
-            return MessageFailure.Of(executor.Fail(message.Method, cause), isTemporary: false);
+            return MessageFailure.Of(executor.Fail(message.Method, cause, message.To.Key), isTemporary: false);
         }
     }
 

@@ -12,6 +12,9 @@ public interface IBuilds
     /// <summary>Whether the group's snapshot or log may still need an earlier build.</summary>
     bool HasEarlier { get; }
 
+    /// <summary>Whether the group has run this server's build before its present one.</summary>
+    bool IsWayBack => false;
+
     bool Has(string build);
 
     /// <summary>Loads a build; null if the server lacks it.</summary>

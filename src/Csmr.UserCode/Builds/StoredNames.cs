@@ -39,7 +39,7 @@ internal sealed record StoredNames(string Owner, IReadOnlyList<string> Removed, 
         {
             var parameters = new StoredNames($"{entity.Name}.{method.Method.Name}", calls.Removed, "keep the parameter {0}");
             Array.ForEach(method.Parameters, parameter => parameters.Members[parameter.Name] = null);
-            calls.Members[method.Method.Name] = parameters;
+            calls.Members[method.StoredName] = parameters;
         }
 
         return calls;

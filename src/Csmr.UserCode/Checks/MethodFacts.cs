@@ -1,4 +1,6 @@
 using System.Reflection;
+using Csmr.Comparing;
+using Csmr.UserCode.Messages;
 
 namespace Csmr.UserCode.Checks;
 
@@ -23,6 +25,10 @@ internal sealed class MethodFacts(MethodBase method)
 
     /// <summary>The machines to which it sends messages or jobs.</summary>
     public List<string> Receivers { get; } = [];
+
+    public List<SentMessage> Messages { get; } = [];
+
+    public List<PayloadSite> Payloads { get; } = [];
 
     /// <summary>Whether it may delete its entity.</summary>
     public bool Deletes { get; set; }

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using Csmr.Comparing;
 using Csmr.Entities;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Messages;

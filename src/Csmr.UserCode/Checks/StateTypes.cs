@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Csmr.Comparing;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Json;
 
@@ -49,13 +50,16 @@ internal sealed class StateTypes(StateJson json)
             Check(info.ElementType!, $"An item of {place}");
             return !type.IsArray && !(type.IsGenericType && Collections.Contains(type.GetGenericTypeDefinition()))
                 ? "Use an array, List, Queue, HashSet, Dictionary or a sorted collection."
-                : info.KeyType is { } key && (key == typeof(object) || json.Describe(key).Kind != JsonTypeInfoKind.None)
-                ? "Use a text, a number, an enum or a Guid as its key."
+                : info.KeyType is { } key && !IsKey(key, type)
+                ? "Use a text, a number, an enum or a Guid as its key, or a record of one text, integer or Guid."
                 : null;
         }
 
         return info.Kind == JsonTypeInfoKind.Object ? FindCureOfObject(type, info.PolymorphismOptions?.DerivedTypes ?? [], place) : null;
     }
+
+    private bool IsKey(Type key, Type dictionary) =>
+        key != typeof(object) && (json.Describe(key).Kind == JsonTypeInfoKind.None || TypedIds.IsDictionaryWithIds(dictionary));
 
     private string? FindCureOfObject(Type type, IList<JsonDerivedType> derived, string place)
     {

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Reflection.Emit;
+using Csmr.Comparing;
 
 namespace Csmr.UserCode.Checks;
 

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Reflection;
+using Csmr.Comparing;
 
 namespace Csmr.UserCode.Checks;
 

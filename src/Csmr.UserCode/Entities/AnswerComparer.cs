@@ -1,3 +1,5 @@
+using Csmr.UserCode.States;
+
 namespace Csmr.UserCode.Entities;
 
 /// <summary>
@@ -10,14 +12,14 @@ public sealed class AnswerComparer(Action<string> report)
     private const int CallsMax = 20_000;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(GroupId Group, Slot Slot, long Revision, string Key, EntityMethod Method, int Arguments), int> _seen = [];
+    private readonly Dictionary<(GroupId Group, Slot Slot, long Revision, string Key, EntityMethod Method, int Input), int> _seen = [];
     private readonly HashSet<EntityMethod> _reported = [];
 
-    internal void Note(
-        EntityMethod method, Invocation call, in ApplyContext context, long revision, Value result, ReadOnlyMemory<byte> state)
+    internal void Note(ComparedCall call, ReadOnlySpan<Value> arguments, Value result, IEnumerable<EntityChange?> changes)
     {
-        var input = (context.Group, context.Slot, revision, call[0].AsString(), method, Hash(call.Arguments));
-        var output = Hash([result, Value.OfJson(state.ToArray())]);
+        var (method, context, revision, key, stored) = call;
+        var input = (context.Group, context.Slot, revision, key, method, Hash([.. arguments, Value.OfJson(stored?.Json.ToArray())]));
+        var output = Hash([result, .. changes.SelectMany(ListValues)]);
         lock (_lock)
         {
             if (_seen.Count == CallsMax)
@@ -35,6 +37,14 @@ public sealed class AnswerComparer(Action<string> report)
             + $"different results or states at slot {context.Slot}. Look for static fields, and for code in trusted assemblies.");
     }
 
+    // The numbers of later calls depend on when a replica has computed the call.
+    private static IEnumerable<Value> ListValues(EntityChange? change) => change is null ? [Value.Null] :
+    [
+        Value.OfJson(change.State?.Json.ToArray()),
+        .. change.LaterCalls.SelectMany(static later => later.Arguments.Select(static one => one.Value)),
+        .. change.Messages.Select(static message => Value.OfJson(message.Body)),
+    ];
+
     private static int Hash(ReadOnlySpan<Value> values)
     {
         var hash = default(HashCode);
@@ -47,3 +57,6 @@ public sealed class AnswerComparer(Action<string> report)
         return hash.ToHashCode();
     }
 }
+
+/// <summary>What is the same for one call at each replica, besides its arguments.</summary>
+internal readonly record struct ComparedCall(EntityMethod Method, ApplyContext Entry, long Revision, string Key, EntityBytes? Stored);

@@ -1,4 +1,3 @@
-using Csmr.Changes;
 using Csmr.Messages;
 using Csmr.UserCode.States;
 
@@ -8,7 +7,7 @@ namespace Csmr.UserCode.Entities;
 /// <param name="type">The entity's type.</param>
 /// <param name="store">The stored entities.</param>
 /// <param name="method">The method.</param>
-/// <param name="invocation">The caller's call; null for a later call or a message.</param>
+/// <param name="given">Its arguments.</param>
 /// <param name="call">What the method has asked for.</param>
 /// <param name="result">Its result.</param>
 /// <param name="state">The entity after it.</param>
@@ -17,7 +16,7 @@ internal sealed class ComputedCall(
     EntityType type,
     EntityStore store,
     EntityMethod method,
-    Invocation? invocation,
+    CallArguments given,
     EntityCall call,
     Value result,
     EntityBytes state,
@@ -30,9 +29,10 @@ internal sealed class ComputedCall(
 
     public Outcome Commit()
     {
-        if (invocation is { Operation.Access: OperationAccess.Update })
+        if (type.Comparer is { } comparer && (!given.IsAnswered || method.Definition.Access == OperationAccess.Update))
         {
-            type.Comparer?.Note(method, invocation, call.Entry, store.States.Revision, result, state.Json);
+            var input = new ComparedCall(method, call.Entry, store.States.Revision, call.Key, call.Stored);
+            comparer.Note(input, given.Values, result, [new EntityChange(state, call.IsDeleted, call.LaterCalls, call.Messages)]);
         }
 
         store.IsStrict |= call.IsStrict && method.Definition is not { Access: OperationAccess.Read };
@@ -55,33 +55,24 @@ internal sealed class ComputedCall(
 
     private Outcome Store(long taken)
     {
-        if ((EntityOutcomes.RefuseSize(state, call.LaterCalls) ?? RefuseMessages() ?? RefuseGrowth()) is { } refusal)
+        if ((EntityOutcomes.RefuseSize(state, call.LaterCalls) ?? RefuseMessages()) is { } refusal)
         {
             return refusal;
         }
 
         var storedCalls = store.LaterCalls.Find(call.Key);
         var laterCalls = taken == 0 || call.Revision == call.FirstRevision ? call.LaterCalls : Renumber(storedCalls, taken);
-        var areOtherCalls = !laterCalls.SequenceEqual(storedCalls);
+        var change = new EntityChange(isOtherState ? state : null, call.IsDeleted, laterCalls, call.Messages);
+
+        // FS1: like a call that finds its outbox full, this one leaves no answer, and a later call stays.
+        if (call.Entry.MustNotGrow && store.WouldGrow(call.Key, change))
+        {
+            return Outbox.NoRoom;
+        }
+
         store.States.Revision = call.Revision + taken;
-        if (call.IsDeleted)
-        {
-            store.States.Remove(call.Key, ChangeKind.Delete, out _);
-            store.SetNotes(call.Key, default);
-        }
-        else if (isOtherState)
-        {
-            store.States.Write(call.Key, state.Json.ToArray(), expiry: null, nowMs: 0);
-            store.SetNotes(call.Key, state.Notes);
-        }
-
-        if (areOtherCalls)
-        {
-            store.LaterCalls.Set(call.Key, laterCalls);
-        }
-
-        store.Send(call.Key, call.Messages, call.Entry.TimeMs);
-        return EntityOutcomes.Answer(result, isOtherState || areOtherCalls || call.Messages.Count > 0);
+        store.Store(call.Key, change, call.Entry.TimeMs);
+        return EntityOutcomes.Answer(result, isOtherState || !laterCalls.SequenceEqual(storedCalls) || call.Messages.Count > 0);
     }
 
     private Outcome? RefuseMessages()
@@ -103,21 +94,6 @@ internal sealed class ComputedCall(
         }
 
         return refusal;
-    }
-
-    // FS1: like a call that finds its outbox full, this one leaves no answer, and a later call stays.
-    private Outcome? RefuseGrowth()
-    {
-        if (!call.Entry.MustNotGrow)
-        {
-            return null;
-        }
-
-        var stored = store.Find(call.Key);
-        var kept = call.IsDeleted ? null : isOtherState ? state : stored;
-        var before = EntityOutcomes.CountBytes(stored ?? default, store.LaterCalls.Find(call.Key));
-        var after = EntityOutcomes.CountBytes(kept ?? default, call.LaterCalls) + call.Messages.Sum(static message => message.Bytes);
-        return after > before ? Outbox.NoRoom : null;
     }
 
     private LaterCall[] Renumber(LaterCall[] storedCalls, long taken)

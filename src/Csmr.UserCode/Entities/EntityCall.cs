@@ -29,7 +29,7 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
     public required bool IsRead { get; init; }
 
     /// <summary>For the call of a message: its <see cref="Message.SentAtMs"/>.</summary>
-    public long? ReceivedSentAtMs { get; set; }
+    public long? ReceivedSentAtMs { get; init; }
 
     public required LaterCall[] LaterCalls { get; set; }
 
@@ -90,7 +90,8 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
 
         arguments = Gather(method, arguments);
         var (called, given) = WriteArguments(method, arguments);
-        var later = new LaterCall(++Revision, TimeMs + Math.Max(1, (long)Math.Ceiling(delay.TotalMilliseconds)), method, given);
+        var atMs = TimeMs + Math.Max(1, (long)Math.Ceiling(delay.TotalMilliseconds));
+        var later = new LaterCall(++Revision, atMs, called.StoredName, given);
         if (GivenArguments.Check(called, arguments, given, NoteLoss) is { } flaw)
         {
             throw new ArgumentException($"{method} cannot be called later. {flaw}", nameof(arguments));
@@ -105,7 +106,7 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
     {
         RequireUpdate();
         var ((called, given), before) = (WriteArguments(method, Gather(method, arguments)), LaterCalls.Length);
-        LaterCalls = Array.FindAll(LaterCalls, call => call.Method != method
+        LaterCalls = Array.FindAll(LaterCalls, call => call.Method != called.StoredName
             || called.Parameters.Zip(given).Any(one => !one.First.AreEqual(call.Find(one.First.Name), one.Second.Value)));
         return before - LaterCalls.Length;
     }
@@ -119,19 +120,20 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
     public override void Enqueue(string queue, object body)
     {
         RequireUpdate();
-        Add(MessageWriter.Of(type.Calls).WriteJob(queue, body, NoteLoss));
+        Add(MessageWriter.Of(type.Calls).WriteJob(queue, Declare(body), NoteLoss));
     }
 
     public override void StartWorkflow(string workflow, string id, object? input = null)
     {
         RequireUpdate();
-        Add(MessageWriter.Of(type.Calls).WriteEvent(id, new(EventTypes.Started) { Name = workflow, Trace = entry.Trace }, input, NoteLoss));
+        var started = new WorkflowEvent(EventTypes.Started) { Name = workflow, Trace = entry.Trace };
+        Add(MessageWriter.Of(type.Calls).WriteEvent(id, started, Declare(input), NoteLoss));
     }
 
     public override void RaiseEvent(string id, string name, object? data = null)
     {
         RequireUpdate();
-        Add(MessageWriter.Of(type.Calls).WriteEvent(id, new(EventTypes.Raised) { Name = name }, data, NoteLoss));
+        Add(MessageWriter.Of(type.Calls).WriteEvent(id, new(EventTypes.Raised) { Name = name }, Declare(data), NoteLoss));
     }
 
     public void NoteLoss(ValueLoss? loss)
@@ -146,6 +148,8 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
         }
     }
 
+    private Payload Declare(object? value) => Payload.Of(value, entry.Level);
+
     private object?[] Gather(string method, object?[]? arguments) =>
         GivenArguments.Gather(entry.Level >= Levels.ExactValues ? type.FindMethod(method, entry.Level) : null, arguments);
 
@@ -153,7 +157,7 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
     {
         var method = type.FindMethod(name, entry.Level)
             ?? throw new ArgumentException($"{type.Class.Name} has no method '{name}'.", nameof(name));
-        return (method, GivenArguments.Write(method, arguments));
+        return (method, GivenArguments.KeepNulls(method, GivenArguments.Write(method, arguments), entry.Level));
     }
 
     private void Add(Message message)

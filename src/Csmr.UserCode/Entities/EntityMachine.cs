@@ -6,7 +6,6 @@ using Csmr.Composition.Methods;
 using Csmr.Messages;
 using Csmr.Services;
 using Csmr.UserCode.Counting;
-using Csmr.UserCode.Messages;
 using Csmr.UserCode.Operations;
 using Csmr.UserCode.Queries;
 
@@ -46,6 +45,8 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     public Outbox Outbox => _store.Outbox;
 
     public long FailingCalls => _store.LaterCalls.FailingCount;
+
+    public bool HasEverStored => _store.States.Revision > 0;
 
     private StoreQueries Queries => _queries ??= type.Queries.Over(_store.States);
 
@@ -108,18 +109,15 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
             return Misfit("It has no such update.");
         }
 
-        var (key, entry) = (message.To.Key, context);
-        string? flaw = null;
-        var outcome = RunWithinBudget(method, entry, shared =>
+        var key = message.To.Key;
+        var run = CreateRun(method, key, _store.LaterCalls.Find(key), CallArguments.Of(message, context.Level), context, message.SentAtMs);
+        var outcome = RunWithinBudget(run, context);
+        if (run.Misfit is { } flaw)
         {
-            flaw = MessageArguments.TryBind(message, method, out var arguments);
-            var call = Begin(method, key, _store.LaterCalls.Find(key), entry);
-            call.ReceivedSentAtMs = message.SentAtMs;
-            return flaw is null
-                ? new MethodRun(type, _store, method, call, invocation: null, shared).Run(arguments)
-                : new FailedCall(EntityOutcomes.RefuseArgument(flaw));
-        }).Commit();
-        return flaw is not null ? Misfit(flaw) : outcome.IsDone ? null : MessageFailure.Of(outcome, Outbox.IsNoRoom(outcome));
+            return Misfit(flaw);
+        }
+
+        return outcome.IsDone ? null : MessageFailure.Of(outcome, Outbox.IsNoRoom(outcome));
 
         // The sender's group may have gone over to a new build first.
         MessageFailure Misfit(string reason) =>
@@ -253,16 +251,11 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
         _store.LaterCalls.Set(key, [due.Postpone(context.TimeMs, RetryDoublingsMax), .. others]);
         var method = type.FindMethod(due.Method, context.Level) ?? throw Defect("this build has no such method");
-        var entry = context;
-        var outcome = RunWithinBudget(method, entry, shared =>
+        var run = CreateRun(method, key, others, CallArguments.Of(due), context);
+        var outcome = RunWithinBudget(run, context);
+        if (run.Misfit is not null || outcome.Kind == OutcomeKind.Fault)
         {
-            var flaw = method.TryBind(parameter => due.Find(parameter.Name), out var arguments);
-            var call = flaw is null ? Begin(method, key, others, entry) : throw Defect(flaw);
-            return new MethodRun(type, _store, method, call, invocation: null, shared).Run(arguments);
-        }).Commit();
-        if (outcome.Kind == OutcomeKind.Fault)
-        {
-            throw Defect(outcome.Message);
+            throw Defect(run.Misfit ?? outcome.Message);
         }
 
         if ((!outcome.IsDone && !Outbox.IsNoRoom(outcome)) || method.IsRead)
@@ -279,64 +272,40 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         InvalidOperationException Defect(string reason) => new($"The later call of {type.Class.Name}.{due.Method} failed: {reason}");
     }
 
-    private IPreparedCall Compute(EntityMethod method, Invocation invocation, ApplyContext context) =>
-        RunWithinLimits(method, context, steps: null, shared => BindAndRun(method, invocation, context, shared));
+    private IPreparedCall Compute(EntityMethod method, Invocation invocation, in ApplyContext context)
+    {
+        var key = invocation[0].AsString();
+        return CreateRun(method, key, _store.LaterCalls.Find(key), CallArguments.Of(invocation), context).Compute();
+    }
 
-    private IPreparedCall RunWithinBudget(EntityMethod method, in ApplyContext context, Func<SharedObjects?, IPreparedCall> run)
+    private Outcome RunWithinBudget(MethodRun run, in ApplyContext context)
     {
         var steps = new StrongBox<long>();
+        IPreparedCall computed;
         try
         {
-            return RunWithinLimits(method, context, steps, run);
+            computed = run.Compute(steps);
         }
         finally
         {
             _budget.Spend(context, steps.Value);
         }
+
+        return computed.Commit();
     }
 
-    private IPreparedCall RunWithinLimits(
-        EntityMethod method, in ApplyContext context, StrongBox<long>? steps, Func<SharedObjects?, IPreparedCall> run)
+    private MethodRun CreateRun(
+        EntityMethod method, string key, LaterCall[] laterCalls, CallArguments given, ApplyContext context, long? sentAtMs = null)
     {
-        if (context.Level < Levels.CountsSteps)
-        {
-            return run(null);
-        }
+        return new MethodRun(type, _store, method, Begin, given, context.Level);
 
-        var shared = _store.RefusesLosses ? type.Shared?.ForOneCall() : null;
-        var limit = type.Limits.Run(() => run(shared), steps, out var computed);
-        if (limit == Limit.None)
-        {
-            return computed!;
-        }
-
-        var outcome = limit == Limit.Shared
-            ? EntityOutcomes.LosesValue(type.Exact.DescribeChange(shared!.Changed!))
-            : EntityOutcomes.MeetsLimit(limit, $"{type.Class.Name}.{method.Method.Name}", type.Limits);
-        return new FailedCall(outcome, method.NeedsEntry);
-    }
-
-    // If the JIT of .NET 10.0.12 inlines this into the nested handlers of its callers, it never ends, and takes all memory.
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private IPreparedCall BindAndRun(EntityMethod method, Invocation invocation, in ApplyContext context, SharedObjects? shared)
-    {
-        if (method.TryBind(parameter => invocation[parameter.Name], out var arguments, out var loss) is { } flaw)
-        {
-            return new FailedCall(EntityOutcomes.RefuseArgument(flaw));
-        }
-
-        var key = invocation[0].AsString();
-        var call = Begin(method, key, _store.LaterCalls.Find(key), context);
-        call.NoteLoss(loss);
-        return new MethodRun(type, _store, method, call, invocation, shared).Run(arguments);
-    }
-
-    private EntityCall Begin(EntityMethod method, string key, LaterCall[] laterCalls, in ApplyContext context) =>
-        new(type, settings, key, context, _store.States.Revision)
+        EntityCall Begin() => new(type, settings, key, context, _store.States.Revision)
         {
             Stored = _store.Find(key),
             IsRead = method.IsRead,
             LaterCalls = laterCalls,
             IsStrict = context.Level >= Levels.ExactValues && _store.RefusesLosses,
+            ReceivedSentAtMs = sentAtMs,
         };
+    }
 }

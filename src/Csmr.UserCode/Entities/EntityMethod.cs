@@ -27,6 +27,8 @@ internal sealed class EntityMethod
         (Method, _invoker, _json, _count) = (method, MethodInvoker.Create(method), json, method.GetParameters().Length);
         Parameters = [.. ListParameters(method).Select(parameter => new EntityParameter(parameter, json))];
         IsRead = method.IsDefined(typeof(ReadAttribute));
+        StoredName = GetStoredName(method);
+        RefusesUnknownKey = Existence.RefusesUnknownKey(method);
         _resultPlace = $"The result of {method.ReflectedType!.Name}.{method.Name}";
     }
 
@@ -37,9 +39,10 @@ internal sealed class EntityMethod
         NeedsEntry = reached.Exists(static facts => facts.NeedsEntry);
         var parameters = Parameters.Select(parameter => parameter.Define(types, comments)).OrderBy(static one => one.IsOptional);
         var refusals = reached.SelectMany(static facts => facts.Refusals).DistinctBy(static refusal => refusal.Code);
+        RefusalDefinition[] ofKey = RefusesUnknownKey ? [EntityOutcomes.UnknownKey] : [];
         var definition = new OperationDefinition
         {
-            Name = JsonNamingPolicy.KebabCaseLower.ConvertName(method.Name),
+            Name = JsonNamingPolicy.KebabCaseLower.ConvertName(StoredName),
             Summary = method.GetCustomAttribute<DescriptionAttribute>()?.Description ?? comments.FindSummary(method)
                 ?? $"Calls {method.ReflectedType!.Name}.{method.Name}.",
             Access = IsRead && !NeedsEntry ? OperationAccess.Read : OperationAccess.Update,
@@ -50,7 +53,7 @@ internal sealed class EntityMethod
             Parameters = [StateOperations.Key, .. parameters],
             Fields = [DefineResult(method, types, comments)],
             KeyParameters = [Key],
-            Refusals = [.. refusals, .. EntityOutcomes.ListRefusals(IsRead)],
+            Refusals = [.. refusals.UnionBy(ofKey, static refusal => refusal.Code), .. EntityOutcomes.ListRefusals(IsRead)],
         };
         Definition = definition with { Signature = NamedCalls.MakeSignature(definition, method.ReturnType != typeof(void)) };
     }
@@ -62,7 +65,12 @@ internal sealed class EntityMethod
     /// <summary>The parameters in the order of the method, without the context.</summary>
     public EntityParameter[] Parameters { get; }
 
+    /// <summary>Its name in later calls and messages.</summary>
+    public string StoredName { get; }
+
     public bool IsRead { get; }
+
+    public bool RefusesUnknownKey { get; }
 
     /// <summary>Whether the operation may use the time or random numbers.</summary>
     public bool NeedsEntry { get; }
@@ -75,6 +83,12 @@ internal sealed class EntityMethod
             && !method.IsDefined(typeof(System.Runtime.CompilerServices.CompilerGeneratedAttribute)))
         .OrderBy(static method => method.MetadataToken);
 
+    public static string GetStoredName(MethodInfo method) => method.GetCustomAttribute<StoredNameAttribute>()?.Name ?? method.Name;
+
+    /// <summary>Lists the parameters that callers give.</summary>
+    public static IEnumerable<ParameterInfo> ListParameters(MethodInfo method) => method.GetParameters()
+        .Where(static parameter => parameter.ParameterType != typeof(EntityContext) && !KeyParameter.IsFilledByCluster(parameter));
+
     /// <summary>Tells why a method cannot be called from the log; null if it can.</summary>
     public static string? FindFlaw(MethodInfo method) =>
         method.ContainsGenericParameters ? "is generic. Give it fixed types, or make it private."
@@ -83,7 +97,7 @@ internal sealed class EntityMethod
         ? $"takes or returns a {type.Name}, which cannot be sent as JSON. Use a type that holds data, or make the method private."
         : method.IsPublic && !method.IsStatic && ListParameters(method).Any(static parameter => EntityParameter.GetName(parameter) == Key)
         ? "has a parameter 'key', which is the name of the entity's own key. Rename it. EntityContext.Key has the entity's key."
-        : null;
+        : Existence.FindFlaw(method);
 
     /// <summary>Lists the types of the arguments and of the result.</summary>
     public static IEnumerable<Type> ListTypes(MethodInfo method) =>
@@ -141,9 +155,6 @@ internal sealed class EntityMethod
         loss = CallLosses.Take(_resultPlace);
         return answer;
     }
-
-    private static IEnumerable<ParameterInfo> ListParameters(MethodInfo method) => method.GetParameters()
-        .Where(static parameter => parameter.ParameterType != typeof(EntityContext) && !KeyParameter.IsFilledByCluster(parameter));
 
     private static bool IsNoData(Type type) => type.IsByRef || type.IsByRefLike || type.IsPointer || type == typeof(CancellationToken)
         || type == typeof(OperationContext)

@@ -1,5 +1,6 @@
 using Csmr.Comparing;
 using Csmr.Composition.Methods;
+using Csmr.Entities;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.States;
 
@@ -25,6 +26,10 @@ internal static class EntityOutcomes
         new(InvalidArgument, "An argument that another step has computed does not fit the method."),
         new(TooLarge, "The entity would have more than 1 MiB."),
     }.Take(isRead ? 1 : 2);
+
+    public static RefusalDefinition UnknownKey { get; } = new(CreatesAttribute.NotFound, "No entity has this key.");
+
+    public static Outcome NotFound(string entity, string key) => Outcome.Refused(UnknownKey.Code, $"There is no {entity} '{key}'.");
 
     public static Outcome RefuseArgument(string flaw) => Outcome.Refused(InvalidArgument, flaw);
 

@@ -4,6 +4,7 @@ using System.Reflection;
 using System.Text.Json;
 using Csmr.Comparing;
 using Csmr.Composition.Json;
+using Csmr.Entities;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Json;
 
@@ -23,11 +24,15 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
 
     public int Position => parameter.Position;
 
+    /// <summary>Whether a null that the caller gives differs from a missing argument.</summary>
+    public bool TakesNull => _default is not null && _nullability.WriteState == NullabilityState.Nullable;
+
     private CallLimits AtGateway => field ??= CallLimits.Of(parameter.Member.ReflectedType!) with { IsReplicated = false };
 
     private bool IsOptional => parameter.HasDefaultValue || _nullability.WriteState == NullabilityState.Nullable;
 
-    public static string GetName(ParameterInfo parameter) => JsonNamingPolicy.CamelCase.ConvertName(parameter.Name ?? "");
+    public static string GetName(ParameterInfo parameter) =>
+        JsonNamingPolicy.CamelCase.ConvertName(parameter.GetCustomAttribute<StoredNameAttribute>()?.Name ?? parameter.Name ?? "");
 
     public ParameterDefinition Define(DeclaredTypes types, XmlComments comments)
     {
@@ -44,6 +49,7 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
         return new ParameterDefinition(Name, type, summary ?? "")
         {
             IsOptional = IsOptional,
+            Null = TakesNull ? NullMeaning.Value : NullMeaning.Missing,
             Minimum = least,
             Maximum = most,
             Schema = schema,
@@ -97,8 +103,9 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
         argument = _default;
         try
         {
-            var isMissing = value.IsNull || (value.Kind == ValueKind.Json && value.AsJson().AsSpan().SequenceEqual("null"u8));
-            argument = isMissing ? _default : json.Read(value, parameter.ParameterType);
+            var isNull = GivenNull.Is(value) && TakesNull;
+            var isMissing = !isNull && GivenNull.IsAny(value);
+            argument = isNull ? null : isMissing ? _default : json.Read(value, parameter.ParameterType);
             json.Rules.Check(owner: null, argument, Name, _rules, parameter.Name);
             return isMissing && !IsOptional ? "is missing." : null;
         }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Csmr.Changes;
 using Csmr.Messages;
 using Csmr.Services;
 using Csmr.Services.KeyValue;
@@ -77,24 +78,43 @@ internal sealed class EntityStore
     public EntityBytes? Find(string key) =>
         States.TryGet(key, nowMs: 0, out var stored) ? new EntityBytes(stored.Value, FindNotes(key)) : null;
 
-    public void SetNotes(string key, ReadOnlyMemory<byte> notes)
+    /// <summary>FS1: whether a change would add bytes to the store.</summary>
+    public bool WouldGrow(string key, EntityChange change)
     {
-        if (!notes.IsEmpty)
-        {
-            _notes.Set(key, notes.ToArray());
-        }
-        else if (_notes.Count > 0)
-        {
-            _notes.Remove(key, out _);
-        }
+        var stored = Find(key);
+        var kept = change.IsDeleted ? null : change.State ?? stored;
+        var before = EntityOutcomes.CountBytes(stored ?? default, LaterCalls.Find(key));
+        var after = EntityOutcomes.CountBytes(kept ?? default, change.LaterCalls) + change.Messages.Sum(static message => message.Bytes);
+        return after > before;
     }
 
-    /// <summary>Stores the messages of a key, also without room. Each takes the machine's next number.</summary>
-    public void Send(string key, IReadOnlyList<Message> messages, long nowMs)
+    /// <summary>
+    /// Stores a change, also without room. New later calls, the state and the messages take the next numbers, in this order.
+    /// </summary>
+    public void Store(string key, EntityChange change, long nowMs)
     {
-        for (var i = 0; i < messages.Count; i++)
+        var laterCalls = change.LaterCalls.Length == 0
+            ? change.LaterCalls
+            : Array.ConvertAll(change.LaterCalls, later => later.Id == 0 ? later with { Id = ++States.Revision } : later);
+        if (change.IsDeleted)
         {
-            Outbox.Add(new StoredMessage(key, ++States.Revision, nowMs, messages[i]));
+            States.Remove(key, ChangeKind.Delete, out _);
+            SetNotes(key, default);
+        }
+        else if (change.State is var (json, notes))
+        {
+            States.Write(key, json.ToArray(), expiry: null, nowMs: 0);
+            SetNotes(key, notes);
+        }
+
+        if (!laterCalls.SequenceEqual(LaterCalls.Find(key)))
+        {
+            LaterCalls.Set(key, laterCalls);
+        }
+
+        for (var i = 0; i < change.Messages.Count; i++)
+        {
+            Outbox.Add(new StoredMessage(key, ++States.Revision, nowMs, change.Messages[i]));
         }
     }
 
@@ -173,6 +193,18 @@ internal sealed class EntityStore
         States.Forget(key);
         LaterCalls.Set(key, []);
         SetNotes(key, default);
+    }
+
+    private void SetNotes(string key, ReadOnlyMemory<byte> notes)
+    {
+        if (!notes.IsEmpty)
+        {
+            _notes.Set(key, notes.ToArray());
+        }
+        else if (_notes.Count > 0)
+        {
+            _notes.Remove(key, out _);
+        }
     }
 
     private byte[]? FindNotes(string key) => _notes.Count > 0 && _notes.TryGet(key, out var notes) ? notes : null;

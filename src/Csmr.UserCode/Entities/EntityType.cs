@@ -18,7 +18,7 @@ using Csmr.UserCode.States;
 namespace Csmr.UserCode.Entities;
 
 /// <summary>The state machine of a class with <see cref="EntityAttribute"/>.</summary>
-public sealed class EntityType : IStateMachineType
+public sealed class EntityType : IStateMachineType, IComparedBuild
 {
     private readonly Dictionary<string, EntityMethod> _byOperation = [];
     private readonly Dictionary<string, EntityMethod> _byName = [];
@@ -103,6 +103,16 @@ public sealed class EntityType : IStateMachineType
 
     internal byte[] MemberHashes => field ??= Operations.MemberHashes.Of(StoredNames.OfState(Class, Exact.Types));
 
+    /// <summary>The methods that its own code or its operations call later.</summary>
+    internal IReadOnlyList<EntityMethod> CalledLater => _calledLater;
+
+    /// <summary>Its public methods, and the operations that its groups run.</summary>
+    internal IEnumerable<EntityMethod> Offered => _byOperation.Values.Concat(_statics.Values.Select(static method => method.Call));
+
+    /// <summary>Whether it has a typed id as the key of a dictionary or in an index. Releases below level 10 refuse such a class.</summary>
+    public bool HasTypedIds => SerializedTypes.OfState(Class).Any(TypedIds.IsDictionaryWithIds)
+        || Queries.Indexes.Any(static index => Array.Exists(index.Index.Members, static member => member.Id is not null));
+
     internal CallLimits Limits { get; }
 
     internal SharedObjects? Shared { get; private set; }
@@ -121,6 +131,15 @@ public sealed class EntityType : IStateMachineType
     public string? FindRename(EntityType earlier) =>
         Renames.Find(StoredNames.OfState(earlier.Class, earlier.Exact.Types), StoredNames.OfState(Class, Exact.Types))
         ?? Renames.Find(StoredNames.OfLaterCalls(earlier.Class, earlier._calledLater), StoredNames.OfLaterCalls(Class, _calledLater));
+
+    /// <summary>Tells why any stored or waiting data of an earlier build would not fit this one; null if they would.</summary>
+    /// <param name="earlier">The same entity in the earlier build.</param>
+    /// <param name="isCalledByWorkflows">Whether the histories of workflows may have its operations and their results.</param>
+    public string? FindMisfit(EntityType earlier, bool isCalledByWorkflows) =>
+        FindRename(earlier) ?? new BuildComparison(earlier, this).Find(isCalledByWorkflows)?.Text;
+
+    BuildMisfit? IComparedBuild.FindMisfit(IStateMachineType earlier, bool isCalledByWorkflows) =>
+        earlier is EntityType entity ? new BuildComparison(entity, this).Find(isCalledByWorkflows) : null;
 
     /// <summary>Tells for each stored entity why this build cannot read it or run its later calls; null if it can.</summary>
     public IEnumerable<(string Key, string? Flaw)> CheckItems(IEnumerable<StateItem> items)
@@ -151,7 +170,7 @@ public sealed class EntityType : IStateMachineType
 
     internal EntityMethod? FindOperation(string operation, int level) => At(level, _byOperation.GetValueOrDefault(operation));
 
-    /// <summary>Finds a public or private method by its name in C#.</summary>
+    /// <summary>Finds a public or private method by its name in C#, or by its stored name.</summary>
     internal EntityMethod? FindMethod(string name, int level) => At(level, _byName.GetValueOrDefault(name));
 
     /// <summary>Finds the method over several entities that a step runs.</summary>
@@ -180,6 +199,23 @@ public sealed class EntityType : IStateMachineType
         {
             return Explain(flaw);
         }
+    }
+
+    /// <summary>Lets waiting work find renamed methods. Returns the flaws.</summary>
+    private List<string> AddStoredNames(MethodInfo[] methods)
+    {
+        var flaws = methods.Where(static method => !method.IsPublic)
+            .Select(method => Existence.FindFlaw(method) is { } flaw ? $"{Class.Name}.{method.Name} {flaw}" : null).OfType<string>()
+            .ToList();
+        foreach (var renamed in _byName.Values.Where(static method => method.StoredName != method.Method.Name).ToArray())
+        {
+            if (!_byName.TryAdd(renamed.StoredName, renamed))
+            {
+                flaws.Add($"Two methods of {Class.Name} would be stored as '{renamed.StoredName}'. Give the new one another name.");
+            }
+        }
+
+        return flaws;
     }
 
     private List<OperationDefinition> ReadClass(XmlComments comments, List<string> flaws)
@@ -213,6 +249,7 @@ public sealed class EntityType : IStateMachineType
             }
         }
 
+        flaws.AddRange(AddStoredNames(methods));
         var reached = Code.Check.Reached;
         flaws.AddRange(reached.SelectMany(static facts => facts.LaterCalls).Where(name => !_byName.ContainsKey(name)).Select(name =>
             $"CallLater names '{name}', but {Class.Name} has no single instance method of that name. Use nameof(Method)."));

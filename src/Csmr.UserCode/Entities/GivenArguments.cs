@@ -36,5 +36,16 @@ internal static class GivenArguments
         return null;
     }
 
+    /// <summary>Marks each null that would otherwise take the default of its parameter.</summary>
+    public static (string Name, Value Value)[] KeepNulls(EntityMethod method, (string Name, Value Value)[] written, int level)
+    {
+        return level < Levels.KeepsValuesWhole ? written : Array.ConvertAll(written, Keep);
+
+        (string, Value) Keep((string Name, Value Value) one) =>
+            one.Value.IsNull && Array.Exists(method.Parameters, parameter => parameter.Name == one.Name && parameter.TakesNull)
+                ? (one.Name, GivenNull.Value)
+                : one;
+    }
+
     public static Value Find((string Name, Value Value)[] written, string name) => Array.Find(written, one => one.Name == name).Value;
 }

@@ -1,47 +1,91 @@
-using System.Text;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Csmr.Comparing;
-using Csmr.Entities;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
 
-/// <summary>Runs a method on a new object, and changes nothing.</summary>
+/// <summary>Runs a method of one entity: for a caller, a message or a later call.</summary>
 /// <param name="type">The entity's type.</param>
 /// <param name="store">The stored entities.</param>
 /// <param name="method">The method.</param>
-/// <param name="call">The call's context.</param>
-/// <param name="invocation">The caller's call; null for a later call.</param>
-/// <param name="shared">The objects that the method must not change; null for none.</param>
-internal readonly struct MethodRun(
-    EntityType type, EntityStore store, EntityMethod method, EntityCall call, Invocation? invocation, SharedObjects? shared)
+/// <param name="begin">Makes the call's context.</param>
+/// <param name="given">Its arguments.</param>
+/// <param name="level">The group's level.</param>
+internal sealed class MethodRun(
+    EntityType type, EntityStore store, EntityMethod method, Func<EntityCall> begin, CallArguments given, int level)
+    : UserCall(type.Limits, level)
 {
-    private bool IsExact => call.Entry.Level >= Levels.ExactValues;
+    private readonly bool _isExact = level >= Levels.ExactValues;
+    private EntityCall _call = null!;
+    private object?[] _arguments = [];
+    private object _entity = null!;
+    private Value _result;
+    private ComputedCall? _computed;
 
-    public IPreparedCall Run(object?[] arguments)
+    /// <summary>Why the arguments do not fit the method; null if they do.</summary>
+    public string? Misfit { get; private set; }
+
+    protected override string Title => $"{type.Class.Name}.{method.Method.Name}";
+
+    protected override ExactState Exact => type.Exact;
+
+    protected override SharedObjects? Guarded => store.RefusesLosses ? type.Shared : null;
+
+    protected override ReaderWriterLockSlim? LockOfStatics => type.LockOfStatics;
+
+    public IPreparedCall Compute(StrongBox<long>? steps = null) =>
+        Run(steps) is { } failure ? new FailedCall(failure, HasMetLimit ? method.NeedsEntry : _call.HasRandom) : _computed!;
+
+    protected override Outcome? Begin()
     {
-        using var culture = new InvariantCulture(withMessages: IsExact);
-        using var statics = new StaticsLock(type.LockOfStatics);
-        object entity;
-        List<StaticInstance>? lent;
-        try
+        _call = begin();
+        Misfit = given.TryBind(method, out _arguments, out var loss);
+        if (Misfit is not null)
         {
-            entity = Load(out lent);
-        }
-        catch (JsonException flaw) when (call.Stored is not null)
-        {
-            return new FailedCall(EntityOutcomes.Unreadable(type.Explain(flaw)));
+            return EntityOutcomes.RefuseArgument(Misfit);
         }
 
-        shared?.Lent = lent;
-        return lent is null ? Invoke(entity, arguments) : InvokeWithStatics(entity, arguments, lent, statics);
+        _call.NoteLoss(loss);
+        return _call.IsNew && method.RefusesUnknownKey ? EntityOutcomes.NotFound(type.Definition.Name, _call.Key) : null;
     }
 
-    private object Load(out List<StaticInstance>? lent)
+    protected override Outcome? Load(out List<StaticInstance>? lent)
+    {
+        try
+        {
+            _entity = Read(out lent);
+            return null;
+        }
+        catch (JsonException flaw) when (_call.Stored is not null)
+        {
+            lent = null;
+            return EntityOutcomes.Unreadable(type.Explain(flaw));
+        }
+    }
+
+    protected override void Invoke() =>
+        _result = _call.Loss is null ? method.Invoke(_entity, _arguments, _call, given.IsAnswered) : Value.Null;
+
+    protected override Outcome? Finish()
+    {
+        var loss = _call.Loss;
+        if (loss is not null || Write(out loss) is not { } state)
+        {
+            return EntityOutcomes.LosesValue(loss!);
+        }
+
+        _computed = new ComputedCall(type, store, method, given, _call, _result, state, IsOther(state));
+        return null;
+    }
+
+    protected override ValueLoss? Repair(List<StaticInstance> lent) => type.Exact.Repair(lent);
+
+    private object Read(out List<StaticInstance>? lent)
     {
         lent = null;
-        return (IsExact, call.Stored) switch
+        return (_isExact, _call.Stored) switch
         {
             (true, { } stored) => type.Exact.Read(stored, out lent),
             (true, null) => type.Exact.Create(out lent),
@@ -50,70 +94,32 @@ internal readonly struct MethodRun(
         };
     }
 
-    private IPreparedCall InvokeWithStatics(object entity, object?[] arguments, List<StaticInstance> lent, StaticsLock statics)
+    private EntityBytes? Write(out ValueLoss? loss)
     {
-        statics.WaitUntilAlone();
-        IPreparedCall computed;
-        ValueLoss? changed;
-        try
+        loss = null;
+        if (_call.IsDeleted)
         {
-            computed = Invoke(entity, arguments);
-        }
-        finally
-        {
-            // The call may have used all its steps.
-            using var apart = Meter.BeginInitializer();
-            changed = type.Exact.Repair(lent);
+            return default(EntityBytes);
         }
 
-        return changed is null ? computed : Fail(changed);
-    }
-
-    private IPreparedCall Invoke(object entity, object?[] arguments)
-    {
-        Value result;
-        try
-        {
-            Meter.Current.Shared = shared;
-            result = call.Loss is null ? method.Invoke(entity, arguments, call, isAnswered: invocation is not null) : Value.Null;
-        }
-        catch (RefusedException refusal)
-        {
-            Meter.Current.CheckOutput(Encoding.UTF8.GetByteCount(refusal.Message));
-            return new FailedCall(Outcome.Refused(refusal.Code, refusal.Message), call.HasRandom);
-        }
-        finally
-        {
-            Meter.Current.Shared = null;
-        }
-
-        if (call.Loss is not null)
-        {
-            return Fail(call.Loss);
-        }
-
-        ValueLoss? loss = null;
-        var written = call.IsDeleted ? default(EntityBytes)
-            : method.IsRead || !IsExact ? new EntityBytes(WriteJson(entity), call.Stored?.Notes ?? default)
-            : ExactWrite.Write(type, entity, call.IsStrict, out loss);
-        return written is { } state ? new ComputedCall(type, store, method, invocation, call, result, state, IsOther(state)) : Fail(loss!);
+        return method.IsRead || !_isExact
+            ? new EntityBytes(WriteJson(_entity), _call.Stored?.Notes ?? default)
+            : ExactWrite.Write(type, _entity, _call.IsStrict, out loss);
     }
 
     private bool IsOther(EntityBytes state)
     {
-        var stored = call.Stored.GetValueOrDefault();
+        var stored = _call.Stored.GetValueOrDefault();
         if (stored.Json.Span.SequenceEqual(state.Json.Span) && stored.Notes.Span.SequenceEqual(state.Notes.Span))
         {
             return false;
         }
 
         // The JSON of another build may differ without a change.
-        return !method.IsRead || !WriteJson(Load(out _)).SequenceEqual(state.Json.Span);
+        return !method.IsRead || !WriteJson(Read(out _)).SequenceEqual(state.Json.Span);
     }
 
-    private byte[] WriteJson(object entity) => IsExact ? type.Exact.WriteJson(entity) : type.State.Write(entity);
-
-    private FailedCall Fail(ValueLoss loss) => new(EntityOutcomes.LosesValue(loss), call.HasRandom);
+    private byte[] WriteJson(object entity) => _isExact ? type.Exact.WriteJson(entity) : type.State.Write(entity);
 }
 
 /// <summary>A call that was refused, or has met a fault.</summary>

@@ -80,7 +80,7 @@ internal sealed class CallJson
     private static JsonSerializerOptions CreateOptions(
         Action<JsonTypeInfo> modifier, JsonConverter[] converters, bool allowsTypeLast = false)
     {
-        var options = CanonicalJson.CreateOptions(modifier, converters);
+        var options = CanonicalJson.CreateOptions(modifier, converters, isState: false);
         options.IncludeFields = true;
         options.RespectRequiredConstructorParameters = true;
         options.AllowOutOfOrderMetadataProperties = allowsTypeLast;

@@ -2,6 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Csmr.Comparing;
 using Csmr.Composition.Json;
 
 namespace Csmr.UserCode.Json;
@@ -13,14 +14,15 @@ internal static class CanonicalJson
     public const int DepthMax = JsonCanonicaliser.DepthMax - 2;
 
     /// <summary>Makes options. Of two converters for a type, the first one counts.</summary>
-    public static JsonSerializerOptions CreateOptions(Action<JsonTypeInfo> modifier, params IEnumerable<JsonConverter> converters)
+    public static JsonSerializerOptions CreateOptions(Action<JsonTypeInfo> modifier, IEnumerable<JsonConverter> converters, bool isState)
     {
+        var resolver = JsonTypeInfoResolver.Combine(new TypedIds(runsConstructors: !isState), new DefaultJsonTypeInfoResolver());
         var options = new JsonSerializerOptions
         {
             PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
             Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
             MaxDepth = DepthMax,
-            TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { modifier } },
+            TypeInfoResolver = resolver.WithAddedModifier(modifier),
         };
         foreach (var converter in converters.Append(new UtcDateTimeConverter()).Append(new DateTimeOffsetConverter()))
         {

@@ -58,7 +58,8 @@ internal sealed class StateJson
 
     public static JsonSerializerOptions CreateOptions(Action<JsonTypeInfo> useFields, params IEnumerable<JsonConverter> converters)
     {
-        var options = CanonicalJson.CreateOptions(useFields, converters.Append(new JsonStringEnumConverter(JsonNamingPolicy.CamelCase)));
+        var enums = new JsonStringEnumConverter(JsonNamingPolicy.CamelCase);
+        var options = CanonicalJson.CreateOptions(useFields, converters.Append(enums), isState: true);
         options.NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals;
         options.MakeReadOnly();
         return options;

@@ -12,6 +12,8 @@ namespace Csmr.UserCode.Messages;
 internal static class MessageSites
 {
     // The context is value 0 of each call.
+    private const int NamePosition = 1;
+    private const int EventPosition = 2;
     private const int MethodPosition = 2;
     private const int BodyPosition = 2;
     private const int ArgumentsPosition = 3;
@@ -32,12 +34,15 @@ internal static class MessageSites
         if (called.Name == nameof(EntityContext.Enqueue))
         {
             site.In.Receivers.Add(Receiver.Queue);
-            NoteCarried(site.In, [.. GivenTypes.OfLast(site, BodyPosition).OfType<Type>()]);
+            NotePayload(new PayloadSite("queues", site, NamePosition, ListTypes(site, called, BodyPosition)));
         }
         else if (IsForWorkflow(called))
         {
             site.In.Receivers.Add(Receiver.Workflow);
-            NoteCarried(site.In, [.. GivenTypes.OfLast(site, PayloadPosition).OfType<Type>()]);
+            var types = ListTypes(site, called, PayloadPosition);
+            NotePayload(called.Name == nameof(EntityContext.StartWorkflow)
+                ? new PayloadSite("workflows", site, NamePosition, types)
+                : new PayloadSite("events", site, EventPosition, types));
         }
         else if (called.GetGenericArguments() is [{ ContainsGenericParameters: false } entity])
         {
@@ -52,6 +57,19 @@ internal static class MessageSites
     private static bool IsForWorkflow(MethodBase called) =>
         called.Name is nameof(EntityContext.StartWorkflow) or nameof(EntityContext.RaiseEvent);
 
+    // The methods of NamedWork have the declared type, and the value may be of a derived one.
+    private static Type[] ListTypes(Site site, MethodBase called, int position)
+    {
+        var given = GivenTypes.OfLast(site, position).OfType<Type>();
+        return called.IsGenericMethod ? [.. called.GetGenericArguments().Union(given.Except([typeof(object)]))] : [.. given];
+    }
+
+    private static void NotePayload(PayloadSite payload)
+    {
+        payload.Site.In.Payloads.Add(payload);
+        NoteCarried(payload.Site.In, payload.Types);
+    }
+
     private static void NoteMethod(Site site, Type entity, string? name)
     {
         if (name is null)
@@ -62,6 +80,7 @@ internal static class MessageSites
 
         if (ReceivingMethods.Find(entity, name, out var flaw) is { } method)
         {
+            site.In.Messages.Add(new SentMessage(entity, method));
             var parameters = Array.FindAll(method.GetParameters(), static one => one.ParameterType != typeof(EntityContext));
             NoteCarried(site.In, Array.ConvertAll(parameters, static one => one.ParameterType));
             site.In.Calls.AddRange(SerializedTypes.ListCode(parameters.SelectMany(static one => one.CustomAttributes)));

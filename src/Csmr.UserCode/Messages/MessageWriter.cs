@@ -40,34 +40,36 @@ internal sealed class MessageWriter(CallJson json)
             body.Member(parameter).Value(value);
         }
 
-        return Make(new Receiver(machine, key), name, body.EndObject().ToValue());
+        return Make(new Receiver(machine, key), method.StoredName, body.EndObject().ToValue());
     }
 
     /// <summary>Makes the message for a queue.</summary>
     /// <exception cref="ArgumentException">The name or the body is wrong.</exception>
-    public Message WriteJob(string queue, object body, Action<ValueLoss?> noteLoss)
+    public Message WriteJob(string queue, Payload body, Action<ValueLoss?> noteLoss)
     {
-        ArgumentNullException.ThrowIfNull(body);
+        ArgumentNullException.ThrowIfNull(body.Value, nameof(body));
         return Make(new Receiver(Receiver.Queue, queue), method: "", Write(body, "The body of a job", noteLoss));
     }
 
     /// <summary>Makes the message for a workflow.</summary>
     /// <exception cref="ArgumentException">The id, the name or the payload is wrong.</exception>
-    public Message WriteEvent(string id, WorkflowEvent sent, object? payload, Action<ValueLoss?> noteLoss)
+    public Message WriteEvent(string id, WorkflowEvent sent, Payload payload, Action<ValueLoss?> noteLoss)
     {
         if (ArgumentBounds.Find(Name, Value.Of(sent.Name ?? "")) is { } problem)
         {
             throw new ArgumentException($"A message to a workflow cannot be sent: {problem.Message}", nameof(sent));
         }
 
-        var data = payload is null ? null : Encoding.UTF8.GetString(Write(payload, "The payload for a workflow", noteLoss).AsJson());
+        var data = payload.Value is null
+            ? null
+            : Encoding.UTF8.GetString(Write(payload, "The payload for a workflow", noteLoss).AsJson());
         return Make(new Receiver(Receiver.Workflow, id), sent.Type, Value.OfJson((sent with { Data = data }).ToJson()));
     }
 
-    private Value Write(object value, string what, Action<ValueLoss?> noteLoss)
+    private Value Write(Payload payload, string what, Action<ValueLoss?> noteLoss)
     {
         CallLosses.Reset();
-        var written = json.Write(value, value.GetType(), ValueType.Json);
+        var written = json.Write(payload.Value, payload.Declared, ValueType.Json);
         noteLoss(CallLosses.Take(what));
         return written;
     }

@@ -27,6 +27,11 @@ internal sealed class KeyParameter(ParameterInfo parameter)
 
     public string? FixedKey { get; } = parameter.GetCustomAttribute<FixedKeyAttribute>() is { } given ? given.Key ?? "" : null;
 
+    public bool Creates { get; } = parameter.IsDefined(typeof(CreatesAttribute));
+
+    public bool RefusesUnknownKey { get; } =
+        !parameter.IsDefined(typeof(CreatesAttribute)) && Existence.IsStrict(FindEntity(parameter.ParameterType)!);
+
     public bool IsMarkedHome => parameter.IsDefined(typeof(HomeAttribute));
 
     public bool IsList => Entity != parameter.ParameterType;

@@ -33,8 +33,13 @@ internal sealed class LoadedEntity
     /// <summary>The static objects of its state that the method could change.</summary>
     public List<StaticInstance> Lent { get; }
 
+    /// <summary>Whether the operation stores it if it is new, also without a change.</summary>
+    public bool IsCreated { get; set; }
+
     /// <summary>Writes the entity after the method. Returns null, or the outcome that ends the call.</summary>
-    /// <param name="change">Null if the method has left the entity as it was. Then a new one is not made.</param>
+    /// <param name="change">
+    /// Null if the method has left the entity as it was. Then a new one is not made, unless <see cref="IsCreated"/>.
+    /// </param>
     public Outcome? TryFinish(out EntityChange? change)
     {
         change = null;
@@ -58,7 +63,7 @@ internal sealed class LoadedEntity
         }
 
         var hasOtherCalls = !Call.LaterCalls.SequenceEqual(Taken.LaterCalls);
-        var isWritten = !Call.IsDeleted && (IsOther(state) || (Call.IsNew && hasOtherCalls));
+        var isWritten = !Call.IsDeleted && (IsOther(state) || (Call.IsNew && (hasOtherCalls || IsCreated)));
         if (isWritten || hasOtherCalls || Call.Messages.Count > 0 || (Call.IsDeleted && !Call.IsNew))
         {
             var stored = Taken.LaterCalls.ToHashSet(ReferenceEqualityComparer.Instance);

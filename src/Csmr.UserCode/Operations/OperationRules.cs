@@ -19,7 +19,7 @@ internal static class OperationRules
             return ["It must be a static class that is not generic, with a public static method for each operation."];
         }
 
-        var names = methods.Select(static method => JsonNamingPolicy.KebabCaseLower.ConvertName(method.Name)).ToArray();
+        var names = methods.Select(EntityMethod.GetStoredName).Select(JsonNamingPolicy.KebabCaseLower.ConvertName).ToArray();
         var wrong = names.Prepend(OperationClasses.GetName(operations)).Where(static name => !DefinitionRules.IsName(name));
         var doubled = names.CountBy(static name => name).Where(static named => named.Value > 1);
         return
@@ -58,7 +58,8 @@ internal static class OperationRules
             return $"has a {entity.Name} inside '{parameter.Name}'. Take it as a parameter of its own, or as IReadOnlyList<{entity.Name}>.";
         }
 
-        return parameter.CustomAttributes.Any(static one => one.AttributeType.Assembly == typeof(HomeAttribute).Assembly)
+        var marks = parameter.CustomAttributes.Select(static one => one.AttributeType).Except([typeof(StoredNameAttribute)]);
+        return marks.Any(static one => one.Assembly == typeof(HomeAttribute).Assembly)
             ? $"marks '{parameter.Name}' like an entity, but its class has no [Entity]."
             : null;
     }

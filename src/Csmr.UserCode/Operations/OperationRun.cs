@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text;
 using System.Text.Json;
 using Csmr.Comparing;
 using Csmr.Entities;
@@ -9,17 +8,20 @@ using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Operations;
 
-/// <summary>Runs an operation once on new objects, and changes nothing. It is also the method's context.</summary>
+/// <summary>Runs an operation on its entities.</summary>
 /// <param name="method">The operation.</param>
+/// <param name="invocation">Its step.</param>
 /// <param name="taken">The entity for each of <see cref="OperationMethod.Places"/>; null if the caller has given no key.</param>
 /// <param name="entry">The log entry.</param>
 /// <param name="revision">The last number of the machine that runs it. Random numbers take the next ones.</param>
-internal sealed class OperationRun(OperationMethod method, TakenEntity?[] taken, ApplyContext entry, long revision) : OperationContext
+internal sealed class OperationRun(OperationMethod method, Invocation invocation, TakenEntity?[] taken, ApplyContext entry, long revision)
+    : UserCall(method.Code.Limits, entry.Level)
 {
     private readonly LoadedEntity?[] _places = new LoadedEntity?[taken.Length];
     private readonly List<LoadedEntity> _entities = [];
-
-    public SharedObjects? Shared { get; } = method.Code.Shared?.ForOneCall();
+    private object?[] _arguments = [];
+    private Value _result;
+    private ValueLoss? _loss;
 
     /// <summary>The change for each place. An entity in several places has it at the first one.</summary>
     public EntityChange?[] Changes { get; } = new EntityChange?[taken.Length];
@@ -27,34 +29,50 @@ internal sealed class OperationRun(OperationMethod method, TakenEntity?[] taken,
     /// <summary>The last number that random numbers have taken.</summary>
     public long Revision => _entities.Max(entity => entity.Call.HasRandom ? entity.Call.Revision : revision);
 
-    protected override EntityContext Home => _entities[0].Call;
+    protected override string Title => method.Title;
 
-    public override EntityContext For(object entity) => _entities.Find(one => ReferenceEquals(one.Object, entity))?.Call
-        ?? throw new ArgumentException("This object is no entity of the call. Take it as a parameter of the operation.", nameof(entity));
+    protected override ExactState Exact => method.Code.Exact;
 
-    // The JIT may need exponential time for loops in nested handlers, so these stay apart from those of the callers.
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    public Outcome Run(Invocation invocation)
+    protected override SharedObjects? Guarded => method.Code.Shared;
+
+    // All entities of the call are in one copy of the code, so they have one lock.
+    protected override ReaderWriterLockSlim? LockOfStatics =>
+        method.Code.Entities.Values.FirstOrDefault(static type => type.LockOfStatics is not null)?.LockOfStatics;
+
+    public Outcome Compute() => Run(steps: null) ?? Outcome.Done(_result);
+
+    protected override Outcome? Begin()
     {
-        using var culture = new InvariantCulture();
-        using var statics = new StaticsLock(FindLock());
-        if ((method.Call.TryBind(parameter => invocation[parameter.Name], out var arguments, out var loss) ?? FindFlawOfKeys()) is { } flaw)
+        Array.Clear(_places);
+        Array.Clear(Changes);
+        _entities.Clear();
+        return null;
+    }
+
+    protected override Outcome? Load(out List<StaticInstance>? lent)
+    {
+        lent = null;
+        if ((method.Call.TryBind(parameter => invocation[parameter.Name], out _arguments, out var loss) ?? FindFlawOfKeys()) is { } flaw)
         {
             return EntityOutcomes.RefuseArgument(flaw);
         }
 
-        if ((loss is null ? TryLoadAll() : EntityOutcomes.LosesValue(loss)) is { } failure)
+        if ((loss is null ? FindUnknownKey() ?? TryLoadAll() : EntityOutcomes.LosesValue(loss)) is { } failure)
         {
             return failure;
         }
 
-        AddEntities(arguments);
-        return _entities.Exists(static entity => entity.Lent.Count > 0) ? InvokeWithStatics(arguments, statics) : Invoke(arguments);
+        AddEntities();
+        lent = _entities.Exists(static entity => entity.Lent.Count > 0) ? [.. _entities.SelectMany(static entity => entity.Lent)] : null;
+        return null;
     }
 
-    // All entities of the call are in one copy of the code, so they have one lock.
-    private ReaderWriterLockSlim? FindLock() =>
-        method.Code.Entities.Values.FirstOrDefault(static type => type.LockOfStatics is not null)?.LockOfStatics;
+    protected override void Invoke() => _result = method.Call.Invoke(entity: null, _arguments, isAnswered: true, out _loss);
+
+    protected override Outcome? Finish() => _loss is null ? TryFinishAll() : EntityOutcomes.LosesValue(_loss);
+
+    protected override ValueLoss? Repair(List<StaticInstance> lent) =>
+        _entities.ConvertAll(static entity => entity.Type.Exact.Repair(entity.Lent)).Find(static loss => loss is not null);
 
     private IEnumerable<int> ListPlaces(KeyParameter key) =>
         Enumerable.Range(0, taken.Length).Where(place => method.Places[place] == key && taken[place] is not null);
@@ -66,6 +84,19 @@ internal sealed class OperationRun(OperationMethod method, TakenEntity?[] taken,
             if (key.FindFlaw(ListPlaces(key).Select(place => taken[place]!.Key)) is { } flaw)
             {
                 return $"Argument '{key.Name}' {flaw}";
+            }
+        }
+
+        return null;
+    }
+
+    private Outcome? FindUnknownKey()
+    {
+        for (var place = 0; place < taken.Length; place++)
+        {
+            if (taken[place] is { Stored: null } unknown && method.Places[place] is { RefusesUnknownKey: true } key)
+            {
+                return EntityOutcomes.NotFound(EntityType.GetName(key.Entity), unknown.Key);
             }
         }
 
@@ -130,56 +161,15 @@ internal sealed class OperationRun(OperationMethod method, TakenEntity?[] taken,
         }
     }
 
-    private void AddEntities(object?[] arguments)
+    private void AddEntities()
     {
-        method.Call.AddContext(arguments, this);
+        method.Call.AddContext(_arguments, new Context(_entities));
         foreach (var key in method.Keys)
         {
-            arguments[key.Position] = key.ToArgument([.. ListPlaces(key).Select(place => _places[place]!.Object)]);
+            var entities = ListPlaces(key).Select(place => _places[place]!).ToList();
+            entities.ForEach(entity => entity.IsCreated |= key.Creates);
+            _arguments[key.Position] = key.ToArgument([.. entities.Select(static entity => entity.Object)]);
         }
-    }
-
-    private Outcome InvokeWithStatics(object?[] arguments, StaticsLock statics)
-    {
-        statics.WaitUntilAlone();
-        Shared?.Lent = [.. _entities.SelectMany(static entity => entity.Lent)];
-        Outcome outcome;
-        ValueLoss[] changed;
-        try
-        {
-            outcome = Invoke(arguments);
-        }
-        finally
-        {
-            // The call may have used all its steps.
-            using var apart = Meter.BeginInitializer();
-            changed = [.. _entities.Select(static entity => entity.Type.Exact.Repair(entity.Lent)).OfType<ValueLoss>()];
-        }
-
-        return changed is [var first, ..] ? EntityOutcomes.LosesValue(first) : outcome;
-    }
-
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private Outcome Invoke(object?[] arguments)
-    {
-        Value result;
-        ValueLoss? loss;
-        try
-        {
-            Meter.Current.Shared = Shared;
-            result = method.Call.Invoke(entity: null, arguments, isAnswered: true, out loss);
-        }
-        catch (RefusedException refusal)
-        {
-            Meter.Current.CheckOutput(Encoding.UTF8.GetByteCount(refusal.Message));
-            return Outcome.Refused(refusal.Code, refusal.Message);
-        }
-        finally
-        {
-            Meter.Current.Shared = null;
-        }
-
-        return loss is null ? TryFinishAll() ?? Outcome.Done(result) : EntityOutcomes.LosesValue(loss);
     }
 
     private Outcome? TryFinishAll()
@@ -194,5 +184,14 @@ internal sealed class OperationRun(OperationMethod method, TakenEntity?[] taken,
 
         var hasChanged = Array.Exists(Changes, static change => change is not null);
         return method.Call.IsRead && hasChanged ? EntityOutcomes.ReadHasChanged(method.Title) : null;
+    }
+
+    private sealed class Context(List<LoadedEntity> entities) : OperationContext
+    {
+        protected override EntityContext Home => entities[0].Call;
+
+        public override EntityContext For(object entity) => entities.Find(one => ReferenceEquals(one.Object, entity))?.Call
+            ?? throw new ArgumentException(
+                "This object is no entity of the call. Take it as a parameter of the operation.", nameof(entity));
     }
 }

@@ -1,6 +1,6 @@
 using Csmr.Composition.Json;
 using Csmr.Composition.Methods;
-using Csmr.UserCode.Counting;
+using Csmr.Messages;
 using Csmr.UserCode.Entities;
 
 namespace Csmr.UserCode.Operations;
@@ -42,7 +42,8 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
     {
         if (!change.IsNull)
         {
-            EntityChange.Read(change).Store(store, key, timeMs);
+            store.IsStrict = store.RefusesLosses;
+            store.Store(key, EntityChange.Read(change), timeMs);
         }
 
         return Outcome.Done(Value.Of(!change.IsNull));
@@ -60,15 +61,19 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
         // The first call of a process reads the classes. That must not count as steps of this call.
         _ = method.Code.Entities;
         TakenEntity?[] taken = [own, .. others.Select(static other => other.IsNull ? null : TakenEntity.Read(other))];
-        var revision = store.States.Revision;
-        OperationRun run = null!;
-        var limit = method.Code.Limits.Run(() => (run = new OperationRun(method, taken, entry, revision)).Run(step), out var outcome);
-        return limit switch
+        var run = new OperationRun(method, step, taken, entry, store.States.Revision);
+        var outcome = run.Compute();
+        if (!outcome.IsDone || step.Operation.Access != OperationAccess.Update)
         {
-            Limit.None => outcome!.IsDone && step.Operation.Access == OperationAccess.Update ? Commit(run, own, outcome) : outcome,
-            Limit.Shared => EntityOutcomes.LosesValue(method.Code.Exact.DescribeChange(run.Shared!.Changed!)),
-            _ => EntityOutcomes.MeetsLimit(limit, method.Title, method.Code.Limits),
-        };
+            return outcome;
+        }
+
+        var compared = new ComparedCall(method.Call, entry, store.States.Revision, own.Key, own.Stored);
+        type.Comparer?.Note(compared, step.Arguments, outcome.Fields[0], run.Changes);
+
+        // FS1: only an operation on one entity gets this flag. Gateways refuse the others.
+        var grows = entry.MustNotGrow && run.Changes[0] is { } change && store.WouldGrow(own.Key, change);
+        return grows ? Outbox.NoRoom : Commit(run, own, outcome);
     }
 
     private Outcome Commit(OperationRun run, TakenEntity own, Outcome answer)
@@ -83,7 +88,11 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
 
         store.IsStrict = store.RefusesLosses;
         store.States.Revision = run.Revision;
-        run.Changes[0]?.Store(store, own.Key, own.TimeMs);
+        if (run.Changes[0] is { } ownChange)
+        {
+            store.Store(own.Key, ownChange, own.TimeMs);
+        }
+
         return Outcome.Done(fields);
     }
 }

@@ -12,6 +12,9 @@ internal sealed class DeclaredIndex(string name, IndexedMember[] members)
 
     public IndexedMember[] Members => members;
 
+    /// <inheritdoc cref="Csmr.Entities.Indexes.IndexAttribute.NullIsValue"/>
+    public bool NullIsValue { get; init; }
+
     /// <summary>IX4: equal in two builds if their pages can be merged, and their cursors fit each other.</summary>
     public string Stamp { get; } = Hash($"{string.Join(' ', members.Select(static member => member.Name))} {members[^1].Order}");
 

@@ -19,8 +19,7 @@ internal sealed class IndexArgument(IndexedMember member, CallJson json)
 
     public FieldDefinition Field => new(member.Name, _declared.Type, "", member.IsNullable) { Schema = _declared.Schema };
 
-    public static bool IsMissing(Value value) =>
-        value.IsNull || (value.Kind == ValueKind.Json && value.AsJson().AsSpan().SequenceEqual("null"u8));
+    public static bool IsMissing(Value value) => GivenNull.IsAny(value) && !GivenNull.Is(value);
 
     public ParameterDefinition Define(string name, string summary, bool isOptional) => new(name, _declared.Type, summary)
     {
@@ -38,7 +37,7 @@ internal sealed class IndexArgument(IndexedMember member, CallJson json)
     {
         try
         {
-            SortKeys.Write(IsMissing(value) ? null : json.Read(value, member.Type), sortKey);
+            SortKeys.Write(GivenNull.IsAny(value) ? null : Read(value), sortKey);
             return null;
         }
         catch (Exception cause) when (cause is JsonException or InvalidOperationException or FormatException or ArgumentException)
@@ -46,4 +45,7 @@ internal sealed class IndexArgument(IndexedMember member, CallJson json)
             return ValueForms.Explain(member.Type, hasExamples: true);
         }
     }
+
+    private object? Read(Value value) =>
+        member.Id is { } id ? id.Read(new JsonBuilder(64).Value(value).ToUtf8()) : json.Read(value, member.Type);
 }

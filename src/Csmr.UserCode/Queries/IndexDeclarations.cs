@@ -43,7 +43,10 @@ internal static class IndexDeclarations
             using var culture = new InvariantCulture();
             using var apart = Meter.BeginInitializer();
             var fresh = StateJson.FindConstructor(type.Class)!.Invoke(null);
-            var index = new DeclaredIndex(name, Array.ConvertAll(fields, field => new IndexedMember(type, field, fresh)));
+            var index = new DeclaredIndex(name, Array.ConvertAll(fields, field => new IndexedMember(type, field, fresh)))
+            {
+                NullIsValue = attribute.NullIsValue,
+            };
             return indexes.TryAdd(name, index) ? null : $"is named '{name}', as another index is. Add Name = \"…\" to one of them.";
         }
         catch (Exception cause) when (EntityCode.Explain(cause) is { } reason)
@@ -73,7 +76,7 @@ internal static class IndexDeclarations
         }
 
         var type = DeclaredTypes.Plain(field.Field.FieldType);
-        if (SortKeys.FindKind(type) is null)
+        if (SortKeys.FindKind(type) is null && IndexedId.Find(type) is null)
         {
             return $"cannot sort '{member}', which is a {type.Name.Split('`')[0]}. "
                 + "Keep a text, number, bool, enum, time or Guid in a field of its own, and name that.";

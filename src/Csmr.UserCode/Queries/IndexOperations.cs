@@ -87,13 +87,19 @@ internal sealed class IndexOperations
         }
 
         var last = Arguments[^1];
-        yield return last.Define(last.Name, $"The value of {last.Member.Name}; any value by default.", isOptional: true);
-        yield return last.Define("from", $"The smallest value of {last.Member.Name}.", isOptional: true);
-        yield return last.Define("to", $"The end of the values of {last.Member.Name}, which is not included.", isOptional: true);
+        var ofBound = Index.NullIsValue ? NullMeaning.Error : NullMeaning.Missing;
+        var ofValue = Index.NullIsValue && last.Member.IsNullable ? NullMeaning.Value : ofBound;
+        yield return DefineLast(last.Name, $"The value of {last.Member.Name}; any value by default.", ofValue);
+        yield return DefineLast("from", $"The smallest value of {last.Member.Name}.", ofBound);
+        yield return DefineLast("to", $"The end of the values of {last.Member.Name}, which is not included.", ofBound);
         if (last.Member.IsNullable)
         {
-            yield return new("isNull", ValueType.Bool, $"Whether {last.Member.Name} is null; either by default.") { IsOptional = true };
+            var summary = $"Whether {last.Member.Name} is null; either by default.";
+            yield return new("isNull", ValueType.Bool, summary) { IsOptional = true, Null = ofBound };
         }
+
+        ParameterDefinition DefineLast(string name, string summary, NullMeaning meaning) =>
+            last.Define(name, summary, isOptional: true) with { Null = meaning };
     }
 
     private FieldDefinition[] DefinePage()

@@ -24,13 +24,15 @@ internal sealed class IndexedMember
     {
         var declared = stored.Field.FieldType;
         Type = DeclaredTypes.Plain(declared);
+        Id = IndexedId.Find(Type);
         Name = GetName(stored);
         StoredName = Encoding.UTF8.GetBytes(stored.Name);
         IsNullable = new NullabilityInfoContext().Create(stored.Field).ReadState != NullabilityState.NotNull;
         _reading = type.Exact.Reading.GetTypeInfo(declared);
         _initial = type.Exact.WriteJson(stored.Field.GetValue(fresh)!, declared);
         _choices = Type.IsEnum ? [.. Enum.GetValues(Type).Cast<object>().Select(one => (one, type.Exact.WriteJson(one)))] : [];
-        Order = $"{SortKeys.FindKind(Type)}{string.Concat(_choices.Select(static one => $" {ToText(one.Json)}={one.Value:D}"))}";
+        var kind = Id?.Order ?? SortKeys.FindKind(Type);
+        Order = $"{kind}{string.Concat(_choices.Select(static one => $" {ToText(one.Json)}={one.Value:D}"))}";
 
         var names = Type.IsEnum ? string.Join(' ', Enum.GetNames(Type).Select(name => $"{name}={Enum.Parse(Type, name):D}")) : "";
         Identity = $"{stored.Name} {declared} {Type.GetTypeCode(Type)} {Order} {names} {ToText(_initial)}";
@@ -45,6 +47,9 @@ internal sealed class IndexedMember
 
     /// <summary>Its type, without <see cref="Nullable{T}"/>.</summary>
     public Type Type { get; }
+
+    /// <summary>Null unless it is a typed id.</summary>
+    public IndexedId? Id { get; }
 
     public bool IsNullable { get; }
 
@@ -64,7 +69,7 @@ internal sealed class IndexedMember
     public void Write(ReadOnlySpan<byte> stored, WireWriter sortKey, WireWriter values)
     {
         var json = stored.IsEmpty ? _initial : stored;
-        SortKeys.Write(Read(ref json), sortKey);
+        SortKeys.Write(Id is null ? Read(ref json) : Id.Read(json), sortKey);
         values.Raw(json);
         values.Byte(IndexEntry.End);
     }

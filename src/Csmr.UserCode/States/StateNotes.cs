@@ -39,7 +39,7 @@ internal static class StateNotes
 
     private static JsonSerializerOptions CreateOptions()
     {
-        var options = CanonicalJson.CreateOptions(static _ => { });
+        var options = CanonicalJson.CreateOptions(static _ => { }, [], isState: true);
         options.DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull;
         options.MakeReadOnly();
         return options;

@@ -9,7 +9,8 @@ public sealed class Account
 {
     public long Balance { get; private set; }
 
-    /// <summary>Brings money in.</summary>
+    /// <summary>Brings money in. The other methods refuse an account that does not exist.</summary>
+    [Creates]
     public long Deposit([Range(1, 1_000_000)] long amount) => Balance += amount;
 
     /// <summary>Takes money out, if there is enough.</summary>

@@ -36,9 +36,10 @@ public sealed class PaymentTests
 
         Assert.Equal("no-funds", refusal.Code);
         Assert.Equal(5, await Accounts.GetBalanceAsync("anna", cancellationToken: Cancellation));
-        Assert.Equal(0, await Accounts.GetBalanceAsync("ben", cancellationToken: Cancellation));
+        await Assert.ThrowsAsync<CsmrRefusedException>(() => Accounts.GetBalanceAsync("ben", cancellationToken: Cancellation));
         Assert.Null(await TakeJobAsync());
     }
 
-    private Task<TakenJob?> TakeJobAsync() => _cluster.Service<IJobQueue>("jobs").TakeAsync("mails", cancellationToken: Cancellation);
+    private Task<TakenJob?> TakeJobAsync() =>
+        _cluster.Service<IJobQueue>("jobs").TakeAsync(Mail.Queue.Name, cancellationToken: Cancellation);
 }

@@ -1,5 +1,6 @@
 using Csmr;
 using Csmr.Client;
+using Csmr.Entities;
 using Microsoft.AspNetCore.Diagnostics;
 
 namespace Company.App_1;
@@ -12,6 +13,7 @@ public sealed class FailedCalls : IExceptionHandler
         var problem = exception switch
         {
             BadHttpRequestException bad => Results.Problem(bad.Message, statusCode: bad.StatusCode),
+            CsmrRefusedException { Code: CreatesAttribute.NotFound } => Results.Problem(exception.Message, statusCode: 404),
             CsmrRefusedException refused => Results.Problem(refused.Message, statusCode: 409, title: refused.Code),
             CsmrException { Status: CallStatus.InvalidArgument or CallStatus.KeyReused, Code: not "interface-mismatch" } =>
                 Results.Problem(exception.Message, statusCode: 400),

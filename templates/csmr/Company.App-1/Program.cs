@@ -7,7 +7,7 @@ var builder = WebApplication.CreateBuilder(args);
 builder.AddCsmr();
 builder.Services.AddCsmrService<IAccountCalls>(); // The compiler makes these interfaces of the classes Account and Payments.
 builder.Services.AddCsmrService<IPaymentsCalls>();
-builder.Services.AddCsmrWorker<Mail, MailHandler>("mails", worker => worker.UsesQueueLease = true);
+builder.Services.AddCsmrWorker<Mail, MailHandler>(Mail.Queue, worker => worker.UsesQueueLease = true);
 builder.Services.AddHealthChecks().AddCsmr();
 builder.Services.AddProblemDetails().AddExceptionHandler<FailedCalls>();
 

@@ -50,7 +50,6 @@ public sealed class DeclaredValueTests
         await CheckAsync(new Vector2(1, 2.5f), """{"x":1,"y":2.5}""");
         await CheckAsync(new Place { Row = 1, Number = 3, Hidden = 2 }, """{"row":1,"n":3}""", new Place { Row = 1, Number = 3 });
         await CheckAsync(BigInteger.Parse("-123456789012345678901234567890"), "-123456789012345678901234567890");
-        await CheckAsync(new Mixed("a") { Field = 1 }, """{"name":"a"}""", new Mixed("a"));
         Assert.Throws<JsonException>(() => new VersionedValue(JsonElement.Parse("1.5"), 1).As<BigInteger>());
 
         async Task CheckAsync<T>(T value, string json, T? read = default)
@@ -59,6 +58,21 @@ public sealed class DeclaredValueTests
             Assert.Equal(json, await WriteAsync(value));
             Assert.Equal(EqualityComparer<T?>.Default.Equals(read, default) ? value : read, new VersionedValue(JsonElement.Parse(json), 1).As<T>());
         }
+    }
+
+    [Fact]
+    public async Task Field_BesideProperties_IsInAJob_AndInNoOtherValue()
+    {
+        const string Whole = """{"name":"a","field":1}""";
+        var value = new Mixed("a") { Field = 1 };
+
+        var written = await WriteEachAsync(value);
+
+        Assert.Equal(Whole, written[2]);
+        Assert.All(written.Where(static (_, at) => at != 2), static json => Assert.Equal("""{"name":"a"}""", json));
+        Assert.Equal(value, new TakenJob(1, JsonElement.Parse(Whole), 1, 1, default).As<Mixed>());
+        Assert.Equal(value, new JobResult("done", JsonElement.Parse(Whole), null).As<Mixed>());
+        Assert.Equal(new Mixed("a"), new VersionedValue(JsonElement.Parse(written[0]), 1).As<Mixed>());
     }
 
     /// <summary>The server names what is missing.</summary>
@@ -82,8 +96,11 @@ public sealed class DeclaredValueTests
         Assert.Equal([new Plain("a")], new RecordPage([json], null, new RecordBounds(1, 1)).As<Plain>());
     }
 
-    /// <summary>Writes a value by each operation that takes one.</summary>
     private async Task<string> WriteAsync<T>(T value)
+        where T : notnull => Assert.Single((await WriteEachAsync(value)).Distinct());
+
+    /// <summary>Writes a value by each operation that takes one.</summary>
+    private async Task<string[]> WriteEachAsync<T>(T value)
         where T : notnull
     {
         await using var client = new CsmrClient(_proxy, TimeSpan.FromSeconds(20), TimeProvider.System);
@@ -110,7 +127,7 @@ public sealed class DeclaredValueTests
             .Select(static argument => argument.Value.GetRawText()).ToArray();
         _proxy.Requests.Clear();
         Assert.Equal(8, written.Length);
-        return Assert.Single(written.Distinct());
+        return written;
     }
 
     private struct Place

@@ -28,7 +28,8 @@ internal sealed class ClockedGateway : IDisposable
     public ClockedGateway(string manifest, GatewayOptions options, params IEnumerable<IStateMachineType> machines)
     {
         var plan = SamplePlan.OfText(manifest, machines);
-        _leaders = plan.Groups.ToDictionary(static group => group.Id, group => new Leader(new MemoryGroup(group, 0, (_, _) => { }), Clock));
+        _leaders = plan.Groups.ToDictionary(
+            static group => group.Id, group => new Leader(new MemoryGroup(group, 0, (_, _, _) => { }), Clock));
         _ticker = new Ticker(Options.Create(new ReplicaOptions()), Clock);
         _groups = FakeReplicas.ClientOf(plan, Locations, _ticker, _lifetime, group => _leaders[group], options, Clock);
         _runner = new CallRunner(plan, _groups, Locations, Options.Create(options), Clock, new SiloLevelInMemory(), Start);

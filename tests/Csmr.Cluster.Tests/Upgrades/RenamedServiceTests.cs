@@ -1,6 +1,11 @@
 using Csmr.Cluster.Tests.Gateway;
+using Csmr.Composition.Plans;
+using Csmr.Entities;
+using Csmr.Harness;
 using Csmr.Hosting.Options;
 using Csmr.Hosting.Silos;
+using Csmr.UserCode;
+using Csmr.UserCode.Entities;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -127,10 +132,42 @@ public sealed class RenamedServiceTests
         }
     }
 
+    [Fact]
+    public void RenamedClass_WithoutAManifest_IsRefused_WithItsOldName()
+    {
+        using var directory = new TemporaryDirectory();
+        var before = PlanOf(typeof(Buyer));
+        new GroupPropertiesFile(directory.Path).Keep(before.Groups[0], before);
+
+        var refusal = Assert.Throws<StartException>(() => Check(typeof(Purchaser)));
+
+        Assert.Contains("""give it its old name: [Entity("buyer")]""", refusal.Message, StringComparison.Ordinal);
+        Check(typeof(NamedPurchaser));
+
+        void Check(Type entity) => new GroupPropertiesFile(directory.Path).CheckData(PlanOf(entity), static _ => true, Assert.Fail);
+
+        static Plan PlanOf(Type entity) =>
+            SamplePlan.OfText(ManifestSources.WriteDefault("shop", [entity]), new EntityType(entity)) with { IsOfClasses = true };
+    }
+
     // Why a silo does not start with another manifest; null where it begins to.
     private static async Task<StartException?> StartAsync(SiloCluster cluster, string manifest)
     {
         await using var node = SiloNode.Open(cluster.SettingsOf("n3") with { Plan = SamplePlan.OfText(manifest) });
         return Record.Exception(() => { _ = node.StartAsync(new CancellationToken(canceled: true)); }) as StartException;
     }
+
+    [Entity]
+    private class Buyer
+    {
+        private int _visits;
+
+        public int Visit() => ++_visits;
+    }
+
+    [Entity]
+    private sealed class Purchaser : Buyer;
+
+    [Entity("buyer")]
+    private sealed class NamedPurchaser : Buyer;
 }

@@ -17,6 +17,8 @@ public sealed class EditAndRunTests : IDisposable
 
     private string[] Builds => [.. Directory.GetDirectories(_place.Sub("data/n1/builds")).Select(Path.GetFileName).OfType<string>()];
 
+    private string[] Flags => ["--manifest", _place.Sub("manifest.yaml"), "--data", _place.Sub("data"), "--gateway-port", "0"];
+
     public void Dispose() => _place.Dispose();
 
     [Fact]
@@ -24,6 +26,60 @@ public sealed class EditAndRunTests : IDisposable
     {
         await RunAsync(LedgerSource.With(1), ("book", "[1,1,1]"), ("book", "[2,1,2]"), ("add", "1"));
         await RunAsync(LedgerSource.With(100), ("book", "[3,100,102]"), ("add", "101"));
+    }
+
+    [Fact]
+    [Trait("Long", "system")]
+    public async Task ChangedType_EndsTheStartWithItsCure_UnlessItIsWider_OrTheWayBack()
+    {
+        await RunAsync(LedgerSource.With(1, "private int _mark;"), ("book", "[1,1,1]"));
+
+        SourceAssembly.Write(_place.Sub("Ledger.dll"), LedgerSource.With(10, "private string _mark;"));
+        var url = new Uri($"http://127.0.0.1:{PortAllocator.Next()}");
+        await using (var refused = ServerProcess.Start(url, new Place(), null, [.. Flags, "--urls", url.OriginalString]))
+        {
+            Assert.Equal(2, await refused.WaitForExitAsync(Limit));
+            Assert.Matches(@"csmr: group ledgers stays with build \w+, .* 'mark' of Ledger was Int32 and is String", refused.Output);
+        }
+
+        await RunAsync(LedgerSource.With(1, "private int _mark;"), ("book", "[2,1,2]"));
+        await RunAsync(LedgerSource.With(100, "private long _mark;"), ("book", "[3,100,102]"));
+        await RunAsync(LedgerSource.With(1, "private int _mark;"), ("book", "[4,1,103]"));
+    }
+
+    [Fact]
+    [Trait("Long", "system")]
+    public async Task Defect_InAMethod_GivesOneEntry_WithTheKeyAndTheStack()
+    {
+        await using var server = await StartAsync(LedgerSource.With(1, "public long Share() => 1 / _count;"));
+
+        Assert.Contains("machine-failed", await CallAsync(server, "share"), StringComparison.Ordinal);
+        Assert.Equal("[1,1,1]", await CallAsync(server, "book"));
+        await server.TerminateAsync();
+
+        Assert.Single(server.Output.Split('\n'), static line => line.Contains("failed in operation", StringComparison.Ordinal));
+        Assert.Matches(@"'share' for key 'k'.*\n +System.DivideByZeroException.*\n +at Ledger.Share", server.Output);
+    }
+
+    [Fact]
+    [Trait("Long", "system")]
+    public async Task Operation_ThatIsNotDeterministic_IsNamed()
+    {
+        const string Operations = """
+            [Operations] public static class Audits { public static int Audit(Ledger ledger) => ledger.Count(); }
+            """;
+        File.WriteAllText(
+            _place.Sub("manifest.yaml"), LedgerSource.Manifest.Replace("[ledgers,", "[audits, ledgers,", StringComparison.Ordinal));
+        const string Members =
+            "static readonly System.Collections.Generic.List<int> Calls = []; public int Count() { Calls.Add(0); return Calls.Count; }";
+        var source = LedgerSource.With(1, Members).Replace("[Entity]", """[Entity(TrustedMembers = ["Ledger.Calls"])]""", StringComparison.Ordinal);
+        await using var server = await StartAsync(source + Operations);
+
+        using var answer = await server.Http.PostAsJsonAsync("/v1/audit", new { ledger = "k" });
+
+        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        var isNamed = () => Task.FromResult(server.Output.Contains("Audits.Audit is not deterministic", StringComparison.Ordinal));
+        Assert.True(await Wait.UntilAsync(Limit, isNamed, TestContext.Current.CancellationToken), server.Output);
     }
 
     [Fact]
@@ -90,8 +146,7 @@ public sealed class EditAndRunTests : IDisposable
     private Task<ServerProcess> StartAsync(string source, params string[] flags)
     {
         SourceAssembly.Write(_place.Sub("Ledger.dll"), source);
-        return ServerProcess.StartReadyAsync(
-            ["--manifest", _place.Sub("manifest.yaml"), "--data", _place.Sub("data"), "--gateway-port", "0", .. flags]);
+        return ServerProcess.StartReadyAsync([.. Flags, .. flags]);
     }
 
     private async Task RunAsync(string source, params (string Operation, string Result)[] calls)

@@ -106,7 +106,7 @@ public sealed class ReplicatedMachineTests
     {
         var machine = New(new ThrowingType());
         var told = new List<(string Operation, Exception Exception)>();
-        machine.Failed = (operation, exception) => told.Add((operation, exception));
+        machine.Failed = (operation, exception, _) => told.Add((operation, exception));
         var command = new Command(new RequestId(Session, 1), 100_000, 0, false, Pack(ThrowingType.Boom));
         machine.Apply(new Slot(1), new Entry(1, [Batch(command)]), null);
         Assert.Equal(1, machine.Faults);

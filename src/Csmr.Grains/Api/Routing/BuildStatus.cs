@@ -21,4 +21,8 @@ public sealed record BuildStatus([property: Id(0)] string Running, [property: Id
     /// <summary>For an entity: the signatures of the operations of <see cref="Named"/>.</summary>
     [Id(5)]
     public string[] Signatures { get; init; } = [];
+
+    /// <summary>At a leader: whether <see cref="Running"/> does not fit the group's data.</summary>
+    [Id(6)]
+    public bool IsRefused { get; init; }
 }

@@ -25,6 +25,7 @@ internal sealed class BuildSwitcher(
     private readonly GatewaySession _session = new();
     private Deadline _nextTry;
     private string? _obstacle;
+    private (string From, BuildMisfit? Misfit)? _compared;
     private Task _trying = Task.CompletedTask;
 
     // Why the last switch that was sent has not begun. It stays during the next try, which would fail alike.
@@ -72,6 +73,7 @@ internal sealed class BuildSwitcher(
         Missing = execution.MissingBuild,
         IsSwitching = IsWanted && Obstacle is null,
         Obstacle = IsWanted ? Obstacle : null,
+        IsRefused = IsWanted && _wasRefused,
         Signatures = execution.Build is ({ } code, true)
             ? [.. code.Type.Definition.Operations.Select(static operation => operation.Signature).OfType<string>()]
             : [],
@@ -110,19 +112,51 @@ internal sealed class BuildSwitcher(
 
     private async Task SwitchAsync(string from, string to)
     {
+        var misfit = await CompareAsync(from);
+
+        // With all nodes in one process, the group that has the data ends the start.
+        if (misfit is { IsOfOtherGroups: true } && !local.HasAllNodes)
+        {
+            Refuse(from, to, misfit.Text);
+            return;
+        }
+
         var identity = _session.Begin(default);
-        var result = await groups.SendOnceAsync(group.Id, identity.ToCommand(0, BuildSwitch.Pack(from, to)), Retention, SwitchLimit);
+        var command = identity.ToCommand(0, BuildSwitch.Pack(from, to, misfit?.Text));
+        var result = await groups.SendOnceAsync(group.Id, command, Retention, SwitchLimit);
         _session.End(identity.Sequence);
         _delay = result.Reason == NotExecutedReason.Blocked ? $"an atomic call waits for group {result.WaitsFor}" : null;
         if (result.Outcome is { IsDone: false } failure)
         {
-            var reason = failure.Kind == OutcomeKind.Fault ? "It cannot read the group's snapshot." : failure.Message;
-            (_wasRefused, _obstacle) = (true, $"build {to} was refused. {reason}");
-            local.ReportBuild(group.Id, LogLevel.Error, $"stays with build {from}, because {_obstacle} Start a build that fits");
+            Refuse(from, to, failure.Kind == OutcomeKind.Fault ? "It cannot read the group's snapshot." : failure.Message);
         }
         else if (result.Outcome is { IsNegative: false } && from != to)
         {
             local.ReportBuild(group.Id, LogLevel.Information, $"has gone over from build {from} to build {to}");
         }
+    }
+
+    // G7. The way back stays open, although a type that has become wider becomes narrower on it.
+    private async Task<BuildMisfit?> CompareAsync(string from)
+    {
+        if (group.Machine is not IComparedBuild next || execution.Build is not ({ } code, true) || code.Id != from
+            || node.InForce.Level < Levels.ComparesStoredTypes || local.FindBuilds(group) is { IsWayBack: true })
+        {
+            return null;
+        }
+
+        if (_compared?.From != from)
+        {
+            _compared = (from, await Task.Run(() => next.FindMisfit(code.Type, group.IsCalledByWorkflows)));
+        }
+
+        return _compared.Value.Misfit;
+    }
+
+    private void Refuse(string from, string to, string reason)
+    {
+        _wasRefused = true;
+        _obstacle = $"build {to} was refused. {reason}";
+        local.ReportBuild(group.Id, LogLevel.Error, $"stays with build {from}, because {_obstacle} Start a build that fits");
     }
 }

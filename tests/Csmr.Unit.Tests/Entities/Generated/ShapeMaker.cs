@@ -55,9 +55,24 @@ internal sealed class ShapeMaker(Random random)
         new("Stage", static n => $"new[] {{ Stage.Open, Stage.Paid, Stage.Rare[0], Stage.Rare[1], new Stage(\"paid\") }}[({n}) % 5]", static value => $"Lib.Name({value})"),
     ];
 
+    private static readonly Shape[] ValuesOfCalls =
+    [
+        .. Values.Select(static value => value.Type switch
+        {
+            "DateTime" => value with { Make = static n => $"new DateTime({n}, DateTimeKind.Utc)" },
+            "Stage" => value with { Make = static n => $"(({n}) % 2 == 0 ? Stage.Open : Stage.Paid)" },
+            "double" or "Colour" => value with { MayBeRefused = true },
+            _ => value,
+        }),
+        new("long", static n => $"({n}) * 3_000_000_000L", static value => $"{value}.ToString()"),
+    ];
+
     private static readonly Shape CutWord = Word with { Make = static n => $"(Lib.Word({n}) + \"..\")[..2]", MayBeRefused = true };
 
     private int _names;
+
+    /// <summary>Whether it leaves out what only a state keeps: comparers, times without a zone, and static objects in a list.</summary>
+    public bool IsForCalls { get; init; }
 
     /// <summary>The declarations of the types so far.</summary>
     public StringBuilder Declarations { get; } = new();
@@ -66,7 +81,7 @@ internal sealed class ShapeMaker(Random random)
 
     public Shape Next(int depth) => (depth == 0 ? 0 : random.Next(12)) switch
     {
-        < 2 => random.Next(40) == 0 ? CutWord : Pick(Values),
+        < 2 => random.Next(40) == 0 ? CutWord : Pick(IsForCalls ? ValuesOfCalls : Values),
         2 => MakeRecord(depth - 1),
         3 => MakeTuple(depth - 1),
         4 or 5 => MakeClass(depth - 1),
@@ -102,6 +117,11 @@ internal sealed class ShapeMaker(Random random)
     private (Func<string, string> Make, bool MayBeRefused) PickComparer(Shape key, bool isSorted)
     {
         var type = $"{(isSorted ? "IComparer" : "IEqualityComparer")}<{key.Type}>";
+        if (IsForCalls)
+        {
+            return (_ => $"({type})null", false);
+        }
+
         string[] named = key == Word ? ["null", "StringComparer.OrdinalIgnoreCase", isSorted ? "Lib.ByLength" : "StringComparer.Ordinal"]
             : isSorted ? ["null", "Lib.IntsDown"]
             : ["null"];

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Reflection;
 using System.Reflection.Emit;
 
-namespace Csmr.UserCode.Checks;
+namespace Csmr.Comparing;
 
 /// <summary>An instruction of a method.</summary>
 /// <param name="Offset">Its place in the method.</param>

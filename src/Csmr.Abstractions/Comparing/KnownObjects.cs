@@ -1,0 +1,47 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Csmr.Comparing;
+
+/// <summary>A value that equals a public static object of its class, such as <c>Stage.Paid</c>, is read as that object.</summary>
+/// <param name="plain">The same format without this converter.</param>
+internal sealed class KnownObjects(JsonSerializerOptions plain) : JsonConverterFactory
+{
+    private const BindingFlags Statics = BindingFlags.Static | BindingFlags.Public;
+
+    // If it could be changed, a reader would change the static object.
+    public override bool CanConvert(Type typeToConvert) =>
+        typeToConvert.IsClass && !ValueComparison.IsOfDotNet(typeToConvert) && !ValueComparison.HasOwnEquals(typeToConvert)
+        && ListFields(typeToConvert).Any() && new ClassCode(typeToConvert) is var code && code.Fields.All(field => IsConstant(field, code))
+        && plain.GetTypeInfo(typeToConvert) is { PolymorphismOptions: null } contract && WholeObjects.IsOfUser(contract);
+
+    public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
+        (JsonConverter)Activator.CreateInstance(typeof(Of<>).MakeGenericType(typeToConvert), plain)!;
+
+    private static bool IsConstant(FieldInfo field, ClassCode code) => (field.FieldType.IsValueType || field.FieldType == typeof(string))
+        && (field.IsInitOnly || (field.IsPrivate && !code.Methods.Any(method => code.Sets(method, field))));
+
+    // A property such as Empty => new() has no field, and is no known object.
+    private static IEnumerable<FieldInfo> ListFields(Type type) => type.GetFields(Statics | BindingFlags.NonPublic)
+        .Where(field => field.IsInitOnly && field.FieldType == type)
+        .Where(field => field.IsPublic || type.GetProperty(ValueLoss.GetWrittenName(field), Statics) is not null);
+
+    [SuppressMessage("Performance", "CA1812", Justification = "Made by reflection.")]
+    private sealed class Of<T>(JsonSerializerOptions plain) : JsonConverter<T>
+        where T : class
+    {
+        private readonly ILookup<string, T> _known = ListFields(typeof(T)).Select(static field => field.GetValue(null)).OfType<T>()
+            .ToLookup(known => JsonSerializer.Serialize(known, plain), StringComparer.Ordinal);
+
+        public override T? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+        {
+            var value = JsonSerializer.Deserialize<T>(ref reader, plain);
+            return _known[JsonSerializer.Serialize(value, plain)].FirstOrDefault() ?? value;
+        }
+
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, value, plain);
+    }
+}

@@ -1,0 +1,110 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Csmr.Comparing;
+
+/// <summary>
+/// How a program reads and writes the values that it shares with entities: arguments, results, jobs and the payloads of workflows. The JSON
+/// has the public members, as at the server. A value comes back as it was, or its type or its writing is refused. Thread-safe.
+/// </summary>
+[SuppressMessage("Usage", "MA0015", Justification = "The value is an argument of the user's call, whose name is not known here.")]
+internal sealed class ValueFormat
+{
+    private readonly ConcurrentDictionary<Type, string?> _flaws = new();
+
+    /// <summary>Makes the format.</summary>
+    /// <param name="basis">Its names and converters.</param>
+    public ValueFormat(JsonSerializerOptions basis)
+    {
+        var resolver = JsonTypeInfoResolver.Combine(
+            new TypedIds(runsConstructors: false), basis.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver());
+        Contracts = new JsonSerializerOptions(
+            basis) { IncludeFields = true, TypeInfoResolver = resolver.WithAddedModifier(WholeObjects.Read) };
+        Contracts.MakeReadOnly();
+        Reading = new JsonSerializerOptions(Contracts) { Converters = { new KnownObjects(Contracts) } };
+        Reading.MakeReadOnly();
+        Writing = new JsonSerializerOptions(Contracts)
+        {
+            Converters = { new TextConverter() },
+            TypeInfoResolver = Contracts.TypeInfoResolver!.WithAddedModifier(RefuseUnnamedClasses),
+        };
+        Writing.MakeReadOnly();
+    }
+
+    /// <summary>Describes the types. It writes each value without a check.</summary>
+    public JsonSerializerOptions Contracts { get; }
+
+    public JsonSerializerOptions Reading { get; }
+
+    /// <summary>It throws an <see cref="ArgumentException"/> for a value that would not come back.</summary>
+    public JsonSerializerOptions Writing { get; }
+
+    /// <summary>Finds the base class that names a class with <see cref="JsonDerivedTypeAttribute"/>; else the class itself.</summary>
+    public static Type FindNamingBase(Type type)
+    {
+        var bases = new List<Type>();
+        for (var above = type.BaseType; above is not null; above = above.BaseType)
+        {
+            bases.Add(above);
+        }
+
+        bases.AddRange(type.GetInterfaces().OrderBy(static one => one.FullName, StringComparer.Ordinal));
+        return bases.Find(one => one.GetCustomAttributes<JsonDerivedTypeAttribute>(inherit: false)
+            .Any(named => named.DerivedType == type && named.TypeDiscriminator is not null)) ?? type;
+    }
+
+    /// <summary>The serializer would replace half of a surrogate pair without a word.</summary>
+    /// <exception cref="ArgumentException">The text has one.</exception>
+    public static string RequireText(string text) =>
+        ValueComparison.IsText(text) ? text : throw new ArgumentException(ValueLoss.Of(LossKind.Text, "A text").ToString());
+
+    /// <inheritdoc cref="HiddenFields.Find"/>
+    public string? FindFlaw(Type type) => _flaws.GetOrAdd(type, static (type, format) => HiddenFields.Find(format.Describe(type)), this);
+
+    /// <summary>Reads a value that may have waited while its class has changed.</summary>
+    /// <exception cref="JsonException">It would not be the value that was written.</exception>
+    public object? ReadWaiting(JsonElement json, Type type) => (FindFlaw(type) ?? RenamedMembers.Find(json, Describe(type))) is { } flaw
+        ? throw new JsonException(flaw)
+        : json.Deserialize(type, Reading);
+
+    /// <summary>Writes a value for a reader that may know only its base class.</summary>
+    /// <exception cref="ArgumentException">It would not come back.</exception>
+    public JsonElement Write(object value) => FindFlaw(value.GetType()) is { } flaw
+        ? throw new ArgumentException(flaw)
+        : JsonSerializer.SerializeToElement(value, FindNamingBase(value.GetType()), Writing);
+
+    // An interface with members is a view that the author has chosen.
+    private static void RefuseUnnamedClasses(JsonTypeInfo declared)
+    {
+        if (declared is not { Kind: JsonTypeInfoKind.Object, Type: { IsSealed: false, IsInterface: false } })
+        {
+            return;
+        }
+
+        declared.OnSerializing += value =>
+        {
+            if (value.GetType() != declared.Type
+                && declared.Options.GetTypeInfo(value.GetType()).Properties.Count > declared.Properties.Count)
+            {
+                throw new ArgumentException(ValueLoss.Of(LossKind.Type, $"A {ValueLoss.Name(value.GetType())}").ToString());
+            }
+        };
+    }
+
+    private JsonTypeInfo Describe(Type type) => Contracts.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type);
+
+    private sealed class TextConverter : JsonConverter<string>
+    {
+        public override string? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetString();
+
+        public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(RequireText(value));
+
+        public override void WriteAsPropertyName(Utf8JsonWriter writer, string value, JsonSerializerOptions options) =>
+            writer.WritePropertyName(RequireText(value));
+    }
+}

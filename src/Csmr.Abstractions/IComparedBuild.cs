@@ -1,0 +1,15 @@
+namespace Csmr;
+
+/// <summary>The type of a machine that can tell whether the data of an earlier build fit it.</summary>
+internal interface IComparedBuild
+{
+    /// <summary>Returns null if they fit. Only a leader asks, so the answer is no replicated state.</summary>
+    /// <param name="earlier">The same machine in the earlier build.</param>
+    /// <param name="isCalledByWorkflows">Whether the histories of workflows may have its operations and their results.</param>
+    BuildMisfit? FindMisfit(IStateMachineType earlier, bool isCalledByWorkflows);
+}
+
+/// <summary>A change that would spoil stored or waiting data.</summary>
+/// <param name="Text">Sentences with the cure.</param>
+/// <param name="IsOfOtherGroups">Whether other groups have these data. Then the change also counts for a group that is empty.</param>
+internal sealed record BuildMisfit(string Text, bool IsOfOtherGroups = false);

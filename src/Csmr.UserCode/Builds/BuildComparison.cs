@@ -1,0 +1,183 @@
+using System.Reflection;
+using System.Runtime.Loader;
+using Csmr.Comparing;
+using Csmr.UserCode.Checks;
+using Csmr.UserCode.Entities;
+using Csmr.UserCode.Messages;
+using Csmr.UserCode.Operations;
+
+namespace Csmr.UserCode.Builds;
+
+/// <summary>
+/// G7: compares all that two builds of an entity store: states, later calls, messages, jobs, and what workflows have of it. It does not know
+/// what waits now, so a change counts until an attribute confirms it. <see cref="Renames"/> has the names of states.
+/// </summary>
+internal sealed class BuildComparison(EntityType earlier, EntityType next)
+{
+    private string Class => next.Class.Name;
+
+    /// <summary>Returns the first misfit; null if there is none.</summary>
+    public BuildMisfit? Find(bool isCalledByWorkflows)
+    {
+        var own = ListCode(earlier).SelectMany(static facts => facts.Messages);
+        var received = ListCodeOfAssembly(earlier).SelectMany(static facts => facts.Messages)
+            .Where(message => message.Receiver == earlier.Code.Written);
+        if (First(received.Distinct().Select(FindInMessage)) is { } ofSenders)
+        {
+            return new BuildMisfit(ofSenders, IsOfOtherGroups: true);
+        }
+
+        var flaw = FindInState() ?? First(earlier.CalledLater.Select(FindInLaterCall)) ?? First(own.Distinct().Select(FindInMessage))
+            ?? FindInPayloads() ?? (isCalledByWorkflows ? First(earlier.Offered.Select(FindInOperation)) : null);
+        return flaw is null ? null : new BuildMisfit(flaw);
+    }
+
+    private static string? First(IEnumerable<string?> flaws) => flaws.FirstOrDefault(static flaw => flaw is not null);
+
+    private static IEnumerable<MethodFacts> ListCode(EntityType entity) =>
+        entity.Code.Check.Reached.Concat(entity.Code.Operations.SelectMany(static code => code.Check.Reached));
+
+    // A class that cannot be read has never run.
+    private static IEnumerable<MethodFacts> ListCodeOfAssembly(EntityType entity)
+    {
+        var assembly = entity.Code.Written.Assembly;
+        return MachineAssemblies.ListEntities(assembly).Concat(OperationClasses.List(assembly)).SelectMany(Read);
+
+        static List<MethodFacts> Read(Type type)
+        {
+            try
+            {
+                return EntityType.IsEntity(type)
+                    ? MachineAssemblies.ReadEntity(type).Code.Check.Reached
+                    : OperationClasses.Read(type).Check.Reached;
+            }
+            catch (MachineCatalogException)
+            {
+                return [];
+            }
+        }
+    }
+
+    private static bool IsRequired(ParameterInfo parameter) =>
+        !parameter.HasDefaultValue && new NullabilityInfoContext().Create(parameter).WriteState != NullabilityState.Nullable;
+
+    private static string? FindLostMethod(string name, string owner, Type confirming) =>
+        new StoredPlace(name, owner, confirming) is { IsRemoved: false } lost
+        ? lost.DescribeLoss($"For a rename, give the method its old name: [StoredName(\"{name}\")].")
+        : null;
+
+    private TypeChanges CompareCalls(StoredForm form) =>
+        new(earlier.Calls.Describe(typeof(int)).Options, next.Calls.Describe(typeof(int)).Options, form);
+
+    private string? FindInState()
+    {
+        var changes = new TypeChanges(
+            earlier.Exact.Types.Of(earlier.Class).Json.Options, next.Exact.Types.Of(next.Class).Json.Options, StoredForm.State);
+        return changes.Find(earlier.Class, next.Class, new StoredPlace("state", Class, next.Class));
+    }
+
+    private string? FindInLaterCall(EntityMethod was) => next.FindMethod(was.StoredName, Levels.Newest) is { } now
+        ? FindInParameters(was.Method, now.Method)
+        : FindLostMethod(was.StoredName, $"the later calls of {Class}", next.Class);
+
+    private string? FindInMessage(SentMessage was)
+    {
+        if (FindReceiver(was.Receiver) is not { } receiver)
+        {
+            return null;
+        }
+
+        var name = EntityMethod.GetStoredName(was.Method);
+        var methods = EntityMethod.ListMethods(receiver).Where(one => EntityMethod.GetStoredName(one) == name || one.Name == name);
+        return methods.Select(one => ReceivingMethods.Find(receiver, one.Name, out _)).FirstOrDefault() is { } now
+            ? FindInParameters(was.Method, now)
+            : FindLostMethod(name, $"the methods of {receiver.Name} that get messages", receiver);
+    }
+
+    /// <summary>Finds an entity's class in the next build; null if that lacks its assembly, or the entity.</summary>
+    private Type? FindReceiver(Type was) =>
+        FindAssembly(was) is { } assembly
+            ? MachineAssemblies.ListEntities(assembly).FirstOrDefault(one => EntityType.GetName(one) == EntityType.GetName(was))
+            : null;
+
+    private Assembly? FindAssembly(Type was)
+    {
+        var own = next.Code.Written.Assembly;
+        if (was.Assembly == earlier.Code.Written.Assembly)
+        {
+            return own;
+        }
+
+        var reference = Array.Find(own.GetReferencedAssemblies(), name => name.Name == was.Assembly.GetName().Name);
+        return reference is null ? null : AssemblyLoadContext.GetLoadContext(own)!.LoadFromAssemblyName(reference);
+    }
+
+    private string? FindInParameters(MethodInfo was, MethodInfo now)
+    {
+        var owner = now.ReflectedType!;
+        var title = $"{owner.Name}.{now.Name}";
+        var changes = CompareCalls(StoredForm.Argument);
+        var gained = EntityMethod.ListParameters(now).ToDictionary(EntityParameter.GetName);
+        foreach (var parameter in EntityMethod.ListParameters(was))
+        {
+            var place = new StoredPlace(EntityParameter.GetName(parameter), title, owner);
+            var flaw = !gained.Remove(place.Name, out var kept) ? FindLostParameter(place)
+                : IsRequired(kept) && !IsRequired(parameter) ? place.DescribeRetype("is not optional any more")
+                : changes.Find(parameter.ParameterType, kept.ParameterType, place);
+            if (flaw is not null)
+            {
+                return flaw;
+            }
+        }
+
+        return gained.Where(one => IsRequired(one.Value) && !new StoredPlace(one.Key, title, owner).IsRetyped)
+            .Select(one => $"'{one.Key}' is new in {title}, and waiting calls lack it. Give it a default.").FirstOrDefault();
+
+        static string? FindLostParameter(StoredPlace place) =>
+            place.IsRemoved ? null : place.DescribeLoss($"For a rename, give the parameter its old name: [StoredName(\"{place.Name}\")].");
+    }
+
+    private string? FindInPayloads()
+    {
+        var before = SentPayload.List(ListCode(earlier));
+        var after = SentPayload.List(ListCodeOfAssembly(next).Concat(ListCode(next)));
+        var changes = CompareCalls(StoredForm.Payload);
+        return First(before.Select(was =>
+        {
+            var place = new StoredPlace(was.Name ?? ValueLoss.Name(was.Type), $"the {was.Kind} of {Class}", next.Class);
+            var named = after.FindAll(now => now.Kind == was.Kind && now.Name == was.Name);
+            var isRenamed = named.Count == 0 && was.Name is not null && !place.IsRemoved
+                && after.Exists(now => now.Kind == was.Kind && !before.Exists(one => one.Kind == now.Kind && one.Name == now.Name));
+            return isRenamed ? place.DescribeLoss("For a rename, keep the old name.") : FindInPayload(was, named, place, changes);
+        }));
+    }
+
+    // If the next build does not send it any more, a worker may still read the waiting ones with that class.
+    private string? FindInPayload(SentPayload was, List<SentPayload> named, StoredPlace place, TypeChanges changes)
+    {
+        var same = named.Find(now => now.Type.Name == was.Type.Name)?.Type;
+        var replacing = was.Name is not null && named is [var only] ? only.Type : null;
+        var now = same ?? replacing ?? FindAssembly(was.Type)?.GetType(was.Type.FullName ?? was.Type.Name);
+        return now is null ? null : changes.Find(was.Type, now, place);
+    }
+
+    // A running workflow replays its history, with the names of the operations and their results.
+    private string? FindInOperation(EntityMethod was)
+    {
+        if (next.Offered.FirstOrDefault(one => IsSame(one, was)) is { } now)
+        {
+            var place = new StoredPlace(was.StoredName, $"the results that workflows have of {Class}", next.Class);
+            var hasResults = was.Method.ReturnType != typeof(void) && now.Method.ReturnType != typeof(void);
+            return hasResults ? CompareCalls(StoredForm.Payload).Find(was.Method.ReturnType, now.Method.ReturnType, place) : null;
+        }
+
+        var hasGained = next.Offered.Any(one => !earlier.Offered.Any(known => IsSame(one, known)));
+        return hasGained ? FindLostMethod(was.StoredName, $"the operations of {Class} that workflows call", next.Class) : null;
+
+        static bool IsSame(EntityMethod one, EntityMethod other) =>
+            one.Definition.Name == other.Definition.Name && GetOwner(one) == GetOwner(other);
+
+        static string? GetOwner(EntityMethod method) =>
+            method.Method.IsStatic ? OperationClasses.GetName(method.Method.DeclaringType!) : null;
+    }
+}

@@ -1,0 +1,191 @@
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Csmr.Comparing;
+using Csmr.Entities;
+using Csmr.UserCode.Json;
+
+namespace Csmr.UserCode.Builds;
+
+/// <summary>How the reader of a value treats its members.</summary>
+internal enum StoredForm
+{
+    /// <summary>It keeps unknown ones, and fills new ones. <see cref="Renames"/> compares their names.</summary>
+    State,
+
+    /// <summary>The argument of a later call or a message. It refuses an unknown one, and a missing one without a default.</summary>
+    Argument,
+
+    /// <summary>A job, or a value of a workflow. It skips unknown ones.</summary>
+    Payload,
+}
+
+/// <summary>A member or parameter that holds a value.</summary>
+/// <param name="Name">Its stored name.</param>
+/// <param name="Owner">What has it, for people.</param>
+/// <param name="Confirming">The class whose attributes can confirm a change.</param>
+internal sealed record StoredPlace(string Name, string Owner, Type Confirming)
+{
+    public bool IsRetyped => Confirming.GetCustomAttributes<RetypedMembersAttribute>().Any(one => one.Names.Contains(Name));
+
+    public bool IsRemoved => StoredNames.FindRemoved(Confirming).Contains(Name);
+
+    public string DescribeLoss(string cure) => $"'{Name}' is gone from {Owner}, but stored or waiting data may have it. {cure} "
+        + $"If none has, put [RemovedMembers(\"{Name}\")] at {ValueLoss.Name(Confirming)}.";
+
+    public string? DescribeRetype(string change) => IsRetyped ? null
+        : $"'{Name}' of {Owner} {change}, so stored or waiting values may not fit. Keep its type, or add a member with another name. "
+            + $"If all values fit, put [RetypedMembers(\"{Name}\")] at {ValueLoss.Name(Confirming)}.";
+}
+
+/// <summary>G7: finds a change of a type after which an old value is unreadable, or means something else.</summary>
+/// <param name="earlier">Describes the types of the earlier build.</param>
+/// <param name="next">Describes those of the next one.</param>
+/// <param name="form">How the values are read.</param>
+internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerOptions next, StoredForm form)
+{
+    // A generic type may have a property of an ever longer type.
+    private const int PairsMax = 2000;
+
+    private readonly HashSet<(Type Was, Type Now)> _seen = [];
+
+    /// <summary>Returns sentences with the cure; null if each old value means the same.</summary>
+    public string? Find(Type wasDeclared, Type nowDeclared, StoredPlace place)
+    {
+        var was = earlier.GetTypeInfo(DeclaredTypes.Plain(wasDeclared));
+        var now = next.GetTypeInfo(DeclaredTypes.Plain(nowDeclared));
+        if (now.Type == typeof(JsonElement))
+        {
+            return null;
+        }
+
+        var losesNull = now.Type == nowDeclared && now.Type.IsValueType && !(was.Type == wasDeclared && was.Type.IsValueType);
+        if (losesNull || was.Kind != now.Kind || !Fits(was, now))
+        {
+            return place.DescribeRetype($"was {Name(wasDeclared)} and is {Name(nowDeclared)}");
+        }
+
+        return was.Kind switch
+        {
+            JsonTypeInfoKind.Object => _seen.Count < PairsMax && _seen.Add((was.Type, now.Type)) ? FindInObject(was, now, place) : null,
+            JsonTypeInfoKind.None => was.Type.IsEnum ? FindInEnum(was, now) : null,
+            _ => FindInKeys(was, now, place) ?? Find(was.ElementType!, now.ElementType!, place),
+        };
+    }
+
+    private static string Name(Type type) =>
+        Nullable.GetUnderlyingType(type) is { } plain ? $"{Name(plain)}?"
+        : type.IsGenericType ? $"{ValueLoss.Name(type)}<{string.Join(", ", type.GenericTypeArguments.Select(Name))}>"
+        : type.Name;
+
+    private static bool Fits(JsonTypeInfo was, JsonTypeInfo now) => was.Kind switch
+    {
+        JsonTypeInfoKind.None => FitsAsValue(was.Type, now.Type),
+
+        // A set would drop an item that a list has twice, and a sorted collection would give them another order.
+        JsonTypeInfoKind.Enumerable => !IsSet(now.Type) || (IsSet(was.Type) && (IsSorted(was.Type) || !IsSorted(now.Type))),
+        JsonTypeInfoKind.Object => !now.Type.IsAbstract || was.Type.IsAbstract,
+        _ => true,
+    };
+
+    private static bool IsSet(Type collection) => ValueLoss.Name(collection).EndsWith("Set", StringComparison.Ordinal);
+
+    private static bool IsSorted(Type collection) => collection.Name.Contains("Sorted", StringComparison.Ordinal);
+
+    // Only its name tells of a type with a converter of its own.
+    private static bool FitsAsValue(Type was, Type now) => (was.IsEnum, now.IsEnum) switch
+    {
+        (true, true) => !was.IsDefined(typeof(FlagsAttribute)) || now.IsDefined(typeof(FlagsAttribute)),
+        (false, false) => was.Name == now.Name || WiderTypes.Holds(now, was),
+        _ => false,
+    };
+
+    private static string? FindInEnum(JsonTypeInfo was, JsonTypeInfo now) => ListNames(was).Except(ListNames(now))
+        .Select(name => new StoredPlace(name, ValueLoss.Name(now.Type), now.Type))
+        .Where(static lost => !lost.IsRemoved)
+        .Select(static lost => lost.DescribeLoss(
+            $"For a rename, give the new member the stored name: [JsonStringEnumMemberName(\"{lost.Name}\")]."))
+        .FirstOrDefault();
+
+    private static IEnumerable<string> ListNames(JsonTypeInfo choice) =>
+        Enum.GetValues(choice.Type).Cast<object>().Select(member => JsonSerializer.SerializeToElement(member, choice).ToString());
+
+    private static List<JsonPropertyInfo> ListMembers(JsonTypeInfo type) =>
+        type.Type.IsAbstract ? [] : [.. type.Properties.Where(static member => member is { Get: not null, IsExtensionData: false })];
+
+    private static bool IsComputed(JsonPropertyInfo member) =>
+        member is { Set: null, AssociatedParameter: null } && HiddenSetters.Find(member.AttributeProvider) is null;
+
+    // A typed id is written as the value in it.
+    private string? FindInKeys(JsonTypeInfo was, JsonTypeInfo now, StoredPlace place)
+    {
+        return was.KeyType is null ? null : Find(GetWrittenKey(was), GetWrittenKey(now), place);
+
+        static Type GetWrittenKey(JsonTypeInfo map) =>
+            TypedIds.IsDictionaryWithIds(map.Type) ? TypedIds.FindField(map.KeyType!)!.FieldType : map.KeyType!;
+    }
+
+    private string? FindInObject(JsonTypeInfo was, JsonTypeInfo now, StoredPlace place)
+    {
+        var members = ListMembers(now);
+        var known = ListMembers(was);
+        var gained = members.FindAll(member => !known.Exists(one => one.Name == member.Name) && !IsComputed(member));
+        var flaws = known.Select(member => members.Find(one => one.Name == member.Name) is { } kept
+            ? FindInMember(member, kept, At(member.Name))
+            : FindLost(member, gained, At(member.Name)));
+        return flaws.FirstOrDefault(static flaw => flaw is not null) ?? FindRequired(gained, now.Type) ?? FindInDerived(was, now, place);
+
+        StoredPlace At(string name) => new(name, ValueLoss.Name(now.Type), now.Type);
+    }
+
+    private string? FindInMember(JsonPropertyInfo was, JsonPropertyInfo now, StoredPlace place)
+    {
+        if (was.CustomConverter is not null || now.CustomConverter is not null)
+        {
+            var isSame = was.CustomConverter?.GetType().Name == now.CustomConverter?.GetType().Name
+                && Name(was.PropertyType) == Name(now.PropertyType);
+            return isSame ? null : place.DescribeRetype("has another converter or type");
+        }
+
+        if (form == StoredForm.Argument && was.IsGetNullable && !now.IsGetNullable)
+        {
+            return place.DescribeRetype("cannot be null any more");
+        }
+
+        return form == StoredForm.Payload && IsComputed(now) ? null : Find(was.PropertyType, now.PropertyType, place);
+    }
+
+    private string? FindLost(JsonPropertyInfo lost, List<JsonPropertyInfo> gained, StoredPlace place)
+    {
+        var isHarmless = form == StoredForm.State || (form == StoredForm.Payload && (gained.Count == 0 || IsComputed(lost)));
+        return isHarmless || place.IsRemoved
+            ? null
+            : place.DescribeLoss($"For a rename, give the new member the stored name: [property: JsonPropertyName(\"{place.Name}\")].");
+    }
+
+    private string? FindRequired(List<JsonPropertyInfo> gained, Type owner) => gained
+        .Where(member => member.IsRequired
+            && (form == StoredForm.Argument || (form == StoredForm.Payload && member.AssociatedParameter is null)))
+        .Select(member => new StoredPlace(member.Name, ValueLoss.Name(owner), owner))
+        .Where(static place => !place.IsRetyped)
+        .Select(static place => $"'{place.Name}' is new in {place.Owner}, and waiting data lack it. Give it a default.")
+        .FirstOrDefault();
+
+    private string? FindInDerived(JsonTypeInfo was, JsonTypeInfo now, StoredPlace place)
+    {
+        foreach (var derived in was.PolymorphismOptions?.DerivedTypes ?? [])
+        {
+            var named = new StoredPlace($"{derived.TypeDiscriminator}", $"the derived classes of {ValueLoss.Name(now.Type)}", now.Type);
+            var kept = now.PolymorphismOptions?.DerivedTypes.FirstOrDefault(one => $"{one.TypeDiscriminator}" == named.Name).DerivedType;
+            var flaw = kept is not null ? Find(derived.DerivedType, kept, place)
+                : named.IsRemoved ? null
+                : named.DescribeLoss("Keep that name in [JsonDerivedType].");
+            if (flaw is not null)
+            {
+                return flaw;
+            }
+        }
+
+        return null;
+    }
+}

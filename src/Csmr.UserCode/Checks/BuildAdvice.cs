@@ -1,0 +1,51 @@
+using System.Reflection;
+using System.Text.Json;
+using Csmr.Comparing;
+using Csmr.Entities.Indexes;
+using Csmr.UserCode.Entities;
+using Csmr.UserCode.Messages;
+using Csmr.UserCode.Operations;
+
+namespace Csmr.UserCode.Checks;
+
+/// <summary>What a user's build warns of, although a server runs it. Each text begins with the class or the method.</summary>
+public static class BuildAdvice
+{
+    private static readonly ValueFormat Format = new(new JsonSerializerOptions(JsonSerializerDefaults.Web));
+
+    /// <summary>Lists where an entity keeps a rule of an earlier release.</summary>
+    public static IEnumerable<string> ListOlderRules(Type entity)
+    {
+        if (!Existence.IsDeclared(entity))
+        {
+            yield return $"{entity.Name} is created by each update of an unknown key, also by a late message. "
+                + "Put [Creates] at the methods that may create it, or at the class to keep this.";
+        }
+
+        foreach (var index in entity.GetCustomAttributes<IndexAttribute>().Where(static one => !one.NullIsValue))
+        {
+            yield return $"{entity.Name} has [Index({string.Join(", ", index.Members)})], whose searches find all values if a variable is "
+                + "null. Add NullIsValue = true.";
+        }
+    }
+
+    /// <summary>Lists the results and payloads of an entity that a .NET program would refuse to read.</summary>
+    public static IEnumerable<string> ListHiddenData(EntityType entity) =>
+        ListHiddenData(EntityMethod.ListMethods(entity.Code.Written).Where(static one => one.IsPublic), entity.Code.Check);
+
+    /// <summary>The same for a class of operations.</summary>
+    public static IEnumerable<string> ListHiddenData(Type operations) =>
+        ListHiddenData(OperationClasses.ListMethods(operations), OperationClasses.Read(operations).Check);
+
+    private static IEnumerable<string> ListHiddenData(IEnumerable<MethodInfo> methods, CodeCheck check)
+    {
+        var results = methods.Where(static method => method.ReturnType != typeof(void))
+            .Select(static method => (Title: $"{CodeNames.Of(method)} returns", Type: method.ReturnType));
+        var payloads = check.Reached.SelectMany(static facts =>
+            SentPayload.List([facts]).Select(payload => (Title: $"{CodeNames.Of(facts.Method)} sends", payload.Type)));
+        return from value in results.Concat(payloads)
+               let flaw = Format.FindFlaw(value.Type)
+               where flaw is not null
+               select $"{value.Title} a value that would not come back. {flaw}";
+    }
+}

@@ -1,0 +1,32 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Csmr.Comparing;
+
+namespace Csmr.UserCode.Queries;
+
+/// <summary>A typed id in an index. It is sorted by the value in it, which is read without the user's code.</summary>
+/// <param name="Inner">The type of that value; null if a converter writes the id. Then its JSON is sorted, as a text or a number.</param>
+internal sealed record IndexedId(Type? Inner)
+{
+    public string Order => Inner is null ? "Converted" : SortKeys.FindKind(Inner)!;
+
+    /// <summary>Returns null if the type is no typed id.</summary>
+    public static IndexedId? Find(Type type) => TypedIds.FindField(type) is { } field
+        ? new IndexedId(type.IsDefined(typeof(JsonConverterAttribute), inherit: false) ? null : field.FieldType)
+        : null;
+
+    /// <summary>Reads the value of a stored id, or of an argument.</summary>
+    /// <exception cref="JsonException">It is no such id.</exception>
+    public object? Read(ReadOnlySpan<byte> json)
+    {
+        var value = JsonElement.Parse(json);
+        if (value.ValueKind == JsonValueKind.Object)
+        {
+            value = value.GetPropertyCount() == 1 ? value.EnumerateObject().First().Value : throw new JsonException();
+        }
+
+        return value.ValueKind == JsonValueKind.Null
+            ? null
+            : value.Deserialize(Inner ?? (value.ValueKind == JsonValueKind.Number ? typeof(decimal) : typeof(string)));
+    }
+}

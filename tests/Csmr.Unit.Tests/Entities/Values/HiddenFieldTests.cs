@@ -1,0 +1,73 @@
+using System.Reflection;
+using System.Text.Json;
+using Csmr.Client;
+using Csmr.UserCode.Builds;
+
+namespace Csmr.Unit.Tests.Entities.Values;
+
+/// <summary>
+/// A class comes back with the same text, or its type is refused. The compiler writes other code for Debug than for Release.
+/// </summary>
+public sealed class HiddenFieldTests
+{
+    private const string Make = "public static T Make() { var t = new T(); t.Add(3); t.Add(4); return t; }";
+
+    private static readonly (string Source, string? Refused)[] Classes =
+    [
+        ($"class T {{ List<int> _a = []; public IReadOnlyList<int> A => _a; public void Add(int n) => _a.Add(n); "
+            + $"{Make} {Show("A.Sum()")} }}", null),
+        ($"class T {{ Queue<int> _a = []; public int[] A {{ get {{ return _a.ToArray(); }} }} public void Add(int n) => _a.Enqueue(n); "
+            + $"{Make} {Show("_a.Peek()")} }}", null),
+        ($"class T {{ public Stack<int> A {{ get; }} = []; public void Add(int n) => A.Push(n); {Make} {Show("A.Peek()")} }}", null),
+        ($"class T {{ int _n; public int N => _n; public void Add(int n) => _n += n; {Make} {Show("N")} }}", null),
+        ($"class T {{ public List<int> A = []; int? _sum; public int Sum => _sum ??= A.Sum(); "
+            + $"public void Add(int n) {{ A.Add(n); _sum = null; }} {Make} {Show("Sum")} }}", null),
+        ($"class T {{ readonly int _rate = 2; public int N; public int Tax => N * _rate; public void Add(int n) => N += n; "
+            + $"{Make} {Show("Tax")} }}", null),
+        ($"class T {{ int _calls; public int N; public void Add(int n) {{ N += n; _calls++; }} {Make} {Show("N")} }}", null),
+        ($"class T(decimal euros) {{ long _cents = (long)(euros * 100); public decimal Euros => _cents / 100m; "
+            + $"public static T Make() => new(2.5m); {Show("Euros")} }}", null),
+        ($"class T {{ public T(int number) => Code = $\"T{{number}}\"; public string Code {{ get; }} "
+            + $"public static T Make() => new(7); {Show("Code")} }}", null),
+        ($"class T {{ public static readonly T Paid = new(\"paid\"); T(string name) => Name = name; public string Name {{ get; }} "
+            + $"public static T Make() => Paid; {Show("this == Paid")} }}", null),
+        ($"struct T {{ long _points; public decimal Value => _points / 100m; public void Add(int n) => _points += n; {Make} }}",
+            "T.Value depends on _points"),
+        ($"class T {{ List<int> _a = []; public int Count => _a.Count; public void Add(int n) => _a.Add(n); {Make} }}",
+            "T.Count depends on _a"),
+        ($"class T {{ List<int> _a = []; public IEnumerable<int> Odd => _a.Where(n => n % 2 == 1); public void Add(int n) => _a.Add(n); "
+            + $"{Make} }}", "T.Odd depends on _a"),
+        ($"class T {{ int _n; public IEnumerable<int> All {{ get {{ yield return _n; }} }} public void Add(int n) => _n += n; {Make} }}",
+            "T.All depends on _n"),
+        ($"class T {{ public int Id; int _n; public int Total() => _n; public void Add(int n) => _n += n; {Make} }}",
+            "T.Total depends on _n"),
+        ("class T(int seed) { public int Twice => 2 * seed; public static T Make() => new(7); }", "T.Twice depends on seed"),
+    ];
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Class_ComesBack_OrIsRefused(bool isOptimized)
+    {
+        using var folder = new BuildFolder();
+        var source = string.Concat(Classes.Select(static (one, at) => $"namespace N{at} {{ public {one.Source} }}\n"));
+        var build = Build.LoadToCompare(
+            folder.Compile("Classes", $"using System.Collections.Generic; using System.Linq; {source}", isOptimized));
+
+        Assert.All(Classes, (one, at) => Check(build.GetType($"N{at}.T")!, one.Refused));
+    }
+
+    private static string Show(string expression) => $"public override string ToString() => ({expression}).ToString();";
+
+    private static void Check(Type type, string? refused)
+    {
+        var format = InterfaceFormat.OfClasses;
+        var value = type.GetMethod("Make", BindingFlags.Public | BindingFlags.Static)!.Invoke(null, null)!;
+
+        Assert.Equal(refused, format.FindFlaw(type)?.Split(',')[0]);
+        if (refused is null)
+        {
+            Assert.Equal($"{value}", $"{format.Write(value).Deserialize(type, format.Reading)}");
+        }
+    }
+}
