@@ -11,7 +11,7 @@ internal sealed class ClassCode(Type type)
 
     // They keep the items of a collection, and their order.
     private static readonly string[] Copies =
-        ["AsReadOnly", "AsEnumerable", "ToArray", "ToList", "ToHashSet", "ToImmutableArray", "ToImmutableList", "op_Implicit", ".ctor"];
+        ["AsReadOnly", "AsEnumerable", "ToArray", "ToList", "ToHashSet", "ToImmutableArray", "ToImmutableList", "op_Implicit", ".ctor", "Empty"];
 
     private readonly Type[] _types = [.. ListBases(type)];
 
@@ -26,35 +26,24 @@ internal sealed class ClassCode(Type type)
 
     public bool Sets(MethodBase method, FieldInfo field) => ListCode(method).Any(one => one.Code == OpCodes.Stfld && Names(one, field));
 
+    /// <summary>Whether a getter stores in a field what it has computed, as <c>Sum =&gt; _sum ??= Lines.Sum()</c> does.</summary>
+    public bool IsCache(FieldInfo field) => _types.SelectMany(static one => one.GetProperties(Own))
+        .Any(property => property.GetMethod is { } getter && Sets(getter, field) && FindShown(property) is null);
+
     /// <summary>Whether a constructor uses a field in one statement with a parameter. An initializer does not.</summary>
-    public bool Fills(ConstructorInfo constructor, FieldInfo field)
-    {
-        var hasParameter = false;
-        var hasField = false;
-        foreach (var instruction in Instructions.Read(constructor))
-        {
-            hasParameter |= instruction.Is("ldarg") && instruction.Number > 0;
-            hasField |= Names(instruction, field) || (instruction.Operand is MethodBase called && IsOwn(called) && Uses(called, field));
-            if (hasParameter && hasField)
-            {
-                return true;
-            }
+    public bool Fills(ConstructorInfo constructor, FieldInfo field) => ListFillings(constructor, field).Any();
 
-            if (instruction.Is("stfld", "pop") || (instruction.Is("call") && Instructions.CountStack(instruction).Given == 0))
-            {
-                hasParameter = false;
-                hasField = false;
-            }
-        }
-
-        return false;
-    }
+    /// <summary>Lists those statements.</summary>
+    public IEnumerable<List<Instruction>> ListFillings(ConstructorInfo constructor, FieldInfo field) => ListStatements(constructor)
+        .Where(static statement => statement.Exists(static one => one.Is("ldarg") && one.Number > 0))
+        .Where(statement => statement.Exists(
+            one => Names(one, field) || (one.Operand is MethodBase called && IsOwn(called) && Uses(called, field))));
 
     /// <summary>Finds the field that a property only shows, as <c>Lines =&gt; _lines.AsReadOnly()</c> does; null if it computes.</summary>
     public FieldInfo? FindShown(PropertyInfo property)
     {
         var code = property.GetMethod is { } getter ? Instructions.Read(getter) : [];
-        if (code.Select(static one => one.Operand).OfType<FieldInfo>().ToArray() is not [{ IsStatic: false } field]
+        if (code.Select(static one => one.Operand).OfType<FieldInfo>().Distinct().ToArray() is not [{ IsStatic: false } field]
             || !Array.Exists(_types, one => one == field.DeclaringType))
         {
             return null;
@@ -64,8 +53,23 @@ internal sealed class ClassCode(Type type)
             && typeof(IEnumerable).IsAssignableFrom(property.PropertyType);
         var onlyPasses = code.TrueForAll(one => one.Operand is MethodBase called
             ? isCollection && Copies.Contains(called.Name) && !IsOfUser(called.DeclaringType!)
-            : one.Code == OpCodes.Br_S || one.Is("ldarg.0", "ldfld", "ldloc", "stloc", "nop", "ret", "box"));
+            : one.Code == OpCodes.Br_S || one.Is("ldarg.0", "ldfld", "ldloc", "stloc", "nop", "ret", "box")
+                || (isCollection && one.Is("dup", "brtrue", "pop", "stfld"))); // _lines ??= []
         return onlyPasses && (isCollection || field.FieldType == property.PropertyType) ? field : null;
+    }
+
+    private static IEnumerable<List<Instruction>> ListStatements(MethodBase method)
+    {
+        var statement = new List<Instruction>();
+        foreach (var instruction in Instructions.Read(method))
+        {
+            statement.Add(instruction);
+            if (instruction.Is("stfld", "pop", "ret") || (instruction.Is("call") && Instructions.CountStack(instruction).Given == 0))
+            {
+                yield return statement;
+                statement = [];
+            }
+        }
     }
 
     private static IEnumerable<Type> ListBases(Type? type) =>

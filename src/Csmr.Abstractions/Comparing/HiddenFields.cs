@@ -28,25 +28,39 @@ internal sealed class HiddenFields
     }
 
     /// <summary>Returns sentences with the cure; null if each value of the type, and of the types in it, comes back.</summary>
-    public static string? Find(JsonTypeInfo root)
+    public static string? Find(JsonTypeInfo root) => ListContracts(root)
+        .Select(static contract => WholeObjects.IsOfUser(contract) ? new HiddenFields(contract).Describe() : FindInCollection(contract))
+        .FirstOrDefault(static flaw => flaw is not null);
+
+    /// <summary>Lists a type, and the types in it.</summary>
+    public static IEnumerable<JsonTypeInfo> ListContracts(JsonTypeInfo root)
     {
         var seen = new HashSet<Type> { root.Type };
         var open = new Queue<JsonTypeInfo>([root]);
         while (seen.Count < TypesMax && open.TryDequeue(out var contract))
         {
-            if (WholeObjects.IsOfUser(contract) && new HiddenFields(contract).Describe() is { } flaw)
-            {
-                return flaw;
-            }
-
+            yield return contract;
             foreach (var part in ListParts(contract).Select(static one => Nullable.GetUnderlyingType(one) ?? one).Where(seen.Add))
             {
                 open.Enqueue(root.Options.GetTypeInfo(part));
             }
         }
-
-        return null;
     }
+
+    /// <summary>Lists the fields that the JSON of a user's type lacks, and that may hold something else than a reader gives them.</summary>
+    public static IEnumerable<FieldInfo> List(JsonTypeInfo contract) => new HiddenFields(contract).ListHidden();
+
+    public static bool IsEntity(Type type) =>
+        type.CustomAttributes.Any(static one => one.AttributeType.FullName == "Csmr.Entities.EntityAttribute");
+
+    public static bool IsLeftOutOnPurpose(FieldInfo field) =>
+        IsIgnored(field) || IsIgnored(Array.Find(field.DeclaringType!.GetProperties(), one => one.Name == ValueLoss.GetWrittenName(field)));
+
+    private static string? FindInCollection(JsonTypeInfo contract) =>
+        contract.Kind == JsonTypeInfoKind.Enumerable
+            && ValueLoss.Name(contract.Type) is "ImmutableStack" or "IImmutableStack" or "ConcurrentStack"
+            ? $"{ValueLoss.Name(contract.Type)} is read in the opposite order. Use a Stack or a List."
+            : null;
 
     private static IEnumerable<Type> ListParts(JsonTypeInfo contract)
     {
@@ -63,30 +77,23 @@ internal sealed class HiddenFields
     private static bool IsOfUser(MethodInfo method) =>
         !method.IsDefined(typeof(CompilerGeneratedAttribute)) && !ValueComparison.IsOfDotNet(method.GetBaseDefinition().DeclaringType!);
 
-    private static bool IsLeftOutOnPurpose(FieldInfo field) =>
-        IsIgnored(field) || IsIgnored(Array.Find(field.DeclaringType!.GetProperties(), one => one.Name == ValueLoss.GetWrittenName(field)));
+    private IEnumerable<FieldInfo> ListHidden() =>
+        _code.Fields.Where(field => !IsCarried(field) && !IsLeftOutOnPurpose(field) && !_code.IsCache(field) && Varies(field));
 
     private string? Describe()
     {
         var readers = ListReaders().ToArray();
-        foreach (var field in _code.Fields.Where(one => !IsCarried(one) && !IsLeftOutOnPurpose(one)))
-        {
-            var users = Array.FindAll(readers, reader => _code.Uses(reader.Code, field));
-            var isCache = Array.Exists(users, user => user.Code.IsSpecialName && _code.Sets(user.Code, field));
-            if (users is [var first, ..] && !isCache && Varies(field))
-            {
-                return $"{ValueLoss.Name(_contract.Type)}.{first.Name} depends on {ValueLoss.GetWrittenName(field)}, which is not in its "
-                    + "JSON. Give that field a public property, or use a record with the values.";
-            }
-        }
-
-        return null;
+        return (from field in ListHidden()
+                from reader in readers
+                where _code.Uses(reader.Code, field)
+                select $"{ValueLoss.Name(_contract.Type)}.{reader.Name} depends on {ValueLoss.GetWrittenName(field)}, which is not in its "
+                    + "JSON. Give that field a public property, or use a record with the values.").FirstOrDefault();
     }
 
     // The methods of an entity are calls of the cluster, and not of a copy.
     private IEnumerable<(string Name, MethodInfo Code)> ListReaders()
     {
-        var isEntity = _contract.Type.CustomAttributes.Any(static one => one.AttributeType.FullName == "Csmr.Entities.EntityAttribute");
+        var isEntity = IsEntity(_contract.Type);
         var methods = _code.Methods.Where(
             one => !isEntity && one is { IsPublic: true, IsSpecialName: false } && one.ReturnType != typeof(void));
         return _members.OfType<PropertyInfo>().Select(static one => (one.Name, one.GetMethod!))

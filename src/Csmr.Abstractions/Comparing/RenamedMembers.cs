@@ -15,7 +15,7 @@ internal static class RenamedMembers
     {
         (JsonValueKind.Array, JsonTypeInfoKind.Enumerable) => FindInItems(json.EnumerateArray(), contract),
         (JsonValueKind.Object, JsonTypeInfoKind.Dictionary) => FindInItems(json.EnumerateObject().Select(static one => one.Value), contract),
-        (JsonValueKind.Object, JsonTypeInfoKind.Object) => FindInObject(json, FindDerived(json, contract)),
+        (JsonValueKind.Object, JsonTypeInfoKind.Object) => FindInObject(json, FindDerived(json, contract), GetMark(contract)),
         _ => null,
     };
 
@@ -41,16 +41,18 @@ internal static class RenamedMembers
         return Describe(derived.DerivedType ?? contract.Type, contract);
     }
 
-    private static string? FindInObject(JsonElement json, JsonTypeInfo contract)
+    private static string? FindInObject(JsonElement json, JsonTypeInfo contract, string? mark)
     {
         var names = contract.Options.PropertyNameCaseInsensitive ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
-        var lacking = contract.Properties.ToList();
-        string? unknown = null;
-        foreach (var given in json.EnumerateObject())
+        var lacking = contract.Properties.Where(static one => !IsMark(one.Name)).ToList();
+        var unknown = new List<(int Position, JsonProperty Given)>();
+        var position = -1;
+        foreach (var given in json.EnumerateObject().Where(one => !IsMark(one.Name) && one.Name != mark))
         {
+            position++;
             if (lacking.Find(one => one.Name.Equals(given.Name, names)) is not { } member)
             {
-                unknown ??= IsExpectedToBeUnknown(given, contract) ? null : given.Name;
+                unknown.AddRange(IsExpectedToBeUnknown(given, contract) ? [] : [(position, given)]);
                 continue;
             }
 
@@ -62,19 +64,43 @@ internal static class RenamedMembers
             }
         }
 
-        if (unknown is null || lacking.Exists(static one => one.IsExtensionData) || lacking.Find(IsAlwaysWritten) is not { } gained)
-        {
-            return null;
-        }
-
-        return $"The JSON has '{unknown}', which {ValueLoss.Name(contract.Type)} does not know, and lacks '{gained.Name}'. "
-            + $"For a rename, give the member its old name: [property: JsonPropertyName(\"{unknown}\")]. "
-            + $"Otherwise give '{gained.Name}' a default in the constructor, or put [RemovedMembers(\"{unknown}\")] at the type.";
+        var renames =
+            from lost in lacking.Exists(static one => one.IsExtensionData) ? [] : unknown
+            from gained in lacking
+            where MayBeRenamed(lost.Given.Value, lost.Position, gained, contract)
+            select $"The JSON has '{lost.Given.Name}', which {ValueLoss.Name(contract.Type)} does not know, and lacks '{gained.Name}'. "
+                + $"For a rename, give the member its old name: [property: JsonPropertyName(\"{lost.Given.Name}\")]. "
+                + $"Otherwise add a member '{lost.Given.Name}', or put [RemovedMembers(\"{lost.Given.Name}\")] at the type.";
+        return renames.FirstOrDefault();
     }
 
+    // A sender may leave an optional member out, and send one that this reader does not need. So that one must look like the other.
+    private static bool MayBeRenamed(JsonElement value, int position, JsonPropertyInfo gained, JsonTypeInfo contract) =>
+        IsAlwaysWritten(gained) && gained.AssociatedParameter switch
+        {
+            { HasDefaultValue: false, IsNullable: false } => true,
+            { HasDefaultValue: true } => contract.Properties.IndexOf(gained) == position && CanRead(value, gained),
+            _ => CanRead(value, gained),
+        };
+
+    private static bool CanRead(JsonElement value, JsonPropertyInfo member)
+    {
+        try
+        {
+            return member.CustomConverter is not null || value.Deserialize(member.PropertyType, member.Options) is not null;
+        }
+        catch (Exception cause) when (cause is JsonException or NotSupportedException)
+        {
+            return cause is NotSupportedException;
+        }
+    }
+
+    private static bool IsMark(string name) => name is ['$', ..] || name.Equals("traceparent", StringComparison.OrdinalIgnoreCase);
+
+    private static string? GetMark(JsonTypeInfo contract) => contract.PolymorphismOptions?.TypeDiscriminatorPropertyName;
+
     private static bool IsExpectedToBeUnknown(JsonProperty given, JsonTypeInfo contract) =>
-        given.Value.ValueKind == JsonValueKind.Null || given.Name is ['$', ..] or "traceparent"
-        || ListRemoved(contract.Type).Contains(given.Name, StringComparer.OrdinalIgnoreCase);
+        given.Value.ValueKind == JsonValueKind.Null || ListRemoved(contract.Type).Contains(given.Name, StringComparer.OrdinalIgnoreCase);
 
     // The attribute is in a package that clients need not have.
     private static IEnumerable<string?> ListRemoved(Type type) =>
@@ -85,5 +111,5 @@ internal static class RenamedMembers
 
     private static bool IsAlwaysWritten(JsonPropertyInfo member) =>
         member is { Get: not null, ShouldSerialize: null, Options.DefaultIgnoreCondition: JsonIgnoreCondition.Never }
-        && (member.AssociatedParameter is { } parameter ? !parameter.HasDefaultValue : member.Set is not null);
+        && (member.AssociatedParameter is not null || member.Set is not null);
 }

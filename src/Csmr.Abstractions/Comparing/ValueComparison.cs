@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -9,6 +10,11 @@ namespace Csmr.Comparing;
 /// <summary>What counts when a value is compared with its copy.</summary>
 internal interface IComparisonRules
 {
+    /// <summary>
+    /// Whether it leaves out what no JSON has: comparers, the classes of .NET's collections, and the type of an <c>object</c>.
+    /// </summary>
+    bool ComparesOnlyJson => false;
+
     /// <summary>Lists the fields that must come back, with those of the base classes.</summary>
     IEnumerable<FieldInfo> ListFields(Type type);
 
@@ -95,10 +101,14 @@ internal sealed class ValueComparison
     private static bool HasNoOrder(Type collection) =>
         collection == typeof(Hashtable) || collection.Namespace == "System.Collections.Concurrent";
 
+    private static bool HasHashOrder(Type collection) =>
+        collection.Namespace is "System.Collections.Immutable" or "System.Collections.Frozen";
+
     private LossKind? Compare(Pair pair) => (pair.Value, pair.Copy) switch
     {
         var (value, copy) when ReferenceEquals(value, copy) => null,
         (null, _) or (_, null) => LossKind.Value,
+        (not JsonElement, JsonElement) when _rules.ComparesOnlyJson => null,
         (string value, string copy) => Unless(value == copy, IsText(value) ? LossKind.Value : LossKind.Text),
         (char value, char copy) => Unless(value == copy, char.IsSurrogate(value) ? LossKind.Text : LossKind.Value),
         (DateTime value, DateTime copy) => Unless(value == copy && value.Kind == copy.Kind),
@@ -172,14 +182,24 @@ internal sealed class ValueComparison
         var type = value.GetType();
         var (was, now) = (CollectionClass.Of(type), CollectionClass.Of(copy.GetType()));
         var isSameKind = (was.IsSet, was.IsDictionary, was.IsSorted) == (now.IsSet, now.IsDictionary, now.IsSorted);
-        if (type != copy.GetType() && (HasOwnCode(type) || (!isSameKind && !IsReadOnly(pair.Declared))))
+        var countsKind = !_rules.ComparesOnlyJson && !IsReadOnly(pair.Declared);
+        if (type != copy.GetType() && (HasOwnCode(type) ? !_rules.ComparesOnlyJson : !isSameKind && countsKind))
         {
             return LossKind.Type;
         }
 
-        if (HasOwnCode(type))
+        if (HasOwnCode(type) && type == copy.GetType())
         {
             CompareFields(pair, value, copy, _rules.ListFields(type).Where(static field => !IsOfDotNet(field.DeclaringType!)));
+        }
+
+        // Without its comparer, a set or a dictionary may have another order.
+        if (_rules.ComparesOnlyJson)
+        {
+            var hasOtherOrder = (now.IsSet || now.IsDictionary) && (CollectionClass.FindComparer(value) is not null || HasHashOrder(type));
+            return hasOtherOrder || (HasNoOrder(type) && type.Name != typeof(ConcurrentStack<>).Name)
+                ? null
+                : CompareItems(pair, value, copy);
         }
 
         var (comparer, other) = (CollectionClass.FindComparer(value), CollectionClass.FindComparer(copy));

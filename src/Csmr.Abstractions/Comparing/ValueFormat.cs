@@ -25,7 +25,7 @@ internal sealed class ValueFormat
         Contracts = new JsonSerializerOptions(
             basis) { IncludeFields = true, TypeInfoResolver = resolver.WithAddedModifier(WholeObjects.Read) };
         Contracts.MakeReadOnly();
-        Reading = new JsonSerializerOptions(Contracts) { Converters = { new KnownObjects(Contracts) } };
+        Reading = new JsonSerializerOptions(Contracts) { Converters = { new KnownObjects(Contracts), new ReadOnlyCollections() } };
         Reading.MakeReadOnly();
         Writing = new JsonSerializerOptions(Contracts)
         {
@@ -71,11 +71,43 @@ internal sealed class ValueFormat
         ? throw new JsonException(flaw)
         : json.Deserialize(type, Reading);
 
-    /// <summary>Writes a value for a reader that may know only its base class.</summary>
+    /// <summary>Writes a value for a reader whose type is not known. It may be a base class.</summary>
     /// <exception cref="ArgumentException">It would not come back.</exception>
-    public JsonElement Write(object value) => FindFlaw(value.GetType()) is { } flaw
-        ? throw new ArgumentException(flaw)
-        : JsonSerializer.SerializeToElement(value, FindNamingBase(value.GetType()), Writing);
+    public JsonElement Write(object value)
+    {
+        var declared = FindNamingBase(value.GetType());
+        var json = WriteChecked(value, declared);
+        RequireCopy(value, json, declared);
+        return json;
+    }
+
+    /// <summary>Writes a value for a reader of that type.</summary>
+    /// <exception cref="ArgumentException">It would not come back.</exception>
+    public JsonElement Write(object value, Type declared)
+    {
+        var json = WriteChecked(value, declared);
+        return RequireCopy(value, json, declared) is { } unreadable
+            ? throw new ArgumentException($"A {ValueLoss.Name(declared)} cannot be read back. {unreadable.Message}", unreadable)
+            : json;
+    }
+
+    /// <summary>Compares a value with what a reader makes of its JSON. Returns the reader's exception, if it has one.</summary>
+    /// <exception cref="ArgumentException">They differ.</exception>
+    public Exception? RequireCopy(object value, JsonElement json, Type declared)
+    {
+        object? copy;
+        try
+        {
+            copy = json.Deserialize(declared, Reading);
+        }
+        catch (Exception cause) when (cause is JsonException or NotSupportedException or InvalidOperationException or ArgumentException)
+        {
+            return cause;
+        }
+
+        var loss = ValueComparison.FindLoss(new CopyRules(Contracts), value, copy, declared, $"A {ValueLoss.Name(value.GetType())}");
+        return loss is null ? null : throw new ArgumentException(loss.ToString());
+    }
 
     // An interface with members is a view that the author has chosen.
     private static void RefuseUnnamedClasses(JsonTypeInfo declared)
@@ -94,6 +126,10 @@ internal sealed class ValueFormat
             }
         };
     }
+
+    private JsonElement WriteChecked(object value, Type declared) => FindFlaw(value.GetType()) is { } flaw
+        ? throw new ArgumentException(flaw)
+        : JsonSerializer.SerializeToElement(value, declared, Writing);
 
     private JsonTypeInfo Describe(Type type) => Contracts.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type);
 

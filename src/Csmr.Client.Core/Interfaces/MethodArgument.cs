@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
 
 namespace Csmr.Client;
@@ -16,6 +17,9 @@ internal sealed record MethodArgument(string Name, int Position, Type Type)
     /// <summary>The generator copies a default only for a parameter of which null is a value.</summary>
     private object? Default { get; init; }
 
+    /// <summary>Whether a null is sent. A person's own interface leaves an argument out with <c>= null</c>.</summary>
+    private bool SendsNull { get; init; }
+
     public static MethodArgument Of(ParameterInfo parameter, bool isGenerated)
     {
         var name = parameter.GetCustomAttribute<CsmrNameAttribute>()?.Name ?? parameter.Name!;
@@ -26,13 +30,14 @@ internal sealed record MethodArgument(string Name, int Position, Type Type)
         {
             IsGenerated = isGenerated,
             Default = isGenerated && !isWrapped && parameter.HasDefaultValue ? parameter.DefaultValue : null,
+            SendsNull = parameter.HasDefaultValue ? parameter.DefaultValue is not null : !isGenerated,
         };
     }
 
     /// <summary>Adds a value to the arguments of a call, unless it is left out. Then the server's default counts.</summary>
     public void AddTo(Dictionary<string, object?> arguments, object? value, JsonSerializerOptions format)
     {
-        var takesNull = value is IGiven ? value is IGiven { IsGiven: true } : Default is not null;
+        var takesNull = value is IGiven ? value is IGiven { IsGiven: true } : SendsNull;
         if (value is IGiven given)
         {
             value = given.IsGiven ? given.Value : null;
@@ -47,6 +52,16 @@ internal sealed record MethodArgument(string Name, int Position, Type Type)
         if (written is null ? takesNull : !Equals(value, Default))
         {
             arguments[Name] = written;
+        }
+    }
+
+    /// <summary>Compares an object that a generated method sends with its copy.</summary>
+    /// <exception cref="ArgumentException">They differ.</exception>
+    public void RequireCopy(object? value, ValueFormat format)
+    {
+        if (value is not (null or IGiven) && format.Contracts.GetContract(Type).Kind != JsonTypeInfoKind.None)
+        {
+            format.RequireCopy(value, JsonSerializer.SerializeToElement(value, Type, format.Writing), Type);
         }
     }
 }

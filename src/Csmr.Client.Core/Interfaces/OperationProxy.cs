@@ -64,6 +64,11 @@ internal class OperationProxy : DispatchProxy
     {
         var (options, cancellationToken) = (method.GetOptions(values) ?? CallOptions.None, method.GetToken(values));
         var arguments = ListArguments(method, values, method.Class is null ? GetFormat(method) : InterfaceFormat.OfClasses.Writing);
+        foreach (var argument in method.Class is null ? [] : method.Arguments)
+        {
+            argument.RequireCopy(values[argument.Position], InterfaceFormat.OfClasses);
+        }
+
         var service = options.Service ?? _service;
         var check = await CheckAsync(method, service, options, cancellationToken).ConfigureAwait(false);
         var given = options with { Service = check?.Service ?? service };

@@ -1,3 +1,4 @@
+using Csmr.Comparing;
 using Csmr.Work;
 
 namespace Csmr.Client;
@@ -27,6 +28,9 @@ public static class NamedQueueExtensions
         ArgumentNullException.ThrowIfNull(jobs);
         ArgumentNullException.ThrowIfNull(queue);
         ArgumentNullException.ThrowIfNull(body);
-        return jobs.SubmitAsync(queue.Name, InterfaceFormat.OfClasses.Write(body), job ?? new JobOptions(), options, cancellationToken);
+        var format = InterfaceFormat.OfClasses;
+        var isNamed = typeof(TBody) == typeof(object) || ValueFormat.FindNamingBase(body.GetType()) != body.GetType();
+        var json = isNamed ? format.Write(body) : format.Write(body, typeof(TBody));
+        return jobs.SubmitAsync(queue.Name, json, job ?? new JobOptions(), options, cancellationToken);
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using System.Runtime.Loader;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Hosting;
 using Microsoft.Extensions.Logging;
@@ -67,12 +68,17 @@ internal sealed partial class MachineFaults(string group, string silo, ILogger l
     }
 
     /// <summary>
-    /// Gets the exception's type and the first place of its stack. Its text would differ by whether the lines are loaded.
+    /// Gets the exception's type and the first place of its stack. Its text would differ by whether the lines are loaded. Each build
+    /// counts apart, because the replay of an earlier one may have no lines.
     /// </summary>
     private static string GetSource(Exception exception)
     {
-        var frame = new StackTrace(exception, fNeedFileInfo: false).GetFrame(0);
-        return $"{exception.GetType()} at {frame?.GetMethod()?.DeclaringType}.{frame?.GetMethod()?.Name}+{frame?.GetILOffset()}";
+        var frames = new StackTrace(exception, fNeedFileInfo: false).GetFrames();
+        var first = frames.FirstOrDefault();
+        var own = frames.Select(static frame => frame.GetMethod()?.Module).FirstOrDefault(static module =>
+            module is not null && AssemblyLoadContext.GetLoadContext(module.Assembly) != AssemblyLoadContext.Default);
+        var place = $"{exception.GetType()} at {first?.GetMethod()?.DeclaringType}.{first?.GetMethod()?.Name}+{first?.GetILOffset()}";
+        return own is null ? place : $"{place} in module {own.ModuleVersionId}";
     }
 
     /// <summary>Finds the first place of the stack that has a line, which is mostly in the user's code.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel.DataAnnotations;
 using System.Reflection;
 using System.Runtime.Loader;
+using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
+using Csmr.Entities;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Messages;
@@ -27,7 +30,7 @@ internal sealed class BuildComparison(EntityType earlier, EntityType next)
             return new BuildMisfit(ofSenders, IsOfOtherGroups: true);
         }
 
-        var flaw = FindInState() ?? First(earlier.CalledLater.Select(FindInLaterCall)) ?? First(own.Distinct().Select(FindInMessage))
+        var flaw = FindInState() ?? First(own.Distinct().Select(FindInMessage)) ?? First(ListCalledLater().Select(FindInLaterCall))
             ?? FindInPayloads() ?? (isCalledByWorkflows ? First(earlier.Offered.Select(FindInOperation)) : null);
         return flaw is null ? null : new BuildMisfit(flaw);
     }
@@ -66,14 +69,43 @@ internal sealed class BuildComparison(EntityType earlier, EntityType next)
         ? lost.DescribeLoss($"For a rename, give the method its old name: [StoredName(\"{name}\")].")
         : null;
 
+    private static string? FindInDeclaration(ParameterInfo was, ParameterInfo now, StoredPlace place)
+    {
+        var change = Declarations.FindMovedItem(was, now)
+            ?? Declarations.FindNewRule(was.GetCustomAttributes<ValidationAttribute>(), now.GetCustomAttributes<ValidationAttribute>());
+        return change is null ? null : place.DescribeRetype(change);
+    }
+
+    /// <summary>
+    /// A method may also wait if its name reaches <c>CallLater</c> in a variable, or if it is private and no code calls it any more.
+    /// </summary>
+    private IEnumerable<EntityMethod> ListCalledLater()
+    {
+        var operands = ListCode(earlier).SelectMany(static facts => Instructions.Read(facts.Method)).Select(static one => one.Operand)
+            .ToList();
+        var called = operands.OfType<MethodBase>().Select(static method => method.Name).ToHashSet(StringComparer.Ordinal);
+        var texts = operands.OfType<string>().ToHashSet(StringComparer.Ordinal);
+        var hasLaterCalls = called.Contains(nameof(EntityContext.CallLater));
+        var doubtful = EntityMethod.ListMethods(earlier.Code.Written)
+            .Where(method => (hasLaterCalls && texts.Contains(method.Name)) || (method.IsPrivate && !called.Contains(method.Name)))
+            .Select(method => earlier.FindMethod(method.Name, Levels.Newest));
+        return earlier.CalledLater.Union(doubtful.OfType<EntityMethod>());
+    }
+
     private TypeChanges CompareCalls(StoredForm form) =>
         new(earlier.Calls.Describe(typeof(int)).Options, next.Calls.Describe(typeof(int)).Options, form);
 
     private string? FindInState()
     {
-        var changes = new TypeChanges(
-            earlier.Exact.Types.Of(earlier.Class).Json.Options, next.Exact.Types.Of(next.Class).Json.Options, StoredForm.State);
-        return changes.Find(earlier.Class, next.Class, new StoredPlace("state", Class, next.Class));
+        var before = earlier.Exact.Types.Of(earlier.Class).Json.Options;
+        var changes = new TypeChanges(before, next.Exact.Types.Of(next.Class).Json.Options, StoredForm.State) { FindDeclaration = FindField };
+        return changes.Compare(earlier.Class, next.Class, new StoredPlace("state", Class, next.Class));
+
+        FieldInfo? FindField(JsonPropertyInfo member)
+        {
+            var owner = (member.Options == before ? earlier : next).Exact.Types.Of(member.DeclaringType);
+            return Array.Find(owner.Members, one => one.Name == member.Name)?.Field;
+        }
     }
 
     private string? FindInLaterCall(EntityMethod was) => next.FindMethod(was.StoredName, Levels.Newest) is { } now
@@ -123,7 +155,7 @@ internal sealed class BuildComparison(EntityType earlier, EntityType next)
             var place = new StoredPlace(EntityParameter.GetName(parameter), title, owner);
             var flaw = !gained.Remove(place.Name, out var kept) ? FindLostParameter(place)
                 : IsRequired(kept) && !IsRequired(parameter) ? place.DescribeRetype("is not optional any more")
-                : changes.Find(parameter.ParameterType, kept.ParameterType, place);
+                : FindInDeclaration(parameter, kept, place) ?? changes.Compare(parameter.ParameterType, kept.ParameterType, place);
             if (flaw is not null)
             {
                 return flaw;
@@ -148,17 +180,19 @@ internal sealed class BuildComparison(EntityType earlier, EntityType next)
             var named = after.FindAll(now => now.Kind == was.Kind && now.Name == was.Name);
             var isRenamed = named.Count == 0 && was.Name is not null && !place.IsRemoved
                 && after.Exists(now => now.Kind == was.Kind && !before.Exists(one => one.Kind == now.Kind && one.Name == now.Name));
-            return isRenamed ? place.DescribeLoss("For a rename, keep the old name.") : FindInPayload(was, named, place, changes);
+            return isRenamed ? place.DescribeLoss("For a rename, keep the old name.") : FindInPayload(was, named, before, place, changes);
         }));
     }
 
     // If the next build does not send it any more, a worker may still read the waiting ones with that class.
-    private string? FindInPayload(SentPayload was, List<SentPayload> named, StoredPlace place, TypeChanges changes)
+    private string? FindInPayload(SentPayload was, List<SentPayload> named, List<SentPayload> before, StoredPlace place, TypeChanges changes)
     {
         var same = named.Find(now => now.Type.Name == was.Type.Name)?.Type;
-        var replacing = was.Name is not null && named is [var only] ? only.Type : null;
+        var gained = named.FindAll(
+            now => named.Count == 1 || !before.Exists(one => one.Name == now.Name && one.Type.Name == now.Type.Name));
+        var replacing = was.Name is not null && gained is [var only] ? only.Type : null;
         var now = same ?? replacing ?? FindAssembly(was.Type)?.GetType(was.Type.FullName ?? was.Type.Name);
-        return now is null ? null : changes.Find(was.Type, now, place);
+        return now is null ? null : changes.Compare(was.Type, now, place);
     }
 
     // A running workflow replays its history, with the names of the operations and their results.
@@ -168,7 +202,7 @@ internal sealed class BuildComparison(EntityType earlier, EntityType next)
         {
             var place = new StoredPlace(was.StoredName, $"the results that workflows have of {Class}", next.Class);
             var hasResults = was.Method.ReturnType != typeof(void) && now.Method.ReturnType != typeof(void);
-            return hasResults ? CompareCalls(StoredForm.Payload).Find(was.Method.ReturnType, now.Method.ReturnType, place) : null;
+            return hasResults ? CompareCalls(StoredForm.Payload).Compare(was.Method.ReturnType, now.Method.ReturnType, place) : null;
         }
 
         var hasGained = next.Offered.Any(one => !earlier.Offered.Any(known => IsSame(one, known)));

@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -48,9 +49,31 @@ internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerO
     private const int PairsMax = 2000;
 
     private readonly HashSet<(Type Was, Type Now)> _seen = [];
+    private readonly List<(JsonPropertyInfo Member, StoredPlace Place)> _lost = [];
+    private readonly List<JsonPropertyInfo> _gained = [];
+
+    /// <summary>Finds the field or property of a member.</summary>
+    public Func<JsonPropertyInfo, ICustomAttributeProvider?> FindDeclaration { get; init; } = static member => member.AttributeProvider;
 
     /// <summary>Returns sentences with the cure; null if each old value means the same.</summary>
-    public string? Find(Type wasDeclared, Type nowDeclared, StoredPlace place)
+    public string? Compare(Type was, Type now, StoredPlace place)
+    {
+        _seen.Clear();
+        _lost.Clear();
+        _gained.Clear();
+        return Find(was, now, place) ?? FindMoved();
+    }
+
+    // A member may have gone into a nested object, or out of one.
+    private string? FindMoved() => (
+        from lost in _lost
+        from gained in _gained
+        where lost.Member.DeclaringType.Name != gained.DeclaringType.Name
+        where lost.Member.Name == gained.Name || Name(lost.Member.PropertyType) == Name(gained.PropertyType)
+        select lost.Place.DescribeLoss(
+            $"If it is '{gained.Name}' of {ValueLoss.Name(gained.DeclaringType)} now, keep both, and let your code copy it.")).FirstOrDefault();
+
+    private string? Find(Type wasDeclared, Type nowDeclared, StoredPlace place)
     {
         var was = earlier.GetTypeInfo(DeclaredTypes.Plain(wasDeclared));
         var now = next.GetTypeInfo(DeclaredTypes.Plain(nowDeclared));
@@ -92,13 +115,16 @@ internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerO
 
     private static bool IsSorted(Type collection) => collection.Name.Contains("Sorted", StringComparison.Ordinal);
 
-    // Only its name tells of a type with a converter of its own.
+    // Only its name and its fields tell of a type with a converter of its own.
     private static bool FitsAsValue(Type was, Type now) => (was.IsEnum, now.IsEnum) switch
     {
         (true, true) => !was.IsDefined(typeof(FlagsAttribute)) || now.IsDefined(typeof(FlagsAttribute)),
-        (false, false) => was.Name == now.Name || WiderTypes.Holds(now, was),
+        (false, false) => (was.Name == now.Name && HoldsItsId(was, now)) || WiderTypes.Holds(now, was),
         _ => false,
     };
+
+    private static bool HoldsItsId(Type was, Type now) =>
+        TypedIds.FindField(was) is not { } known || TypedIds.FindField(now) is not { } id || FitsAsValue(known.FieldType, id.FieldType);
 
     private static string? FindInEnum(JsonTypeInfo was, JsonTypeInfo now) => ListNames(was).Except(ListNames(now))
         .Select(name => new StoredPlace(name, ValueLoss.Name(now.Type), now.Type))
@@ -130,12 +156,14 @@ internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerO
         var members = ListMembers(now);
         var known = ListMembers(was);
         var gained = members.FindAll(member => !known.Exists(one => one.Name == member.Name) && !IsComputed(member));
+        _gained.AddRange(gained);
         var flaws = known.Select(member => members.Find(one => one.Name == member.Name) is { } kept
             ? FindInMember(member, kept, At(member.Name))
             : FindLost(member, gained, At(member.Name)));
         return flaws.FirstOrDefault(static flaw => flaw is not null) ?? FindRequired(gained, now.Type) ?? FindInDerived(was, now, place);
 
-        StoredPlace At(string name) => new(name, ValueLoss.Name(now.Type), now.Type);
+        // An anonymous type can have no attribute.
+        StoredPlace At(string name) => now.Type.Name[0] == '<' ? place with { Name = name } : new(name, ValueLoss.Name(now.Type), now.Type);
     }
 
     private string? FindInMember(JsonPropertyInfo was, JsonPropertyInfo now, StoredPlace place)
@@ -147,16 +175,30 @@ internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerO
             return isSame ? null : place.DescribeRetype("has another converter or type");
         }
 
-        if (form == StoredForm.Argument && was.IsGetNullable && !now.IsGetNullable)
+        var losesNull = form == StoredForm.Argument
+            ? was.IsGetNullable && !now.IsGetNullable
+            : !now.PropertyType.IsValueType && Declarations.LosesNull(FindDeclaration(was), FindDeclaration(now));
+        var change = losesNull ? "cannot be null any more"
+            : Declarations.FindMovedItem(FindDeclaration(was), FindDeclaration(now)) ?? FindNewRule(was, now);
+        if (change is not null && place.DescribeRetype(change) is { } flaw)
         {
-            return place.DescribeRetype("cannot be null any more");
+            return flaw;
         }
 
         return form == StoredForm.Payload && IsComputed(now) ? null : Find(was.PropertyType, now.PropertyType, place);
     }
 
+    private string? FindNewRule(JsonPropertyInfo was, JsonPropertyInfo now) => form == StoredForm.Argument
+        ? Declarations.FindNewRule(CallJson.FindAttributes<ValidationAttribute>(was), CallJson.FindAttributes<ValidationAttribute>(now))
+        : null;
+
     private string? FindLost(JsonPropertyInfo lost, List<JsonPropertyInfo> gained, StoredPlace place)
     {
+        if (!place.IsRemoved && !IsComputed(lost))
+        {
+            _lost.Add((lost, place));
+        }
+
         var isHarmless = form == StoredForm.State || (form == StoredForm.Payload && (gained.Count == 0 || IsComputed(lost)));
         return isHarmless || place.IsRemoved
             ? null
@@ -165,7 +207,8 @@ internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerO
 
     private string? FindRequired(List<JsonPropertyInfo> gained, Type owner) => gained
         .Where(member => member.IsRequired
-            && (form == StoredForm.Argument || (form == StoredForm.Payload && member.AssociatedParameter is null)))
+            && (form == StoredForm.Argument || (form == StoredForm.Payload && member.AssociatedParameter is not { IsNullable: true })))
+        .Where(member => owner.Name[0] != '<')
         .Select(member => new StoredPlace(member.Name, ValueLoss.Name(owner), owner))
         .Where(static place => !place.IsRetyped)
         .Select(static place => $"'{place.Name}' is new in {place.Owner}, and waiting data lack it. Give it a default.")
@@ -173,6 +216,13 @@ internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerO
 
     private string? FindInDerived(JsonTypeInfo was, JsonTypeInfo now, StoredPlace place)
     {
+        var (mark, nextMark) = (
+            was.PolymorphismOptions?.TypeDiscriminatorPropertyName, now.PolymorphismOptions?.TypeDiscriminatorPropertyName);
+        if (mark is not null && nextMark is not null && mark != nextMark && place.DescribeRetype($"had its class in '{mark}'") is { } moved)
+        {
+            return moved;
+        }
+
         foreach (var derived in was.PolymorphismOptions?.DerivedTypes ?? [])
         {
             var named = new StoredPlace($"{derived.TypeDiscriminator}", $"the derived classes of {ValueLoss.Name(now.Type)}", now.Type);

@@ -29,13 +29,16 @@ public static class BuildAdvice
         }
     }
 
-    /// <summary>Lists the results and payloads of an entity that a .NET program would refuse to read.</summary>
+    /// <summary>Lists the results and payloads of an entity that may not come back as they were.</summary>
     public static IEnumerable<string> ListHiddenData(EntityType entity) =>
         ListHiddenData(EntityMethod.ListMethods(entity.Code.Written).Where(static one => one.IsPublic), entity.Code.Check);
 
     /// <summary>The same for a class of operations.</summary>
     public static IEnumerable<string> ListHiddenData(Type operations) =>
         ListHiddenData(OperationClasses.ListMethods(operations), OperationClasses.Read(operations).Check);
+
+    internal static string? FindFlaw(Type type) =>
+        Format.FindFlaw(type) ?? DoubtfulTypes.Find(Format.Contracts.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type));
 
     private static IEnumerable<string> ListHiddenData(IEnumerable<MethodInfo> methods, CodeCheck check)
     {
@@ -44,7 +47,7 @@ public static class BuildAdvice
         var payloads = check.Reached.SelectMany(static facts =>
             SentPayload.List([facts]).Select(payload => (Title: $"{CodeNames.Of(facts.Method)} sends", payload.Type)));
         return from value in results.Concat(payloads)
-               let flaw = Format.FindFlaw(value.Type)
+               let flaw = FindFlaw(value.Type)
                where flaw is not null
                select $"{value.Title} a value that would not come back. {flaw}";
     }

@@ -8,11 +8,17 @@ namespace Csmr.UserCode.Queries;
 /// <param name="Inner">The type of that value; null if a converter writes the id. Then its JSON is sorted, as a text or a number.</param>
 internal sealed record IndexedId(Type? Inner)
 {
+    /// <summary>The name of the id's field. An argument may have computed members beside it.</summary>
+    private string? Member { get; init; }
+
     public string Order => Inner is null ? "Converted" : SortKeys.FindKind(Inner)!;
 
     /// <summary>Returns null if the type is no typed id.</summary>
     public static IndexedId? Find(Type type) => TypedIds.FindField(type) is { } field
         ? new IndexedId(type.IsDefined(typeof(JsonConverterAttribute), inherit: false) ? null : field.FieldType)
+        {
+            Member = ValueLoss.GetWrittenName(field).TrimStart('_'),
+        }
         : null;
 
     /// <summary>Reads the value of a stored id, or of an argument.</summary>
@@ -22,7 +28,9 @@ internal sealed record IndexedId(Type? Inner)
         var value = JsonElement.Parse(json);
         if (value.ValueKind == JsonValueKind.Object)
         {
-            value = value.GetPropertyCount() == 1 ? value.EnumerateObject().First().Value : throw new JsonException();
+            var isAlone = value.GetPropertyCount() == 1;
+            var members = value.EnumerateObject().Where(one => isAlone || one.Name.Equals(Member, StringComparison.OrdinalIgnoreCase));
+            value = members.ToArray() is [var only] ? only.Value : throw new JsonException();
         }
 
         return value.ValueKind == JsonValueKind.Null

@@ -14,6 +14,7 @@ public sealed class MisfitTests
         #nullable enable
         using System;
         using System.Collections.Generic;
+        using System.ComponentModel.DataAnnotations;
         using System.Text.Json.Serialization;
         using Csmr.Entities;
         using Csmr.Work;
@@ -25,6 +26,18 @@ public sealed class MisfitTests
         public sealed record Mail(string To, string Text);
         /*refund*/ public sealed record Refund(decimal Amount, Reason Why);
         public sealed record Receipt(long Cents);
+        public sealed class Price { public decimal Net { get; set; } public Tax Tax { get; set; } = new(); } public sealed class Tax { public int Rate { get; set; } }
+        public sealed record Trip((string Start, string Goal) Way);
+        public sealed record Note(int Number);
+        [JsonDerivedType(typeof(Card), "card")] public abstract record Means; public sealed record Card : Means;
+        [JsonConverter(typeof(CodeJson))] public readonly record struct Code(short Id);
+        public sealed class CodeJson : JsonConverter<Code>
+        {
+            public override Code Read(
+                ref System.Text.Json.Utf8JsonReader json, Type type, System.Text.Json.JsonSerializerOptions options) => default;
+            public override void Write(System.Text.Json.Utf8JsonWriter json, Code code, System.Text.Json.JsonSerializerOptions options) =>
+                json.WriteNullValue();
+        }
         /*hall*/ [Entity] public sealed class Hall { public void Open() { } internal void Hear(int seats) { } }
         /*ticket*/ [Entity] public sealed class Ticket
         {
@@ -35,6 +48,20 @@ public sealed class MisfitTests
             private List<int> _scans = [];
             private Dictionary<string, int> _counts = [];
             private Dictionary<Day, string> _doors = [];
+            private string? _buyer = "";
+            private Means? _means;
+            private Code _code;
+            private string _zip = ""; private Seat _seat = new(); private sealed class Seat { public int Floor; }
+            public void Tell(EntityContext context, Price price, Trip trip, Note note)
+            {
+                context.Enqueue("prices", price);
+                context.Enqueue("news", trip);
+                context.Enqueue("news", note);
+                Plan(context, nameof(Remind));
+            }
+            private static void Plan(EntityContext context, string method) => context.CallLater(method, TimeSpan.Zero, 1);
+            private void Remind(int days) { }
+            private void Unplanned() { }
             public Receipt MarkPaid() => new(default);
             public void Sell(EntityContext context, Hold hold, Mail mail, Refund refund)
             {
@@ -69,6 +96,24 @@ public sealed class MisfitTests
     [InlineData("PayBack", "Repay", "'PayBack' is gone from the workflows of Ticket")]
     [InlineData("MarkPaid", "Pay", "'MarkPaid' is gone from the operations of Ticket that workflows call")]
     [InlineData("long Cents", "long Euros", "'cents' is gone from Receipt")]
+    [InlineData("Reason Why)", "Reason Why, decimal Rate)", "'rate' is new in Refund, and waiting data lack it.")]
+    [InlineData("string Start, string Goal", "string Goal, string Start", "'way' of Trip has the item 'Start' at another position")]
+    [InlineData("Remind", "Nudge", "'Remind' is gone from the later calls of Ticket")]
+    [InlineData("private void Unplanned() { }", "", "'Unplanned' is gone from the later calls of Ticket")]
+    [InlineData("int days", "[Range(1, 9)] int days", "'days' of Ticket.Remind has a new or narrower [Range]")]
+    [InlineData("[JsonDerivedType(", "[JsonPolymorphic(TypeDiscriminatorPropertyName = \"kind\"), JsonDerivedType(", "'means' of Ticket had its")]
+    [InlineData("short Id", "Guid Id", "'code' of Ticket was Code and is Code")]
+    [InlineData("string? _buyer", "string _buyer", "'buyer' of Ticket cannot be null any more")]
+    [InlineData(
+        "private string _zip = \"\"; private Seat _seat = new(); private sealed class Seat {",
+        "private Seat _seat = new(); private sealed class Seat { public string PostCode = \"\";",
+        "'zip' is gone from Ticket, but stored or waiting data may have it. If it is 'postCode' of Seat now")]
+    [InlineData(
+        "public decimal Net { get; set; } public Tax Tax { get; set; } = new(); } public sealed class Tax {",
+        "public Tax Tax { get; set; } = new(); } public sealed class Tax { public decimal Net { get; set; }",
+        "'net' is gone from Price")]
+    [InlineData("Reason Why)", "Reason Why, decimal Rate = 1, string? Remark = null)", null)]
+    [InlineData("short Id", "long Id", null)]
     [InlineData("int? _row", "decimal? _row", null)]
     [InlineData("List<int> _scans", "long[] _scans", null)]
     [InlineData("Moved, Illness", "Lost, Moved, Illness", null)]
@@ -87,16 +132,24 @@ public sealed class MisfitTests
 
     [Theory]
     [InlineData("decimal _price", "int _price", "/*ticket*/", "[RetypedMembers(\"price\")]")]
-    [InlineData("Amount", "Sum", "/*refund*/", "[RemovedMembers(\"amount\")]")]
+    [InlineData("Amount", "Sum", "/*refund*/", "[RemovedMembers(\"amount\"), RetypedMembers(\"sum\")]")]
     [InlineData("Hear", "Listen", "/*hall*/", "[RemovedMembers(\"Hear\")]")]
     [InlineData("Hear", "Listen", "internal void", "[StoredName(\"Hear\")] internal void")]
-    [InlineData("Expire", "End", "private void", "[StoredName(\"Expire\")] private void")]
+    [InlineData("Expire", "End", "private void End", "[StoredName(\"Expire\")] private void End")]
     public void Change_WithTheCureOfItsMessage_IsTaken(string text, string other, string place, string cure)
     {
         var changed = First.Replace(text, other, StringComparison.Ordinal);
 
         Assert.NotNull(Compare(changed, "Ticket"));
         Assert.Null(Compare(changed.Replace(place, cure, StringComparison.Ordinal), "Ticket"));
+    }
+
+    [Fact]
+    public void OneOfTwoTypesOfAQueue_ThatIsReplaced_IsComparedWithItsSuccessor()
+    {
+        var changed = First.Replace("Note(int", "Note(string", StringComparison.Ordinal).Replace("Note", "Memo", StringComparison.Ordinal);
+
+        Assert.StartsWith("'number' of Memo was Int32 and is String", Compare(changed, "Ticket"), StringComparison.Ordinal);
     }
 
     [Fact]

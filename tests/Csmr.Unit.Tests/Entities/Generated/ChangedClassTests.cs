@@ -93,14 +93,28 @@ public sealed class ChangedClassTests
         for (var n = 0; n < 12; n++)
         {
             var machine = new MachineUnderTest(earlier);
-            if (machine.Call("make", ("key", "k"), ("n", n)).Outcome is { IsDone: true, Fields: [var old, ..] })
+            if (TryMake(machine, n) is { IsDone: true, Fields: [var old, ..] })
             {
                 var now = ReadAgain(old, machine, next);
-                Assert.True(JsonNode.DeepEquals(Normalize(JsonNode.Parse($"{old}")), Normalize(JsonNode.Parse(now))), $"{old} is {now} as a {change}");
+                var isSame = JsonNode.DeepEquals(Normalize(JsonNode.Parse($"{old}")), Normalize(JsonNode.Parse(now)));
+                Assert.True(isSame, $"{old} is {now} as a {change}");
             }
         }
 
         return false;
+    }
+
+    // JSON has no infinity, and no name for an undefined member of an enum. Such a call is a fault, and stores nothing.
+    private static Outcome? TryMake(MachineUnderTest machine, int n)
+    {
+        try
+        {
+            return machine.Call("make", ("key", "k"), ("n", n)).Outcome;
+        }
+        catch (Exception cause) when (cause is ArgumentException or JsonException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Returns the JSON of what the next build makes of an old value.</summary>

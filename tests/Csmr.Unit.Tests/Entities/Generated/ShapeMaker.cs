@@ -60,7 +60,7 @@ internal sealed class ShapeMaker(Random random)
         .. Values.Select(static value => value.Type switch
         {
             "DateTime" => value with { Make = static n => $"new DateTime({n}, DateTimeKind.Utc)" },
-            "Stage" => value with { Make = static n => $"(({n}) % 2 == 0 ? Stage.Open : Stage.Paid)" },
+            "Stage" => value with { Make = static n => $"(({n}) % 2 == 0 ? new Stage(\"new\") : Stage.Paid)" },
             "double" or "Colour" => value with { MayBeRefused = true },
             _ => value,
         }),
@@ -108,7 +108,9 @@ internal sealed class ShapeMaker(Random random)
         {
             Change = (set, n) => $"if (({n}) % 4 == 0) {set}.Remove({item.Make($"({n}) / 4")}); else {set}.Add({item.Make(n)});",
             IsImmutable = false,
-            MayBeRefused = mayBeRefused,
+
+            // Only a state notes the class of a collection.
+            MayBeRefused = mayBeRefused || (IsForCalls && !declared.StartsWith(own, StringComparison.Ordinal)),
         };
     }
 
@@ -174,6 +176,9 @@ internal sealed class ShapeMaker(Random random)
         return Combine(name, n => hasParameter ? $"new {name}({n})" : $"new {name} {{ A = {first.Make(n)} }}", first, second, "A", "B") with
         {
             Change = static (owner, n) => $"{owner}.Change({n});",
+
+            // The server makes an argument with its constructor, and has no value for this parameter.
+            MayBeRefused = first.MayBeRefused || second.MayBeRefused || (IsForCalls && hasParameter),
             IsImmutable = false,
         };
     }
@@ -226,7 +231,7 @@ internal sealed class ShapeMaker(Random random)
                 + $" + {value}.ContainsKey({key.Make("1")}))")
         {
             IsImmutable = declared == "IReadOnlyDictionary" && item.IsImmutable,
-            MayBeRefused = mayBeRefused || item.MayBeRefused,
+            MayBeRefused = mayBeRefused || item.MayBeRefused || (IsForCalls && declared == "IDictionary"),
         };
         return declared == "IReadOnlyDictionary" ? shape : shape with
         {

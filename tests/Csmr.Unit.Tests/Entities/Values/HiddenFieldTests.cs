@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Text.Json;
 using Csmr.Client;
 using Csmr.UserCode.Builds;
+using Csmr.UserCode.Checks;
 
 namespace Csmr.Unit.Tests.Entities.Values;
 
@@ -31,6 +32,14 @@ public sealed class HiddenFieldTests
             + $"public static T Make() => new(7); {Show("Code")} }}", null),
         ($"class T {{ public static readonly T Paid = new(\"paid\"); T(string name) => Name = name; public string Name {{ get; }} "
             + $"public static T Make() => Paid; {Show("this == Paid")} }}", null),
+        ($"class T {{ List<int> _a; public IReadOnlyList<int> A => _a ??= []; public void Add(int n) => (_a ??= []).Add(n); "
+            + $"{Make} {Show("A.Sum()")} }}", null),
+        ($"class T {{ HashSet<int> _a = []; public IReadOnlySet<int> A => _a; public void Add(int n) => _a.Add(n); "
+            + $"{Make} {Show("A.Sum()")} }}", null),
+        ($"class T {{ List<int> _a = []; public System.Collections.ObjectModel.ReadOnlyCollection<int> A => _a.AsReadOnly(); "
+            + $"public void Add(int n) => _a.Add(n); {Make} {Show("A.Sum()")} }}", null),
+        ("class T { public System.Collections.Immutable.ImmutableStack<int> A; public static T Make() => new(); }",
+            "ImmutableStack is read in the opposite order. Use a Stack or a List."),
         ($"struct T {{ long _points; public decimal Value => _points / 100m; public void Add(int n) => _points += n; {Make} }}",
             "T.Value depends on _points"),
         ($"class T {{ List<int> _a = []; public int Count => _a.Count; public void Add(int n) => _a.Add(n); {Make} }}",
@@ -43,6 +52,40 @@ public sealed class HiddenFieldTests
             "T.Total depends on _n"),
         ("class T(int seed) { public int Twice => 2 * seed; public static T Make() => new(7); }", "T.Twice depends on seed"),
     ];
+
+    /// <summary>Some of their values come back, so a type is not refused. The build warns, and a client refuses this value.</summary>
+    private static readonly (string Source, string Warning)[] Doubtful =
+    [
+        ("class T { internal int Amount { get; set; } public static T Make() => new() { Amount = 40 }; }", "T.Amount is not in its JSON"),
+        ("class T { string _text = \"\"; public override string ToString() => _text; public static T Make() => new() { _text = \"a\" }; "
+            + "public void Set(string text) => _text = text; }", "T._text is not in its JSON"),
+        ("interface I { int N { get; set; } } public class T : I { int I.N { get; set; } "
+            + "public static T Make() { I t = new T(); t.N = 4; return (T)t; } }", "I.N is not in its JSON"),
+        ("class T(decimal price) { public decimal Price { get; } = price * 1.2m; public static T Make() => new(100); }",
+            "The constructor computes T.Price"),
+        ("record T(int N) { public static T Make() => new Cancelled(1); } public record Cancelled(int N) : T(N);", "does not tell its class"),
+        ("class T { [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool Tell { get; set; } = true; "
+            + "public static T Make() => new() { Tell = false }; }", "T.Tell gets its initial value"),
+        ("class T : List<int> { public int Total { get; set; } public static T Make() => new() { Total = 99 }; }", "T is a collection"),
+        ("interface I; public record P : I; public record T(I Part) { public static T Make() => new(new P()); }", "does not tell its class"),
+    ];
+
+    [Fact]
+    public void Class_WithSomeValuesThatChange_GetsAWarning_AndAClientRefusesThem()
+    {
+        using var folder = new BuildFolder();
+        var source = string.Concat(Doubtful.Select(static (one, at) => $"namespace N{at} {{ public {one.Source} }}\n"));
+        var build = Build.LoadToCompare(
+            folder.Compile("Doubtful", $"using System.Collections.Generic; using System.Text.Json.Serialization; {source}"));
+
+        Assert.All(Doubtful, (one, at) =>
+        {
+            var type = build.GetType($"N{at}.T")!;
+            Assert.Contains(one.Warning, BuildAdvice.FindFlaw(type), StringComparison.Ordinal);
+            Assert.Throws<ArgumentException>(() => InterfaceFormat.OfClasses.Write(type.GetMethod("Make")!.Invoke(null, null)!, type));
+        });
+        Assert.Contains("comes back as a JsonElement", BuildAdvice.FindFlaw(typeof(Dictionary<string, object>)), StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData(false)]
@@ -68,6 +111,7 @@ public sealed class HiddenFieldTests
         if (refused is null)
         {
             Assert.Equal($"{value}", $"{format.Write(value).Deserialize(type, format.Reading)}");
+            Assert.Null(BuildAdvice.FindFlaw(type));
         }
     }
 }

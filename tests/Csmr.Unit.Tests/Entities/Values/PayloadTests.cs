@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Csmr.DurableTask;
 using Csmr.Unit.Tests.Workflows;
 using Microsoft.DurableTask;
@@ -39,6 +40,13 @@ public sealed class PayloadTests
         Assert.Contains("has 'Recipient', which Notice does not know", ended.FailureDetails!.ErrorMessage, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("""{"ticket":"t","amount":40.5}""", true)]
+    [InlineData("""{"ticket":"t","source":"web"}""", false)]
+    [InlineData("""{"version":2,"ticket":"t"}""", false)]
+    public void OptionalMember_CountsAsRenamed_IfAnUnknownOneHasItsPlaceAndType(string json, bool isRefused) =>
+        Assert.Equal(isRefused, Record.Exception(() => new PayloadConverter().Deserialize(json, typeof(Refund))) is JsonException);
+
     /// <summary>Release 1.2.0 wrote with the SDK's converter.</summary>
     [Fact]
     public void Payload_OfTheLastRelease_IsReadWhole()
@@ -48,6 +56,8 @@ public sealed class PayloadTests
         Assert.Contains("\"Urgency\":1", stored, StringComparison.Ordinal);
         Assert.Equal("anna 40 VeryHigh office True", $"{new PayloadConverter().Deserialize(stored, typeof(Payout))}");
     }
+
+    private sealed record Refund(string Ticket, decimal Sum = 0);
 
     private sealed class Pay : TaskOrchestrator<Payout, Payout[]>
     {

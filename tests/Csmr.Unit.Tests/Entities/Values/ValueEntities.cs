@@ -12,7 +12,10 @@ public enum Urgency
     VeryHigh,
 }
 
-public readonly record struct WardId(int Value);
+public readonly record struct WardId(int Value)
+{
+    public bool IsEmpty => Value == 0;
+}
 
 public sealed record DoctorId(string Value);
 

@@ -102,11 +102,23 @@ public sealed class ValueTests
         await AdmitAsync("anna");
         var wards = _cluster.Service<IWardsCalls>();
 
-        Assert.Equal((1, null, 5), (await _patients.LimitAsync("anna"), await _patients.LimitAsync("anna", null), await _patients.LimitAsync("anna", 5)));
+        Assert.Equal((1, null), (await _patients.LimitAsync("anna"), await _patients.LimitAsync("anna", null)));
+        Assert.Equal(5, await _patients.LimitAsync("anna", 5));
         Assert.Equal((2, null), (await wards.ReferAsync("anna", "ben"), await wards.ReferAsync("anna", "ben", null)));
         Assert.Null((await _cluster.InvokeAsync("limit", new { key = "anna", visitsMax = (int?)null })).ResultAs<int?>());
         var transaction = _cluster.NewTransaction().Call("one", "limit", new { key = "anna", visitsMax = (int?)null });
         Assert.Contains("cannot pass null", (await Assert.ThrowsAsync<CsmrInvalidCallException>(() => transaction.RunAsync())).Message);
+    }
+
+    [Fact]
+    public async Task Null_ForAnInterfaceOfAPerson_IsSent()
+    {
+        await AdmitAsync("anna");
+        var written = _cluster.Service<IWritten>();
+
+        Assert.Null(await written.LimitAsync("anna", null));
+        Assert.Equal(1, await written.CountPatientByWardAsync(new WardId(3), 1));
+        await Assert.ThrowsAsync<CsmrInvalidCallException>(() => written.CountPatientByWardAsync(new WardId(3), null));
     }
 
     [Fact]
@@ -182,6 +194,13 @@ public sealed class ValueTests
 
         Assert.Contains(
             flaw, Assert.Throws<MachineCatalogException>(() => UserCode.MachineAssemblies.GetEntity(build.GetType("E")!)).Message);
+    }
+
+    public interface IWritten
+    {
+        Task<int?> LimitAsync(string key, int? visitsMax);
+
+        Task<long> CountPatientByWardAsync(WardId ward, int? visits);
     }
 
     private Task AdmitAsync(string key) => _patients.AdmitAsync(key, new WardId(3));
