@@ -73,7 +73,8 @@ internal sealed class CallsInterface(INamedTypeSymbol type)
     /// <summary>Copies the default of a parameter of which null is a value. For the others, null leaves the argument out.</summary>
     private static string WriteDefault(IParameterSymbol parameter)
     {
-        if (!parameter.Type.IsNullable() || !parameter.HasExplicitDefaultValue || parameter.ExplicitDefaultValue is not { } value)
+        var mayBeNull = parameter.Type.IsNullable() || parameter.Type is { IsReferenceType: true, NullableAnnotation: NullableAnnotation.None };
+        if (!mayBeNull || !parameter.HasExplicitDefaultValue || parameter.ExplicitDefaultValue is not { } value)
         {
             return "null";
         }

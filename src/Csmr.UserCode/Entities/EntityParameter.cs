@@ -25,7 +25,7 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
     public int Position => parameter.Position;
 
     /// <summary>Whether a null that the caller gives differs from a missing argument.</summary>
-    public bool TakesNull => _default is not null && _nullability.WriteState == NullabilityState.Nullable;
+    public bool TakesNull => _default is not null && _nullability.WriteState != NullabilityState.NotNull;
 
     private CallLimits AtGateway => field ??= CallLimits.Of(parameter.Member.ReflectedType!) with { IsReplicated = false };
 

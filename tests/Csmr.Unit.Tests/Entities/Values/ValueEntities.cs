@@ -108,6 +108,11 @@ public sealed class Patient
 
     public void Note(string allergy) => _allergies.Add(allergy);
 
+#nullable disable
+    [Read]
+    public string Greet(string title = "Dr") => $"{title} {Visits}";
+#nullable restore
+
     public int? Limit(int? visitsMax = 1) => VisitsMax = visitsMax;
 
     public void LimitSoon(EntityContext context, string other)

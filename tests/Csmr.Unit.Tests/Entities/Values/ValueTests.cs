@@ -104,6 +104,7 @@ public sealed class ValueTests
 
         Assert.Equal((1, null), (await _patients.LimitAsync("anna"), await _patients.LimitAsync("anna", null)));
         Assert.Equal(5, await _patients.LimitAsync("anna", 5));
+        Assert.Equal(("Dr 1", " 1"), (await _patients.GreetAsync("anna"), await _patients.GreetAsync("anna", null)));
         Assert.Equal((2, null), (await wards.ReferAsync("anna", "ben"), await wards.ReferAsync("anna", "ben", null)));
         Assert.Null((await _cluster.InvokeAsync("limit", new { key = "anna", visitsMax = (int?)null })).ResultAs<int?>());
         var transaction = _cluster.NewTransaction().Call("one", "limit", new { key = "anna", visitsMax = (int?)null });
