@@ -42,8 +42,10 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
     {
         if (!change.IsNull)
         {
+            // A damaged change throws, and must leave the store as it was.
+            var read = EntityChange.Read(change);
             store.IsStrict = store.RefusesLosses;
-            store.Store(key, EntityChange.Read(change), timeMs);
+            store.Store(key, read, timeMs);
         }
 
         return Outcome.Done(Value.Of(!change.IsNull));
