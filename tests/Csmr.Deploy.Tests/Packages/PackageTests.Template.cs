@@ -106,10 +106,12 @@ public sealed partial class PackageTests
         Assert.All(messages, message => Assert.Contains(message, collector.Read("logs"), StringComparison.Ordinal));
         await AssertBuildFailsAsync(bank, "Path.Combine(\"a\", \"b\")", "Doubtful.cs(4): error CSMR2019: Doubtful.Ask uses Path.Combine.");
         await AssertBuildFailsAsync(bank, "DateTime.Now", "Doubtful.cs(4): error CSMR0203: Doubtful.Ask uses DateTime.Now.");
-        await AssertBuildFailsAsync(bank, "1", "CSMR2021: Doubtful is created by each update of an unknown key");
+
+        // The compiler gives this warning. As an error it may end the build before the check, which the two cases above need.
+        await AssertBuildFailsAsync(bank, "1", "CSMR2021: Doubtful is created by each update of an unknown key", "-warnaserror:CSMR2021");
     }
 
-    private async Task AssertBuildFailsAsync(string solution, string expression, string finding)
+    private async Task AssertBuildFailsAsync(string solution, string expression, string finding, params string[] flags)
     {
         var source = $$"""
             [Csmr.Entities.Entity]
@@ -120,11 +122,10 @@ public sealed partial class PackageTests
             """;
         var file = Path.Combine(solution, "Bank.Entities", "Doubtful.cs");
         await File.WriteAllTextAsync(file, source, TestContext.Current.CancellationToken);
-        await using var build = OwnedProcess.Start(
-            ["dotnet", "build", "Bank", "--no-restore", "-v", "quiet", "-warnaserror:CSMR2021"], feed.Place, solution);
+        await using var build = OwnedProcess.Start(["dotnet", "build", "Bank", "--no-restore", "-v", "quiet", .. flags], feed.Place, solution);
 
         Assert.NotEqual(0, await build.WaitForExitAsync(TimeSpan.FromMinutes(5)));
-        Assert.Contains(finding, build.Output, StringComparison.Ordinal);
+        Assert.True(build.Output.Contains(finding, StringComparison.Ordinal), $"The build does not say '{finding}':\n{build.Output}");
     }
 
     /// <summary>Adds an AppHost and a caller to a new solution. Aspire's SDK and orchestrator come from nuget.org.</summary>

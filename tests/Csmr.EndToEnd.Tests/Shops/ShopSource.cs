@@ -8,7 +8,7 @@ internal static class ShopSource
     private const string Head = """
         #nullable enable
         using System; using System.Collections.Generic; using System.ComponentModel.DataAnnotations; using System.Linq;
-        using Csmr.Entities; using Csmr.Entities.Indexes;
+        using Csmr.Entities; using Csmr.Entities.Indexes; using Csmr.Work;
         public sealed record Parcel(string Customer, string Item, int Count, string? Order);
         """;
 
