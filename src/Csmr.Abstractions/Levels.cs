@@ -235,4 +235,10 @@ public static class Levels
 
     /// <summary>A switch of builds carries the leader's comparison of all that the builds store.</summary>
     public const int ComparesStoredTypes = 10;
+
+    /// <summary>
+    /// A workflow counts the takes of its work, keeps its events in order and knows its descendants. It can be rewound, and an operator can
+    /// change its settings.
+    /// </summary>
+    public const int EndsWorkflows = 10;
 }

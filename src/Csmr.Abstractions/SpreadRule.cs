@@ -23,6 +23,9 @@ internal enum SpreadKind
 
     /// <summary>The field is the number of entities that an index has found.</summary>
     IndexCount,
+
+    /// <summary>Each part executes the update, and cannot refuse it. The field is a number that says nothing.</summary>
+    Everywhere,
 }
 
 /// <summary>How an operation on many keys works in a store with several groups.</summary>

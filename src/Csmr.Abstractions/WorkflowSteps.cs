@@ -15,6 +15,15 @@ internal static class WorkflowSteps
     /// <summary>Its parameter for the answer.</summary>
     public const string Answer = "answer";
 
+    /// <summary>The machine's operation that gives an instance an event.</summary>
+    public const string Accept = "accept";
+
+    /// <summary>Its second name in the hub's plan, for starts and raised events. A full group refuses these.</summary>
+    public const string AcceptData = "accept-data";
+
+    /// <summary>The most bytes of the arguments of a call.</summary>
+    public const int ArgumentsBytesMax = 6 << 20;
+
     /// <summary>Names an argument of <see cref="Record"/> among those of the called operation.</summary>
     public static string NameOwnArgument(string name) => $"${name}";
 

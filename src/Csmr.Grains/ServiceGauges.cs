@@ -29,7 +29,7 @@ internal static class ServiceGauges
         Gauge("csmr.queue.oldest_job_age", "s", "For how long the oldest job has been due", Measured.Jobs, GetSeconds);
         Gauge("csmr.schedule.lateness", "s", "For how long the oldest run has been due", Measured.Schedules, GetSeconds);
         Gauge("csmr.schedule.problems", "{schedule}", "Schedules without a next time", Measured.Schedules, static all => all.Failed);
-        Gauge("csmr.outbox.messages", "{message}", "Messages of entities that wait", Measured.Messages, static all => all.Count);
+        Gauge("csmr.outbox.messages", "{message}", "Messages of entities and workflows that wait", Measured.Messages, static all => all.Count);
         Gauge("csmr.outbox.dead_messages", "{message}", "Dead messages", Measured.Messages, static all => all.Failed);
         Gauge("csmr.outbox.oldest_message_age", "s", "For how long the oldest message has waited", Measured.Messages, GetSeconds);
         Meter.CreateObservableGauge(

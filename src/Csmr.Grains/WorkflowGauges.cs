@@ -15,12 +15,16 @@ internal static class WorkflowGauges
         Meter.CreateObservableGauge("csmr.workflow.instances", MeasureInstances, "{instance}", "Instances of workflows");
         Gauge("csmr.workflow.ready_work", "{item}", "Steps of workflows that wait for a worker", static look => look.ReadyCount);
         Gauge("csmr.workflow.oldest_work_age", "s", "For how long the oldest step has waited for a worker", static look => look.Seconds);
+        Gauge("csmr.workflow.stuck_work", "{item}", "Steps of workflows that workers take, and do not finish", static look => look.Stuck);
     }
 
-    public static void Note(string silo, string group, WorkflowCounts counts, long nowMs) => Looks[(silo, group)] = new Look(
-        counts.Statuses,
-        counts.Ready.Sum(static one => one.Count),
-        counts.Ready.Select(one => (nowMs - one.SinceMs) / 1000).Append(0).Max());
+    // WF8: a take does not reset the age of stuck work.
+    public static void Note(string silo, string group, WorkflowCounts counts, long nowMs)
+    {
+        var since = counts.Ready.Select(static one => one.SinceMs).Concat(counts.Stuck?.Oldest.Select(static one => one.SinceMs) ?? []);
+        var seconds = (nowMs - since.Append(nowMs).Min()) / 1000;
+        Looks[(silo, group)] = new Look(counts.Statuses, counts.Ready.Sum(static one => one.Count), seconds, counts.Stuck?.Count ?? 0);
+    }
 
     public static void Forget(string silo, string group) => Looks.TryRemove((silo, group), out _);
 
@@ -34,5 +38,5 @@ internal static class WorkflowGauges
 
     private static KeyValuePair<string, object?>[] Tag((string Silo, string Group) key) => [new("silo", key.Silo), new("group", key.Group)];
 
-    private sealed record Look(IReadOnlyDictionary<string, long> Statuses, long ReadyCount, long Seconds);
+    private sealed record Look(IReadOnlyDictionary<string, long> Statuses, long ReadyCount, long Seconds, long Stuck);
 }

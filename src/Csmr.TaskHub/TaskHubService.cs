@@ -10,25 +10,40 @@ using static Csmr.TaskHub.Protocol.RpcErrors;
 namespace Csmr.TaskHub;
 
 /// <summary>The gRPC service that the SDKs of Durable Task call.</summary>
-internal sealed class TaskHubService(Hub hub) : TaskHubSidecarService.TaskHubSidecarServiceBase
+internal sealed class TaskHubService : TaskHubSidecarService.TaskHubSidecarServiceBase
 {
     private const string OneHub = "The manifest makes the task hub, and clients cannot delete it. Purge its instances instead.";
 
-    private readonly InstanceReads _reads = new(hub);
+    private const string NoToken =
+        "The worker's answer lacks the completion token of its work item. Use an SDK that sends it back: docs/use/workflows.md.";
+
+    private readonly Hub _hub;
+    private readonly HistoryCache _histories;
+    private readonly InstanceReads _reads;
+    private readonly InstanceChanges _changes;
     private readonly TurnChunks _chunks = new();
 
-    private InstanceChanges Changes => new(hub, _reads);
+    public TaskHubService(Hub hub)
+    {
+        _hub = hub;
+        _histories = new HistoryCache(hub.Machine, hub.Clock.Time);
+        _reads = new InstanceReads(hub, _histories);
+        _changes = new InstanceChanges(hub, _reads);
+    }
+
+    /// <summary>Finds the token that ends with the connection of a call. A call within the process has no connection.</summary>
+    public Func<ServerCallContext, CancellationToken> FindDisconnection { get; init; } = static _ => new CancellationToken(canceled: true);
 
     public override Task<Empty> Hello(Empty request, ServerCallContext context) => Task.FromResult(request);
 
     public override Task<CreateInstanceResponse> StartInstance(CreateInstanceRequest request, ServerCallContext context) =>
-        RunAsync(() => Changes.StartAsync(request), mayRepeat: false);
+        RunAsync(() => _changes.StartAsync(request), mayRepeat: false);
 
     public override Task<RestartInstanceResponse> RestartInstance(RestartInstanceRequest request, ServerCallContext context) =>
-        RunAsync(() => Changes.RestartAsync(request, context.CancellationToken), mayRepeat: false);
+        RunAsync(() => _changes.RestartAsync(request, context.CancellationToken), mayRepeat: false);
 
     public override Task<PurgeInstancesResponse> PurgeInstances(PurgeInstancesRequest request, ServerCallContext context) =>
-        RunAsync(() => Changes.PurgeAsync(request, context.CancellationToken));
+        RunAsync(() => _changes.PurgeAsync(request, context.CancellationToken));
 
     public override Task<RaiseEventResponse> RaiseEvent(RaiseEventRequest request, ServerCallContext context) =>
         SendAsync<RaiseEventResponse>(request.InstanceId, new(EventTypes.Raised) { Name = request.Name, Data = request.Input });
@@ -52,7 +67,7 @@ internal sealed class TaskHubService(Hub hub) : TaskHubSidecarService.TaskHubSid
         {
             try
             {
-                await hub.AcceptAsync(id, new(EventTypes.Terminated) { Data = request.Reason });
+                await _hub.AcceptAsync(id, new(EventTypes.Terminated) { Data = request.Reason });
             }
             catch (CsmrException)
             {
@@ -67,10 +82,10 @@ internal sealed class TaskHubService(Hub hub) : TaskHubSidecarService.TaskHubSid
         RunAsync(() => _reads.GetAsync(request, context.CancellationToken));
 
     public override Task<GetInstanceResponse> WaitForInstanceStart(GetInstanceRequest request, ServerCallContext context) =>
-        RunAsync(() => _reads.WaitAsync(request, "ifStarted", context.CancellationToken));
+        RunAsync(() => _reads.WaitAsync(request, "ifStarted", context));
 
     public override Task<GetInstanceResponse> WaitForInstanceCompletion(GetInstanceRequest request, ServerCallContext context) =>
-        RunAsync(() => _reads.WaitAsync(request, "ifEnded", context.CancellationToken));
+        RunAsync(() => _reads.WaitAsync(request, "ifEnded", context));
 
     public override Task<QueryInstancesResponse> QueryInstances(QueryInstancesRequest request, ServerCallContext context) =>
         RunAsync(() => _reads.QueryAsync(request.Query ?? new InstanceQuery(), context.CancellationToken));
@@ -84,31 +99,32 @@ internal sealed class TaskHubService(Hub hub) : TaskHubSidecarService.TaskHubSid
 
     public override Task GetWorkItems(
         GetWorkItemsRequest request, IServerStreamWriter<WorkItem> responseStream, ServerCallContext context) =>
-        new WorkerStream(hub, request).RunAsync(responseStream, context.CancellationToken);
+        new WorkerStream(_hub, _histories, request, FindDisconnection(context)).RunAsync(responseStream, context.CancellationToken);
 
     public override Task<CompleteTaskResponse> CompleteOrchestratorTask(OrchestratorResponse request, ServerCallContext context) =>
-        RunEmptyAsync<CompleteTaskResponse>(() =>
+        RunEmptyAsync<CompleteTaskResponse>(async () =>
         {
-            var token = ReadToken(request.CompletionToken);
-            return _chunks.Add(request, out var whole) ? Task.CompletedTask
-                : whole is null or { RequiresHistory: true } ? hub.Held.GiveBackAsync(token)
-                : hub.Completions.FinishTurnAsync(token, TurnResults.Read(whole), context.CancellationToken);
+            var token = await ReadTokenAsync(request.CompletionToken, request.InstanceId, taskId: null);
+            if (!_chunks.Add(request, out var whole))
+            {
+                await FinishTurnAsync(token, whole, context.CancellationToken);
+            }
         });
 
     public override Task<CompleteTaskResponse> CompleteActivityTask(ActivityResponse request, ServerCallContext context) =>
-        RunEmptyAsync<CompleteTaskResponse>(() => hub.Completions.FinishTaskAsync(
-            ReadToken(request.CompletionToken),
+        RunEmptyAsync<CompleteTaskResponse>(async () => await _hub.Completions.FinishTaskAsync(
+            await ReadTokenAsync(request.CompletionToken, request.InstanceId, request.TaskId),
             request.FailureDetails is null ? new(EventTypes.TaskCompleted) { Data = request.Result }
                 : new(EventTypes.TaskFailed) { Failure = Values.ToJson(request.FailureDetails) },
             context.CancellationToken));
 
     public override Task<AbandonOrchestrationTaskResponse> AbandonTaskOrchestratorWorkItem(
         AbandonOrchestrationTaskRequest request, ServerCallContext context) =>
-        RunEmptyAsync<AbandonOrchestrationTaskResponse>(() => hub.Held.GiveBackAsync(ReadToken(request.CompletionToken)));
+        RunEmptyAsync<AbandonOrchestrationTaskResponse>(() => AbandonAsync(request.CompletionToken));
 
     public override Task<AbandonActivityTaskResponse> AbandonTaskActivityWorkItem(
         AbandonActivityTaskRequest request, ServerCallContext context) =>
-        RunEmptyAsync<AbandonActivityTaskResponse>(() => hub.Held.GiveBackAsync(ReadToken(request.CompletionToken)));
+        RunEmptyAsync<AbandonActivityTaskResponse>(() => AbandonAsync(request.CompletionToken));
 
     public override Task<CreateTaskHubResponse> CreateTaskHub(CreateTaskHubRequest request, ServerCallContext context) =>
         request.RecreateIfExists ? throw NotServed(OneHub) : Task.FromResult(new CreateTaskHubResponse());
@@ -117,7 +133,7 @@ internal sealed class TaskHubService(Hub hub) : TaskHubSidecarService.TaskHubSid
         throw NotServed(OneHub);
 
     public override Task<RewindInstanceResponse> RewindInstance(RewindInstanceRequest request, ServerCallContext context) =>
-        throw NotServed("CSMR does not rewind a workflow, because it never rewrites a history. Restart the workflow instead.");
+        RunEmptyAsync<RewindInstanceResponse>(() => _changes.RewindAsync(request), mayRepeat: false);
 
     public override Task<SignalEntityResponse> SignalEntity(SignalEntityRequest request, ServerCallContext context) =>
         throw NotServed(NoEntities);
@@ -137,6 +153,49 @@ internal sealed class TaskHubService(Hub hub) : TaskHubSidecarService.TaskHubSid
         AbandonEntityTaskRequest request, ServerCallContext context) =>
         throw NotServed(NoEntities);
 
+    private Task FinishTurnAsync(WorkToken token, OrchestratorResponse? whole, CancellationToken gone)
+    {
+        if (whole is null or { RequiresHistory: true })
+        {
+            var reason = whole is null
+                ? "A part of the worker's answer has reached another gateway, or none."
+                : "The worker lacks its history.";
+            return _hub.Held.GiveBackAsync(token, new FailedTake(reason));
+        }
+
+        var result = TurnResults.Read(whole);
+        if (result.Actions.Any(static one => one.Type is EventTypes.Ended or EventTypes.Continued))
+        {
+            _histories.Forget(token.Id.Instance);
+        }
+
+        return _hub.Completions.FinishTurnAsync(token, result, gone);
+    }
+
+    private async Task AbandonAsync(string token) =>
+        await _hub.Held.GiveBackAsync(await ReadTokenAsync(token, instance: "", taskId: null), FailedTake.Abandoned);
+
+    /// <summary>WF8: an SDK that sends no token back can finish nothing. So its work gets that reason.</summary>
+    /// <param name="taskId">Null for a turn.</param>
+    private async Task<WorkToken> ReadTokenAsync(string text, string instance, int? taskId)
+    {
+        if (WorkToken.Parse(text) is { } token)
+        {
+            return token;
+        }
+
+        if (_hub.Held.ListOf(instance).FirstOrDefault(IsMeant) is { } work)
+        {
+            // Its activity has run, so it gets only few takes.
+            await _hub.Held.GiveBackAsync(work.Token, new FailedTake(NoToken, IsLost: true) { IsFaultOfWorker = true });
+        }
+
+        throw Of(StatusCode.InvalidArgument, NoToken);
+
+        bool IsMeant(TakenWork held) =>
+            taskId is null ? held.Type.Kind == WorkKind.Turn : held.Type.Kind == WorkKind.Activity && held.Task.Id == taskId;
+    }
+
     private Task<T> SendAsync<T>(string instance, WorkflowEvent sent)
-        where T : new() => RunEmptyAsync<T>(() => hub.AcceptAsync(instance, sent), mayRepeat: sent.Type != EventTypes.Raised);
+        where T : new() => RunEmptyAsync<T>(() => _hub.AcceptAsync(instance, sent), mayRepeat: sent.Type != EventTypes.Raised);
 }

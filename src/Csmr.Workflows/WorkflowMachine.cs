@@ -11,7 +11,7 @@ namespace Csmr.Workflows;
 /// <summary>The <c>workflow</c> machine: the instances of Durable Task, each with its history and the work that it waits for.</summary>
 public sealed class WorkflowMachineType : IStateMachineType
 {
-    private static readonly WorkflowOperation[] All = [.. ClientOperations.All, .. HubOperations.All];
+    private static readonly WorkflowOperation[] All = [.. ClientOperations.All, .. HubOperations.All, .. OperatorOperations.All];
 
     private static readonly MachineDefinition Machine = new(
         Receiver.Workflow,
@@ -40,7 +40,7 @@ internal sealed class WorkflowMachine(WorkflowSettings settings)
     private WorkflowState _state = new();
     private int _level = Levels.RunsWorkflows;
 
-    public long DueAtMs => _state.Indexes.DueAtMs;
+    public long DueAtMs => _state.Indexes.FindDueTime(settings.GetExpiryDelayMs(_state.Chosen));
 
     public Outbox Outbox => _state.Outbox;
 
@@ -51,32 +51,38 @@ internal sealed class WorkflowMachine(WorkflowSettings settings)
     // An event for an instance that is missing is retried, because its start may be on another way.
     public MessageFailure? Receive(Message message, in ApplyContext context)
     {
-        var outcome = new Instance(_state, settings, message.To.Key, context.TimeMs).Accept(WorkflowEvent.Read(message.Body));
+        var arrived = WorkflowEvent.Read(message.Body);
+        if (_level < Levels.EndsWorkflows && EventTypes.IsOfLevel10(arrived.Type))
+        {
+            return new MessageFailure($"The receiver's group has not reached level {Levels.EndsWorkflows} yet.", IsTemporary: true);
+        }
+
+        var outcome = new Instance(_state, settings, message.To.Key, context.TimeMs) { Level = _level }.Accept(arrived);
         return outcome.IsDone ? null : MessageFailure.Of(outcome, isTemporary: false);
     }
 
     public Footprint FootprintOf(Invocation invocation) => invocation.Operation switch
     {
         { IsHint: true } => Footprint.None,
-        { KeyParameters: [] } => Footprint.Of(new FootprintItem("", FootprintItem.End, IsWrite: false)),
+        { KeyParameters: [] } whole => Footprint.Of(new FootprintItem("", FootprintItem.End, whole.Access == OperationAccess.Update)),
         { Access: OperationAccess.Read } => Footprint.Read(invocation[0].AsString()),
         _ => Footprint.Write(invocation[0].AsString()),
     };
 
-    public IEnumerable<Invocation> FindDue(long nowMs) =>
-        _state.Indexes.ListDueKeys(nowMs).Select(static key => new Invocation(HubOperations.Wake, [Value.Of(key)]));
+    public IEnumerable<Invocation> FindDue(long nowMs) => _state.Indexes.ListDueKeys(nowMs, settings.GetExpiryDelayMs(_state.Chosen))
+        .Select(static key => new Invocation(HubOperations.Wake, [Value.Of(key)]));
 
     public void Snapshot(IBufferWriter<byte> output) => WorkflowCodec.Write(_state, output);
 
     public IStateView Capture() => new View(_state.Copy());
 
-    public void Restore(ReadOnlyMemory<byte> snapshot) => _state = WorkflowCodec.Read(snapshot);
+    public void Restore(ReadOnlyMemory<byte> snapshot) => _state = WorkflowCodec.Read(snapshot, _level);
 
     public IEnumerable<StateItem> CaptureItems() => WorkflowCodec.ListItems(_state.Copy(), "", to: null);
 
     public IEnumerable<StateItem> ItemsIn(string from, string? to) => WorkflowCodec.ListItems(_state, from, to);
 
-    public void Take(StateItem item) => WorkflowCodec.Take(item, _state);
+    public void Take(StateItem item) => WorkflowCodec.Take(item, _state, _level);
 
     public void Forget(string key)
     {
@@ -84,8 +90,12 @@ internal sealed class WorkflowMachine(WorkflowSettings settings)
         Outbox.RemoveAfter(key, 0);
     }
 
-    public void Succeed(IStateMachine former) =>
-        _state.LastNumber = Math.Max(_state.LastNumber, ((WorkflowMachine)former)._state.LastNumber);
+    public void Succeed(IStateMachine former)
+    {
+        var before = ((WorkflowMachine)former)._state;
+        _state.LastNumber = Math.Max(_state.LastNumber, before.LastNumber);
+        _state.Chosen = _state.Chosen.OrLater(before.Chosen);
+    }
 
     /// <summary>Executes the update on a copy, which costs little, to see which rows it replaces.</summary>
     public ReadOnlyMemory<byte> Save(Invocation invocation, in ApplyContext context)
@@ -93,18 +103,19 @@ internal sealed class WorkflowMachine(WorkflowSettings settings)
         var trial = _state.Copy();
         trial.Replaced = [];
         Apply(trial, invocation, context.TimeMs);
-        return WorkflowCodec.Save(invocation[0].AsString(), _state.LastNumber, trial.Replaced);
+        return WorkflowCodec.Save(GetKey(invocation), _state, hasKey: invocation.Operation.KeyParameters.Count > 0, trial.Replaced);
     }
 
-    public void PutBack(ReadOnlyMemory<byte> saved) => WorkflowCodec.PutBack(saved, _state);
+    public void PutBack(ReadOnlyMemory<byte> saved) => WorkflowCodec.PutBack(saved, _state, _level);
 
     /// <inheritdoc cref="RowIndexes.CheckIndexes"/>
     public void CheckIndexes() => _state.Indexes.CheckIndexes(_state.ListFrom(""));
 
+    private static string GetKey(Invocation invocation) => invocation.Operation.KeyParameters.Count > 0 ? invocation[0].AsString() : "";
+
     private Outcome Apply(WorkflowState state, Invocation invocation, long nowMs)
     {
-        var key = invocation.Operation.KeyParameters.Count > 0 ? invocation[0].AsString() : "";
-        var instance = new Instance(state, settings, key, nowMs) { Level = _level };
+        var instance = new Instance(state, settings, GetKey(invocation), nowMs) { Level = _level };
         return WorkflowMachineType.Operations[invocation.Operation.Name].Apply(instance, invocation);
     }
 

@@ -10,7 +10,8 @@ public sealed class LoopTests
 {
     private const string Loop = "BackgroundLoop";
 
-    private static readonly string[] Projects = ["src/Csmr.Gateway", "src/Csmr.Grains", "src/Csmr.Hosting", "src/Csmr.Server"];
+    private static readonly string[] Projects =
+        ["src/Csmr.Gateway", "src/Csmr.Grains", "src/Csmr.Hosting", "src/Csmr.Server", "src/Csmr.TaskHub"];
 
     private static readonly ClassDeclarationSyntax[] Classes =
         [.. Projects.SelectMany(ProjectFiles.Sources).SelectMany(static file => Parse(File.ReadAllText(Repository.At(file))))];

@@ -181,7 +181,7 @@ tests:
         alertname: CsmrDeadMessages
         exp_alerts:
           - exp_labels: {severity: warning, namespace: shop, job: csmr, group: orders}
-            exp_annotations: {summary: 'The entities of group orders have 2 dead messages.'}
+            exp_annotations: {summary: 'Group orders has 2 dead messages.'}
       - eval_time: 10m
         alertname: CsmrMessagesOld
         exp_alerts:
@@ -247,6 +247,8 @@ tests:
       - {series: 'csmr_workflow_instances{namespace="shop", job="csmr", group="flows.0", silo="n1", status="failed"}', values: '2x20'}
       - {series: 'csmr_workflow_instances{namespace="shop", job="csmr", group="flows.1", silo="n1", status="failed"}', values: '0x20'}
       - {series: 'csmr_workflow_instances{namespace="shop", job="csmr", group="flows.1", silo="n1", status="running"}', values: '9x20'}
+      - {series: 'csmr_workflow_stuck_work{namespace="shop", job="csmr", group="flows.0", silo="n1"}', values: '3x20'}
+      - {series: 'csmr_workflow_stuck_work{namespace="shop", job="csmr", group="flows.1", silo="n1"}', values: '0x7 1 1 0x10'}
       - {series: 'csmr_workflow_oldest_work_age_seconds{namespace="shop", job="csmr", group="flows.0", silo="n1"}', values: '15x20'}
       - {series: 'csmr_workflow_oldest_work_age_seconds{namespace="shop", job="csmr", group="flows.1", silo="n1"}', values: '0+60x20'}
     alert_rule_test:
@@ -264,6 +266,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: shop, job: csmr, group: flows.1}
             exp_annotations: {summary: 'A workflow of group flows.1 has waited for a worker for more than a minute.'}
+      - eval_time: 9m
+        alertname: CsmrWorkflowsStuck
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, job: csmr, group: flows.0}
+            exp_annotations: {summary: 'Workers take 3 steps of group flows.0 again and again, without a result.'}
 
   - name: the workers of one queue and of one schedule have stopped, and the others keep up
     interval: 1m

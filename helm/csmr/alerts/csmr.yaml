@@ -161,7 +161,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'The entities of group {{ $labels.group }} have {{ $value }} dead messages.'
+          summary: 'Group {{ $labels.group }} has {{ $value }} dead messages.'
       - alert: CsmrMessagesOld
         expr: max by (namespace, job, group) (csmr_outbox_oldest_message_age_seconds) > 60
         for: 5m
@@ -192,6 +192,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'A workflow of group {{ $labels.group }} has waited for a worker for more than a minute.'
+      - alert: CsmrWorkflowsStuck
+        expr: max by (namespace, job, group) (csmr_workflow_stuck_work) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Workers take {{ $value }} steps of group {{ $labels.group }} again and again, without a result.'
       - alert: CsmrScheduleLate
         expr: max by (namespace, job, group) (csmr_schedule_lateness_seconds) > 600
         for: 5m

@@ -68,7 +68,7 @@ internal sealed class ValueFormat
     /// <summary>Reads a value that may have waited while its class has changed.</summary>
     /// <exception cref="JsonException">It would not be the value that was written.</exception>
     public object? ReadWaiting(JsonElement json, Type type) => (FindFlaw(type) ?? RenamedMembers.Find(json, Describe(type))) is { } flaw
-        ? throw new JsonException(flaw)
+        ? throw new PayloadMisfitException(flaw)
         : json.Deserialize(type, Reading);
 
     /// <summary>Writes a value for a reader whose type is not known. It may be a base class.</summary>

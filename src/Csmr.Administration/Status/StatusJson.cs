@@ -52,6 +52,8 @@ public sealed class UntypedAttribute : Attribute;
 [JsonSerializable(typeof(WorkflowsAnswer))]
 [JsonSerializable(typeof(WorkflowAnswer))]
 [JsonSerializable(typeof(WorkflowChangeAnswer))]
+[JsonSerializable(typeof(WorkflowPurgeAnswer))]
+[JsonSerializable(typeof(WorkflowSettingsAnswer))]
 [JsonSerializable(typeof(OperationsAnswer))]
 [JsonSerializable(typeof(ReplicationSetAnswer))]
 [JsonSerializable(typeof(CheckpointsAnswer))]

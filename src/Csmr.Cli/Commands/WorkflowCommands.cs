@@ -7,7 +7,7 @@ namespace Csmr.Cli.Commands;
 /// <summary><c>csmr workflows</c> (docs/use/cli.md).</summary>
 internal static class WorkflowCommands
 {
-    private const string Route = "/v1/cluster/workflows";
+    public const string Route = "/v1/cluster/workflows";
 
     public static Command Create(Screen screen) => new("workflows", "Shows and changes the instances of workflows.")
     {
@@ -15,10 +15,31 @@ internal static class WorkflowCommands
         Show(screen),
         Raise(screen),
         Terminate(screen),
-        Pause(screen, "suspend", "Lets the events of an instance wait.", "is suspended", "is suspended already, or has ended"),
-        Pause(screen, "resume", "Lets a suspended instance go on.", "goes on", "is not suspended"),
-        Purge(screen),
+        Steer(screen, "suspend", "Lets the events of an instance wait.", "is suspended", "is suspended already, or has ended"),
+        Steer(screen, "resume", "Lets a suspended instance go on.", "goes on", "is not suspended"),
+        Steer(screen, "rewind", "Lets a failed instance go on, and retries the steps that have failed.", "goes on", "has not failed"),
+        WorkflowPurgeCommand.Create(screen),
+        Configure(screen),
     };
+
+    public static async Task<int> SendAsync(Screen screen, Change change, object body, CancellationToken cancellation)
+    {
+        var request = GatewayRequest.Post($"{Route}/{change.Verb}", body);
+        var (answer, outcome) = await Gateway.AskAsync<WorkflowChangeAnswer>(screen, change.Url, request, cancellation);
+        if (outcome is null)
+        {
+            return answer.Tell(screen);
+        }
+
+        if (!outcome.Changed)
+        {
+            screen.Tell($"csmr: {change.Key} {change.Obstacle}. Nothing was changed.");
+            return ExitCode.Bad;
+        }
+
+        screen.Print($"{change.Key} {change.Done}");
+        return ExitCode.Good;
+    }
 
     private static Argument<string> CreateId() => new("ID") { Description = "The id of the instance." };
 
@@ -49,7 +70,7 @@ internal static class WorkflowCommands
     {
         var (id, url, isJson) = (CreateId(), GatewayAddress.Option(), CallOptions.JsonOption());
         var from = new Option<long>("--from") { Description = "Begin at this event. The last line of a page has the next one." };
-        var command = new Command("show", "Shows an instance with its failure and its history.") { id, from, isJson, url };
+        var command = new Command("show", "Shows an instance with its failure, its open work and its history.") { id, from, isJson, url };
         command.SetAction((result, cancellation) => Gateway.ShowAsync<WorkflowAnswer>(
             screen,
             result.GetRequiredValue(url),
@@ -78,20 +99,21 @@ internal static class WorkflowCommands
     private static Command Terminate(Screen screen)
     {
         var (id, url, confirmation) = (CreateId(), GatewayAddress.Option(), new Confirmation(screen));
-        var isRecursive = new Option<bool>("--recursive") { Description = "Terminate its children too." };
+        var isRecursive = new Option<bool>("--recursive") { Description = "Terminate its descendants too, also if it has ended itself." };
         var reason = new Option<string?>("--reason") { Description = "A text that becomes the output of the instance." };
         var command = new Command("terminate", "Ends an instance at once.") { id, isRecursive, reason, confirmation.Yes, url };
         command.SetAction((result, cancellation) =>
         {
-            var change = new Change(result.GetRequiredValue(url), "terminate", result.GetRequiredValue(id), "is terminated", "has ended");
+            var done = result.GetValue(isRecursive) ? "is terminated or had ended, and its descendants follow" : "is terminated";
+            var change = new Change(result.GetRequiredValue(url), "terminate", result.GetRequiredValue(id), done, "has ended");
             var body = new { key = change.Key, output = result.GetValue(reason), recursive = result.GetValue(isRecursive) };
-            var loss = $"This ends {change.Key}{(body.recursive ? " and its children" : "")} at {change.Url}. No further step runs.";
+            var loss = $"This ends {change.Key}{(body.recursive ? " and its descendants" : "")} at {change.Url}. No further step runs.";
             return confirmation.RunAsync(result, loss, () => SendAsync(screen, change, body, cancellation), cancellation);
         });
         return command;
     }
 
-    private static Command Pause(Screen screen, string verb, string description, string done, string obstacle)
+    private static Command Steer(Screen screen, string verb, string description, string done, string obstacle)
     {
         var (id, url) = (CreateId(), GatewayAddress.Option());
         var reason = new Option<string?>("--reason") { Description = "A note for the history." };
@@ -104,40 +126,29 @@ internal static class WorkflowCommands
         return command;
     }
 
-    private static Command Purge(Screen screen)
+    private static Command Configure(Screen screen)
     {
-        var (id, url, confirmation) = (CreateId(), GatewayAddress.Option(), new Confirmation(screen));
-        var command = new Command("purge", "Deletes an instance that has ended.") { id, confirmation.Yes, url };
+        var (url, isJson, confirmation) = (GatewayAddress.Option(), CallOptions.JsonOption(), new Confirmation(screen));
+        var keep = new Option<long?>("--keep-seconds") { Description = "The time for which an instance stays after its end." };
+        var history = new Option<long?>("--history-bytes-max") { Description = "The most bytes of the events of one execution." };
+        var command = new Command("configure", "Changes the settings of all instances. Without an option, it shows them.")
+        {
+            keep, history, isJson, confirmation.Yes, url,
+        };
         command.SetAction((result, cancellation) =>
         {
-            var change = new Change(result.GetRequiredValue(url), "purge", result.GetRequiredValue(id), "is purged", "does not exist");
-            var loss = $"This deletes {change.Key} and its history at {change.Url}.";
-            return confirmation.RunAsync(result, loss, RunAsync, cancellation);
+            const string Path = $"{Route}/settings";
+            var body = new { keepSeconds = result.GetValue(keep), historyBytesMax = result.GetValue(history) };
+            var request = body is { keepSeconds: null, historyBytesMax: null } ? GatewayRequest.Get(Path) : GatewayRequest.Post(Path, body);
+            var loss = $"This deletes the instances at {result.GetRequiredValue(url)} that ended more than {body.keepSeconds} s ago.";
+            return body.keepSeconds is null ? RunAsync() : confirmation.RunAsync(result, loss, RunAsync, cancellation);
 
-            Task<int> RunAsync() => SendAsync(screen, change, new { key = change.Key }, cancellation);
+            Task<int> RunAsync() => Gateway.ShowAsync<WorkflowSettingsAnswer>(
+                screen, result.GetRequiredValue(url), request, result.GetValue(isJson), WorkflowText.PrintSettings, cancellation);
         });
         return command;
     }
 
-    private static async Task<int> SendAsync(Screen screen, Change change, object body, CancellationToken cancellation)
-    {
-        var request = GatewayRequest.Post($"{Route}/{change.Verb}", body);
-        var (answer, outcome) = await Gateway.AskAsync<WorkflowChangeAnswer>(screen, change.Url, request, cancellation);
-        if (outcome is null)
-        {
-            return answer.Tell(screen);
-        }
-
-        if (!outcome.Changed)
-        {
-            screen.Tell($"csmr: {change.Key} {change.Obstacle}. Nothing was changed.");
-            return ExitCode.Bad;
-        }
-
-        screen.Print($"{change.Key} {change.Done}");
-        return ExitCode.Good;
-    }
-
     /// <summary>A request. The last two members say what is true of the instance if the request has changed it, or has not.</summary>
-    private sealed record Change(string Url, string Verb, string Key, string Done, string Obstacle);
+    public sealed record Change(string Url, string Verb, string Key, string Done, string Obstacle);
 }

@@ -17,6 +17,12 @@ internal static class WorkflowText
             screen.Print($"  {work.Kind} {Name(work.Name, work.Version)}: {work.Count} ready since {Format(work.SinceMs)}");
         }
 
+        if (answer.Stuck is { } stuck)
+        {
+            screen.Print($"stuck steps: {stuck.Count}");
+            PrintWork(screen, stuck.Oldest, static work => $"{work.Instance}: ");
+        }
+
         if (answer.Instances.Count > 0)
         {
             Columns.Print(screen, [["ID", "WORKFLOW", "STATUS", "STARTED", "CHANGED"], .. answer.Instances.Select(ToRow)]);
@@ -47,10 +53,31 @@ internal static class WorkflowText
         }
 
         PrintFailure(screen, one.Failure);
+        PrintWork(screen, answer.Work ?? [], static _ => "open: ");
         PrintHistory(screen, answer.Events);
         if (answer.Next is { } next)
         {
             screen.Print($"more: add --from={next}");
+        }
+    }
+
+    public static void PrintSettings(Screen screen, WorkflowSettingsAnswer answer)
+    {
+        screen.Print($"keepSeconds: {answer.KeepSeconds}");
+        screen.Print($"historyBytesMax: {answer.HistoryBytesMax}");
+    }
+
+    private static void PrintWork(Screen screen, IEnumerable<OpenWork> open, Func<OpenWork, string> begin)
+    {
+        foreach (var work in open)
+        {
+            var title = $"{work.Kind} {(work.Id is { } id ? $"#{id} " : "")}{Name(work.Name, work.Version)}";
+            var state = work.NextAtMs is { } atMs ? $"paused until {Format(atMs)}" : work.State;
+            screen.Print($"  {begin(work)}{title}, {state}, offered {Format(work.SinceMs)}, takes: {work.Takes}");
+            if (work.Reason is { } reason)
+            {
+                screen.Print($"    {work.FailedTakes} without a result: {reason}");
+            }
         }
     }
 
@@ -83,6 +110,7 @@ internal static class WorkflowText
             [
                 isNumbered ? $"#{step.Id}" : null,
                 isNumbered ? step.Name ?? names[step.Id].FirstOrDefault() : step.Name,
+                step.Undone == true ? "(rewound)" : null,
                 step.Status,
                 step.Instance is { } other ? $"({other})" : null,
                 step is { Type: "timer-created", DueMs: { } dueMs } ? $"for {Format(dueMs)}" : null,

@@ -8,16 +8,24 @@ internal interface IWorkflowHost
 
     TimeProvider Time { get; }
 
+    /// <summary>The level of the cluster. Its groups have it, or are being raised to it.</summary>
+    int Level => Levels.Newest;
+
     /// <summary>Calls an operation of the machine <c>workflow</c>, or one that workflows may call.</summary>
     /// <param name="operation">Its name.</param>
     /// <param name="arguments">A JSON object.</param>
-    /// <param name="waits">Whether to wait some seconds for an answer that is not empty.</param>
+    /// <param name="waits">Whether to wait some seconds for an answer that is not empty. Such a wait takes no client's place.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<CallResult> CallAsync(string operation, byte[] arguments, bool waits, CancellationToken cancellationToken);
 
     /// <summary>Whether a rollout is under way, so that other servers may know other operations and arguments than this one.</summary>
     Task<bool> HasOtherBuildsAsync() => Task.FromResult(false);
+
+    /// <summary>Counts a defect that a task hub has met, for the alert on background work.</summary>
+    void CountDefect()
+    {
+    }
 }
 
 /// <summary>The service with the workflows.</summary>

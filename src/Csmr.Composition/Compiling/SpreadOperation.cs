@@ -55,6 +55,8 @@ internal sealed record SpreadOperation(
             SpreadKind.IndexCount => [Gather(Gathering.Count, 0, steps.Add("", Operation, Given).Select(static fields => fields[0]))],
             SpreadKind.Count => Count(steps),
             SpreadKind.Deletion => Delete(steps),
+            SpreadKind.Everywhere =>
+                [Gather(Gathering.Count, 0, steps.Add("", Operation, Given, mayBeRefused: false).Select(static fields => fields[0]))],
             SpreadKind.Lookup =>
                 [Gather(Gathering.Found, 0, [Given("keys"), .. steps.Add("", Operation, Given).Select(static one => one[0])])],
             _ => ForItems(steps),

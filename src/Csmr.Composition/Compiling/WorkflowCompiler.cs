@@ -51,7 +51,8 @@ internal sealed class WorkflowCompiler(Plan plan, CompilationContext context, Se
             return null;
         }
 
-        var own = Machine.Operations.Where(static operation => operation.IsInternal).SelectMany(operation => ListPlans(operation, router));
+        var spread = offered.Select(static operation => operation!.Spread).FirstOrDefault(static one => one is not null);
+        var own = Machine.Operations.Where(static operation => operation.IsInternal).SelectMany(one => ListPlans(one, router, spread));
         var record = Plain(Machine.Find(WorkflowSteps.Record)!, router).Steps[0];
         OperationPlan[] called = [.. node.Calls.SelectMany(Find).DistinctBy(static operation => operation.FullName)];
         var calls = ListNames(called)
@@ -63,9 +64,22 @@ internal sealed class WorkflowCompiler(Plan plan, CompilationContext context, Se
         };
     }
 
-    private IEnumerable<OperationPlan> ListPlans(OperationDefinition operation, Router router) => operation.IsHint
-        ? _groups.Select(one => Plain(operation, new SingleRouter(one.Id)) with { Name = WorkflowSteps.NameHint(operation.Name, one.Id) })
-        : [Plain(operation, router)];
+    private IEnumerable<OperationPlan> ListPlans(OperationDefinition operation, Router router, SpreadOperation? spread)
+    {
+        if (operation.IsHint)
+        {
+            return _groups.Select(group =>
+                Plain(operation, new SingleRouter(group.Id)) with { Name = WorkflowSteps.NameHint(operation.Name, group.Id) });
+        }
+
+        var plain = Plain(operation, router);
+        if (operation.Spread is not null && spread is not null)
+        {
+            return [(spread with { Plain = plain }).ToPlan(node.Name.Value)!];
+        }
+
+        return operation.Name == WorkflowSteps.Accept ? [plain, plain with { Name = WorkflowSteps.AcceptData }] : [plain];
+    }
 
     private OperationPlan Plain(OperationDefinition operation, Router router) =>
         SingleStepPlans.Of(node.Name.Value, operation, _groups[0].Settings, router, hasKeys: !operation.IsHint);

@@ -9,7 +9,7 @@ public sealed record WorkflowPlan(
     string Service, IReadOnlyList<GroupId> Groups, IReadOnlyList<OperationPlan> Operations, IReadOnlyList<OperationPlan> Calls)
 {
     /// <summary>The most bytes of the arguments of a call. The machine has lower limits, and names them.</summary>
-    public const int ArgumentsBytesMax = 6 << 20;
+    public const int ArgumentsBytesMax = WorkflowSteps.ArgumentsBytesMax;
 
     /// <summary>The operations that workflows may call, each once, as the manifest names them.</summary>
     public required IReadOnlyList<string> FullNames { get; init; }

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Csmr.Administration.Status;
-using Csmr.Client;
 using Csmr.Client.Hosting;
 using Csmr.Gateway.Access;
 using Csmr.Gateway.Hosting;
@@ -15,9 +14,10 @@ namespace Csmr.Gateway.Workflows;
 /// <summary>The routes with which an operator sees and changes workflows. The manifest need not expose their service.</summary>
 internal sealed class WorkflowRoutes(IWorkflowHost host)
 {
+    public const string NoKey = "'key' is missing: give the id of the instance";
+
     private const int LimitDefault = 100;
     private const int ReadyTypesMax = 20;
-    private const string NoKey = "'key' is missing: give the id of the instance";
 
     private static readonly ParameterDefinition Limit = Optional("limit", ValueType.Long) with { Minimum = 1, Maximum = 1000 };
 
@@ -33,34 +33,27 @@ internal sealed class WorkflowRoutes(IWorkflowHost host)
     public void Map(IEndpointRouteBuilder routes)
     {
         var cluster = routes.MapGroup("/v1/cluster").RequireAdministration(AdministrationArea.Workflows);
-        cluster.MapRead("/workflows", Guard(ListAsync));
-        cluster.MapRead("/workflows/instance", Guard(ShowAsync));
+        cluster.MapRead("/workflows", host.Guard(ListAsync));
+        cluster.MapRead("/workflows/instance", host.Guard(ShowAsync));
         MapChange("raise", "raise-event", Key, ("name", JsonValueKind.String), ("data", JsonValueKind.String));
         MapChange("terminate", "terminate-workflow", Key, ("output", JsonValueKind.String), ("recursive", JsonValueKind.True));
         MapChange("suspend", "suspend-workflow", Key, Reason);
         MapChange("resume", "resume-workflow", Key, Reason);
-        MapChange("purge", "purge-workflow", Key);
+        MapChange("rewind", "rewind-workflow", Key, Reason);
+        new WorkflowPurgeRoutes(host).Map(cluster);
+        new WorkflowSettingsRoutes(host).Map(cluster);
 
         void MapChange(string verb, string operation, params (string, JsonValueKind)[] members) =>
-            cluster.MapPost($"/workflows/{verb}", Guard(context => ChangeAsync(context, operation, members)));
+            cluster.MapPost($"/workflows/{verb}", host.Guard(context => ChangeAsync(context, operation, members)));
     }
 
     private static ParameterDefinition Optional(string name, ValueType type) => new(name, type, "") { IsOptional = true };
 
-    private static Problem Describe(CsmrException failure)
+    // Release 1.2.0 has stored the 0 with which the SDK for JavaScript says "now".
+    private static ListedWorkflow ReadInstance(JsonElement json)
     {
-        var type = failure.Code switch
-        {
-            "workflow.missing" => ProblemTypes.UnknownWorkflow,
-            "workflow.invalid" => ProblemTypes.InvalidArgument,
-            _ => ProblemTypes.Of(failure.Status),
-        };
-        return new Problem(type, failure.Message)
-        {
-            Code = failure.Code,
-            Outcome = failure.Certainty,
-            RetryAfterMs = failure is CsmrUnavailableException ? 1 : 0,
-        };
+        var instance = StatusJson.Read<ListedWorkflow>(json);
+        return instance.StartAtMs > 0 ? instance : instance with { StartAtMs = null };
     }
 
     // A payload is a text in answers and in requests. The machine takes it as a value.
@@ -94,28 +87,6 @@ internal sealed class WorkflowRoutes(IWorkflowHost host)
         }
     }
 
-    private RequestDelegate Guard(RequestDelegate serve) => async context =>
-    {
-        if (host.Workflows is null)
-        {
-            const string Detail = "The manifest has no workflows. Add a service for them: 'workflows: {machine: workflow}'.";
-            await ProblemWriter.WriteAsync(context, new Problem(ProblemTypes.NotFound, Detail));
-            return;
-        }
-
-        try
-        {
-            await serve(context);
-        }
-        catch (CsmrException failure)
-        {
-            await ProblemWriter.WriteAsync(context, Describe(failure));
-        }
-    };
-
-    private Task<CallResult> CallAsync(string operation, byte[] arguments) =>
-        host.CallAsync(operation, arguments, waits: false, CancellationToken.None);
-
     private async Task ListAsync(HttpContext context)
     {
         if (!QueryArguments.TryRead(context.Request.Query, ListQuery, out var given, out var problem))
@@ -131,16 +102,19 @@ internal sealed class WorkflowRoutes(IWorkflowHost host)
             arguments.Member("statuses").BeginList().Value(given[0]).EndList();
         }
 
-        var page = await CallAsync("list-workflows", arguments.EndObject().ToUtf8());
-        var groups = await Task.WhenAll(host.Workflows!.Groups.Select(group => WorkflowCounts.ReadAsync(CallAsync, group)));
+        var page = await host.CallAsync("list-workflows", arguments.EndObject().ToUtf8());
+        var groups = await Task.WhenAll(host.Workflows!.Groups.Select(group => WorkflowCounts.ReadAsync(host.CallAsync, group)));
         var counts = groups.SelectMany(static group => group.Statuses)
             .GroupBy(static pair => pair.Key, static pair => pair.Value)
             .ToDictionary(static same => same.Key, static same => same.Sum());
         await JsonAnswer.WriteRecordAsync(context, new WorkflowsAnswer(
             counts,
             [.. WorkflowCounts.Join(groups.SelectMany(static group => group.Ready)).Take(ReadyTypesMax)],
-            [.. page.Result.EnumerateArray().Select(StatusJson.Read<ListedWorkflow>)],
-            page.Field("next").GetString()));
+            [.. page.Result.EnumerateArray().Select(ReadInstance)],
+            page.Field("next").GetString())
+        {
+            Stuck = WorkflowCounts.Join(groups.Select(static group => group.Stuck), ReadyTypesMax),
+        });
     }
 
     private async Task ShowAsync(HttpContext context)
@@ -153,8 +127,8 @@ internal sealed class WorkflowRoutes(IWorkflowHost host)
 
         var from = given[1].IsNull ? 0 : given[1].AsLong();
         var limit = given[2].IsNull ? LimitDefault : (int)given[2].AsLong();
-        var history = await CallAsync("workflow-history", Begin().Member("from").Number(from).EndObject().ToUtf8());
-        var found = await CallAsync("get-workflow", Begin().Member("withData").Value(Value.Of(true)).EndObject().ToUtf8());
+        var history = await host.CallAsync("workflow-history", Begin().Member("from").Number(from).EndObject().ToUtf8());
+        var found = await host.CallAsync("get-workflow", Begin().Member("withData").Value(Value.Of(true)).EndObject().ToUtf8());
         if (found.Result.ValueKind == JsonValueKind.Null)
         {
             await ProblemWriter.WriteAsync(context, new Problem(ProblemTypes.UnknownWorkflow, "The workflow has just been purged."));
@@ -163,8 +137,12 @@ internal sealed class WorkflowRoutes(IWorkflowHost host)
 
         var events = history.Result.EnumerateArray().Take(limit).Select(StatusJson.Read<WorkflowStep>).ToArray();
         var hasMore = events.Length < history.Result.GetArrayLength() || history.Json.Member("next") is not null;
-        var instance = StatusJson.Read<ListedWorkflow>(found.Result);
-        await JsonAnswer.WriteRecordAsync(context, new WorkflowAnswer(instance, events, hasMore ? from + events.Length : null));
+        var work = host.Level < Levels.EndsWorkflows ? null : await host.CallAsync("list-work", Begin().EndObject().ToUtf8());
+        long? next = hasMore ? from + events.Length : null;
+        await JsonAnswer.WriteRecordAsync(context, new WorkflowAnswer(ReadInstance(found.Result), events, next)
+        {
+            Work = work?.Result.EnumerateArray().Select(WorkflowCounts.ReadOpenWork).ToArray() is [_, ..] open ? open : null,
+        });
 
         JsonBuilder Begin() => new JsonBuilder().BeginObject().Member("key").Value(given[0]);
     }
@@ -182,7 +160,7 @@ internal sealed class WorkflowRoutes(IWorkflowHost host)
             return;
         }
 
-        var answer = await CallAsync(operation, change.Arguments);
+        var answer = await host.CallAsync(operation, change.Arguments);
         await JsonAnswer.WriteRecordAsync(context, new WorkflowChangeAnswer(answer.Result.GetBoolean()));
     }
 

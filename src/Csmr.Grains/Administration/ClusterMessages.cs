@@ -22,7 +22,7 @@ internal sealed class ClusterMessages(Plan plan, IMessageCalls calls) : ICluster
 
         Value[] query = [Value.Of(group), Value.Of(key), Value.Of(number), Value.Of(limit + 1)];
         var operation = listsWaiting ? MessageOperations.ListWaiting : MessageOperations.List;
-        var senders = plan.Groups.Where(static one => one.Definition.IsEntity);
+        var senders = plan.ListSenders();
         var pages = await Task.WhenAll(senders.Select(one => AskAsync(one.Id, operation, query)));
         var failed = pages.SelectMany(static page => page.Failed)
             .DistinctBy(static one => (one.OriginalGroup, one.Sender, one.Number))

@@ -55,7 +55,7 @@ internal sealed class ServiceWatch(
             await (kind switch
             {
                 Measured.Messages => MeasureOutboxesAsync(replica, nowMs),
-                Measured.Workflows => MeasureWorkflowsAsync(nowMs),
+                Measured.Workflows => MeasureWorkflowsAsync(replica, nowMs),
                 _ => MeasureQueuesAsync(replica, nowMs),
             });
         }
@@ -82,13 +82,17 @@ internal sealed class ServiceWatch(
     {
         var captured = await replica.CaptureOutboxesAsync();
         var figures = await Task.Run(() => captured.Outboxes.Measure(nowMs));
-        ServiceGauges.Note(local.Silo, group.Name, kind, [figures]);
-        ServiceGauges.NoteFailingCalls(local.Silo, group.Name, captured.Outboxes.FailingCalls);
+        ServiceGauges.Note(local.Silo, group.Name, Measured.Messages, [figures]);
         local.Outboxes[group] = new OutboxReport(group.Name, nowMs, figures.Failed, figures.WaitMs);
+        if (kind == Measured.Messages)
+        {
+            ServiceGauges.NoteFailingCalls(local.Silo, group.Name, captured.Outboxes.FailingCalls);
+        }
     }
 
-    private async Task MeasureWorkflowsAsync(long nowMs)
+    private async Task MeasureWorkflowsAsync(IReplicaGrain replica, long nowMs)
     {
+        await MeasureOutboxesAsync(replica, nowMs);
         var counts = await WorkflowCounts.ReadAsync(
             (operation, arguments) => workflows.CallAsync(operation, arguments, waits: false, CancellationToken.None), group);
         WorkflowGauges.Note(local.Silo, group.Name, counts, nowMs);

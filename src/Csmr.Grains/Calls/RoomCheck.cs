@@ -37,7 +37,9 @@ internal sealed class RoomCheck(GroupClient groups, TimeProvider clock)
 
         var steps = ListSteps(call);
         Shortage? shortage = null;
-        var adding = steps.Where(static step => RoomRules.MayAdd(step.Group.Group.Definition, step.Operation, step.Group.Leaders.Level));
+        var adding = call.Plan is { Service: WorkflowSteps.Service, Name: WorkflowSteps.AcceptData }
+            ? steps
+            : steps.Where(static step => RoomRules.MayAdd(step.Group.Group.Definition, step.Operation, step.Group.Leaders.Level));
         foreach (var group in adding.Select(static step => step.Group).Distinct())
         {
             shortage = Shortage.Worse(shortage, await FindAsync(group));

@@ -44,8 +44,13 @@ internal sealed class WaitingCalls(GroupClient groups, GatewayOptions options, T
     /// <summary>Makes a call until its answer is another one, the call has changed state, or its time is over.</summary>
     /// <returns>The answer: the unwanted one if there was no other in time.</returns>
     public Task<InvocationReply> RunAsync(
-        Call call, InvocationRequest request, Func<Call, ValueTask<InvocationReply>> run, CancellationToken cancellationToken) =>
-        AdmitAsync(() => WaitAsync(call, request, run, cancellationToken));
+        Call call, InvocationRequest request, Func<Call, ValueTask<InvocationReply>> run, CancellationToken cancellationToken)
+    {
+        // WF11: a task hub limits its own waits. Clients must not take the place with which it finds work.
+        return call.Plan.Service == WorkflowSteps.Service
+            ? WaitAsync(call, request, run, cancellationToken)
+            : AdmitAsync(() => WaitAsync(call, request, run, cancellationToken));
+    }
 
     /// <summary>Makes a call that may wait, unless too many wait already.</summary>
     public async Task<InvocationReply> AdmitAsync(Func<Task<InvocationReply>> call)

@@ -15,12 +15,18 @@ internal sealed class WorkflowHost(
     Plan plan, CallRunner calls, KnownLocations locations, IOptions<GatewayOptions> options, IClusterView view, TimeProvider clock,
     ISiloLevel level) : IWorkflowHost
 {
-    private readonly WorkflowBinding? _binding = WorkflowBinding.Of(plan, locations, options.Value.Limits, clock, level);
+    private const string LoopName = "task-hub";
+
+    private readonly WorkflowBinding? _binding = Expect(WorkflowBinding.Of(plan, locations, options.Value.Limits, clock, level));
     private readonly RolloutCheck _rollout = new(plan, view);
 
     public WorkflowService? Workflows => _binding?.Service;
 
     public TimeProvider Time => clock;
+
+    public int Level => level.Current.Level;
+
+    public void CountDefect() => GrainMeter.LoopFailures.Add(LoopName);
 
     public Task<bool> HasOtherBuildsAsync() => _rollout.HasOtherBuildsAsync();
 
@@ -43,9 +49,27 @@ internal sealed class WorkflowHost(
         throw new CallFailure { Status = reply.Status, Certainty = reply.Certainty, Code = reply.Code, Message = message }.ToException();
     }
 
+    private static WorkflowBinding? Expect(WorkflowBinding? binding)
+    {
+        if (binding is not null)
+        {
+            GrainMeter.LoopFailures.Expect(LoopName);
+        }
+
+        return binding;
+    }
+
     // The user of an SDK does not know the operations of the machine.
-    private string Explain(string operation, InvocationReply reply) =>
-        reply.Code == NamedCalls.NotEnabled && !Workflows!.Calls.Contains(operation)
-            ? $"Workflows need level {Levels.RunsWorkflows}. If all servers have the new release, run 'csmr upgrade finish'."
-            : reply.Message;
+    private string Explain(string operation, InvocationReply reply)
+    {
+        if (reply.Code != NamedCalls.NotEnabled || Workflows!.Calls.Contains(operation))
+        {
+            return reply.Message;
+        }
+
+        var need = Level < Levels.RunsWorkflows
+            ? $"Workflows need level {Levels.RunsWorkflows}"
+            : $"This needs level {Levels.EndsWorkflows}";
+        return $"{need}. If all servers have the new release, run 'csmr upgrade finish'.";
+    }
 }

@@ -2,9 +2,12 @@ using Csmr.Client.Hosting;
 using Csmr.Gateway.Workflows;
 using Csmr.Hosting.Silos;
 using Csmr.TaskHub;
+using Csmr.TaskHub.Protocol;
 using Csmr.TaskHub.Work;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -16,14 +19,8 @@ namespace Csmr.Hosting.Workflows;
 internal sealed class WorkflowPort(IServiceProvider gateway, IReadOnlyList<string> urls, string? tlsDirectory)
     : IHostedService, IAsyncDisposable
 {
-    // Larger than each limit of the machine, which can name the cause.
-    private const int MessageBytesMax = 16 << 20;
-
     // Each wait of a client is a stream, and it shares its connection with the completions of a worker.
     private const int StreamsMax = 10_000;
-
-    // The work of a worker whose machine is gone returns after two of these.
-    private static readonly TimeSpan PingPause = TimeSpan.FromSeconds(15);
 
     private Hub? _hub;
     private WebApplication? _server;
@@ -51,11 +48,12 @@ internal sealed class WorkflowPort(IServiceProvider gateway, IReadOnlyList<strin
 
         web.Services.AddSingleton<IHostLifetime, SilentLifetime>();
         web.Services.AddSingleton(logs);
-        web.Services.AddSingleton(new TaskHubService(_hub));
+        web.Services.AddSingleton(new TaskHubService(_hub) { FindDisconnection = WorkerConnections.FindDisconnection });
         web.Services.AddRouting();
-        web.Services.AddGrpc(static grpc => grpc.MaxReceiveMessageSize = MessageBytesMax);
+        web.Services.AddGrpc(static grpc => grpc.MaxReceiveMessageSize = LargeResults.MessageBytesMax);
         _server = web.Build();
         _server.UseRestAccess(gateway);
+        _server.Use(ReplaceLargeResultAsync);
         _server.MapGrpcService<TaskHubService>();
         urls.ToList().ForEach(_server.Urls.Add);
         return _server.StartAsync(cancellationToken);
@@ -74,15 +72,33 @@ internal sealed class WorkflowPort(IServiceProvider gateway, IReadOnlyList<strin
         await (_server?.DisposeAsync() ?? ValueTask.CompletedTask);
     }
 
+    private static async Task ReplaceLargeResultAsync(HttpContext context, RequestDelegate next)
+    {
+        var method = context.Request.Path.Value!.Split('/')[^1];
+        if (LargeResults.HasResult(method))
+        {
+            context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = int.MaxValue;
+            if (await LargeResults.TryReplaceAsync(method, context.Request.BodyReader, context.RequestAborted) is { } failure)
+            {
+                context.Request.Body = new MemoryStream(failure);
+            }
+        }
+
+        await next(context);
+    }
+
     private void Configure(KestrelServerOptions kestrel)
     {
         kestrel.UseRestLimits(gateway);
 
         // The library for gRPC limits a message, and names the cause.
-        kestrel.Limits.MaxRequestBodySize = 2L * MessageBytesMax;
-        kestrel.ConfigureEndpointDefaults(static endpoint => endpoint.Protocols = HttpProtocols.Http2);
+        kestrel.Limits.MaxRequestBodySize = 2L * LargeResults.MessageBytesMax;
+        kestrel.ConfigureEndpointDefaults(static endpoint =>
+        {
+            endpoint.Protocols = HttpProtocols.Http2;
+            endpoint.Use(WorkerConnections.WatchMachine);
+        });
         kestrel.Limits.Http2.MaxStreamsPerConnection = StreamsMax;
-        kestrel.Limits.Http2.KeepAlivePingDelay = PingPause;
-        kestrel.Limits.Http2.KeepAlivePingTimeout = PingPause;
+        WorkerConnections.AllowSilence(kestrel.Limits);
     }
 }

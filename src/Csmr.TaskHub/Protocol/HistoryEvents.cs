@@ -10,6 +10,13 @@ internal static class HistoryEvents
     // In the protocol, only an action has a number of its own.
     private const int NoId = -1;
 
+    /// <summary>
+    /// WF4: the machine holds a suspended instance back by itself. An SDK that saw a suspension without its end, because a turn is cut between
+    /// them, would skip its history.
+    /// </summary>
+    public static bool IsForWorkers(this WorkflowEvent one) =>
+        !one.IsUndone && one.Type is not (EventTypes.Suspended or EventTypes.Resumed or EventTypes.Rewound);
+
     public static HistoryEvent ToProtocol(this WorkflowEvent one, OrchestrationInstance instance)
     {
         var converted = ConvertAction(one, (int)(one.Id ?? NoId)) ?? ConvertOther(one, (int)(one.Id ?? NoId), instance);
@@ -64,6 +71,7 @@ internal static class HistoryEvents
             EventTypes.Raised => new() { EventRaised = new() { Name = one.Name ?? "", Input = one.Data } },
             EventTypes.Suspended => new() { ExecutionSuspended = new() { Input = one.Data } },
             EventTypes.Resumed => new() { ExecutionResumed = new() { Input = one.Data } },
+            EventTypes.Rewound => new() { ExecutionRewound = new() { Reason = one.Data } },
             EventTypes.Terminated => new() { ExecutionTerminated = new() { Input = one.Data, Recurse = one.IsRecursive } },
             EventTypes.TaskCompleted => new() { TaskCompleted = new() { TaskScheduledId = id, Result = one.Data } },
             EventTypes.TaskFailed => new() { TaskFailed = new() { TaskScheduledId = id, FailureDetails = ToFailure(one.Failure) } },

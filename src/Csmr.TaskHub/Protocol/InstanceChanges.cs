@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using Csmr.Client;
+using Csmr.Client.Hosting;
 using Csmr.TaskHub.Work;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.Operations;
@@ -9,10 +9,13 @@ using Microsoft.DurableTask.Protobuf;
 
 namespace Csmr.TaskHub.Protocol;
 
-/// <summary>Starts, restarts and purges instances for clients.</summary>
+/// <summary>Starts, restarts, rewinds and purges instances for clients.</summary>
 internal sealed class InstanceChanges(Hub hub, InstanceReads reads)
 {
     private const int PurgesAtOnce = 100;
+    private const int ReasonCharsMax = 1000;
+
+    private readonly WorkflowPurge _purge = new(hub.Machine.Host, hub.Clock.Time);
 
     public async Task<CreateInstanceResponse> StartAsync(CreateInstanceRequest request)
     {
@@ -23,7 +26,9 @@ internal sealed class InstanceChanges(Hub hub, InstanceReads reads)
             Name = request.Name,
             Version = request.Version,
             Data = request.Input,
-            DueMs = request.ScheduledStartTimestamp.ToDueMs(),
+
+            // The SDK for JavaScript sends 0 for "now".
+            DueMs = request.ScheduledStartTimestamp.ToDueMs() is > 0 and var dueMs ? dueMs : null,
         };
         await hub.AcceptAsync(id, start.With(request.Tags, request.ParentTraceContext), replaces);
         return new CreateInstanceResponse { InstanceId = id };
@@ -48,12 +53,17 @@ internal sealed class InstanceChanges(Hub hub, InstanceReads reads)
         }
     }
 
+    public Task RewindAsync(RewindInstanceRequest request)
+    {
+        var reason = request.Reason is null ? null : string.Concat(request.Reason.EnumerateRunes().Take(ReasonCharsMax));
+        return hub.Machine.CallAsync(ClientOperations.Rewind, MachineCalls.Begin(request.InstanceId).Add("reason", reason));
+    }
+
     public async Task<PurgeInstancesResponse> PurgeAsync(PurgeInstancesRequest request, CancellationToken gone) => request switch
     {
         { PurgeInstanceFilter: { } filter } => await PurgeAsync(filter, request.Recursive, gone),
-        { InstanceBatch: { } batch } =>
-            Report(await PurgeEndedAsync(batch.InstanceIds, request.Recursive, ancestors: []), isComplete: true),
-        _ => Report(await PurgeAsync(request.InstanceId, request.Recursive, ancestors: []), isComplete: true),
+        { InstanceBatch: { } batch } => Report((await _purge.TryAsync(batch.InstanceIds, request.Recursive)).Purged, isComplete: true),
+        _ => Report(await _purge.RunAsync(request.InstanceId, request.Recursive), isComplete: true),
     };
 
     private static string NewId() => Guid.NewGuid().ToString("N");
@@ -73,51 +83,15 @@ internal sealed class InstanceChanges(Hub hub, InstanceReads reads)
             MaxInstanceCount = PurgesAtOnce,
             ContinuationToken = statuses.Any() ? "" : null,
         };
-        var (count, begunAt) = (0, Stopwatch.GetTimestamp());
-        while (query.ContinuationToken is not null && !(Stopwatch.GetElapsedTime(begunAt) > filter.Timeout?.ToTimeSpan() && count > 0))
+        var time = hub.Clock.Time;
+        var (count, begunAt) = (0, time.GetTimestamp());
+        while (query.ContinuationToken is not null && !(time.GetElapsedTime(begunAt) > filter.Timeout?.ToTimeSpan() && count > 0))
         {
             var page = await reads.QueryAsync(query, gone);
-            count += await PurgeEndedAsync(page.OrchestrationState.Select(static state => state.InstanceId), isRecursive, ancestors: []);
+            count += (await _purge.TryAsync(page.OrchestrationState.Select(static state => state.InstanceId), isRecursive)).Purged;
             query.ContinuationToken = page.ContinuationToken;
         }
 
         return Report(count, isComplete: query.ContinuationToken is null);
     }
-
-    /// <summary>Purges those of some instances that have ended.</summary>
-    private async Task<int> PurgeEndedAsync(IEnumerable<string> ids, bool isRecursive, string[] ancestors)
-    {
-        var count = 0;
-        foreach (var some in ids.Chunk(PurgesAtOnce))
-        {
-            count += (await Task.WhenAll(some.Select(TryPurgeAsync))).Sum();
-        }
-
-        return count;
-
-        async Task<int> TryPurgeAsync(string id)
-        {
-            try
-            {
-                return await PurgeAsync(id, isRecursive, ancestors);
-            }
-            catch (CsmrRefusedException refusal) when (refusal.Code == Refusals.NotEnded.Code)
-            {
-                return 0;
-            }
-        }
-    }
-
-    // Children go first, so a purge that breaks off finds the rest when it is repeated. A child may have taken an ancestor's id.
-    private async Task<int> PurgeAsync(string id, bool isRecursive, string[] ancestors)
-    {
-        var parent = ancestors.LastOrDefault();
-        var children = isRecursive ? await ListChildrenAsync(id, parent) : [];
-        var count = await PurgeEndedAsync(children.Except([.. ancestors, id]), isRecursive, [.. ancestors, id]);
-        return await hub.Machine.ChangeAsync(ClientOperations.Purge, MachineCalls.Begin(id).Add("parent", parent)) ? count + 1 : count;
-    }
-
-    private async Task<IEnumerable<string>> ListChildrenAsync(string id, string? parent) =>
-        (await hub.Machine.CallAsync(HubOperations.Children, MachineCalls.Begin(id).Add("parent", parent))).Result.ListItems()
-            .Select(static child => child.GetString()!);
 }

@@ -1,48 +1,31 @@
 using System.Text.Json;
-using Csmr.Client;
 using Csmr.TaskHub.Work;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.Operations;
+using Csmr.Workflows.State;
+using Google.Protobuf.Collections;
 using Grpc.Core;
 using Microsoft.DurableTask.Protobuf;
 
 namespace Csmr.TaskHub.Protocol;
 
 /// <summary>Answers the reads of the protocol.</summary>
-internal sealed class InstanceReads(Hub hub)
+internal sealed class InstanceReads(Hub hub, HistoryCache histories)
 {
     private const int PageDefault = 100;
     private const int PageMax = 1000;
+    private const int ChunkBytes = 1 << 20;
 
-    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(500);
+    private readonly ClientWaits _waits = new(hub);
 
     public async Task<GetInstanceResponse> GetAsync(GetInstanceRequest request, CancellationToken gone) =>
         ToResponse((await hub.Machine.CallAsync(ClientOperations.Get, Describe(request), gone)).Result);
 
-    /// <summary>Also waits for an instance that does not exist, because its start may be a message on its way.</summary>
     /// <param name="condition">The argument of the machine's operation.</param>
-    public async Task<GetInstanceResponse> WaitAsync(GetInstanceRequest request, string condition, CancellationToken gone)
+    public async Task<GetInstanceResponse> WaitAsync(GetInstanceRequest request, string condition, ServerCallContext call)
     {
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(gone, hub.Stopping);
-        while (!over.IsCancellationRequested)
-        {
-            try
-            {
-                var answer = await hub.Machine.WaitAsync(ClientOperations.Get, Describe(request).Add(condition, true), over.Token);
-                if (ToResponse(answer) is { Exists: true } found)
-                {
-                    return found;
-                }
-            }
-            catch (Exception cause) when (cause is CsmrException failed ? MachineCalls.IsTransient(failed) : over.IsCancellationRequested)
-            {
-                await Task.Delay(PauseAfterFailure, over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-
-        throw gone.IsCancellationRequested
-            ? RpcErrors.Of(StatusCode.Cancelled, "The caller waits no longer.")
-            : RpcErrors.Of(StatusCode.Unavailable, "The gateway stops. Wait at another one.");
+        var awaited = new AwaitedInstance(request.InstanceId, condition, request.GetInputsAndOutputs);
+        return ToResponse(await _waits.WaitAsync(awaited, call.Peer, call.CancellationToken));
     }
 
     public async Task<QueryInstancesResponse> QueryAsync(InstanceQuery query, CancellationToken gone)
@@ -92,6 +75,13 @@ internal sealed class InstanceReads(Hub hub)
         StreamInstanceHistoryRequest request, IServerStreamWriter<HistoryChunk> stream, CancellationToken gone)
     {
         var execution = request.ExecutionId is "" ? null : request.ExecutionId;
+        if (request.ForWorkItemProcessing && hub.Held.Find(new WorkId(request.InstanceId, WorkRow.TurnNumber)) is { } turn
+            && execution == Values.ToExecutionId(request.InstanceId, turn.Execution))
+        {
+            await StreamPastAsync(turn, stream, gone);
+            return;
+        }
+
         for (long? next = 0; next is not null;)
         {
             var page = await hub.Machine.ReadHistoryAsync(request.InstanceId, next.Value, gone);
@@ -102,9 +92,29 @@ internal sealed class InstanceReads(Hub hub)
                     StatusCode.NotFound, $"The workflow '{request.InstanceId}' has begun again. Only its last history is kept.");
             }
 
-            await stream.WriteAsync(new HistoryChunk { Events = { page.Events.Select(one => one.ToProtocol(instance)) } }, gone);
+            var events = page.Events.Where(one => request.ForWorkItemProcessing ? one.IsForWorkers() : !one.IsUndone);
+            await stream.WriteAsync(new HistoryChunk { Events = { events.Select(one => one.ToProtocol(instance)) } }, gone);
             next = page.Next;
         }
+    }
+
+    private async Task StreamPastAsync(TakenWork turn, IServerStreamWriter<HistoryChunk> stream, CancellationToken gone)
+    {
+        var past = new RepeatedField<HistoryEvent>();
+        await histories.CopyAsync(turn, past, gone);
+        var (chunk, bytes) = (new HistoryChunk(), 0);
+        foreach (var one in past)
+        {
+            chunk.Events.Add(one);
+            bytes += one.CalculateSize();
+            if (bytes >= ChunkBytes)
+            {
+                await stream.WriteAsync(chunk, gone);
+                (chunk, bytes) = (new HistoryChunk(), 0);
+            }
+        }
+
+        await stream.WriteAsync(chunk, gone);
     }
 
     private static JsonBuilder Describe(GetInstanceRequest request) =>

@@ -15,10 +15,6 @@ internal static class RpcErrors
 
     public static RpcException NotServed(string message) => Of(StatusCode.Unimplemented, message);
 
-    public static WorkToken ReadToken(string text) =>
-        WorkToken.Parse(text)
-            ?? throw Of(StatusCode.InvalidArgument, "The completion token is missing or wrong. Send that of the work item.");
-
     /// <summary>Runs a call, and gives its failure a status.</summary>
     /// <param name="mayRepeat">Whether the call does no harm if it is executed twice. Clients repeat a call that is unavailable.</param>
     public static async Task<T> RunAsync<T>(Func<Task<T>> call, bool mayRepeat = true)
@@ -50,7 +46,7 @@ internal static class RpcErrors
         _ when MachineCalls.IsTransient(failure) => StatusCode.Unavailable,
         _ when failure.Code == Refusals.Exists.Code => StatusCode.AlreadyExists,
         _ when failure.Code == Refusals.Missing.Code => StatusCode.NotFound,
-        _ when failure.Code == Refusals.NotEnded.Code => StatusCode.FailedPrecondition,
+        _ when failure.Code == Refusals.NotEnded.Code || failure.Code == Refusals.NoRewind.Code => StatusCode.FailedPrecondition,
         _ => StatusCode.InvalidArgument,
     };
 }

@@ -1,4 +1,3 @@
-using Csmr.Workflows.Rules;
 using Microsoft.DurableTask.Protobuf;
 
 #pragma warning disable CS0612 // The protocol calls the chunks deprecated, but the SDK for .NET sends them.
@@ -37,7 +36,7 @@ internal sealed class TurnChunks
             chunks = [.. chunks.Take(index), chunk];
 
             // A turn past its limit fails, so its other chunks are not needed.
-            if (!chunk.IsPartial || chunks.Sum(static one => (long)one.CalculateSize()) > 2L * WorkflowSettings.TurnBytesMax)
+            if (!chunk.IsPartial || chunks.Sum(static one => (long)one.CalculateSize()) > LargeResults.MessageBytesMax)
             {
                 whole = chunks[0].Clone();
                 whole.Actions.AddRange(chunks.Skip(1).SelectMany(static one => one.Actions));

@@ -7,18 +7,27 @@ using Microsoft.DurableTask.Protobuf;
 namespace Csmr.TaskHub.Protocol;
 
 /// <summary>Sends work items to one connected worker.</summary>
-internal sealed class WorkerStream(Hub hub, GetWorkItemsRequest request)
+/// <param name="disconnected">Ends with the connection of the stream.</param>
+internal sealed class WorkerStream(Hub hub, HistoryCache histories, GetWorkItemsRequest request, CancellationToken disconnected)
 {
     // The SDK for JavaScript names no limits.
     private const int LimitDefault = 500;
 
-    // A worker takes 4 MiB in one message.
+    // Most SDKs take 4 MiB in one message.
     private const int MessageBytesMax = 7 << 19;
 
     // The SDK for .NET connects again after two silent minutes.
     private static readonly TimeSpan PingPause = TimeSpan.FromSeconds(30);
 
+    // A worker in JavaScript that stops closes its stream, and then gives its activities this time.
+    private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(30);
+
+    private static readonly FailedTake Left = new("Its worker has stopped, crashed or lost its connection.", IsLost: true);
+
     private readonly Channel<WorkItem> _items = Channel.CreateUnbounded<WorkItem>(new() { SingleReader = true });
+
+    // The last turn that was larger than most SDKs take.
+    private volatile LargeTurn? _large;
 
     public async Task RunAsync(IServerStreamWriter<WorkItem> stream, CancellationToken gone)
     {
@@ -29,7 +38,8 @@ internal sealed class WorkerStream(Hub hub, GetWorkItemsRequest request)
         };
         var worker = new Worker(ReadFilters(request.WorkItemFilters), limits, SendAsync);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(gone, hub.Stopping);
-        await using var pings = new Timer(_ => _items.Writer.TryWrite(new WorkItem { HealthPing = new() }), null, TimeSpan.Zero, PingPause);
+        await using var pings =
+            hub.Clock.Time.CreateTimer(_ => _items.Writer.TryWrite(new WorkItem { HealthPing = new() }), null, TimeSpan.Zero, PingPause);
         hub.Workers.Add(worker);
         try
         {
@@ -94,8 +104,38 @@ internal sealed class WorkerStream(Hub hub, GetWorkItemsRequest request)
             unsent.Add(item.CompletionToken);
         }
 
-        return Task.WhenAll(
-            hub.Held.ListOf(worker).Where(token => isWorkerGone || unsent.Contains(token.ToString())).Select(hub.Held.GiveBackAsync));
+        var held = hub.Held.ListOf(worker).ToLookup(work => unsent.Contains(work.Token.ToString()));
+        var sent = isWorkerGone ? held[false] : [];
+        var waits = !disconnected.IsCancellationRequested;
+        if (waits)
+        {
+            _ = GiveBackLaterAsync(worker);
+        }
+
+        var lost = sent.Where(work => !waits || work.Type.Kind == WorkKind.Turn);
+        return Task.WhenAll([.. held[true].Select(work => hub.Held.GiveBackAsync(work.Token)), .. lost.Select(LoseAsync)]);
+    }
+
+    // WF3: the activities of a worker that stops in order still run. Another worker must not run them at the same time.
+    private async Task GiveBackLaterAsync(Worker worker)
+    {
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(disconnected, hub.Stopping);
+        await hub.Clock.PauseAsync(Farewell, over.Token);
+        if (!hub.Stopping.IsCancellationRequested)
+        {
+            await Task.WhenAll(hub.Held.ListOf(worker).Select(LoseAsync));
+        }
+    }
+
+    private Task LoseAsync(TakenWork work)
+    {
+        var failed = _large is { } large && large.Token == work.Token
+            ? new FailedTake(
+                $"Its worker has left at a history of {large.Bytes} bytes. Most SDKs take only 4 MiB, and this one cannot stream a history. "
+                + "Raise its limit for received messages, or let the workflow continue as new.",
+                IsLost: true)
+            : Left;
+        return hub.Held.GiveBackAsync(work.Token, failed);
     }
 
     private async Task SendAsync(TakenWork work)
@@ -117,24 +157,31 @@ internal sealed class WorkerStream(Hub hub, GetWorkItemsRequest request)
         {
             InstanceId = instance.InstanceId,
             ExecutionId = instance.ExecutionId,
-            NewEvents = { work.NewEvents.Select(one => one.ToProtocol(instance)) },
-            PastEvents = { work.PastEvents?.Select(one => one.ToProtocol(instance)) ?? [] },
+            NewEvents = { Convert(work.NewEvents) },
             OrchestrationTraceContext = work.Span is { } span ? Values.Parse<OrchestrationTraceContext>(span) : null,
         };
-        var mayStream = request.Capabilities.Contains(WorkerCapability.HistoryStreaming);
-        for (long? next = work.PastEvents is null ? 0 : null; next is not null && !turn.RequiresHistoryStreaming;)
+        if (work.PastEvents is { } past)
         {
-            var page = await hub.Machine.ReadHistoryAsync(instance.InstanceId, next.Value, hub.Stopping);
-            turn.PastEvents.AddRange(page.Events.Select(one => one.ToProtocol(instance)));
-            next = page.Next;
-            turn.RequiresHistoryStreaming = mayStream && (next is not null || turn.CalculateSize() > MessageBytesMax);
+            turn.PastEvents.AddRange(Convert(past));
+            return turn;
         }
 
-        if (turn.RequiresHistoryStreaming)
+        var bytes = turn.CalculateSize() + await histories.CopyAsync(work, turn.PastEvents, hub.Stopping);
+        if (bytes > MessageBytesMax && request.Capabilities.Contains(WorkerCapability.HistoryStreaming))
         {
+            turn.RequiresHistoryStreaming = true;
             turn.PastEvents.Clear();
+        }
+        else if (bytes > MessageBytesMax)
+        {
+            _large = new LargeTurn(work.Token, bytes);
         }
 
         return turn;
+
+        IEnumerable<HistoryEvent> Convert(IEnumerable<WorkflowEvent> events) =>
+            events.Where(HistoryEvents.IsForWorkers).Select(one => one.ToProtocol(instance));
     }
+
+    private sealed record LargeTurn(WorkToken Token, long Bytes);
 }

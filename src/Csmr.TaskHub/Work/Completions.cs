@@ -1,17 +1,25 @@
 using Csmr.Client;
+using Csmr.Messages;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.Operations;
+using Csmr.Workflows.Rules;
 
 namespace Csmr.TaskHub.Work;
 
 /// <summary>What a worker has decided in a turn.</summary>
 internal sealed record TurnResult(IReadOnlyList<WorkflowEvent> Actions, string? CustomStatus = null, string? Span = null)
 {
+    /// <summary>The raised events that the next execution gets, by their positions among those of this one.</summary>
+    public IReadOnlyList<int>? Carried { get; init; }
+
     public static TurnResult Fail(string code, string message) =>
         new([new(EventTypes.Ended) { Status = WorkflowStatus.Failed, Failure = WorkflowEvent.Fail(code, message) }]);
 }
 
-/// <summary>Stores the results of turns and tasks. WF6: if the machine refuses a result, the turn or task fails with that cause.</summary>
+/// <summary>
+/// Stores the results of turns and tasks. WF6: if the machine refuses a result, the turn or task fails with that cause. WF8: if a better
+/// build or an operator can remove the cause, the work is given back with it.
+/// </summary>
 internal sealed class Completions(Hub hub)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
@@ -19,23 +27,41 @@ internal sealed class Completions(Hub hub)
     public Task FinishTurnAsync(WorkToken token, TurnResult result, CancellationToken gone)
     {
         var turn = hub.Held.NoteResult(token);
-        return FinishAsync(token, result, TurnResult.Fail, stored => StoreTurnAsync(token, stored, turn?.Type), gone);
+        var failure = result.Actions.FirstOrDefault(static one => one.Type == EventTypes.Ended)?.Failure;
+        return TryGiveBackAsync(token, failure)
+            ?? FinishAsync(token, result, TurnResult.Fail, stored => StoreTurnAsync(token, stored, turn?.Type), gone);
     }
 
     public Task FinishTaskAsync(WorkToken token, WorkflowEvent result, CancellationToken gone)
     {
         var task = hub.Held.NoteResult(token);
-        return FinishAsync(token, result, FailTask, stored => StoreTaskAsync(token.Id, stored, task?.TurnType), gone);
+        return TryGiveBackAsync(token, result.Failure)
+            ?? FinishAsync(token, result, FailTask, stored => StoreTaskAsync(token.Id, stored, task?.TurnType), gone);
 
         static WorkflowEvent FailTask(string code, string message) =>
             new(EventTypes.TaskFailed) { Failure = WorkflowEvent.Fail(code, message) };
     }
+
+    private Task? TryGiveBackAsync(WorkToken token, byte[]? failure) =>
+        hub.Machine.HasLevel10 && FailedTake.FindMisfit(failure) is { } misfit ? hub.Held.GiveBackAsync(token, misfit) : null;
+
+    private FailedTake? FindObstacle(CsmrException failure) => failure.Code switch
+    {
+        Outbox.Full when hub.Machine.HasLevel10 =>
+            new FailedTake("Its outbox has no room for the children or events of its next step. 'csmr messages list' shows why."),
+        var code when code == Refusals.Repeated.Code => FailedTake.OfWorker(failure.Message),
+        _ => null,
+    };
 
     private async Task FinishAsync<T>(WorkToken token, T result, Func<string, string, T> fail, Func<T, Task> store, CancellationToken gone)
     {
         try
         {
             await RetryAsync(() => store(result), gone);
+        }
+        catch (CsmrException refusal) when (FindObstacle(refusal) is { } obstacle)
+        {
+            await hub.Held.GiveBackAsync(token, obstacle);
         }
         catch (CsmrException refusal) when (!MachineCalls.IsTransient(refusal))
         {
@@ -57,15 +83,18 @@ internal sealed class Completions(Hub hub)
                 await store();
                 return;
             }
-            catch (CsmrException failure) when (MachineCalls.IsTransient(failure) && !hub.Stopping.IsCancellationRequested)
+            catch (CsmrException failure)
+                when (MachineCalls.IsTransient(failure) && FindObstacle(failure) is null && !hub.Stopping.IsCancellationRequested)
             {
-                await Task.Delay(Pause, gone);
+                await Task.Delay(Pause, hub.Clock.Time, gone);
             }
         }
     }
 
-    private Task StoreTurnAsync(WorkToken token, TurnResult result, WorkType? turnType)
+    private async Task StoreTurnAsync(WorkToken token, TurnResult result, WorkType? turnType)
     {
+        result = await CarriedEvents.ResolveAsync(hub.Machine, token, result);
+        var carried = result.Carried?.Aggregate(new JsonBuilder().BeginList(), static (list, at) => list.Number(at)).EndList().ToUtf8();
         var call = hub.BeginCall();
         var taken = new JsonBuilder().BeginList();
         foreach (var task in result.Actions.Where(static one => one is { Type: EventTypes.TaskScheduled, Name: not null, Id: not null }))
@@ -76,13 +105,14 @@ internal sealed class Completions(Hub hub)
             }
         }
 
-        return call.RunAsync(HubOperations.FinishTurn, MachineCalls.Begin(token.Id.Instance)
+        await call.RunAsync(HubOperations.FinishTurn, MachineCalls.Begin(token.Id.Instance)
             .Add("token", token.Take)
             .Add("actions", JsonMembers.ToList(result.Actions.Select(static action => action.ToJson())))
             .Add("customStatus", result.CustomStatus)
             .Add("span", result.Span)
             .Add("takesTasks", taken.EndList().ToUtf8())
-            .Add("takesTurn", call.TryReserve(turnType)));
+            .Add("takesTurn", call.TryReserve(turnType))
+            .Add("carried", carried));
     }
 
     private Task StoreTaskAsync(WorkId task, WorkflowEvent result, WorkType? turnType)

@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Csmr.Client;
 using Csmr.Workflows.Events;
 
 namespace Csmr.TaskHub.Work;
 
 /// <summary>The work that this hub's workers are running. WF3: it renews their leases, and gives back what they do not finish.</summary>
-internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvider time, Action<Exception> failed)
+/// <param name="time">The clock of leases.</param>
+/// <param name="ownTime">The clock of the hub's pauses.</param>
+internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvider time, TimeProvider ownTime, Action<Exception> noteDefect)
 {
     private const int RenewalsPerLease = 3;
 
@@ -18,7 +19,7 @@ internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvid
     /// <summary>Hands taken work to the worker at which a place is reserved for it.</summary>
     public async Task StartAsync(TakenWork work, WorkerPlace place)
     {
-        var held = new Held(work, place, time.GetTimestamp());
+        var held = new Held(work, place, time.GetTimestamp()) { TakenAt = ownTime.GetTimestamp() };
         while (!_held.TryAdd(work.Id, held))
         {
             // The machine has given the work again, so the earlier take is over.
@@ -32,16 +33,26 @@ internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvid
         {
             await place.Worker.StartAsync(work);
         }
-        catch (Exception cause)
+        catch (OperationCanceledException)
         {
-            if (cause is not (CsmrException or OperationCanceledException))
-            {
-                failed(cause);
-            }
-
             await GiveBackAsync(work.Token);
         }
+        catch (CsmrException failure)
+        {
+            await GiveBackAsync(work.Token, new FailedTake($"{failure.Code}: {failure.Message}"));
+        }
+        catch (Exception cause)
+        {
+            noteDefect(cause);
+            await GiveBackAsync(work.Token, new FailedTake($"The task hub has met a defect. Its log has it: {cause.GetType().Name}."));
+        }
     }
+
+    /// <summary>Returns null if this hub does not hold the work.</summary>
+    public TakenWork? Find(WorkId id) => _held.GetValueOrDefault(id)?.Work;
+
+    public IEnumerable<TakenWork> ListOf(string instance) =>
+        _held.Values.Select(static held => held.Work).Where(work => work.Id.Instance == instance);
 
     /// <summary>Frees the place of work that has a result. Its lease is renewed until <see cref="End"/>.</summary>
     /// <returns>The work; null if this hub does not hold it.</returns>
@@ -62,26 +73,49 @@ internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvid
     }
 
     /// <summary>If the group cannot be told, the work returns at the end of its lease.</summary>
-    public async Task GiveBackAsync(WorkToken token)
+    /// <param name="failed">Null if the work has not reached a worker.</param>
+    public async Task GiveBackAsync(WorkToken token, FailedTake? failed = null)
     {
+        if (failed is { IsFaultOfWorker: true } && Find(token) is { } held)
+        {
+            workers.NoteRejection(held.GivenTo);
+        }
+
         End(token);
-        await ((Task)machine.ReleaseAsync(token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)machine.ReleaseAsync(token, failed)).ConfigureAwait(HubClock.Quietly);
     }
 
-    public IReadOnlyList<WorkToken> ListOf(Worker worker) =>
-        [.. _held.Values.Where(held => held.Place?.Worker == worker).Select(static held => held.Work.Token)];
+    public IReadOnlyList<TakenWork> ListOf(Worker worker) =>
+        [.. _held.Values.Where(held => held.Place?.Worker == worker).Select(static held => held.Work).OrderBy(static work => work.Token.Take)];
 
     /// <summary>Renews the lease of work that the machine calls ready. Returns false unless this hub goes on with that work.</summary>
-    public async Task<bool> TryKeepAsync(WorkId id) => _held.TryGetValue(id, out var held) && await RenewAsync(held);
+    /// <param name="wasRejected">Whether the machine has counted a rejection. A worker may have sent that to another gateway.</param>
+    public async Task<bool> TryKeepAsync(WorkId id, bool wasRejected)
+    {
+        if (!_held.TryGetValue(id, out var held))
+        {
+            return false;
+        }
+
+        var isKept = await RenewAsync(held);
+        if (!isKept && wasRejected)
+        {
+            workers.NoteRejection(held.GivenTo);
+        }
+
+        return isKept;
+    }
 
     /// <summary>Begins the renewals that are due.</summary>
     public void RenewAll()
     {
-        foreach (var (_, held) in _held)
+        foreach (var held in _held.Values.OrderBy(static held => held.Work.Token.Take))
         {
-            if (held.Work.Type.Kind == WorkKind.Turn && Stopwatch.GetElapsedTime(held.TakenAt) > LeasesOfTurnMax * held.Work.Lease)
+            var turnMax = LeasesOfTurnMax * held.Work.Lease;
+            if (held.Work.Type.Kind == WorkKind.Turn && ownTime.GetElapsedTime(held.TakenAt) > turnMax)
             {
-                _ = GiveBackAsync(held.Work.Token);
+                var reason = $"Its worker has not answered within {turnMax.TotalSeconds:F0} s. The workflow's code may loop or block.";
+                _ = GiveBackAsync(held.Work.Token, new FailedTake(reason, IsLost: true) { IsFaultOfWorker = true });
             }
             else if (held.Renewal.IsCompleted && time.GetElapsedTime(held.RenewedAt) > held.Work.Lease / RenewalsPerLease)
             {
@@ -104,7 +138,7 @@ internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvid
     }
 
     // If the call fails, the renewal stays due.
-    private async Task TryRenewAsync(Held held) => await ((Task)RenewAsync(held)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private async Task TryRenewAsync(Held held) => await ((Task)RenewAsync(held)).ConfigureAwait(HubClock.Quietly);
 
     private Held? Find(WorkToken token) => _held.TryGetValue(token.Id, out var held) && held.Work.Token == token ? held : null;
 
@@ -120,10 +154,12 @@ internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvid
 
         public TakenWork Work => work;
 
+        public WorkerPlace GivenTo { get; } = place;
+
         /// <summary>Null once its worker is done with it.</summary>
         public WorkerPlace? Place => Volatile.Read(ref _place);
 
-        public long TakenAt { get; } = Stopwatch.GetTimestamp();
+        public required long TakenAt { get; init; }
 
         public long RenewedAt { get; set; } = leasedAt;
 

@@ -7,7 +7,7 @@ namespace Csmr.TaskHub.Work;
 
 /// <summary>
 /// Brings the work of the machine <c>workflow</c> to workers, and their results back (<c>docs/inside/workflows.md</c>). It stores nothing,
-/// so any number of hubs can serve one cluster. Only leases follow the host's clock, because a test may hold that still.
+/// so any number of hubs can serve one cluster. Only leases follow the host's clock.
 /// </summary>
 internal sealed partial class Hub : IAsyncDisposable
 {
@@ -15,19 +15,23 @@ internal sealed partial class Hub : IAsyncDisposable
     private static readonly TimeSpan PauseAfterDefect = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _stopping = new();
+    private readonly IWorkflowHost _host;
     private readonly ILogger _log;
     private readonly Task[] _loops;
 
     /// <summary>Starts a hub.</summary>
     /// <exception cref="InvalidOperationException">The manifest has no workflows.</exception>
-    public Hub(IWorkflowHost host, ILogger log)
+    public Hub(IWorkflowHost host, ILogger log, HubClock? clock = null)
     {
         var service = host.Workflows ?? throw new InvalidOperationException(
             "The manifest has no workflows. Add a service for them: 'workflows: {machine: workflow, calls: [YOUR-SERVICE]}'.");
+        _host = host;
         _log = log;
+        Clock = clock ?? HubClock.Real;
         Stopping = _stopping.Token;
         Machine = new MachineCalls(host);
-        Held = new HeldWork(Machine, Workers, host.Time, cause => LogDefect(log, cause));
+        Workers = new Workers(Clock.Time);
+        Held = new HeldWork(Machine, Workers, host.Time, Clock.Time, NoteDefect);
         Completions = new Completions(this);
         Workers.Add(new OperationCaller(this, service).ToWorker());
         _loops = [RepeatAsync(RenewAsync), .. service.Groups.Select(group => RepeatAsync(new WorkFinder(this, group).RunOnceAsync))];
@@ -35,9 +39,11 @@ internal sealed partial class Hub : IAsyncDisposable
 
     public CancellationToken Stopping { get; }
 
+    public HubClock Clock { get; }
+
     public MachineCalls Machine { get; }
 
-    public Workers Workers { get; } = new();
+    public Workers Workers { get; }
 
     public HeldWork Held { get; }
 
@@ -52,7 +58,8 @@ internal sealed partial class Hub : IAsyncDisposable
         var call = BeginCall();
         var takesTurn =
             sent.Type == EventTypes.Started && call.TryReserve(new WorkType(WorkKind.Turn, sent.Name ?? "", sent.Version ?? ""));
-        return call.RunAsync(HubOperations.Accept, MachineCalls.Begin(instance)
+        var operation = sent.Type is EventTypes.Started or EventTypes.Raised ? WorkflowSteps.AcceptData : HubOperations.Accept;
+        return call.RunAsync(operation, MachineCalls.Begin(instance)
             .Add("event", sent.ToJson())
             .Add("replaces", replaces is null ? null : MachineCalls.ToList(replaces))
             .Add("takesTurn", takesTurn));
@@ -71,29 +78,38 @@ internal sealed partial class Hub : IAsyncDisposable
     [LoggerMessage(Level = LogLevel.Error, Message = "The task hub has met a defect. It tries again.")]
     private static partial void LogDefect(ILogger logger, Exception cause);
 
+    private void NoteDefect(Exception cause)
+    {
+        LogDefect(_log, cause);
+        _host.CountDefect();
+    }
+
     private Task RenewAsync(CancellationToken stopping)
     {
         Held.RenewAll();
-        return Task.Delay(RenewalTick, stopping);
+        return Clock.PauseAsync(RenewalTick, stopping);
     }
 
-    private Task RepeatAsync(Func<CancellationToken, Task> round) => Task.Run(async () =>
+    private Task RepeatAsync(Func<CancellationToken, Task> round) => Clock.RunAsync(async () =>
     {
         while (!Stopping.IsCancellationRequested)
         {
             try
             {
                 await round(Stopping);
+
+                // A round may end on the thread that has freed a place.
+                await Task.Yield();
             }
             catch (Exception cause)
             {
                 // At a stop, the gateway fails the last calls in many ways.
                 if (!Stopping.IsCancellationRequested)
                 {
-                    LogDefect(_log, cause);
+                    NoteDefect(cause);
                 }
 
-                await Task.Delay(PauseAfterDefect, Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Clock.PauseAsync(PauseAfterDefect, Stopping);
             }
         }
     });

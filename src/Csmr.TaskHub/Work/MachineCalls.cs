@@ -3,6 +3,7 @@ using Csmr.Client;
 using Csmr.Client.Hosting;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.Operations;
+using Csmr.Workflows.Rules;
 
 namespace Csmr.TaskHub.Work;
 
@@ -13,6 +14,11 @@ internal sealed record HistoryPage(IReadOnlyList<WorkflowEvent> Events, long? Ne
 /// <summary>Calls the operations of the machine <c>workflow</c>. A failed call throws a <see cref="CsmrException"/>.</summary>
 internal sealed class MachineCalls(IWorkflowHost host)
 {
+    public IWorkflowHost Host => host;
+
+    /// <summary>Whether the machine has the rules of <see cref="Levels.EndsWorkflows"/>.</summary>
+    public bool HasLevel10 => host.Level >= Levels.EndsWorkflows;
+
     public static JsonBuilder Begin() => new JsonBuilder().BeginObject();
 
     public static JsonBuilder Begin(string instance) => Begin().Add("key", instance);
@@ -25,8 +31,15 @@ internal sealed class MachineCalls(IWorkflowHost host)
     public static bool IsTransient(CsmrException failure) =>
         failure is CsmrUnavailableException or CsmrOutcomeUnknownException or { Code: "not-enabled" };
 
+    public static string DescribeTooLarge(long bytes) =>
+        $"The payloads have {bytes} bytes, but each may have {WorkflowSettings.EventBytesMax}, and those of one turn "
+        + $"{WorkflowSettings.TurnBytesMax}. Store large data elsewhere, and pass its key.";
+
+    // WF6: a gateway would refuse such arguments too, but its refusal would not name the limit of workflows.
     public Task<CallResult> CallAsync(string operation, JsonBuilder arguments, CancellationToken cancellationToken = default) =>
-        host.CallAsync(operation, arguments.EndObject().ToUtf8(), waits: false, cancellationToken);
+        arguments.Length < WorkflowSteps.ArgumentsBytesMax
+            ? host.CallAsync(operation, arguments.EndObject().ToUtf8(), waits: false, cancellationToken)
+            : Task.FromException<CallResult>(new CsmrRefusedException(Refusals.TooLarge.Code, DescribeTooLarge(arguments.Length)));
 
     /// <summary>Waits some seconds for a result that is not empty.</summary>
     public async Task<JsonElement> WaitAsync(string operation, JsonBuilder arguments, CancellationToken cancellationToken) =>
@@ -41,7 +54,16 @@ internal sealed class MachineCalls(IWorkflowHost host)
 
     public Task<bool> RenewAsync(WorkToken token) => ChangeAsync(HubOperations.Renew, Begin(token.Id).Add("token", token.Take));
 
-    public Task<bool> ReleaseAsync(WorkToken token) => ChangeAsync(HubOperations.Release, Begin(token.Id).Add("token", token.Take));
+    public Task<bool> ReleaseAsync(WorkToken token, FailedTake? failed)
+    {
+        var arguments = Begin(token.Id).Add("token", token.Take);
+        if (failed is not null && HasLevel10)
+        {
+            arguments.Add("reason", failed.Reason).Add("isLost", failed.IsLost);
+        }
+
+        return ChangeAsync(HubOperations.Release, arguments);
+    }
 
     public async Task<HistoryPage> ReadHistoryAsync(string instance, long from, CancellationToken cancellationToken)
     {

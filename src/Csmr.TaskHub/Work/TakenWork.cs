@@ -53,5 +53,8 @@ internal sealed class TakenWork(JsonElement json)
     public IEnumerable<WorkflowEvent>? PastEvents =>
         json.Find("past") is { ValueKind: JsonValueKind.Array } past ? past.ListItems().Select(WorkflowEvent.Read) : null;
 
+    /// <summary>For a turn: the number of events in the history.</summary>
+    public long PastCount => json.FindNumber("pastCount")!.Value;
+
     public string? Span => json.FindText("span");
 }

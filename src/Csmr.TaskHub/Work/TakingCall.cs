@@ -11,9 +11,9 @@ internal sealed class TakingCall(MachineCalls machine, Workers workers, HeldWork
     private readonly List<WorkerPlace> _places = [];
 
     /// <inheritdoc cref="Workers.Reserve"/>
-    public bool TryReserve(WorkType? type, bool isAhead = true)
+    public bool TryReserve(WorkType? type, Claim claim = Claim.Ahead)
     {
-        var place = type is { } known ? workers.Reserve(known, isAhead) : null;
+        var place = type is { } known ? workers.Reserve(known, claim) : null;
         if (place is not null)
         {
             _places.Add(place);
@@ -45,7 +45,7 @@ internal sealed class TakingCall(MachineCalls machine, Workers workers, HeldWork
     {
         if (_places.FindIndex(place => place.Type == type) is not (>= 0 and var at))
         {
-            return workers.Reserve(type, isAhead: false);
+            return workers.Reserve(type, Claim.Waiting);
         }
 
         var found = _places[at];

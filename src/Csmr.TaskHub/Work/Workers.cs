@@ -2,59 +2,47 @@ using Csmr.Workflows.Events;
 
 namespace Csmr.TaskHub.Work;
 
-/// <summary>Something that runs work: a connected worker, or the hub's caller of operations.</summary>
-/// <param name="filters">The work that it takes.</param>
-/// <param name="limits">How much it runs at once: of turns, of activities, and of each operation.</param>
-/// <param name="start">Hands it some work. If that throws, the work is given back.</param>
-internal sealed class Worker(IReadOnlyList<WorkFilter> filters, IReadOnlyDictionary<WorkKind, int> limits, Func<TakenWork, Task> start)
+/// <summary>Which workers may get some work.</summary>
+internal enum Claim
 {
-    // Operations count apart, so those of a group that is down leave room for the others.
-    private readonly Dictionary<(WorkKind Kind, string Name), int> _running = [];
+    /// <summary>Work that has waited in its group.</summary>
+    Waiting,
 
-    public IReadOnlyDictionary<WorkKind, int> Limits => limits;
+    /// <summary>New work that would pass waiting work. It gets only half of a worker's places, so the rest cannot starve.</summary>
+    Ahead,
 
-    public Task StartAsync(TakenWork work) => start(work);
-
-    public int CountRunning(WorkType type) => _running.GetValueOrDefault(ToLane(type));
-
-    public bool Accepts(WorkType type) => filters.Any(filter => filter.Accepts(type));
-
-    /// <summary>Lists the filters for which it has room.</summary>
-    public IEnumerable<WorkFilter> ListWanted()
-    {
-        var full = _running.Where(lane => lane.Value >= Limits[lane.Key.Kind])
-            .ToLookup(static lane => lane.Key.Kind, static lane => lane.Key.Name);
-        return filters.Where(filter => filter.Kind == WorkKind.Operation || !full.Contains(filter.Kind))
-            .Select(filter => filter with { Except = [.. full[filter.Kind]] });
-    }
-
-    public void AddRunning(WorkType type, int change)
-    {
-        if ((_running[ToLane(type)] = CountRunning(type) + change) == 0)
-        {
-            _running.Remove(ToLane(type));
-        }
-    }
-
-    private static (WorkKind, string) ToLane(WorkType type) => (type.Kind, type.Kind == WorkKind.Operation ? type.Name : "");
+    /// <summary>
+    /// Work that has lost nearly all its takes. A worker runs one at a time, so that none fails through another one's crash.
+    /// </summary>
+    Suspect,
 }
 
-/// <summary>Room for one turn or task at a worker.</summary>
-internal sealed record WorkerPlace(Worker Worker, WorkType Type);
-
 /// <summary>The workers of a hub, and how busy each one is. Thread-safe.</summary>
-internal sealed class Workers
+internal sealed class Workers(TimeProvider time)
 {
+    // Longer than each pause of rejected work.
+    private static readonly TimeSpan RejectionsCount = TimeSpan.FromMinutes(2);
+
     private readonly Lock _lock = new();
     private readonly List<Worker> _all = [];
-    private TaskCompletionSource _grown = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly List<CancellationTokenSource> _waits = [];
 
-    /// <summary>Returns the work for which there is room, and a task that ends when there may be room for more.</summary>
-    public (WorkFilter[] Wanted, Task Grown) Describe()
+    /// <summary>Returns the work for which there is room.</summary>
+    /// <param name="wait">It is cancelled when there may be room for more, until <see cref="Forget"/>.</param>
+    public WorkFilter[] ListWanted(CancellationTokenSource wait)
     {
         lock (_lock)
         {
-            return ([.. _all.SelectMany(static worker => worker.ListWanted())], _grown.Task);
+            _waits.Add(wait);
+            return [.. _all.SelectMany(static worker => worker.ListWanted())];
+        }
+    }
+
+    public void Forget(CancellationTokenSource wait)
+    {
+        lock (_lock)
+        {
+            _waits.Remove(wait);
         }
     }
 
@@ -63,8 +51,9 @@ internal sealed class Workers
         lock (_lock)
         {
             _all.Add(worker);
-            NoteRoom();
         }
+
+        EndWaits();
     }
 
     public void Remove(Worker worker)
@@ -75,17 +64,32 @@ internal sealed class Workers
         }
     }
 
-    /// <summary>Takes a place at the least busy worker; null if none has room.</summary>
-    /// <param name="isAhead">
-    /// Whether the work is new, and would pass work that waits. Such work gets only half of a worker's places, so the rest cannot starve.
-    /// </param>
-    public WorkerPlace? Reserve(WorkType type, bool isAhead)
+    /// <summary>WF8: the worker comes last for work of that type, for some time.</summary>
+    public void NoteRejection(WorkerPlace place)
     {
         lock (_lock)
         {
-            var worker = _all.Where(one => one.Accepts(type) && one.CountRunning(type) < one.Limits[type.Kind] / (isAhead ? 2 : 1))
-                .MinBy(one => one.CountRunning(type));
-            if (worker is null)
+            var rejections = place.Worker.Rejections;
+            rejections.Keys.Where(type => FindRejection(place.Worker, type) is null).ToList().ForEach(type => rejections.Remove(type));
+            rejections[place.Type] = time.GetTimestamp();
+        }
+    }
+
+    /// <summary>Whether each worker with room for a type of work has rejected such work lately.</summary>
+    public bool HaveAllRejected(WorkType type)
+    {
+        lock (_lock)
+        {
+            return Choose(type, Claim.Waiting) is { } best && FindRejection(best, type) is not null;
+        }
+    }
+
+    /// <summary>Takes a place at the least busy worker; null if none has room.</summary>
+    public WorkerPlace? Reserve(WorkType type, Claim claim)
+    {
+        lock (_lock)
+        {
+            if (Choose(type, claim) is not { } worker)
             {
                 return null;
             }
@@ -94,27 +98,61 @@ internal sealed class Workers
             _all.Remove(worker);
             _all.Add(worker);
             worker.AddRunning(type, 1);
-            return new WorkerPlace(worker, type);
+            worker.RunsSuspect |= claim == Claim.Suspect;
+            return new WorkerPlace(worker, type, claim == Claim.Suspect);
         }
     }
 
     public void Free(WorkerPlace place)
     {
-        var (worker, type) = place;
+        var (worker, type, isForSuspect) = place;
+        bool wasFull;
         lock (_lock)
         {
-            if (worker.CountRunning(type) == worker.Limits[type.Kind])
-            {
-                NoteRoom();
-            }
-
+            wasFull = worker.CountRunning(type) == worker.Limits[type.Kind];
             worker.AddRunning(type, -1);
+            worker.RunsSuspect &= !isForSuspect;
+        }
+
+        if (wasFull)
+        {
+            EndWaits();
         }
     }
 
-    private void NoteRoom()
+    private Worker? Choose(WorkType type, Claim claim) => _all.Where(one => one.Accepts(type) && HasRoom(one, type, claim))
+        .MinBy(one => (FindRejection(one, type) ?? long.MinValue, one.CountRunning(type)));
+
+    private bool HasRoom(Worker worker, WorkType type, Claim claim) => claim switch
     {
-        _grown.SetResult();
-        _grown = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Claim.Ahead => worker.CountRunning(type) < worker.Limits[type.Kind] / 2 && FindRejection(worker, type) is null,
+        Claim.Suspect when worker.RunsSuspect => false,
+        _ => worker.CountRunning(type) < worker.Limits[type.Kind],
+    };
+
+    private long? FindRejection(Worker worker, WorkType type) =>
+        worker.Rejections.TryGetValue(type, out var at) && time.GetElapsedTime(at) < RejectionsCount ? at : null;
+
+    // A cancellation runs the waiter's code, so it is outside of the lock.
+    private void EndWaits()
+    {
+        CancellationTokenSource[] waits;
+        lock (_lock)
+        {
+            waits = [.. _waits];
+            _waits.Clear();
+        }
+
+        foreach (var wait in waits)
+        {
+            try
+            {
+                wait.Cancel();
+            }
+            catch (ObjectDisposedException)
+            {
+                // That wait has just ended by itself.
+            }
+        }
     }
 }

@@ -18,6 +18,18 @@ internal static class EventTypes
     public const string ChildFailed = "child-failed";
     public const string TimerFired = "timer-fired";
 
+    /// <summary>A failed instance goes on. A parent sends it to a child whose result it needs again.</summary>
+    public const string Rewound = "rewound";
+
+    /// <summary>To a parent: a child and all its descendants have ended.</summary>
+    public const string BranchEnded = "branch-ended";
+
+    /// <summary>To a parent: a child or one of its descendants is rewound.</summary>
+    public const string BranchRewound = "branch-rewound";
+
+    /// <summary>To a child: its parent would expire, and waits for <see cref="BranchEnded"/>.</summary>
+    public const string BranchAsked = "branch-asked";
+
     // These are the actions of a turn.
     public const string TaskScheduled = "task-scheduled";
     public const string ChildStarted = "child-started";
@@ -27,4 +39,14 @@ internal static class EventTypes
 
     /// <summary>Begins a new execution. The actions <see cref="Raised"/> of its turn are carried over.</summary>
     public const string Continued = "continued";
+
+    /// <summary>Whether a history has it with a number that the workflow's code gave it.</summary>
+    public static bool IsAction(string type) => type is TaskScheduled or ChildStarted or TimerCreated or Sent;
+
+    public static bool IsResult(string type) => type is TaskCompleted or ChildCompleted or TimerFired || IsFailure(type);
+
+    public static bool IsFailure(string type) => type is TaskFailed or ChildFailed;
+
+    /// <summary>Whether a message with it needs <see cref="Levels.EndsWorkflows"/>.</summary>
+    public static bool IsOfLevel10(string type) => type is Rewound or BranchEnded or BranchRewound or BranchAsked;
 }

@@ -21,7 +21,10 @@ internal sealed record WorkflowEvent(string Type)
     /// <summary>The input, result or payload as the SDK has written it. Usually it is JSON.</summary>
     public string? Data { get; init; }
 
-    /// <summary>The other instance: the child, the receiver of an event, or the parent that starts or terminates this one.</summary>
+    /// <summary>
+    /// The other instance: the child, the receiver of an event, or the parent that starts or terminates this one. A raised event has it only
+    /// if the instance has sent it to itself.
+    /// </summary>
     public string? Instance { get; init; }
 
     /// <summary>Between a parent and its child: the execution of the parent.</summary>
@@ -36,6 +39,12 @@ internal sealed record WorkflowEvent(string Type)
     public WorkflowStatus? Status { get; init; }
 
     public bool IsRecursive { get; init; }
+
+    /// <summary>For the result of a child: whether its descendants may still run.</summary>
+    public bool LeavesChildren { get; init; }
+
+    /// <summary>Whether a rewind has taken it back. Workers do not get it.</summary>
+    public bool IsUndone { get; init; }
 
     /// <summary>A JSON object with <c>errorType</c>, <c>errorMessage</c> and more, as the protocol of Durable Task has it.</summary>
     public byte[]? Failure { get; init; }
@@ -63,6 +72,8 @@ internal sealed record WorkflowEvent(string Type)
         DueMs = json.FindNumber("dueMs"),
         Status = json.FindText("status") is { } status ? WorkflowStatuses.Find(status) : null,
         IsRecursive = json.IsSet("recursive"),
+        LeavesChildren = json.IsSet("leavesChildren"),
+        IsUndone = json.IsSet("undone"),
         Failure = json.FindObject("failure"),
         Tags = json.FindObject("tags"),
         Trace = json.FindText("trace"),
@@ -88,6 +99,8 @@ internal sealed record WorkflowEvent(string Type)
         .Add("dueMs", DueMs)
         .Add("status", Status?.ToName())
         .Add("recursive", IsRecursive)
+        .Add("leavesChildren", LeavesChildren)
+        .Add("undone", IsUndone)
         .Add("failure", Failure)
         .Add("tags", Tags)
         .Add("trace", Trace)

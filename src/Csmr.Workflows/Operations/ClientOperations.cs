@@ -12,6 +12,7 @@ internal static class ClientOperations
     public const string List = "list-workflows";
     public const string History = "workflow-history";
     public const string Purge = "purge-workflow";
+    public const string Rewind = "rewind-workflow";
 
     private static readonly ParameterDefinition Name =
         ParameterDefinition.Key("name", "The name of the workflow.") with { Example = "\"Fulfil\"" };
@@ -65,6 +66,13 @@ internal static class ClientOperations
         new(
             Send("resume-workflow", "Lets a suspended instance go on.", Reason),
             static (instance, call) => instance.Accept(new(EventTypes.Resumed) { Data = call.FindText("reason") })),
+        new(
+            Update(Rewind, "Lets a failed instance go on, and retries the steps that have failed.", Reason with { BytesMax = 4096 }) with
+            {
+                Since = Levels.EndsWorkflows,
+                Refusals = [Refusals.Missing, Refusals.NoRewind, Refusals.TooLarge],
+            },
+            static (instance, call) => instance.Rewind(call.FindText("reason"))),
         new(
             Update(Purge, "Deletes an instance that has ended.", Parent) with { Refusals = [Refusals.NotEnded] },
             static (instance, call) => instance.Purge(call.FindText("parent"))),

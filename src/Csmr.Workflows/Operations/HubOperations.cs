@@ -11,13 +11,14 @@ namespace Csmr.Workflows.Operations;
 /// </summary>
 internal static class HubOperations
 {
-    public const string Accept = "accept";
+    public const string Accept = WorkflowSteps.Accept;
     public const string Take = "take-work";
     public const string Renew = "renew-work";
     public const string Release = "release-work";
     public const string FinishTurn = "finish-turn";
     public const string FinishTask = "finish-task";
     public const string Children = "list-children";
+    public const string RaisedOfTurn = "list-raised-of-turn";
     public const string FindWork = "find-work";
     public const string Count = "count-workflows";
 
@@ -27,6 +28,8 @@ internal static class HubOperations
     private static readonly ParameterDefinition TakesTurn = Optional("takesTurn", ValueType.Bool, "Whether to take the next turn.");
     private static readonly FieldDefinition Work = new("work", Objects, "The work that the call has taken.");
     private static readonly FieldDefinition Items = new("items", Objects, "The items.");
+    private static readonly FieldDefinition IsSending =
+        new("isSending", ValueType.Bool, "Whether messages for its children still wait.") { Since = Levels.EndsWorkflows };
 
     public static OperationDefinition Wake { get; } = Update("wake", "Fires timers, and ends leases.") with { IsInternal = true };
 
@@ -43,13 +46,20 @@ internal static class HubOperations
                 instance, call, instance.Accept(ReadEvent(call), call["replaces"].IsNull ? null : call.FindStatuses("replaces")))),
         new(
             Taking(Take, "Takes work that is ready.", Number),
-            static (instance, call) => ToOutcome(instance.Take(call["number"].AsLong()) is { } work ? [work] : [], isChanged: false)),
+            static (instance, call) => TakeWork(instance, call["number"].AsLong())),
         new(
             Update(Renew, "Extends the lease of work.", Number, Token) with { ChangesNothing = true },
             static (instance, call) => Outcome.Done(Value.Of(instance.Renew(call["number"].AsLong(), call["token"].AsLong())))),
         new(
-            Update(Release, "Gives work back.", Number, Token),
-            static (instance, call) => Outcome.Done(Value.Of(instance.Release(call["number"].AsLong(), call["token"].AsLong())))),
+            Update(
+                Release,
+                "Gives work back.",
+                Number,
+                Token,
+                OfLevel10("reason", ValueType.String, "Why the take has no result.") with { BytesMax = FailingWork.ReasonBytesMax },
+                OfLevel10("isLost", ValueType.Bool, "Whether its worker has gone.")),
+            static (instance, call) => Outcome.Done(Value.Of(
+                instance.Release(call["number"].AsLong(), call["token"].AsLong(), call.FindText("reason"), call.IsSet("isLost"))))),
         new(
             Taking(
                 FinishTurn,
@@ -59,7 +69,11 @@ internal static class HubOperations
                 Optional("customStatus", ValueType.String, "The status that the workflow's code has set."),
                 Optional("span", ValueType.String, "The workflow's span.") with { BytesMax = 1024 },
                 Optional("takesTasks", ValueType.ListOf(ValueType.Long), "The ids of the new tasks to take."),
-                TakesTurn),
+                TakesTurn,
+                OfLevel10("carried", ValueType.ListOf(ValueType.Long), "The positions of the raised events for the next execution.")) with
+            {
+                Refusals = [Refusals.TooLarge, Refusals.Invalid, Refusals.Repeated],
+            },
             StoreTurn),
         new(
             Taking(FinishTask, "Stores the result of a task.", Number, Event, TakesTurn),
@@ -81,8 +95,16 @@ internal static class HubOperations
     private static WorkflowOperation[] Reads =>
     [
         new(
-            Read(Children, "Lists the children of an instance that can be purged.", [Key, Parent], Items),
-            static (instance, call) => Outcome.Done(Value.OfJson(JsonMembers.ToList(instance.ListPurgedWith(call.FindText(Parent.Name)))))),
+            Read(Children, "Lists the children of an instance that can be purged.", [Key, Parent], Items, IsSending),
+            static (instance, call) => Outcome.Done(
+                Value.OfJson(JsonMembers.ToList(instance.ListPurgedWith(call.FindText(Parent.Name)))),
+                Value.Of(instance.IsSendingToChildren()))),
+        new(
+            Read(RaisedOfTurn, "Lists the new raised events of a turn.", [Key, Token], Items with { IsNullable = true }) with
+            {
+                Since = Levels.EndsWorkflows,
+            },
+            static (instance, call) => Outcome.Done(instance.ListRaisedOfTurn(call["token"].AsLong()))),
         new(
             Hint(FindWork, "Lists ready work, the oldest first.", new ParameterDefinition("wanted", Objects, "Filters for the work.")),
             static (none, call) => none.State.FindWork(
@@ -101,12 +123,20 @@ internal static class HubOperations
 
     private static WorkflowEvent ReadEvent(Invocation call) => WorkflowEvent.Read(call["event"].AsJson());
 
+    // Work that is past its count of takes fails in place of a further one.
+    private static Outcome TakeWork(Instance instance, long number)
+    {
+        var isReady = instance.FindWork(number) is { IsReady: true };
+        return ToOutcome(instance.Take(number) is { } work ? [work] : [], isChanged: isReady);
+    }
+
     private static Outcome StoreTurn(Instance instance, Invocation call)
     {
         var turn = new FinishedTurn(instance, [.. call.ListItems("actions").Select(WorkflowEvent.Read)])
         {
             CustomStatus = call.FindText("customStatus"),
             Span = call.FindText("span"),
+            Carried = [.. call.ListItems("carried").Select(static at => at.GetInt64())],
         };
         var stored = turn.Store(call["token"].AsLong());
         var tasks =

@@ -22,6 +22,9 @@ internal sealed record WorkflowOperation(OperationDefinition Definition, Func<In
     public static ParameterDefinition Optional(string name, ValueType type, string summary) =>
         new(name, type, summary) { IsOptional = true };
 
+    public static ParameterDefinition OfLevel10(string name, ValueType type, string summary) =>
+        Optional(name, type, summary) with { Since = Levels.EndsWorkflows };
+
     public static OperationDefinition Update(string name, string summary, params ParameterDefinition[] parameters) => new()
     {
         Name = name,

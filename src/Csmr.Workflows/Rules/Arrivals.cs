@@ -14,7 +14,7 @@ internal static class Arrivals
     public static Outcome Accept(this Instance instance, WorkflowEvent arrived, IReadOnlyList<WorkflowStatus>? replaces = null)
     {
         // The sender has checked the size of an event between a parent and its child.
-        if (arrived.Instance is null && Refusals.CheckSize(arrived, arrived.ToJson()) is { } tooLarge)
+        if (arrived.Instance is null && instance.CheckSize(arrived, arrived.ToJson()) is { } tooLarge)
         {
             return tooLarge;
         }
@@ -22,7 +22,13 @@ internal static class Arrivals
         return arrived.Type switch
         {
             EventTypes.Started => instance.Start(arrived, replaces ?? WorkflowStatuses.Ended),
+            EventTypes.Rewound when instance.HasLevel10 && arrived.Instance is not null => Do(instance.RewindForParent, arrived),
+            EventTypes.BranchAsked when instance.HasLevel10 => Do(instance.AnswerParent, arrived),
             _ when !instance.Exists => arrived.Instance is null ? Refusals.Lacks(instance.Key) : Unchanged,
+            EventTypes.BranchEnded when instance.HasLevel10 => Do(instance.EndBranch, arrived),
+            EventTypes.BranchRewound when instance.HasLevel10 => Do(instance.ReopenBranch, arrived),
+            EventTypes.ChildCompleted or EventTypes.ChildFailed when instance.HasLevel10 => Do(instance.TakeEndOfChild, arrived),
+            EventTypes.Terminated when instance.HasLevel10 => instance.Terminate(arrived),
             _ when !instance.IsAlive => Unchanged,
             EventTypes.Raised => instance.Raise(arrived),
             EventTypes.Suspended => instance.Suspend(arrived),
@@ -47,13 +53,25 @@ internal static class Arrivals
             return Refusals.NotEnded.Because($"The workflow '{instance.Key}' is {instance.Row.Status.ToName()}. Terminate it first.");
         }
 
+        instance.LeaveFamily();
         instance.State.Remove(instance.Key);
         return Changed;
     }
 
     /// <summary>Lists the children of an instance, if <see cref="Purge"/> would delete that instance.</summary>
     public static IEnumerable<string> ListPurgedWith(this Instance instance, string? parent) =>
-        instance.ExistsBelow(parent) && !instance.IsAlive ? instance.ListChildren().Select(static child => child.Key).Distinct() : [];
+        instance.ExistsBelow(parent) && !instance.IsAlive ? instance.ListChildren() : [];
+
+    /// <summary>Whether a start, a rewind or a termination of a child is still on its way. A purge must not pass it.</summary>
+    public static bool IsSendingToChildren(this Instance instance) => instance.State.Outbox.ListAfter(instance.Key, 0)
+        .TakeWhile(one => one.Sender == instance.Key)
+        .Any(static one => one is { IsDead: false, Message.Method: EventTypes.Started or EventTypes.Rewound or EventTypes.Terminated });
+
+    private static Outcome Do(Action<WorkflowEvent> take, WorkflowEvent arrived)
+    {
+        take(arrived);
+        return Changed;
+    }
 
     private static bool ExistsBelow(this Instance instance, string? parent) =>
         instance.Exists && (parent is null || instance.State.GetStart(instance.Key).Instance == parent);
@@ -68,7 +86,7 @@ internal static class Arrivals
         if (instance.Exists && !replaces.Contains(instance.Row.Status))
         {
             var reason = $"An instance with the id '{instance.Key}' already exists. It is {instance.Row.Status.ToName()}.";
-            instance.TellParent(start, result: null, WorkflowEvent.Fail(Refusals.Exists.Code, reason, isFinal: false));
+            instance.TellParent(start, Family.ToFailure(WorkflowEvent.Fail(Refusals.Exists.Code, reason, isFinal: false)));
             return start.Instance is null ? Refusals.Exists.Because(reason) : Changed;
         }
 
@@ -84,6 +102,7 @@ internal static class Arrivals
         }
 
         // WF3: tasks that the earlier execution has left behind still run.
+        instance.LeaveFamily();
         instance.State.Remove(instance.Key, static (_, row) => row is not WorkRow { IsTask: true });
         instance.Begin(start, WorkflowStatus.Pending, instance.NowMs);
         return Changed;
@@ -92,7 +111,7 @@ internal static class Arrivals
     private static Outcome Raise(this Instance instance, WorkflowEvent raised)
     {
         var json = instance.Stamp(raised);
-        if (instance.CheckRoom(json.Length) is { } full)
+        if ((raised.Type == EventTypes.Raised ? instance.CheckRoomForEvent(json.Length) : instance.CheckRoom(json.Length)) is { } full)
         {
             return full;
         }
@@ -143,20 +162,41 @@ internal static class Arrivals
             return Unchanged;
         }
 
+        // WF10: the termination passes through an instance that has ended.
+        if (!instance.IsAlive)
+        {
+            return terminated.IsRecursive && instance.PassOn(terminated) ? Changed : Unchanged;
+        }
+
+        instance.Upgrade();
         instance.AppendTurn(instance.NowMs, lastEvent: long.MaxValue);
         instance.Append(instance.Stamp(terminated));
-        instance.State.Remove(instance.Key, static (place, _) => place.Table == Table.Work);
-        foreach (var (child, _) in terminated.IsRecursive ? instance.ListChildren().Where(static one => !one.HasEnded) : [])
+        instance.State.Remove(instance.Key, Table.Work);
+        if (terminated.IsRecursive)
         {
-            instance.Send(child, terminated with { Instance = instance.Key, Execution = instance.Row.Execution });
+            instance.PassOn(terminated);
         }
 
         instance.End(new WorkflowEvent(EventTypes.Ended) { Status = WorkflowStatus.Terminated, Data = terminated.Data });
         return Changed;
     }
 
-    private static bool IsChildOf(this Instance instance, WorkflowEvent sent) =>
-        instance.State.GetStart(instance.Key) is var start && start.Instance == sent.Instance && start.Execution == sent.Execution;
+    // A child that is rewound ends twice. The code gets only the result that it waits for.
+    private static void TakeEndOfChild(this Instance instance, WorkflowEvent result)
+    {
+        instance.Upgrade();
+        if (instance.FindChild(result) is not { } child)
+        {
+            return;
+        }
+
+        if (child.AwaitsResult && instance.KeepsResults)
+        {
+            instance.TakeResult(result with { LeavesChildren = false });
+        }
+
+        instance.NoteResult(child, result);
+    }
 
     // WF4: a result for an earlier execution is dropped.
     private static Outcome TakeResult(this Instance instance, WorkflowEvent result)

@@ -15,8 +15,13 @@ internal sealed class FinishedTurn(Instance instance, IReadOnlyList<WorkflowEven
 
     public string? Span { get; init; }
 
+    /// <summary>The raised events that the next execution gets, by their positions in <see cref="Continuation.ListRaised"/>.</summary>
+    public IReadOnlyList<long> Carried { get; init; } = [];
+
     /// <summary>The number of each new task, by the number that the workflow's code gave it.</summary>
     public Dictionary<long, long> Tasks { get; } = [];
+
+    private IEnumerable<long> Numbers => actions.Where(static one => EventTypes.IsAction(one.Type)).Select(static one => one.Id!.Value);
 
     /// <summary>Checks the turn, and stores it.</summary>
     /// <returns>False if the token is not that of the turn (WF1).</returns>
@@ -32,12 +37,20 @@ internal sealed class FinishedTurn(Instance instance, IReadOnlyList<WorkflowEven
             return Refusals.Invalid.Because(flaw);
         }
 
-        Message[] messages = [.. actions.Select(ToMessage).OfType<Message>()];
-        if ((CheckSizes(messages) ?? instance.State.Outbox.FindRoom(instance.Key, instance.Level).Refuse(messages)) is { } refusal)
+        var raised = Carried.Count > 0 ? instance.ListRaised(turn) : [];
+        if (Carried.Any(at => at < 0 || at >= raised.Count) || Carried.Distinct().Count() < Carried.Count)
+        {
+            return Refusals.Invalid.Because("The turn carries an event twice, or one that it has not got.");
+        }
+
+        Message[] messages = [.. actions.Where(one => !IsToItself(one)).Select(ToMessage).OfType<Message>()];
+        var room = instance.State.Outbox.FindRoom(instance.Key, instance.Level);
+        if ((CheckNumbers() ?? CheckSizes(messages) ?? room.Refuse(messages)) is { } refusal)
         {
             return refusal;
         }
 
+        instance.Upgrade();
         instance.AppendTurn(turn.TakenAtMs, turn.LastEvent);
         var row = instance.Row;
         var status = row.Status == WorkflowStatus.Pending ? WorkflowStatus.Running : row.Status;
@@ -48,7 +61,9 @@ internal sealed class FinishedTurn(Instance instance, IReadOnlyList<WorkflowEven
             Begin(actions[i], _stamped[i]);
         }
 
-        GoOn();
+        instance.NoteActions(Numbers);
+        instance.SendToItself([.. actions.Where(IsToItself)]);
+        GoOn(Carried.Select(at => raised[(int)at]));
         return Outcome.Done(Value.Of(true));
     }
 
@@ -65,6 +80,49 @@ internal sealed class FinishedTurn(Instance instance, IReadOnlyList<WorkflowEven
             ? $"The id of the other instance of '{action.Name}' must have 1 to {WorkflowSettings.KeyBytesMax} bytes."
             : null,
     };
+
+    private bool IsToItself(WorkflowEvent action) =>
+        instance.HasLevel10 && action.Type == EventTypes.Sent && action.Instance == instance.Key;
+
+    // WF5: whatever a worker makes of a history, it cannot ask for a step twice. Numbers grow, so the history is rarely read.
+    private Outcome? CheckNumbers()
+    {
+        if (!instance.HasLevel10)
+        {
+            return null;
+        }
+
+        var next = instance.Row.Counts?.NextAction ?? long.MaxValue;
+        var used = Numbers.Any(id => id < next || id == long.MaxValue) ? ListUsedNumbers() : [];
+        foreach (var id in Numbers)
+        {
+            if (!used.Add(id))
+            {
+                return Refusals.Repeated.Because($"The code asks for step {id} a second time, so it does not fit its history.");
+            }
+        }
+
+        return null;
+    }
+
+    // The SDK for Python retries a step that has failed under the same number.
+    private HashSet<long> ListUsedNumbers()
+    {
+        var used = new HashSet<long>();
+        foreach (var one in instance.Events)
+        {
+            if (EventTypes.IsAction(one.Type))
+            {
+                used.Add(one.Id!.Value);
+            }
+            else if (EventTypes.IsFailure(one.Type) && one.Id is { } id)
+            {
+                used.Remove(id);
+            }
+        }
+
+        return used;
+    }
 
     private Message? ToMessage(WorkflowEvent action) => action.Type switch
     {
@@ -85,7 +143,7 @@ internal sealed class FinishedTurn(Instance instance, IReadOnlyList<WorkflowEven
     private Outcome? CheckSizes(Message[] messages)
     {
         var bytes = _stamped.Sum(static json => (long)json.Length);
-        return actions.Zip(_stamped, Refusals.CheckSize).FirstOrDefault(static refusal => refusal is not null)
+        return actions.Zip(_stamped, instance.CheckSize).FirstOrDefault(static refusal => refusal is not null)
             ?? CheckSum("The custom status has", Encoding.UTF8.GetByteCount(CustomStatus ?? ""), WorkflowSettings.EventBytesMax)
             ?? CheckSum("The actions of one turn have", bytes, WorkflowSettings.TurnBytesMax)
             ?? CheckSum("The children and sent events of one turn have", messages.Sum(static one => one.Bytes), Outbox.CallBytesMax)
@@ -105,17 +163,19 @@ internal sealed class FinishedTurn(Instance instance, IReadOnlyList<WorkflowEven
         instance.Append(json);
         if (action.Type == EventTypes.TaskScheduled)
         {
-            var number = Tasks[action.Id!.Value] = instance.NextNumber();
-            instance.OfferWork(number, new WorkRow(WorkType.OfTask(action), instance.Row.Execution, json));
+            Tasks[action.Id!.Value] = instance.MakeWork(action, json);
         }
         else if (action.Type == EventTypes.TimerCreated)
         {
-            var timer = new WorkRow(new WorkType(WorkKind.Timer, "", ""), instance.Row.Execution, json);
-            instance.SetWork(instance.NextNumber(), timer with { DueAtMs = Math.Max(1, action.DueMs!.Value) });
+            instance.MakeWork(action, json);
+        }
+        else if (action.Type == EventTypes.ChildStarted && instance.HasLevel10)
+        {
+            instance.SetChild(new ChildRow(action.Instance!, instance.Row.Execution, action.Id!.Value, AwaitsResult: true));
         }
     }
 
-    private void GoOn()
+    private void GoOn(IEnumerable<EventRow> carried)
     {
         switch (_last?.Type)
         {
@@ -123,26 +183,13 @@ internal sealed class FinishedTurn(Instance instance, IReadOnlyList<WorkflowEven
                 instance.End(_last);
                 break;
             case EventTypes.Continued:
-                Continue(_last);
+                // In the next execution, it does not matter who has sent an event.
+                var older = carried.Select(static row => (row.Read() with { Instance = null }).ToJson());
+                instance.Continue(_last, older.Concat(_stamped.Where((_, at) => actions[at].Type == EventTypes.Raised)));
                 break;
             default:
                 instance.OfferTurn();
                 break;
         }
-    }
-
-    // WF4: the events that have arrived during the turn follow those that the workflow has not used.
-    private void Continue(WorkflowEvent continued)
-    {
-        var (before, start) = (instance.Row, instance.State.GetStart(instance.Key));
-        var arrived = instance.Inbox.Select(static one => one.Row.Json)
-            .Where(static json => WorkflowEvent.Read(json).Type is EventTypes.Raised or EventTypes.Suspended or EventTypes.Resumed);
-        byte[][] carried = [.. _stamped.Where((_, at) => actions[at].Type == EventTypes.Raised), .. arrived];
-        instance.StopWaiting();
-        instance.State.Remove(instance.Key, static (place, _) => place.Table == Table.History);
-        start = start with { Data = continued.Data, Version = continued.Version ?? start.Version, DueMs = null };
-        instance.Begin(start, before.Status, before.CreatedAtMs);
-        instance.Row = instance.Row with { CustomStatus = before.CustomStatus };
-        Array.ForEach(carried, instance.Receive);
     }
 }

@@ -12,6 +12,9 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
     /// <summary>The level of its group.</summary>
     public int Level { get; init; } = Levels.RunsWorkflows;
 
+    /// <summary>Whether the rules of <see cref="Levels.EndsWorkflows"/> count.</summary>
+    public bool HasLevel10 => Level >= Levels.EndsWorkflows;
+
     public WorkflowSettings Settings => settings;
 
     public string Key => key;
@@ -23,6 +26,9 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
     /// <summary>Whether it exists and has not ended.</summary>
     public bool IsAlive => state.FindInstance(key) is { } row && !row.Status.HasEnded();
 
+    /// <summary>Whether a turn may still come. After a failure, a rewind needs the results that have arrived meanwhile (WF9).</summary>
+    public bool KeepsResults => IsAlive || (HasLevel10 && state.FindInstance(key)?.Status == WorkflowStatus.Failed);
+
     public InstanceRow Row
     {
         get => state.FindInstance(key)!;
@@ -30,6 +36,17 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
     }
 
     public IEnumerable<(long Number, EventRow Row)> Inbox => state.List<EventRow>(key, Table.Inbox);
+
+    public IEnumerable<(long Number, EventRow Row)> History => state.List<EventRow>(key, Table.History);
+
+    public IEnumerable<(long Number, WorkRow Row)> Work => state.List<WorkRow>(key, Table.Work);
+
+    /// <summary>The history and the inbox, without what a rewind has taken back. It parses each event.</summary>
+    public IEnumerable<WorkflowEvent> Events =>
+        History.Concat(Inbox).Select(static one => one.Row.Read()).Where(static one => !one.IsUndone);
+
+    /// <summary>The last event of an instance that has ended.</summary>
+    public WorkflowEvent EndEvent => ((EventRow)state.Find(new Place(key, Table.History, Row.HistoryCount - 1))!).Read();
 
     public static Message ToMessage(string receiver, WorkflowEvent sent) =>
         new(new Receiver(Receiver.Workflow, receiver), sent.Type, sent.ToJson());
@@ -46,10 +63,16 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
 
     public byte[] Stamp(WorkflowEvent one) => (one with { AtMs = nowMs }).ToJson();
 
-    /// <summary>WF6: returns the refusal if the history has no room; else null.</summary>
-    public Outcome? CheckRoom(long bytes) => Row.Bytes + bytes <= settings.HistoryBytesMax ? null : Refusals.TooLarge.Because(
-        $"The history of workflow '{key}' would have more than {settings.HistoryBytesMax} bytes. "
-        + "Let it continue as new, or split it into children.");
+    /// <summary>WF6: returns the refusal if the history has no room for a raised event; else null.</summary>
+    public Outcome? CheckRoomForEvent(long bytes)
+    {
+        var bytesMax = settings.GetHistoryBytesMax(state.Chosen);
+        return Row.Bytes + bytes <= bytesMax ? null : Refusals.TooLarge.Because(
+            $"The history of workflow '{key}' would have more than {bytesMax} bytes. Let it continue as new, or split it into children.");
+    }
+
+    /// <summary>Does the same for a step. Raised events do not take its room, or a backlog would let the instance fail (WF4).</summary>
+    public Outcome? CheckRoom(long bytes) => CheckRoomForEvent(bytes - (Row.Counts?.RaisedBytes ?? 0));
 
     public void Send(string receiver, WorkflowEvent sent) => state.Send(key, ToMessage(receiver, sent), nowMs);
 
@@ -59,6 +82,7 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
         Row = new InstanceRow(status, start.Name!, start.Version ?? "", NextNumber(), createdAtMs)
         {
             StartAtMs = Math.Max(0, start.DueMs ?? 0),
+            Counts = HasLevel10 ? new InstanceCounts(0, 0, state.FindInstance(key)?.Counts?.EndedChildren ?? 0) : null,
         };
         Receive(Stamp(start));
     }
@@ -66,19 +90,44 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
     /// <summary>WF4: keeps an event for the next turn that is taken.</summary>
     public void Receive(byte[] json)
     {
-        state.Set(new Place(key, Table.Inbox, NextNumber()), new EventRow(json));
-        Row = Row with { Bytes = Row.Bytes + json.Length };
+        var (row, received) = (Row, new EventRow(json));
+        state.Set(new Place(key, Table.Inbox, NextNumber()), received);
+        var counts = received.IsRaised && row.Counts is { } old ? old with { RaisedBytes = old.RaisedBytes + json.Length } : row.Counts;
+        Row = row with { Bytes = row.Bytes + json.Length, Counts = counts };
         OfferTurn();
     }
 
     /// <summary>Makes a turn if events wait, and the instance may run.</summary>
     public void OfferTurn()
     {
-        if (Row is { Status: WorkflowStatus.Pending or WorkflowStatus.Running } row && FindWork(WorkRow.TurnNumber) is null && Inbox.Any())
+        if (Row.Status is WorkflowStatus.Pending or WorkflowStatus.Running && FindWork(WorkRow.TurnNumber) is null && Inbox.Any())
         {
-            OfferWork(
-                WorkRow.TurnNumber, new WorkRow(new WorkType(WorkKind.Turn, row.Name, row.Version), row.Execution, []), row.StartAtMs);
+            MakeTurn();
         }
+    }
+
+    public void MakeTurn()
+    {
+        var row = Row;
+        OfferWork(WorkRow.TurnNumber, new WorkRow(new WorkType(WorkKind.Turn, row.Name, row.Version), row.Execution, []), row.StartAtMs);
+    }
+
+    /// <summary>Makes the work of a task or a timer that the history has.</summary>
+    /// <returns>The number of the work.</returns>
+    public long MakeWork(WorkflowEvent action, byte[] json)
+    {
+        var number = NextNumber();
+        if (action.Type == EventTypes.TaskScheduled)
+        {
+            OfferWork(number, new WorkRow(WorkType.OfTask(action), Row.Execution, json));
+        }
+        else
+        {
+            var timer = new WorkRow(new WorkType(WorkKind.Timer, "", ""), Row.Execution, json);
+            SetWork(number, timer with { DueAtMs = Math.Max(1, action.DueMs!.Value) });
+        }
+
+        return number;
     }
 
     public void Append(byte[] json)
@@ -101,40 +150,47 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
         }
     }
 
-    /// <summary>Removes the inbox, the turn and the timers. Tasks stay, because each one runs at least once (WF3).</summary>
-    public void StopWaiting() => state.Remove(
-        key, static (place, row) => place.Table == Table.Inbox || row is WorkRow { Type.Kind: WorkKind.Turn or WorkKind.Timer });
+    /// <summary>Removes the turn and the timers. Tasks stay, because each one runs at least once (WF3).</summary>
+    public void StopWaiting() => state.Remove(key, Table.Work, static row => row is WorkRow { Type.Kind: WorkKind.Turn or WorkKind.Timer });
 
     /// <summary>Ends the instance, and tells its parent.</summary>
     public void End(WorkflowEvent ended)
     {
-        var status = ended.Status!.Value;
         Append(Stamp(ended));
         StopWaiting();
-        Row = Row with { Status = status };
-        OfferWork(NextNumber(), new WorkRow(new WorkType(WorkKind.Expiry, "", ""), Row.Execution, []), nowMs + settings.KeepMs);
-        var failure = status == WorkflowStatus.Completed ? null
-            : ended.Failure ?? WorkflowEvent.Fail($"workflow.{status.ToName()}", $"The workflow '{key}' has ended as {status.ToName()}.");
-        TellParent(state.GetStart(key), ended.Data, failure);
-    }
-
-    /// <summary>Sends the result of a start, if a parent has made it.</summary>
-    public void TellParent(WorkflowEvent start, string? result, byte[]? failure)
-    {
-        if (start.Instance is { } parent)
+        Row = Row with { Status = ended.Status!.Value };
+        if (!KeepsResults)
         {
-            var answer = failure is null ? new(EventTypes.ChildCompleted) { Data = result }
-                : new WorkflowEvent(EventTypes.ChildFailed) { Failure = failure };
-            Send(parent, answer with { Id = start.Id, Execution = start.Execution, Instance = key });
+            state.Remove(key, Table.Inbox);
         }
+
+        this.BeginExpiry();
+        this.ReportEnd(ended);
     }
 
-    /// <summary>Lists the children that the history has started, with whether it has their results.</summary>
-    public IEnumerable<(string Key, bool HasEnded)> ListChildren()
+    /// <summary>
+    /// Gives an instance of a lower level its counts and the rows of its children. A rule that needs them calls it after its last refusal.
+    /// </summary>
+    public void Upgrade()
     {
-        var events =
-            state.List<EventRow>(key, Table.History).Select(static one => WorkflowEvent.Read(one.Row.Json)).ToLookup(one => one.Type);
-        var ended = events[EventTypes.ChildCompleted].Concat(events[EventTypes.ChildFailed]).Select(static one => one.Id).ToHashSet();
-        return events[EventTypes.ChildStarted].Select(child => (child.Instance!, ended.Contains(child.Id)));
+        if (!HasLevel10 || Row.Counts is not null)
+        {
+            return;
+        }
+
+        var actions = Events.Where(static one => EventTypes.IsAction(one.Type)).Select(static one => one.Id!.Value);
+        var raisedBytes = History.Concat(Inbox).Where(static one => one.Row.IsRaised).Sum(static one => (long)one.Row.Json.Length);
+        this.ListChildrenOfHistory().ForEach(this.SetChild);
+        Row = Row with { Counts = new InstanceCounts(NextAction: 0, raisedBytes, EndedChildren: 0) };
+        NoteActions(actions);
+    }
+
+    /// <summary>Notes the numbers of actions that the history has got.</summary>
+    public void NoteActions(IEnumerable<long> ids)
+    {
+        if (Row.Counts is { } counts && ids.Append(-1).Max() is var highest && highest >= counts.NextAction)
+        {
+            Row = Row with { Counts = counts with { NextAction = Math.Min(highest, long.MaxValue - 1) + 1 } };
+        }
     }
 }

@@ -13,9 +13,6 @@ internal static class Leases
     // An answer is kept for retries at each replica. So a taker reads a longer history by itself, from one replica.
     private const int PastBytesMax = 8 << 10;
 
-    // With one more event, this stays below the 4 MiB that a worker takes in one message.
-    private const int NewBytesMax = 2 << 20;
-
     private const int DueAtOnceMax = 1000;
     private const long FirstPauseMs = 250;
     private const int PauseDoublingsMax = 5;
@@ -27,6 +24,15 @@ internal static class Leases
         if (instance.FindWork(number) is not { IsReady: true } work)
         {
             return null;
+        }
+
+        if (instance.HasLevel10)
+        {
+            work = instance.NoteTake(work);
+            if (instance.GiveUp(number, work))
+            {
+                return null;
+            }
         }
 
         var row = instance.Row;
@@ -59,29 +65,37 @@ internal static class Leases
         var mayRenew = token > 0 && work?.Token == token;
         if (mayRenew)
         {
-            instance.SetWork(number, instance.BeginLease(work!));
+            instance.SetWork(number, instance.NoteRenewal(instance.BeginLease(work!)));
         }
 
         return mayRenew;
     }
 
     /// <summary>Gives work back. If that happens again and again, the work pauses first.</summary>
-    public static bool Release(this Instance instance, long number, long token)
+    /// <param name="reason">Why the take has no result; null if the work has not reached a worker.</param>
+    /// <param name="isLost">Whether its worker has gone.</param>
+    public static bool Release(this Instance instance, long number, long token, string? reason, bool isLost)
     {
         if (token <= 0 || instance.FindWork(number) is not { } work || work.Token != token)
         {
             return false;
         }
 
-        var pauseMs = work.Takes < 2 ? 0 : FirstPauseMs << (int)Math.Min(work.Takes - 2, PauseDoublingsMax);
-        instance.Return(number, work with { Token = 0 }, instance.NowMs + pauseMs);
+        work = reason is null ? work : FailingWork.Count(work, reason, isLost);
+        if (!instance.GiveUp(number, work))
+        {
+            var isShort = reason is null || work.Type.Kind == WorkKind.Operation;
+            var pauseMs = isShort ? GetShortPauseMs(work) : FailingWork.GetPauseMs(work, isLost);
+            instance.Return(number, work with { Token = 0 }, instance.NowMs + pauseMs);
+        }
+
         return true;
     }
 
     /// <summary>Does what is due, in the order of its times.</summary>
     public static bool Wake(this Instance instance)
     {
-        var due = instance.State.Indexes.ListDue(instance.Key, instance.NowMs).Take(DueAtOnceMax).ToList();
+        var due = instance.ListDue().Take(DueAtOnceMax).ToList();
         foreach (var number in due)
         {
             switch (instance.FindWork(number))
@@ -108,18 +122,8 @@ internal static class Leases
     private static WorkRow BeginLease(this Instance instance, WorkRow work) =>
         work with { DueAtMs = instance.NowMs + instance.Settings.LeaseMs - instance.Settings.LastPartOfLeaseMs, IsLeaseFresh = true };
 
-    // WF3: an instance stays until its last task has run.
-    private static void Expire(this Instance instance, long number, WorkRow expiry)
-    {
-        if (instance.State.List<WorkRow>(instance.Key, Table.Work).Any(static one => one.Row.IsTask))
-        {
-            instance.OfferWork(number, expiry, instance.NowMs + Math.Max(instance.Settings.KeepMs, instance.Settings.LeaseMs));
-        }
-        else
-        {
-            instance.State.Remove(instance.Key);
-        }
-    }
+    private static long GetShortPauseMs(WorkRow work) =>
+        work.Takes < 2 ? 0 : FirstPauseMs << (int)Math.Min(work.Takes - 2, PauseDoublingsMax);
 
     private static void Return(this Instance instance, long number, WorkRow work, long atMs)
     {
@@ -140,12 +144,12 @@ internal static class Leases
         json.Add("atMs", instance.NowMs).Add("span", row.Span).Add("pastCount", row.HistoryCount);
         if (row.Bytes <= PastBytesMax)
         {
-            json.Add(
-                "past", JsonMembers.ToList(instance.State.List<EventRow>(instance.Key, Table.History).Select(static one => one.Row.Json)));
+            json.Add("past", JsonMembers.ToList(instance.History.Select(static one => one.Row.Json)));
         }
 
         var (start, last) = (json.Member("events").BeginList().Length, 0L);
-        foreach (var (number, waiting) in instance.Inbox.TakeWhile(_ => json.Length - start < NewBytesMax))
+        var bytesMax = instance.Settings.GetTurnEventBytes(instance.Level);
+        foreach (var (number, waiting) in instance.Inbox.TakeWhile(_ => json.Length - start < bytesMax))
         {
             json.Raw(waiting.Json);
             last = number;

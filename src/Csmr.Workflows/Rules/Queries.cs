@@ -1,4 +1,3 @@
-using System.Globalization;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.State;
 
@@ -78,38 +77,6 @@ internal static class Queries
 
         return Outcome.Done(page.EndList().ToValue(), next < row.HistoryCount ? Value.Of(next) : Value.Null, Value.Of(row.Execution));
     }
-
-    /// <summary>Lists the oldest ready work that one of some filters accepts.</summary>
-    public static Outcome FindWork(this WorkflowState state, IReadOnlyList<WorkFilter> wanted, int limit)
-    {
-        var found =
-            from type in state.Indexes.ReadyTypes.Select(static pair => pair.Key)
-            where wanted.Any(filter => filter.Accepts(type))
-            from ready in state.Indexes.ListReady(type).Take(limit)
-            orderby ready.Since
-            select (type, ready.Since, ready.Place);
-        return ToPage(found.Take(limit).Select(static one => one.type.AddTo(Begin(one.Since.ToString("D19", CultureInfo.InvariantCulture)))
-            .Add("instance", one.Place.Key)
-            .Add("number", one.Place.Number)));
-    }
-
-    /// <summary>
-    /// Counts the instances of each status, and the ready work of each type with the time since which the oldest one waits.
-    /// </summary>
-    public static Outcome Count(this WorkflowState state)
-    {
-        var statuses =
-            WorkflowStatuses.All.Select(status => Begin("status").Add("status", status.ToName()).Add("count", state.Indexes.Count(status)));
-        var ready = state.Indexes.ReadyTypes.Take(KeyLists.PageBytesMax / 2048).Select(pair => pair.Key.AddTo(Begin("work"))
-            .Add("count", pair.Value)
-            .Add("sinceMs", WorkflowState.ToTimeMs(state.Indexes.ListReady(pair.Key).First().Since)));
-        return ToPage(statuses.Concat(ready));
-    }
-
-    private static JsonBuilder Begin(string key) => new JsonBuilder().BeginObject().Add("key", key);
-
-    private static Outcome ToPage(IEnumerable<JsonBuilder> items) =>
-        Outcome.Done(Value.OfJson(JsonMembers.ToList(items.Select(static item => item.EndObject().ToUtf8()))), Value.Null);
 
     private static IEnumerable<string> Merge(IEnumerable<string> sorted, IEnumerable<string> others)
     {

@@ -21,20 +21,24 @@ internal static class TaskResults
         _ => Outcome.Done(Value.Of(false)),
     };
 
+    /// <summary>Ends a task with a failure that the machine has made. That always has room.</summary>
+    public static void FailTask(this Instance instance, long number, WorkRow task, byte[] failure) =>
+        instance.Finish(number, task, new WorkflowEvent(EventTypes.TaskFailed) { Failure = failure }, isOwn: true);
+
     /// <summary>WF5: the last step of the atomic call of an operation. Its refusal rolls the operation back.</summary>
     public static Outcome RecordOperation(this Instance instance, long number, byte[] answer) =>
         instance.FindWork(number) is { Type.Kind: WorkKind.Operation } task
             ? instance.Finish(number, task, new WorkflowEvent(EventTypes.TaskCompleted) { Data = Encoding.UTF8.GetString(answer) })
             : Refusals.NotOpen.Because($"The workflow '{instance.Key}' does not wait for this operation.");
 
-    private static Outcome Finish(this Instance instance, long number, WorkRow task, WorkflowEvent result)
+    private static Outcome Finish(this Instance instance, long number, WorkRow task, WorkflowEvent result, bool isOwn = false)
     {
         // WF4: a result for an earlier execution is dropped.
-        if (instance.IsAlive && task.Execution == instance.Row.Execution)
+        if (instance.KeepsResults && task.Execution == instance.Row.Execution)
         {
             var json = instance.Stamp(result with { Id = WorkflowEvent.Read(task.Event).Id });
             var isSmallFailure = result.Type == EventTypes.TaskFailed && json.Length <= SmallBytes;
-            if (!isSmallFailure && (Refusals.CheckSize(result, json) ?? instance.CheckRoom(json.Length)) is { } tooLarge)
+            if (!isSmallFailure && !isOwn && (instance.CheckSize(result, json) ?? instance.CheckRoom(json.Length)) is { } tooLarge)
             {
                 return tooLarge;
             }
@@ -43,6 +47,7 @@ internal static class TaskResults
         }
 
         instance.SetWork(number, null);
+        instance.ResumeExpiry();
         return Outcome.Done(Value.Of(true));
     }
 }

@@ -1,9 +1,11 @@
+using Csmr.Workflows.State;
+
 namespace Csmr.Workflows.Rules;
 
 /// <summary>The settings of a service, and the limits that all services have (WF6).</summary>
 internal sealed class WorkflowSettings(MachineSettings given)
 {
-    /// <summary>The most bytes of one event as JSON, with its payload.</summary>
+    /// <summary>The most bytes of one event with its payload.</summary>
     public const int EventBytesMax = 1 << 20;
 
     /// <summary>The most bytes of the actions of one turn.</summary>
@@ -11,7 +13,18 @@ internal sealed class WorkflowSettings(MachineSettings given)
 
     public const int KeyBytesMax = 1024;
 
+    // With one more event, this stays below the 4 MiB that a worker takes in one message.
+    private const int TurnEventBytesMax = 2 << 20;
+
     private const long YearSeconds = 366 * 86_400;
+
+    private static readonly SettingDefinition TurnEvents = new(
+        "turnEventBytes", ValueType.Long, Value.Of(TurnEventBytesMax), "A turn gets new events until they have this size.")
+    {
+        Minimum = 1,
+        Maximum = TurnEventBytesMax,
+        Since = Levels.EndsWorkflows,
+    };
 
     private static readonly SettingDefinition Lease = new(
         "leaseSeconds", ValueType.Long, Value.Of(30), "The time after which work returns if its gateway has died.")
@@ -21,7 +34,7 @@ internal sealed class WorkflowSettings(MachineSettings given)
         Since = Levels.RunsWorkflows,
     };
 
-    private static readonly SettingDefinition Keep = new(
+    public static SettingDefinition Keep { get; } = new(
         "keepSeconds", ValueType.Long, Value.Of(7 * 86_400), "The time for which an instance stays after its end.")
     {
         Minimum = 1,
@@ -29,7 +42,7 @@ internal sealed class WorkflowSettings(MachineSettings given)
         Since = Levels.RunsWorkflows,
     };
 
-    private static readonly SettingDefinition History = new(
+    public static SettingDefinition History { get; } = new(
         "historyBytesMax", ValueType.Long, Value.Of(16 << 20), "The most bytes of the events of one execution.")
     {
         Minimum = 4 << 10,
@@ -37,13 +50,25 @@ internal sealed class WorkflowSettings(MachineSettings given)
         Since = Levels.RunsWorkflows,
     };
 
-    public static IReadOnlyList<SettingDefinition> Definitions { get; } = [Lease, Keep, History];
+    public static IReadOnlyList<SettingDefinition> Definitions { get; } = [Lease, Keep, History, TurnEvents];
 
     public long LeaseMs { get; } = 1000 * given[Lease.Name].AsLong();
 
     public long LastPartOfLeaseMs => LeaseMs / 3;
 
+    /// <summary>The time of the manifest. The row of an expiry is due after it.</summary>
     public long KeepMs { get; } = 1000 * given[Keep.Name].AsLong();
 
-    public long HistoryBytesMax { get; } = given[History.Name].AsLong();
+    private long HistoryBytesMax { get; } = given[History.Name].AsLong();
+
+    private long TurnEventBytes { get; } = given[TurnEvents.Name].AsLong();
+
+    public long GetKeepMs(ChosenSettings chosen) => chosen.KeepSeconds > 0 ? 1000 * chosen.KeepSeconds : KeepMs;
+
+    /// <summary>Returns by how much an expiry comes later than its row says. So a choice changes no row.</summary>
+    public long GetExpiryDelayMs(ChosenSettings chosen) => GetKeepMs(chosen) - KeepMs;
+
+    public long GetHistoryBytesMax(ChosenSettings chosen) => chosen.HistoryBytesMax > 0 ? chosen.HistoryBytesMax : HistoryBytesMax;
+
+    public long GetTurnEventBytes(int level) => level >= TurnEvents.Since ? TurnEventBytes : TurnEventBytesMax;
 }

@@ -7,13 +7,17 @@ internal sealed class RowIndexes
 {
     private OrderedMap<(WorkflowStatus Status, OrdinalKey Key), bool> _byStatus = new();
     private OrderedMap<(long DueAtMs, Place Place), bool> _due = new();
+    private OrderedMap<(long DueAtMs, Place Place), bool> _expiries = new();
+    private OrderedMap<(long OfferedAtMs, Place Place), bool> _stuck = new();
     private OrderedMap<(OrdinalKey Key, long DueAtMs, long Number), bool> _dueByKey = new();
     private OrderedMap<(WorkType Type, long Since, Place Place), bool> _ready = new();
     private OrderedMap<WorkType, long> _readyCounts = new();
     private long[] _statusCounts = new long[WorkflowStatuses.All.Count];
 
-    /// <summary>The earliest time at which work is due; <see cref="long.MaxValue"/> if none waits.</summary>
-    public long DueAtMs => _due.TryFirst(out var first, out _) ? first.DueAtMs : long.MaxValue;
+    public int StuckCount => _stuck.Count;
+
+    /// <summary>The work that needs a person, the oldest first.</summary>
+    public IEnumerable<Place> Stuck => _stuck.All().Select(static pair => pair.Key.Place);
 
     /// <summary>The types that have ready work, with its number.</summary>
     public IEnumerable<KeyValuePair<WorkType, long>> ReadyTypes => _readyCounts.All();
@@ -22,6 +26,8 @@ internal sealed class RowIndexes
     {
         _byStatus = _byStatus.Copy(),
         _due = _due.Copy(),
+        _expiries = _expiries.Copy(),
+        _stuck = _stuck.Copy(),
         _dueByKey = _dueByKey.Copy(),
         _ready = _ready.Copy(),
         _readyCounts = _readyCounts.Copy(),
@@ -38,8 +44,18 @@ internal sealed class RowIndexes
         .TakeWhile(pair => pair.Key.Type == type)
         .Select(static pair => (pair.Key.Since, pair.Key.Place));
 
-    public IEnumerable<string> ListDueKeys(long nowMs) =>
-        _due.All().TakeWhile(pair => pair.Key.DueAtMs <= nowMs).Select(static pair => pair.Key.Place.Key).Distinct();
+    /// <summary>Finds the earliest time at which work is due; <see cref="long.MaxValue"/> if none waits.</summary>
+    /// <param name="expiryDelayMs">By how much an expiry comes later than its row says.</param>
+    public long FindDueTime(long expiryDelayMs) => Math.Min(
+        _due.TryFirst(out var work, out _) ? work.DueAtMs : long.MaxValue,
+        _expiries.TryFirst(out var expiry, out _) ? expiry.DueAtMs + expiryDelayMs : long.MaxValue);
+
+    /// <summary>Lists the instances with due work. Expiries come last, so that a shorter time for keeping delays no timer.</summary>
+    /// <inheritdoc cref="FindDueTime" path="/param"/>
+    public IEnumerable<string> ListDueKeys(long nowMs, long expiryDelayMs) => _due.All().TakeWhile(pair => pair.Key.DueAtMs <= nowMs)
+        .Concat(_expiries.All().TakeWhile(pair => pair.Key.DueAtMs + expiryDelayMs <= nowMs))
+        .Select(static pair => pair.Key.Place.Key)
+        .Distinct();
 
     /// <summary>Lists the numbers of an instance's work that is due, the earliest first.</summary>
     public IEnumerable<long> ListDue(string key, long nowMs) => _dueByKey.From((key, 0, 0))
@@ -69,10 +85,14 @@ internal sealed class RowIndexes
         Invariant.Require(_ready.HasExactly(ready), "the ready work is sorted by type and age");
         Invariant.Require(_readyCounts.HasExactly(types), "the ready work of each type is counted");
 
-        var due = work.Where(static one => !one.Row.IsReady).Select(static one => (one.Row.DueAtMs, one.Place)).ToList();
-        var dueByKey = due.Select(static one => ((OrdinalKey)one.Place.Key, one.DueAtMs, one.Place.Number));
-        Invariant.Require(_due.HasExactly(due), "all other work is sorted by time");
+        var waiting = work.FindAll(static one => !one.Row.IsReady);
+        var due = waiting.ToLookup(static one => one.Row.Type.Kind == WorkKind.Expiry, static one => (one.Row.DueAtMs, one.Place));
+        var dueByKey = waiting.Select(static one => ((OrdinalKey)one.Place.Key, one.Row.DueAtMs, one.Place.Number));
+        Invariant.Require(_due.HasExactly(due[false]) && _expiries.HasExactly(due[true]), "all other work is sorted by time");
         Invariant.Require(_dueByKey.HasExactly(dueByKey), "all other work is also sorted by instance");
+
+        var stuck = work.Where(static one => one.Row.Failed is { IsStuck: true }).Select(static one => (one.Row.OfferedAtMs, one.Place));
+        Invariant.Require(_stuck.HasExactly(stuck), "the stuck work is sorted by age");
     }
 
     private static List<(Place Place, TRow Row)> Choose<TRow>(IEnumerable<KeyValuePair<Place, Row>> rows)
@@ -93,6 +113,11 @@ internal sealed class RowIndexes
 
     private void Note(Place place, Row? row, bool isThere)
     {
+        if (row is WorkRow { Failed.IsStuck: true } stuck)
+        {
+            Note(_stuck, (stuck.OfferedAtMs, place), isThere);
+        }
+
         switch (row)
         {
             case InstanceRow instance:
@@ -104,7 +129,7 @@ internal sealed class RowIndexes
                 CountReady(work.Type, isThere ? 1 : -1);
                 break;
             case WorkRow work:
-                Note(_due, (work.DueAtMs, place), isThere);
+                Note(work.Type.Kind == WorkKind.Expiry ? _expiries : _due, (work.DueAtMs, place), isThere);
                 Note(_dueByKey, (place.Key, work.DueAtMs, place.Number), isThere);
                 break;
         }

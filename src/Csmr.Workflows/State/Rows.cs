@@ -16,6 +16,12 @@ internal enum Table : byte
 
     /// <summary>A <see cref="WorkRow"/> for everything that the instance waits for.</summary>
     Work = 3,
+
+    /// <summary>A <see cref="ChildRow"/> for each child that may still run, or whose descendants may. It outlives an execution.</summary>
+    Child = 4,
+
+    /// <summary>A <see cref="ChildRow"/> for each of the last children that have left <see cref="Child"/>, for a purge.</summary>
+    EndedChild = 5,
 }
 
 internal readonly record struct Place(string Key, Table Table, long Number) : IComparable<Place>
@@ -28,12 +34,16 @@ internal readonly record struct Place(string Key, Table Table, long Number) : IC
 /// <summary>An immutable part of an instance. A change writes few rows, so it costs the same in a long history.</summary>
 internal abstract record Row
 {
-    public static Row Read(Table table, ref WireReader reader) => table switch
+    // From Levels.EndsWorkflows on, this bit of a row's first byte says that further members follow its end.
+    private const byte Extended = 0x80;
+
+    public static Row Read(Table table, ref WireReader reader, int level) => table switch
     {
-        Table.Instance => InstanceRow.Read(ref reader),
+        Table.Instance => InstanceRow.Read(ref reader, level),
         Table.History or Table.Inbox => new EventRow(reader.Bytes().ToArray()),
-        Table.Work => WorkRow.Read(ref reader),
-        _ => throw new WireFormatException($"a workflow has no table {table}"),
+        Table.Work => WorkRow.Read(ref reader, level),
+        Table.Child or Table.EndedChild when level >= Levels.EndsWorkflows => ChildRow.Read(ref reader),
+        _ => throw new WireFormatException($"a workflow has no table {(int)table}"),
     };
 
     public abstract void Write(WireWriter writer);
@@ -57,112 +67,48 @@ internal abstract record Row
         }
     }
 
-    protected static TEnum ReadEnum<TEnum>(ref WireReader reader)
-        where TEnum : struct, Enum =>
-        (TEnum)Enum.ToObject(typeof(TEnum), reader.Byte()) is var value && Enum.IsDefined(value)
-            ? value
-            : throw new WireFormatException($"a workflow has an unknown {typeof(TEnum).Name}");
+    protected static void WriteFirst(byte value, bool isExtended, WireWriter writer) =>
+        writer.Byte(isExtended ? (byte)(value | Extended) : value);
+
+    protected static TEnum ReadFirst<TEnum>(ref WireReader reader, int level, out bool isExtended)
+        where TEnum : struct, Enum
+    {
+        var first = reader.Byte();
+        isExtended = level >= Levels.EndsWorkflows && first >= Extended;
+        var value = (TEnum)Enum.ToObject(typeof(TEnum), isExtended ? first - Extended : first);
+        return Enum.IsDefined(value) ? value : throw new WireFormatException($"a workflow has an unknown {typeof(TEnum).Name}");
+    }
 }
 
 /// <summary>A <see cref="WorkflowEvent"/> as JSON.</summary>
 internal sealed record EventRow(byte[] Json) : Row
 {
+    /// <summary>Whether it is of the type <see cref="EventTypes.Raised"/>. That needs no parser, because the type comes first.</summary>
+    public bool IsRaised => Json.AsSpan().StartsWith("{\"type\":\"event-raised\""u8);
+
+    public WorkflowEvent Read() => WorkflowEvent.Read(Json);
+
     public override void Write(WireWriter writer) => writer.Bytes(Json);
 }
 
-/// <summary>What an instance is, and how far it has come.</summary>
-/// <param name="Execution">Each start, and each continuation as new, gets another number.</param>
-internal sealed record InstanceRow(WorkflowStatus Status, string Name, string Version, long Execution, long CreatedAtMs) : Row
+/// <summary>A child of an instance.</summary>
+/// <param name="Execution">The execution that has started it.</param>
+/// <param name="Id">The number that the workflow's code gave it.</param>
+internal sealed record ChildRow(string Key, long Execution, long Id, bool AwaitsResult) : Row
 {
-    public long UpdatedAtMs { get; init; }
+    // An odd number with mixed bits. So the children of two executions get different numbers.
+    private const long Mixer = 0x2545F4914F6CDD1D;
 
-    /// <summary>The first turn waits for this time.</summary>
-    public long StartAtMs { get; init; }
+    /// <summary>Its number in <see cref="Table.Child"/>. Each message of the child has what is needed for it.</summary>
+    public static long ToNumber(long execution, long id) => unchecked((execution * Mixer) + id) & long.MaxValue;
 
-    public long HistoryCount { get; init; }
-
-    /// <summary>The size of the history and the inbox.</summary>
-    public long Bytes { get; init; }
-
-    public string? CustomStatus { get; init; }
-
-    /// <summary>The workflow's span in its trace, as the worker of the last turn has described it.</summary>
-    public string? Span { get; init; }
-
-    public static InstanceRow Read(ref WireReader reader) =>
-        new(ReadEnum<WorkflowStatus>(ref reader), reader.String(), reader.String(), reader.Number(), reader.Number())
-        {
-            UpdatedAtMs = reader.Number(),
-            StartAtMs = reader.Number(),
-            HistoryCount = reader.Number(),
-            Bytes = reader.Number(),
-            CustomStatus = ReadOptional(ref reader),
-            Span = ReadOptional(ref reader),
-        };
+    public static ChildRow Read(ref WireReader reader) => new(reader.String(), reader.Number(), reader.VarInt(), reader.Bool());
 
     public override void Write(WireWriter writer)
     {
-        writer.Byte((byte)Status);
-        writer.String(Name);
-        writer.String(Version);
-        WriteNumbers(writer, Execution, CreatedAtMs, UpdatedAtMs, StartAtMs, HistoryCount, Bytes);
-        WriteOptional(CustomStatus, writer);
-        WriteOptional(Span, writer);
-    }
-}
-
-/// <summary>Work is ready, or taken until its lease ends, or it waits for its time.</summary>
-/// <param name="Execution">The execution that has asked for it.</param>
-/// <param name="Event">The action of a task or timer; else empty.</param>
-internal sealed record WorkRow(WorkType Type, long Execution, byte[] Event) : Row
-{
-    /// <summary>The number of the turn in <see cref="Table.Work"/>. An instance has one at most (WF1).</summary>
-    public const long TurnNumber = 0;
-
-    /// <summary>The end of its pause, or of the first or last part of its lease, or the time of its timer; 0 if it is ready.</summary>
-    public long DueAtMs { get; init; }
-
-    /// <summary>Whether it is in the first part of its lease.</summary>
-    public bool IsLeaseFresh { get; init; }
-
-    /// <summary>A number from the moment at which it became ready.</summary>
-    public long Since { get; init; }
-
-    /// <summary>Names its last take; 0 if that has given it back. It counts until the next take, also after the lease.</summary>
-    public long Token { get; init; }
-
-    public long Takes { get; init; }
-
-    /// <summary>For a turn: the time of its take.</summary>
-    public long TakenAtMs { get; init; }
-
-    /// <summary>For a turn: the number of the last event of the inbox that its taker has got.</summary>
-    public long LastEvent { get; init; }
-
-    public bool IsReady => DueAtMs == 0;
-
-    public bool IsTask => Type.Kind is WorkKind.Activity or WorkKind.Operation;
-
-    public static WorkRow Read(ref WireReader reader) =>
-        new(new WorkType(ReadEnum<WorkKind>(ref reader), reader.String(), reader.String()), reader.Number(), reader.Bytes().ToArray())
-        {
-            DueAtMs = reader.Number(),
-            Since = reader.Number(),
-            Token = reader.Number(),
-            Takes = reader.Number(),
-            TakenAtMs = reader.Number(),
-            LastEvent = reader.Number(),
-            IsLeaseFresh = reader.Bool(),
-        };
-
-    public override void Write(WireWriter writer)
-    {
-        writer.Byte((byte)Type.Kind);
-        writer.String(Type.Name);
-        writer.String(Type.Version);
+        writer.String(Key);
         writer.VarUInt((ulong)Execution);
-        writer.Bytes(Event);
-        WriteNumbers(writer, DueAtMs, Since, Token, Takes, TakenAtMs, LastEvent);
-        writer.Bool(IsLeaseFresh);
+        writer.VarInt(Id);
+        writer.Bool(AwaitsResult);
     }
 }

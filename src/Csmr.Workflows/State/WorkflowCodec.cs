@@ -6,11 +6,15 @@ namespace Csmr.Workflows.State;
 /// <summary>The forms of the state in snapshots, in items, and for a rollback.</summary>
 /// <remarks>
 /// A snapshot is the format, the last number, the outbox, and the rows with their keys. An item is one row or one message. The item
-/// without a key has the format and the last number.
+/// without a key has the format and the last number. In format 2, the chosen settings follow that number.
 /// </remarks>
 internal static class WorkflowCodec
 {
     private const byte Format = 1;
+    private const byte FormatWithSettings = 2;
+
+    // A saved row begins with 0 or 1.
+    private const byte SavedSettings = 2;
     private const int PieceBytes = 64 << 10;
 
     public static void Write(WorkflowState state, IBufferWriter<byte> output)
@@ -29,16 +33,17 @@ internal static class WorkflowCodec
         writer.MoveTo(output);
     }
 
-    public static WorkflowState Read(ReadOnlyMemory<byte> snapshot)
+    public static WorkflowState Read(ReadOnlyMemory<byte> snapshot, int level)
     {
         var reader = new WireReader(snapshot);
-        var state = new WorkflowState { LastNumber = ReadHead(ref reader), Outbox = OutboxCodec.Read(ref reader) };
+        var (lastNumber, chosen) = ReadHead(ref reader, level);
+        var state = new WorkflowState { LastNumber = lastNumber, Chosen = chosen, Outbox = OutboxCodec.Read(ref reader) };
         var last = "";
         for (var left = reader.Count(4); left > 0; left--)
         {
             // The rows of an instance share one string.
             last = reader.String() is var key && key == last ? last : key;
-            AddRow(last, ref reader, state);
+            AddRow(last, ref reader, state, level);
         }
 
         reader.End();
@@ -51,7 +56,7 @@ internal static class WorkflowCodec
         return state.Outbox.MergeItems(rows.Select(ToItem), from, to).Prepend(new StateItem(null, WriteHead(state)));
     }
 
-    public static void Take(StateItem item, WorkflowState state)
+    public static void Take(StateItem item, WorkflowState state, int level)
     {
         if (state.Outbox.TryTake(item))
         {
@@ -61,22 +66,30 @@ internal static class WorkflowCodec
         var reader = new WireReader(item.Body);
         if (item.Key is null)
         {
-            state.LastNumber = Math.Max(state.LastNumber, ReadHead(ref reader));
+            var (lastNumber, chosen) = ReadHead(ref reader, level);
+            state.LastNumber = Math.Max(state.LastNumber, lastNumber);
+            state.Chosen = state.Chosen.OrLater(chosen);
         }
         else
         {
-            AddRow(item.Key, ref reader, state);
+            AddRow(item.Key, ref reader, state, level);
         }
 
         reader.End();
     }
 
-    /// <summary>Saves the rows that an update of one key replaces.</summary>
-    public static byte[] Save(string key, long lastNumber, IEnumerable<(Place Place, Row? Row)> replaced)
+    /// <summary>Saves the rows that an update of one key replaces. An update without a key replaces the chosen settings.</summary>
+    public static byte[] Save(string key, WorkflowState before, bool hasKey, IEnumerable<(Place Place, Row? Row)> replaced)
     {
         var saved = new WireWriter();
-        OutboxCodec.WriteMark(key, lastNumber, saved);
+        OutboxCodec.WriteMark(key, before.LastNumber, saved);
         saved.String(key);
+        if (!hasKey)
+        {
+            saved.Byte(SavedSettings);
+            before.Chosen.Write(saved);
+        }
+
         foreach (var (place, row) in replaced.DistinctBy(static one => one.Place))
         {
             saved.Bool(row is not null);
@@ -86,28 +99,44 @@ internal static class WorkflowCodec
         return saved.ToArray();
     }
 
-    public static void PutBack(ReadOnlyMemory<byte> saved, WorkflowState state)
+    public static void PutBack(ReadOnlyMemory<byte> saved, WorkflowState state, int level)
     {
         var reader = new WireReader(state.Outbox.RollBack(saved));
         var key = reader.String();
+        if (level >= Levels.EndsWorkflows && reader is { Remaining: > 0 } peek && peek.Byte() == SavedSettings)
+        {
+            state.Chosen = ChosenSettings.Read(ref peek);
+            return;
+        }
+
         while (reader.Remaining > 0)
         {
             var hasRow = reader.Bool();
             var place = ReadPlace(key, ref reader);
-            state.Set(place, hasRow ? Row.Read(place.Table, ref reader) : null);
+            state.Set(place, hasRow ? Row.Read(place.Table, ref reader, level) : null);
         }
     }
 
     private static byte[] WriteHead(WorkflowState state)
     {
         var writer = new WireWriter(16);
-        writer.Byte(Format);
+        var hasSettings = state.Chosen.Number > 0;
+        writer.Byte(hasSettings ? FormatWithSettings : Format);
         writer.VarUInt((ulong)state.LastNumber);
+        if (hasSettings)
+        {
+            state.Chosen.Write(writer);
+        }
+
         return writer.ToArray();
     }
 
-    private static long ReadHead(ref WireReader reader) =>
-        reader.Byte() == Format ? reader.Number() : throw new WireFormatException("the workflows have an unknown format");
+    private static (long LastNumber, ChosenSettings Chosen) ReadHead(ref WireReader reader, int level) => reader.Byte() switch
+    {
+        Format => (reader.Number(), default),
+        FormatWithSettings when level >= Levels.EndsWorkflows => (reader.Number(), ChosenSettings.Read(ref reader)),
+        _ => throw new WireFormatException("the workflows have an unknown format"),
+    };
 
     private static StateItem ToItem(KeyValuePair<Place, Row> pair)
     {
@@ -125,10 +154,10 @@ internal static class WorkflowCodec
 
     private static Place ReadPlace(string key, ref WireReader reader) => new(key, (Table)reader.Byte(), reader.Number());
 
-    private static void AddRow(string key, ref WireReader reader, WorkflowState state)
+    private static void AddRow(string key, ref WireReader reader, WorkflowState state, int level)
     {
         var place = ReadPlace(key, ref reader);
-        var row = Row.Read(place.Table, ref reader);
+        var row = Row.Read(place.Table, ref reader, level);
         state.Set(place, state.Find(place) is null ? row : throw new WireFormatException($"workflow '{key}' has a row twice"));
     }
 }

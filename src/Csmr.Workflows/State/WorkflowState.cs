@@ -16,6 +16,8 @@ internal sealed class WorkflowState
 
     public long LastNumber { get; set; }
 
+    public ChosenSettings Chosen { get; set; }
+
     /// <summary>If this is set, it gets each row that is replaced; null for a place that was empty.</summary>
     public List<(Place Place, Row? Row)>? Replaced { get; set; }
 
@@ -32,7 +34,7 @@ internal sealed class WorkflowState
 
     /// <summary>Copies it in constant time.</summary>
     public WorkflowState Copy() =>
-        new() { _rows = _rows.Copy(), Indexes = Indexes.Copy(), Outbox = Outbox.Copy(), LastNumber = LastNumber };
+        new() { _rows = _rows.Copy(), Indexes = Indexes.Copy(), Outbox = Outbox.Copy(), LastNumber = LastNumber, Chosen = Chosen };
 
     public Row? Find(Place place) => _rows.TryGet(place, out var row) ? row : null;
 
@@ -65,6 +67,15 @@ internal sealed class WorkflowState
             {
                 Set(place, null);
             }
+        }
+    }
+
+    /// <summary>Removes rows of one table of an instance.</summary>
+    public void Remove(string key, Table table, Func<Row, bool>? isMeant = null)
+    {
+        foreach (var (number, _) in List<Row>(key, table).Where(one => isMeant?.Invoke(one.Row) ?? true).ToList())
+        {
+            Set(new Place(key, table, number), null);
         }
     }
 

@@ -1,4 +1,7 @@
+using Csmr.Client.Hosting;
+using Csmr.Cluster.Tests.Gateway;
 using Csmr.Cluster.Tests.Security;
+using Csmr.Cluster.Tests.Upkeep;
 using Csmr.Composition.Compiling;
 using Csmr.Composition.Plans;
 using Csmr.Gateway.Hosting;
@@ -16,6 +19,9 @@ namespace Csmr.Cluster.Tests.Workflows;
 /// <summary>A cluster whose workflows are not exposed. Its gateway has their port and an access file.</summary>
 public sealed class WorkflowCluster : IAsyncLifetime
 {
+    // The largest call of a hub must fit into one segment, as it does in a server.
+    private const int SegmentBytes = 8 << 20;
+
     private const string Manifest = """
         apiVersion: csmr/v3
         kind: Composition
@@ -58,7 +64,9 @@ public sealed class WorkflowCluster : IAsyncLifetime
         var rest = new RestOptions { AccessFile = Files.Path, AuditFile = Files.Audit };
         Cluster = await SiloCluster.StartAdjustedAsync(
             Compile(Manifest),
-            silo => silo.Name == "gateway" ? silo with { Urls = "http://127.0.0.1:0", WorkflowPort = 0, Rest = rest } : silo);
+            silo => silo.Name == "gateway"
+                ? silo with { Urls = "http://127.0.0.1:0", WorkflowPort = 0, Rest = rest }
+                : silo with { SegmentBytes = SegmentBytes });
         _channel = GrpcChannel.ForAddress(FindUrl(Cluster.NodeOf("gateway")));
     }
 
@@ -94,12 +102,15 @@ public sealed class WorkflowCluster : IAsyncLifetime
     internal static GetWorkItemsRequest AskForTurns(string name) =>
         new() { WorkItemFilters = new() { Orchestrations = { new OrchestrationFilter { Name = name } } } };
 
+    internal static GetWorkItemsRequest AskForActivities(string name) =>
+        new() { WorkItemFilters = new() { Activities = { new ActivityFilter { Name = name } } } };
+
     internal static async Task<WorkItem> TakeAsync(AsyncServerStreamingCall<WorkItem> worker)
     {
         using var limit = new CancellationTokenSource(Until.Limit);
         while (await worker.ResponseStream.MoveNext(limit.Token))
         {
-            if (worker.ResponseStream.Current is { OrchestratorRequest: not null } item)
+            if (worker.ResponseStream.Current is { HealthPing: null } item)
             {
                 return item;
             }
@@ -109,12 +120,33 @@ public sealed class WorkflowCluster : IAsyncLifetime
     }
 
     /// <summary>Plays a worker for one turn of an instance.</summary>
-    internal async Task RunTurnAsync(string name, OrchestratorAction action)
+    internal async Task RunTurnAsync(string name, OrchestratorAction action, params OrchestratorAction[] further)
     {
         using var worker = Connect(name, WorkerKey);
         var item = await TakeAsync(worker);
         var answer = new OrchestratorResponse { InstanceId = item.OrchestratorRequest.InstanceId, CompletionToken = item.CompletionToken };
-        answer.Actions.Add(action);
+        answer.Actions.Add([action, .. further]);
         await Hub.CompleteOrchestratorTaskAsync(answer, Bearer(WorkerKey));
+    }
+
+    internal async Task<RestHost> OpenAsync(RestOptions options)
+    {
+        var host = Cluster.ServicesOf("gateway").GetRequiredService<IWorkflowHost>();
+        var rest = new RestHost
+        {
+            Plan = Cluster.Plan,
+            Cluster = Cluster,
+            Options = options,
+            AddServices = services => services.AddSingleton(host),
+        };
+        await rest.InitializeAsync();
+        return rest;
+    }
+
+    /// <summary>Returns what <c>csmr workflows show</c> prints.</summary>
+    internal async Task<string> ShowAsync(string id)
+    {
+        await using var rest = await OpenAsync(new RestOptions());
+        return (await rest.RunAsync("workflows", "show", id)).Text;
     }
 }

@@ -3,13 +3,11 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using Csmr.Administration.Status;
 using Csmr.Cli;
-using Csmr.Client.Hosting;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Cluster.Tests.Upkeep;
 using Csmr.Gateway.Hosting;
 using Csmr.Grains.Routing;
 using Microsoft.DurableTask.Protobuf;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Csmr.Cluster.Tests.Workflows;
 
@@ -21,7 +19,7 @@ public sealed class WorkflowRouteTests(WorkflowCluster flows) : IClassFixture<Wo
     [Fact]
     public async Task Commands_ShowAFailureAsText_AndPurgeItsInstance()
     {
-        await using var rest = await OpenAsync(new RestOptions());
+        await using var rest = await flows.OpenAsync(new RestOptions());
         await flows.StartAsync("bad/1?", "Bad", "\"\u001b[2J\"");
         var cause = new TaskFailureDetails { ErrorType = "Io", ErrorMessage = "gone" };
         var failure = new TaskFailureDetails { ErrorType = "Oops", ErrorMessage = "a\u001b", StackTrace = "at A\nat B" };
@@ -44,7 +42,7 @@ public sealed class WorkflowRouteTests(WorkflowCluster flows) : IClassFixture<Wo
     [Fact]
     public async Task Commands_SteerAnInstance_AndTerminateItWithItsChild()
     {
-        await using var rest = await OpenAsync(new RestOptions());
+        await using var rest = await flows.OpenAsync(new RestOptions());
         await flows.StartAsync("parent", "Parent");
         await flows.RunTurnAsync("Parent", new() { CreateSubOrchestration = new() { InstanceId = "child", Name = "Child" } });
         await Until.TrueAsync(async () => (await rest.RunAsync("workflows", "show", "child")).Code == ExitCode.Good, "the child is there");
@@ -75,7 +73,7 @@ public sealed class WorkflowRouteTests(WorkflowCluster flows) : IClassFixture<Wo
     [Fact]
     public async Task Requests_ThatAreWrong_OrLackTheArea_AreRefused()
     {
-        await using var rest = await OpenAsync(new RestOptions { AccessFile = flows.Files.Path });
+        await using var rest = await flows.OpenAsync(new RestOptions { AccessFile = flows.Files.Path });
         string[] queries = ["?status=lost", "?limit=0", "?other=1", "/instance", "/instance?key=", "/instance?key=a&from=-1"];
         string[] bodies = ["{}", """{"key":"a"}""", """{"key":"a","name":"go","data":1}""", """{"key":"a","name":"go","data":""}"""];
         await Assert.AllAsync(
@@ -84,7 +82,7 @@ public sealed class WorkflowRouteTests(WorkflowCluster flows) : IClassFixture<Wo
             bodies, async body => Assert.Equal(HttpStatusCode.BadRequest, await SendAsync(rest, flows.ClientKey, "/raise", body)));
         Assert.Equal(HttpStatusCode.NotFound, await SendAsync(rest, flows.ClientKey, "/terminate", """{"key":"nobody"}"""));
 
-        string[] paths = ["", "/instance", "/raise", "/terminate", "/suspend", "/resume", "/purge"];
+        string[] paths = ["", "/instance", "/raise", "/terminate", "/suspend", "/resume", "/rewind", "/purge", "/purge-many", "/settings"];
         foreach (var key in (string[])[flows.WorkerKey, flows.Files.Operator])
         {
             var statuses = await Task.WhenAll(paths.Select((path, at) => SendAsync(rest, key, path, at < 2 ? null : "{}")));
@@ -115,19 +113,5 @@ public sealed class WorkflowRouteTests(WorkflowCluster flows) : IClassFixture<Wo
         request.Content = body is null ? null : new StringContent(body, null, "application/json");
         using var answer = await rest.Http.SendAsync(request);
         return answer.StatusCode;
-    }
-
-    private async Task<RestHost> OpenAsync(RestOptions options)
-    {
-        var host = flows.Cluster.ServicesOf("gateway").GetRequiredService<IWorkflowHost>();
-        var rest = new RestHost
-        {
-            Plan = flows.Cluster.Plan,
-            Cluster = flows.Cluster,
-            Options = options,
-            AddServices = services => services.AddSingleton(host),
-        };
-        await rest.InitializeAsync();
-        return rest;
     }
 }

@@ -49,6 +49,27 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
         Replay(ReleasedFiles.Of(commit), firstSeed: 1, seeds: 5, ReleaseReplay.WithMessages);
 
     [Theory]
+    [MemberData(nameof(CommitsWithMessages))]
+    public void WorkersOfWorkflows_ReplayedByTheRelease_AreTheSame(string commit)
+    {
+        var release = ReleasedFiles.Of(commit);
+        var path = Repository.At("tests", "Csmr.Simulation.Tests", "Released", "replay-v3-workflows.yaml");
+        IBuiltPlan[] builds =
+            [new Build().Compile(path, File.ReadAllText), BuildContext.OfRelease(release).Compile(path, File.ReadAllText)];
+        var plan = Build.CompilePlan(path, File.ReadAllText).Groups[0];
+        var reached = new HashSet<string>();
+        for (var seed = 1; seed <= 15; seed++)
+        {
+            new WorkerReplay(new TwinGroup(plan, builds, isSmall: false), new Random(seed), reached).Run(release.Level);
+        }
+
+        string[] operations =
+            ["finish-turn", "finish-task", "record-operation", "release-work", "renew-work", "purge-workflow", "#receive"];
+        Assert.Empty(
+            operations.Select(static name => $"{name} True").Append("workflow.too-large").Append("workflow.exists").Except(reached));
+    }
+
+    [Theory]
     [Trait("Long", "seeds")]
     [MemberData(nameof(CommitsWithMessages))]
     public void RunsWithMessages_ReplayedByTheRelease_AreTheSame_AndReachAll(string commit)

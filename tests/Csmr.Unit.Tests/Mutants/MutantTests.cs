@@ -26,6 +26,9 @@ public sealed partial class MutantTests
 
     private static readonly MutantTable Table = new();
 
+    private static readonly Assembly[] UsersOfWorkflows =
+        [typeof(Csmr.Client.InMemory.InMemoryCluster).Assembly, typeof(Csmr.DurableTask.CsmrDurableTaskExtensions).Assembly];
+
     public static TheoryData<string> Names => [.. All.Select(static mutant => mutant.Name)];
 
     [Theory]
@@ -70,7 +73,12 @@ public sealed partial class MutantTests
     private static MutantSet MakeSet(Assembly project, IReadOnlyList<Mutant> mutants) => new(
         new MutantCompiler(project, WithoutGenerators),
         mutants,
-        [.. MutantHunt.Projects.SkipWhile(built => built != project).Skip(1), typeof(MachineUnderTest).Assembly, typeof(MutantHunt).Assembly]);
+        [
+            .. MutantHunt.Projects.SkipWhile(built => built != project).Skip(1),
+            .. project.GetName().Name is "Csmr.Workflows" or "Csmr.TaskHub" ? UsersOfWorkflows : [],
+            typeof(MachineUnderTest).Assembly,
+            typeof(MutantHunt).Assembly,
+        ]);
 
     private static string? Run(Assembly project, Mutant? mutant, string test) => Sets[project].Value.Run(mutant, context =>
     {
@@ -104,8 +112,15 @@ public static class MutantHunt
         var type = typeof(MutantHunt).Assembly.GetType($"Csmr.Unit.Tests.{test[..dot]}", throwOnError: true)!;
         try
         {
-            type.GetMethod(test[(dot + 1)..])!.Invoke(Activator.CreateInstance(type), []);
+            var result = type.GetMethod(test[(dot + 1)..])!.Invoke(Activator.CreateInstance(type), []);
+#pragma warning disable VSTHRD002 // Only a text leaves this copy of the assembly.
+            (result as Task)?.GetAwaiter().GetResult();
+#pragma warning restore VSTHRD002
             return null;
+        }
+        catch (XunitException finding)
+        {
+            return finding.Message;
         }
         catch (TargetInvocationException exception) when (IsFinding(exception.InnerException!))
         {

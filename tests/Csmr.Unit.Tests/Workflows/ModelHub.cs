@@ -96,8 +96,8 @@ internal sealed class ModelHub(PeerCluster cluster, Random random)
         var ((key, number), token) = work.Token;
         if (work.Type.Kind == WorkKind.Operation)
         {
-            Dictionary<string, object> arguments =
-                new() { ["key"] = work.Task.Data!, ["amount"] = 1, ["$key"] = key, ["$number"] = number };
+            var arguments = JsonSerializer.Deserialize<Dictionary<string, object>>(work.Task.Data!)!;
+            (arguments["$key"], arguments["$number"]) = (key, number);
             cluster.Call(work.Type.Name, arguments);
             return;
         }

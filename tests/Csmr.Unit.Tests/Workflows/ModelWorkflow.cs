@@ -59,7 +59,7 @@ internal static class ModelWorkflow
         return
         [
             new(EventTypes.TaskScheduled) { Id = 0, Name = "work" },
-            new(EventTypes.TaskScheduled) { Id = 1, Name = "csmr:sums.add", Data = root },
+            new(EventTypes.TaskScheduled) { Id = 1, Name = "csmr:sums.add", Data = $$"""{"key":"{{root}}","amount":1}""" },
             new(EventTypes.TimerCreated) { Id = 2, DueMs = nowMs + 300 },
             .. start.Instance is null ? [child] : Array.Empty<WorkflowEvent>(),
             new(EventTypes.TaskScheduled) { Id = 4, Name = "left-behind" },

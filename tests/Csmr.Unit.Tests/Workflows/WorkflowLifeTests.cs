@@ -28,9 +28,18 @@ public sealed class WorkflowLifeTests : IAsyncDisposable
         await Client.TerminateInstanceAsync("f", new TerminateInstanceOptions("why", isRecursive), _rig.Cancellation);
         Assert.Equal([Terminated, .. Enumerable.Repeat(isRecursive ? Terminated : Running, 2)], await ListStatusesAsync());
 
-        var purged = await Client.PurgeInstanceAsync("f", new PurgeInstanceOptions(Recursive: true), _rig.Cancellation);
-        Assert.Equal(isRecursive ? 3 : 1, purged.PurgedInstanceCount);
-        Assert.Equal(isRecursive ? [] : [Running, Running], await ListStatusesAsync());
+        if (!isRecursive)
+        {
+            var refusal = await Assert.ThrowsAsync<InvalidOperationException>(PurgeAsync);
+            Assert.Contains("'f' stays, because its descendant 'f+' has not ended", refusal.Message, StringComparison.Ordinal);
+            Assert.Equal([Terminated, Running, Running], await ListStatusesAsync());
+            await Client.TerminateInstanceAsync("f", new TerminateInstanceOptions("why", Recursive: true), _rig.Cancellation);
+        }
+
+        Assert.Equal(3, (await PurgeAsync()).PurgedInstanceCount);
+        Assert.Empty(await ListStatusesAsync());
+
+        Task<PurgeResult> PurgeAsync() => Client.PurgeInstanceAsync("f", new PurgeInstanceOptions(Recursive: true), _rig.Cancellation);
     }
 
     [Fact]
@@ -198,12 +207,10 @@ public sealed class WorkflowLifeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Method_ThatIsNotServed_SaysWhatToDo()
+    public async Task Event_ForAMissingInstance_IsNotFound()
     {
-        var rewind = await Assert.ThrowsAsync<NotImplementedException>(() => Client.RewindInstanceAsync("w", "why", _rig.Cancellation));
         var missing = await Assert.ThrowsAsync<RpcException>(() => Client.RaiseEventAsync("nobody", "go", _rig.Cancellation));
 
-        Assert.Contains("Restart the workflow", rewind.Message, StringComparison.Ordinal);
         Assert.Equal(StatusCode.NotFound, missing.StatusCode);
     }
 

@@ -1,7 +1,10 @@
+using System.Text.Json;
 using Csmr.Client;
+using Csmr.Client.Hosting;
 using Csmr.Client.InMemory;
 using Csmr.DurableTask;
 using Csmr.Unit.Tests.Entities.Messages;
+using Csmr.Workflows.Events;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 using Microsoft.DurableTask.Worker;
@@ -66,11 +69,41 @@ internal sealed class WorkflowRig : IAsyncDisposable
     {
         while (await FindAsync(id) is not { IsCompleted: true })
         {
-            Clock.Advance(step);
+            await PassAsync(step);
         }
 
         return await EndOfAsync(id);
     }
+
+    /// <summary>Calls an operation of the machine, as a gateway does.</summary>
+    public async Task<JsonElement> CallAsync(string operation, object arguments) =>
+        (await ((IWorkflowHost)Cluster).CallAsync(operation, JsonSerializer.SerializeToUtf8Bytes(arguments), waits: false, Cancellation))
+            .Result;
+
+    /// <summary>Lets time pass until some work of an instance is stuck, and returns the reason.</summary>
+    public async Task<string> UntilStuckAsync(string id)
+    {
+        while (true)
+        {
+            var first = (await CallAsync("list-work", new { key = id })).EnumerateArray().FirstOrDefault();
+            if (first.FindNumber("failedTakes") >= 2)
+            {
+                return first.FindText("reason")!;
+            }
+
+            await PassAsync(TimeSpan.FromMilliseconds(50));
+        }
+    }
+
+    /// <summary>Moves the clock, and leaves the workers a moment.</summary>
+    public Task PassAsync(TimeSpan time)
+    {
+        Clock.Advance(time);
+        return Task.Delay(TimeSpan.FromMilliseconds(2), Cancellation); // pause: between two looks at a condition
+    }
+
+    public async Task<long> ReadCentsAsync(string kiosk) =>
+        (await Cluster.InvokeAsync("add", new { key = kiosk, cents = 0 }, new() { Service = "kiosks" }, Cancellation)).ResultAs<long>();
 
     public Task<OrchestrationMetadata?> FindAsync(string id) => Client.GetInstanceAsync(id, getInputsAndOutputs: true, Cancellation);
 

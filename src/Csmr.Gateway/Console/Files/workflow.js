@@ -3,7 +3,7 @@ import { html, nothing } from './lit.js';
 import { makeAddress } from './address.js';
 import { read } from './api.js';
 import { showName, visible } from './json.js';
-import { Part, facts, head, moment, setTitle } from './parts.js';
+import { Part, facts, head, moment, setTitle, some } from './parts.js';
 import { ask, tell } from './question.js';
 
 export const route = '/v1/cluster/workflows';
@@ -28,6 +28,16 @@ const showFailure = ({ errorType = '', errorMessage = '', stackTrace, innerFailu
   ${stackTrace ? html`<details><summary>Stack trace</summary><pre tabindex="0">${cut(stackTrace, textMax)}</pre></details>` : nothing}
   ${innerFailure ? html`<small class="quiet">caused by</small>${showFailure(innerFailure)}` : nothing}`;
 
+const describeState = ({ state, nextAtMs }) =>
+  state === 'paused' ? `It pauses until ${moment(nextAtMs)}` : state === 'ready' ? 'It waits for a worker' : 'It is running';
+
+/** A turn or a task without a result. @param {any} work @param {boolean} [namesInstance] */
+export const showOpenWork = (work, namesInstance) => html`<li>
+  <span><span class="code">${nameWorkflow(work)}</span> <small class="quiet">${work.kind}</small>
+    ${namesInstance ? html` of ${link(work.instance)}` : nothing}</span>
+  <span>${describeState(work)}. It was offered at ${moment(work.sinceMs)}, and has had ${some(work.takes, 'take')}.
+    ${work.reason ? html`<span class="warn">${work.failedTakes} without a result:</span> ${visible(work.reason)}` : nothing}</span></li>`;
+
 /** The sentence of an event. A result has only the number of its task. @param {any} step @param {Map<number, string>} names */
 function describe({ type, id, name, instance, dueMs, status }, names) {
   const named = html`<b>${showName(name ?? names.get(id) ?? `Step ${id}`)}</b>`;
@@ -51,9 +61,10 @@ function describe({ type, id, name, instance, dueMs, status }, names) {
 function showTimeline(events) {
   const names = new Map(events.filter(one => ['task-scheduled', 'child-started'].includes(one.type)).map(one => [one.id, one.name]));
   return html`<ol class="panel timeline">${events.filter(one => one.type !== 'turn').map(step => html`
-    <li class=${step.failure ? 'failed' : ''}><time>${step.atMs ? moment(step.atMs) : ''}</time>
-      <div><div>${describe(step, names)}</div>${showData(step.data)}
-        ${step.failure && step.type !== 'ended' ? showFailure(step.failure) : nothing}</div></li>`)}</ol>`;
+    <li class=${step.failure && !step.undone ? 'failed' : ''}><time>${step.atMs ? moment(step.atMs) : ''}</time>
+      <div><div>${describe(step, names)}${step.undone ? html` <small class="quiet">rewound</small>` : nothing}</div>
+        ${showData(step.data)}
+        ${step.failure && (step.type !== 'ended' || step.undone) ? showFailure(step.failure) : nothing}</div></li>`)}</ol>`;
 }
 
 /** Each read is in the audit log, so the instance is read only if the address changes, and after a click. */
@@ -87,12 +98,13 @@ class Workflow extends Part {
       return html`${back}${head(showName(this.key), note, '', this.fault ? refresh : nothing)}`;
     }
 
-    const { instance, events, next } = this.page;
+    const { instance, events, next, work } = this.page;
     const isAlive = ['pending', 'running', 'suspended'].includes(instance.status);
     const text = html`${nameWorkflow(instance)}, ${showStatus(instance.status)}`;
     return html`
       ${back}${head(showName(instance.key), text, '', html`${refresh}${this.#actions(instance.status, isAlive)}`)}
       ${instance.failure ? html`<section class="panel failure" aria-label="Failure">${showFailure(instance.failure)}</section>` : nothing}
+      ${work ? html`<ul class="panel troubled ready" aria-label="Open work">${work.map(one => showOpenWork(one))}</ul>` : nothing}
       <div class="two">
         <section><h2>History</h2>
           ${events.length ? showTimeline(events) : html`<p class="panel empty">No worker has run a step of it yet.</p>`}
@@ -122,7 +134,8 @@ class Workflow extends Part {
     const button = (text, act) => html`<button ?disabled=${this.isBusy} @click=${act}>${text}</button>`;
     const pause = status === 'suspended' ? button('Resume', () => this.#change('resume', {}, 'The workflow goes on'))
       : button('Suspend', () => this.#change('suspend', {}, 'The workflow is suspended'));
-    return isAlive ? html`${pause}${button('Terminate', () => this.#terminate())}` : button('Purge', () => this.#purge());
+    const rewind = status === 'failed' ? button('Rewind', () => this.#rewind()) : nothing;
+    return isAlive ? html`${pause}${button('Terminate', () => this.#terminate())}` : html`${rewind}${button('Purge', () => this.#purge())}`;
   }
 
   #eventForm() {
@@ -151,6 +164,13 @@ class Workflow extends Part {
     });
     if (picked) {
       await this.#change('terminate', { recursive: picked.length > 0 }, 'The workflow is terminated');
+    }
+  }
+
+  async #rewind() {
+    const text = 'It retries the steps that have failed, and goes on. Steps that are done stay done. Repair the cause first.';
+    if (await ask({ title: `Rewind ${this.key}?`, text, verb: 'Rewind' })) {
+      await this.#change('rewind', {}, 'The workflow goes on');
     }
   }
 

@@ -4,7 +4,7 @@ import { makeAddress } from './address.js';
 import { read } from './api.js';
 import { showName } from './json.js';
 import { Part, count, distance, head, moment, setTitle, some } from './parts.js';
-import { nameWorkflow, route, showStatus } from './workflow.js';
+import { nameWorkflow, route, showOpenWork, showStatus } from './workflow.js';
 
 const instancesOfPage = 50;
 
@@ -15,11 +15,12 @@ const advice = {
 };
 
 /** The headline; empty if all workflows are well. @param {any} [trouble] from /v1/servers */
-export function nameWorkflowTrouble({ failed, untaken, work = [] } = {}) {
+export function nameWorkflowTrouble({ failed, untaken, stuck, work = [] } = {}) {
   const names = new Set(work.map(one => one.name));
   const owner = names.size === 1 && work[0].name.length <= 40 ? showName(work[0].name) : 'workflows';
   return [
     failed && `${some(failed, 'workflow')} ${failed === 1 ? 'has' : 'have'} failed`,
+    stuck && `${some(stuck.count, 'step')} of workflows ${stuck.count === 1 ? 'is' : 'are'} stuck`,
     untaken && `${some(untaken, 'step')} of ${owner} ${untaken === 1 ? 'has' : 'have'} no worker`,
   ].filter(Boolean).join(', and ');
 }
@@ -33,7 +34,10 @@ const showWork = (work, text) => html`<li>
 export const showWorkflowTrouble = trouble => !trouble ? nothing : html`
   <ul class="panel troubled" aria-label="Workflows that need attention">
     ${trouble.failed ? html`<li><a href=${makeAddress(['workflows'], { status: 'failed' })}>${some(trouble.failed, 'failed workflow')}</a>
-      <span>Read the failures, and purge the instances that you have dealt with.</span></li>` : nothing}
+      <span>Read the failures. Then rewind the instances, or purge them.</span></li>` : nothing}
+    ${trouble.stuck ? html`<li><a href="#/workflows">${some(trouble.stuck.count, 'stuck step')}</a>
+      <span>Workers take ${[...new Set(trouble.stuck.oldest.map(nameWorkflow))].join(', ')} again and again, without a result.</span>
+    </li>` : nothing}
     ${trouble.work.map(work => showWork(work, advice[work.kind]))}
   </ul>`;
 
@@ -69,11 +73,13 @@ class Workflows extends Part {
       return this.fault ? head('The console cannot read the workflows', this.fault, 'bad', refresh) : head('Reading the workflows …', '');
     }
 
-    const { counts, ready, instances, next } = this.page;
+    const { counts, ready, stuck, instances, next } = this.page;
     const all = Object.values(counts).reduce((sum, one) => sum + one, 0);
     return html`
       <div class="titled">${head('Workflows', '', '', refresh)}</div>
       <nav class="tabs" aria-label="Statuses">${this.#tab(null, all)}${Object.entries(counts).map(pair => this.#tab(...pair))}</nav>
+      ${stuck ? html`<ul class="panel troubled ready" aria-label="Stuck work">${stuck.oldest.map(work => showOpenWork(work, true))}</ul>`
+        : nothing}
       ${ready.length ? html`<ul class="panel troubled ready" aria-label="Ready work">${ready.map(work => showWork(work))}</ul>` : nothing}
       <div class="panel">
         <div class="tools"><form role="search" @submit=${event => this.#find(event)}>

@@ -13,7 +13,13 @@ public sealed record WorkflowReport(string Group, long AtMs, WorkflowTrouble Tro
     {
         var untaken = WorkflowCounts.Join(counts.Ready.Where(one => nowMs - one.SinceMs >= PatienceMs)).ToArray();
         var failed = counts.Statuses.GetValueOrDefault("failed");
-        return new(group, nowMs, new WorkflowTrouble(failed, untaken.Sum(static one => one.Count), [.. untaken.Take(NamedMax)]));
+        var stuck = WorkflowCounts.Join([counts.Stuck], NamedMax);
+        return new(group, nowMs, new WorkflowTrouble(failed, untaken.Sum(static one => one.Count), [.. untaken.Take(NamedMax)])
+        {
+            Stuck = stuck is null ? null : stuck with { Oldest = [.. stuck.Oldest.Select(Anonymize)] },
+        });
+
+        static OpenWork Anonymize(OpenWork work) => work with { Instance = "", Reason = null };
     }
 
     /// <summary>Adds up the newest report on each group. Returns null if all workflows are well.</summary>
@@ -23,7 +29,10 @@ public sealed record WorkflowReport(string Group, long AtMs, WorkflowTrouble Tro
         var all = new WorkflowTrouble(
             groups.Sum(static one => one.Failed),
             groups.Sum(static one => one.Untaken),
-            [.. WorkflowCounts.Join(groups.SelectMany(static one => one.Work)).Take(NamedMax)]);
-        return all is { Failed: 0, Untaken: 0 } ? null : all;
+            [.. WorkflowCounts.Join(groups.SelectMany(static one => one.Work)).Take(NamedMax)])
+        {
+            Stuck = WorkflowCounts.Join(groups.Select(static one => one.Stuck), NamedMax),
+        };
+        return all is { Failed: 0, Untaken: 0, Stuck: null } ? null : all;
     }
 }

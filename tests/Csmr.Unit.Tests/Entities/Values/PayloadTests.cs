@@ -26,18 +26,17 @@ public sealed class PayloadTests
     }
 
     [Fact]
-    public async Task Input_ThatWouldNotComeBack_IsRefusedAtTheStart_AndARenamedOneFailsWithItsReason()
+    public async Task Input_ThatWouldNotComeBack_IsRefusedAtTheStart_AndARenamedOneWaitsWithItsReason()
     {
         await using var rig = new WorkflowRig();
         await rig.StartWorkerAsync(
             static tasks => tasks.AddOrchestratorFunc<Notice, string>("Tell", static (_, input) => Task.FromResult(input.To)));
 
         var refused = await Assert.ThrowsAsync<ArgumentException>(() => rig.StartAsync("Tell", "quote", new Quote()));
-        var ended = await rig.RunAsync("Tell", new { Recipient = "anna" });
+        var reason = await rig.UntilStuckAsync(await rig.StartAsync("Tell", "renamed", new { Recipient = "anna" }));
 
         Assert.Contains("Quote.Total", refused.Message, StringComparison.Ordinal);
-        Assert.Equal(OrchestrationRuntimeStatus.Failed, ended.RuntimeStatus);
-        Assert.Contains("has 'Recipient', which Notice does not know", ended.FailureDetails!.ErrorMessage, StringComparison.Ordinal);
+        Assert.Contains("has 'Recipient', which Notice does not know", reason, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -1,0 +1,205 @@
+using Csmr.DurableTask;
+using DurableTask.Core.History;
+using Microsoft.DurableTask;
+using Microsoft.DurableTask.Client;
+using static Microsoft.DurableTask.Client.OrchestrationRuntimeStatus;
+
+namespace Csmr.Unit.Tests.Workflows;
+
+/// <summary>WF8 and WF9 with the real SDK: a repaired program goes on, and repeats no operation.</summary>
+public sealed class WorkflowRepairTests : IAsyncDisposable
+{
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(200);
+
+    private readonly WorkflowRig _rig = new();
+    private volatile bool _isBroken = true;
+
+    public ValueTask DisposeAsync() => _rig.DisposeAsync();
+
+    [Fact]
+    public async Task Code_ThatDoesNotFitItsHistory_WaitsWithItsEvents_ForABetterBuild()
+    {
+        var first = await _rig.StartWorkerAsync(tasks => AddPayment(tasks, "Note"));
+        await _rig.StartAsync("Pay", "p");
+        await UntilAsync("p", static one => one.SerializedCustomStatus is not null);
+        await first.StopAsync(_rig.Cancellation);
+
+        await _rig.StartWorkerAsync(tasks => AddPayment(tasks, "Renamed"));
+        await _rig.Client.RaiseEventAsync("p", "go", 7, _rig.Cancellation);
+        Assert.Matches("^The code does not fit the history. .*'Note'.*'Renamed'", await _rig.UntilStuckAsync("p"));
+
+        await _rig.StartWorkerAsync(tasks => AddPayment(tasks, "Note"));
+        Assert.Equal(8, (await _rig.PassUntilEndAsync("p", Step)).ReadOutputAs<long>());
+    }
+
+    [Theory]
+    [InlineData("Input")]
+    [InlineData("InputOfActivity")]
+    public async Task Payload_ThatLooksRenamed_WaitsForABetterBuild(string workflow)
+    {
+        var first = await _rig.StartWorkerAsync(static tasks => AddRefund<RenamedRefund>(tasks, static refund => refund.Sum));
+        await _rig.StartAsync(workflow, "r", new Refund("t1", 40.50m));
+        Assert.Contains("The JSON has 'Amount'", await _rig.UntilStuckAsync("r"), StringComparison.Ordinal);
+
+        await first.StopAsync(_rig.Cancellation);
+        await _rig.StartWorkerAsync(static tasks => AddRefund<Refund>(tasks, static refund => refund.Amount));
+        Assert.Equal(40.50m, (await _rig.PassUntilEndAsync("r", Step)).ReadOutputAs<decimal>());
+    }
+
+    [Theory]
+    [InlineData("Throws", 1)]
+    [InlineData("Activity", 2)]
+    [InlineData("Retries", 2)]
+    [InlineData("Branches", 3)]
+    [InlineData("Parent", 3)]
+    [InlineData("Refund", 2)]
+    public async Task Rewind_RepeatsWhatHasFailed_AndNoOperation(string workflow, long cents)
+    {
+        await _rig.StartWorkerAsync(AddBreakable);
+        await _rig.StartAsync(workflow, "w");
+        Assert.Equal(Failed, (await _rig.PassUntilEndAsync("w", Step)).RuntimeStatus);
+
+        // A rewind before the repair fails again, and does no harm.
+        await _rig.Client.RewindInstanceAsync("w", "too early", _rig.Cancellation);
+        Assert.Equal(Failed, (await _rig.PassUntilEndAsync("w", Step)).RuntimeStatus);
+        _isBroken = false;
+        await _rig.Client.RewindInstanceAsync("w", "repaired", _rig.Cancellation);
+
+        var end = await _rig.PassUntilEndAsync("w", Step);
+        Assert.Equal((Completed, null, cents), (end.RuntimeStatus, end.FailureDetails, await _rig.ReadCentsAsync("k")));
+        var history = await _rig.Client.GetOrchestrationHistoryAsync("w", _rig.Cancellation);
+        Assert.Equal((2, 1), (history.OfType<ExecutionRewoundEvent>().Count(), history.OfType<ExecutionCompletedEvent>().Count()));
+    }
+
+    [Fact]
+    public async Task Rewind_AfterACompensation_LeavesItDone()
+    {
+        await _rig.StartWorkerAsync(AddBreakable);
+        Assert.Equal(Failed, (await _rig.RunAsync("Compensates")).RuntimeStatus);
+
+        _isBroken = false;
+        await _rig.Client.RewindInstanceAsync("Compensates", "repaired", _rig.Cancellation);
+
+        Assert.Equal((Failed, 2), ((await _rig.EndOfAsync("Compensates")).RuntimeStatus, await _rig.ReadCentsAsync("k")));
+    }
+
+    [Fact]
+    public async Task Rewind_OfALongHistory_DoesNotUseWhatTheHubHasKept()
+    {
+        await _rig.StartWorkerAsync(AddBreakable);
+        Assert.Equal(Failed, (await _rig.RunAsync("Many")).RuntimeStatus);
+
+        _isBroken = false;
+        await _rig.Client.RewindInstanceAsync("Many", "repaired", _rig.Cancellation);
+
+        Assert.Equal((Completed, 100), ((await _rig.EndOfAsync("Many")).RuntimeStatus, await _rig.ReadCentsAsync("k")));
+    }
+
+    [Fact]
+    public async Task Rewind_WhoseChildIsPurged_DoesNotStartItAgain()
+    {
+        await _rig.StartWorkerAsync(AddBreakable);
+        await _rig.RunAsync("Parent");
+        await _rig.Client.PurgeInstanceAsync("child", _rig.Cancellation);
+
+        _isBroken = false;
+        await _rig.Client.RewindInstanceAsync("Parent", "repaired", _rig.Cancellation);
+
+        Assert.Contains("It was purged", (await _rig.EndOfAsync("Parent")).FailureDetails!.ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal(2, await _rig.ReadCentsAsync("k"));
+    }
+
+    [Fact]
+    public async Task Rewind_OfAnInstanceThatHasNotFailed_IsRefused()
+    {
+        await _rig.StartAsync("None", "w");
+
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => _rig.Client.RewindInstanceAsync("w", "", _rig.Cancellation));
+        await Assert.ThrowsAsync<ArgumentException>(() => _rig.Client.RewindInstanceAsync("nobody", "", _rig.Cancellation));
+
+        Assert.Equal("The workflow 'w' is pending. Only a failed one can be rewound.", refusal.Message);
+    }
+
+    private static Task<long> PayAsync(TaskOrchestrationContext context) => context.Service<IKiosks>("kiosks").AddAsync("k", 1);
+
+    private static void AddPayment(DurableTaskRegistry tasks, string activity) => tasks
+        .AddActivityFunc(activity, static _ => true)
+        .AddOrchestratorFunc("Pay", async context =>
+        {
+            await PayAsync(context);
+            await context.CallActivityAsync<bool>(activity);
+            context.SetCustomStatus("waits");
+            return await context.Service<IKiosks>("kiosks").AddAsync("k", await context.WaitForExternalEvent<long>("go"));
+        });
+
+    private static void AddRefund<T>(DurableTaskRegistry tasks, Func<T, decimal> read) => tasks
+        .AddOrchestratorFunc<T, decimal>("Input", (_, refund) => Task.FromResult(read(refund)))
+        .AddOrchestratorFunc<Refund, decimal>("InputOfActivity", static (context, refund) => context.CallActivityAsync<decimal>("Read", refund))
+        .AddActivityFunc<T, decimal>("Read", (_, refund) => read(refund));
+
+    private static async Task PayAroundAsync(TaskOrchestrationContext context, Func<Task> step)
+    {
+        await PayAsync(context);
+        await step();
+        await PayAsync(context);
+    }
+
+    private void AddBreakable(DurableTaskRegistry tasks) => tasks
+        .AddActivityFunc("Mail", _ => _isBroken ? throw new IOException("The mail server is down.") : true)
+        .AddActivityFunc("Never", static _ => Task.FromException<bool>(new IOException("The card is declined.")))
+        .AddOrchestratorFunc("Throws", async context => await PayAsync(context) / (_isBroken ? 0 : 1))
+        .AddOrchestratorFunc("Activity", static context => PayAroundAsync(context, () => context.CallActivityAsync("Mail")))
+        .AddOrchestratorFunc("Retries", static context => PayAroundAsync(
+            context, () => context.CallActivityAsync("Mail", TaskOptions.FromRetryPolicy(new RetryPolicy(2, TimeSpan.FromSeconds(1))))))
+        .AddOrchestratorFunc("Branches", static context => Task.WhenAll(
+            context.CallActivityAsync("Mail"), PayAroundAsync(context, () => PayAsync(context))))
+        .AddOrchestratorFunc("Parent", static async context =>
+        {
+            await PayAsync(context);
+            await context.CallSubOrchestratorAsync("Activity", null, new SubOrchestrationOptions(instanceId: "child"));
+        })
+        .AddOrchestratorFunc("Refund", static async context =>
+        {
+            try
+            {
+                await context.CallActivityAsync("Never");
+            }
+            catch (TaskFailedException)
+            {
+                await PayAroundAsync(context, () => context.CallActivityAsync("Mail"));
+            }
+        })
+        .AddOrchestratorFunc("Compensates", static async context =>
+        {
+            try
+            {
+                await PayAroundAsync(context, () => context.CallActivityAsync("Mail"));
+            }
+            catch (TaskFailedException)
+            {
+                await PayAsync(context);
+                throw;
+            }
+        })
+        .AddOrchestratorFunc("Many", static async context =>
+        {
+            for (var round = 0; round < 98; round++)
+            {
+                await PayAsync(context);
+            }
+
+            await PayAroundAsync(context, () => context.CallActivityAsync("Mail"));
+        });
+
+    private async Task UntilAsync(string id, Func<OrchestrationMetadata, bool> isReached)
+    {
+        while (!isReached((await _rig.FindAsync(id))!))
+        {
+            await _rig.PassAsync(Step);
+        }
+    }
+
+    public sealed record Refund(string Ticket, decimal Amount);
+
+    public sealed record RenamedRefund(string Ticket, decimal Sum);
+}
