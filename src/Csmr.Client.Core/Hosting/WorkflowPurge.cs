@@ -21,37 +21,72 @@ internal sealed class WorkflowPurge(IWorkflowHost host, TimeProvider time)
     /// <exception cref="CsmrRefusedException">It or a descendant has not ended.</exception>
     public async Task<int> RunAsync(string id, bool isRecursive)
     {
-        var count = await TryAsync(id, isRecursive, ancestors: []).ConfigureAwait(false);
+        var count = await TryAsync(id, isRecursive).ConfigureAwait(false);
         return count.Obstacles is [var obstacle, ..]
             ? throw new CsmrRefusedException(NotEnded, obstacle) { Status = CallStatus.Refused }
             : count.Purged;
     }
 
     /// <summary>Purges those of some instances that can be purged.</summary>
-    public Task<PurgeCount> TryAsync(IEnumerable<string> ids, bool isRecursive) => TryAllAsync(ids, isRecursive, ancestors: []);
+    public async Task<PurgeCount> TryAsync(IEnumerable<string> ids, bool isRecursive) =>
+        Join(await RunAllAsync(ids, id => TryAsync(id, isRecursive)).ConfigureAwait(false));
 
-    private async Task<PurgeCount> TryAllAsync(IEnumerable<string> ids, bool isRecursive, string[] ancestors)
+    private static async Task<List<TResult>> RunAllAsync<T, TResult>(IEnumerable<T> items, Func<T, Task<TResult>> run)
     {
-        var counts = new List<PurgeCount>();
-        foreach (var some in ids.Chunk(AtOnce))
+        var results = new List<TResult>();
+        foreach (var some in items.Chunk(AtOnce))
         {
-            counts.AddRange(await Task.WhenAll(some.Select(id => TryAsync(id, isRecursive, ancestors))).ConfigureAwait(false));
+            results.AddRange(await Task.WhenAll(some.Select(run)).ConfigureAwait(false));
         }
 
-        return new PurgeCount(counts.Sum(static one => one.Purged), [.. counts.SelectMany(static one => one.Obstacles.Take(1))]);
+        return results;
     }
 
-    // Children go first, so a purge that breaks off finds the rest when it is repeated. A child may have taken an ancestor's id.
-    private async Task<PurgeCount> TryAsync(string id, bool isRecursive, string[] ancestors)
+    private static PurgeCount Join(List<PurgeCount> counts) =>
+        new(counts.Sum(static one => one.Purged), [.. counts.SelectMany(static one => one.Obstacles.Take(1))]);
+
+    private static bool IsSet(CallResult answer, string field) =>
+        answer.Json.TryGetProperty(field, out var given) && given.ValueKind == JsonValueKind.True;
+
+    private static string DescribeAlive(string[] line) => line is [var id]
+        ? $"The workflow '{id}' has not ended. Terminate it first."
+        : $"The workflow '{line[0]}' stays, because its descendant '{line[^1]}' has not ended. Terminate it recursively first.";
+
+    // It looks at the whole family first. A parent that stays may still be rewound, and needs its failed children for that.
+    private async Task<PurgeCount> TryAsync(string id, bool isRecursive)
     {
-        var parent = ancestors.LastOrDefault();
-        if ((isRecursive ? await ListChildrenAsync(id, parent).ConfigureAwait(false) : []) is not { } children)
+        var family = isRecursive ? await ReadAsync([id]).ConfigureAwait(false) : new Branch([id], [], Obstacle: null);
+        return family.Obstacle is { } obstacle ? new PurgeCount(0, [obstacle]) : await DeleteAsync(family).ConfigureAwait(false);
+    }
+
+    private async Task<Branch> ReadAsync(string[] line)
+    {
+        for (var begunAt = time.GetTimestamp(); time.GetElapsedTime(begunAt) < Patience;)
         {
-            return new PurgeCount(0, [$"The workflow '{id}' still has messages for its children. 'csmr messages list --waiting' shows why."]);
+            var answer = await CallAsync("list-children", line).ConfigureAwait(false);
+            if (IsSet(answer, "isAlive"))
+            {
+                return new Branch(line, [], DescribeAlive(line));
+            }
+
+            if (!IsSet(answer, "isSending") || answer.Result.GetArrayLength() == 0)
+            {
+                // A child may have taken an ancestor's id.
+                var ids = answer.Result.EnumerateArray().Select(static child => child.GetString()!).Except(line);
+                var children = await RunAllAsync(ids, id => ReadAsync([.. line, id])).ConfigureAwait(false);
+                return new Branch(line, children, children.Find(static child => child.Obstacle is not null)?.Obstacle);
+            }
+
+            await Task.Delay(Pause, time).ConfigureAwait(false);
         }
 
-        string[] line = [.. ancestors, id];
-        var below = await TryAllAsync(children.Except(line), isRecursive, line).ConfigureAwait(false);
+        return new Branch(line, [], $"The workflow '{line[^1]}' has messages for its children. 'csmr messages list --waiting' shows why.");
+    }
+
+    // Children go first, so a purge that breaks off finds the rest when it is repeated.
+    private async Task<PurgeCount> DeleteAsync(Branch branch)
+    {
+        var below = Join(await RunAllAsync(branch.Children, DeleteAsync).ConfigureAwait(false));
         if (below.Obstacles.Count > 0)
         {
             return below;
@@ -59,43 +94,29 @@ internal sealed class WorkflowPurge(IWorkflowHost host, TimeProvider time)
 
         try
         {
-            var isPurged = (await CallAsync("purge-workflow", id, parent).ConfigureAwait(false)).Result.GetBoolean();
+            var isPurged = (await CallAsync("purge-workflow", branch.Line).ConfigureAwait(false)).Result.GetBoolean();
             return below with { Purged = below.Purged + (isPurged ? 1 : 0) };
         }
         catch (CsmrRefusedException refusal) when (refusal.Code == NotEnded)
         {
-            var text = parent is null ? refusal.Message
-                : $"The workflow '{ancestors[0]}' stays, because its descendant '{id}' has not ended. Terminate it recursively first.";
-            return below with { Obstacles = [text] };
+            return below with { Obstacles = [branch.Line.Length == 1 ? refusal.Message : DescribeAlive(branch.Line)] };
         }
     }
 
-    /// <summary>Returns null if a child has not got all its messages in time.</summary>
-    private async Task<IEnumerable<string>?> ListChildrenAsync(string id, string? parent)
+    private Task<CallResult> CallAsync(string operation, string[] line)
     {
-        for (var begunAt = time.GetTimestamp(); time.GetElapsedTime(begunAt) < Patience;)
-        {
-            var answer = await CallAsync("list-children", id, parent).ConfigureAwait(false);
-            var isSending = answer.Json.TryGetProperty("isSending", out var given) && given.ValueKind == JsonValueKind.True;
-            if (!isSending || answer.Result.GetArrayLength() == 0)
-            {
-                return answer.Result.EnumerateArray().Select(static child => child.GetString()!);
-            }
-
-            await Task.Delay(Pause, time).ConfigureAwait(false);
-        }
-
-        return null;
-    }
-
-    private Task<CallResult> CallAsync(string operation, string id, string? parent)
-    {
-        var arguments = new JsonBuilder().BeginObject().Member("key").Text(id);
-        if (parent is not null)
+        var arguments = new JsonBuilder().BeginObject().Member("key").Text(line[^1]);
+        if (line is [.., var parent, _])
         {
             arguments.Member("parent").Text(parent);
         }
 
         return host.CallAsync(operation, arguments.EndObject().ToUtf8(), waits: false, CancellationToken.None);
     }
+
+    /// <summary>An instance with its descendants.</summary>
+    /// <param name="Line">The ids from the purged instance down to this one.</param>
+    /// <param name="Children">Its children.</param>
+    /// <param name="Obstacle">Why it cannot be purged; null if it can.</param>
+    private sealed record Branch(string[] Line, IReadOnlyList<Branch> Children, string? Obstacle);
 }

@@ -15,7 +15,7 @@ internal static class HistoryEvents
     /// them, would skip its history.
     /// </summary>
     public static bool IsForWorkers(this WorkflowEvent one) =>
-        !one.IsUndone && one.Type is not (EventTypes.Suspended or EventTypes.Resumed or EventTypes.Rewound);
+        !one.IsUndone && !one.IsOnTrial && one.Type is not (EventTypes.Suspended or EventTypes.Resumed or EventTypes.Rewound);
 
     public static HistoryEvent ToProtocol(this WorkflowEvent one, OrchestrationInstance instance)
     {

@@ -21,6 +21,7 @@ internal sealed class InstanceReads(Hub hub, HistoryCache histories)
     public async Task<GetInstanceResponse> GetAsync(GetInstanceRequest request, CancellationToken gone) =>
         ToResponse((await hub.Machine.CallAsync(ClientOperations.Get, Describe(request), gone)).Result);
 
+    /// <summary>Waits for the start or the end of an instance.</summary>
     /// <param name="condition">The argument of the machine's operation.</param>
     public async Task<GetInstanceResponse> WaitAsync(GetInstanceRequest request, string condition, ServerCallContext call)
     {

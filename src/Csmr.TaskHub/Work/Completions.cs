@@ -28,22 +28,23 @@ internal sealed class Completions(Hub hub)
     {
         var turn = hub.Held.NoteResult(token);
         var failure = result.Actions.FirstOrDefault(static one => one.Type == EventTypes.Ended)?.Failure;
-        return TryGiveBackAsync(token, failure)
-            ?? FinishAsync(token, result, TurnResult.Fail, stored => StoreTurnAsync(token, stored, turn?.Type), gone);
+        return FindMisfit(failure) is { } misfit
+            ? hub.Held.GiveBackAsync(token, misfit)
+            : FinishAsync(token, result, TurnResult.Fail, stored => StoreTurnAsync(token, stored, turn?.Type), gone);
     }
 
     public Task FinishTaskAsync(WorkToken token, WorkflowEvent result, CancellationToken gone)
     {
         var task = hub.Held.NoteResult(token);
-        return TryGiveBackAsync(token, result.Failure)
-            ?? FinishAsync(token, result, FailTask, stored => StoreTaskAsync(token.Id, stored, task?.TurnType), gone);
+        return FindMisfit(result.Failure) is { } misfit
+            ? hub.Held.GiveBackAsync(token, misfit)
+            : FinishAsync(token, result, FailTask, stored => StoreTaskAsync(token.Id, stored, task?.TurnType), gone);
 
         static WorkflowEvent FailTask(string code, string message) =>
             new(EventTypes.TaskFailed) { Failure = WorkflowEvent.Fail(code, message) };
     }
 
-    private Task? TryGiveBackAsync(WorkToken token, byte[]? failure) =>
-        hub.Machine.HasLevel10 && FailedTake.FindMisfit(failure) is { } misfit ? hub.Held.GiveBackAsync(token, misfit) : null;
+    private FailedTake? FindMisfit(byte[]? failure) => hub.Machine.HasLevel10 ? FailedTake.FindMisfit(failure) : null;
 
     private FailedTake? FindObstacle(CsmrException failure) => failure.Code switch
     {

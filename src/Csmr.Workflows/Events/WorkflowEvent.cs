@@ -46,6 +46,9 @@ internal sealed record WorkflowEvent(string Type)
     /// <summary>Whether a rewind has taken it back. Workers do not get it.</summary>
     public bool IsUndone { get; init; }
 
+    /// <summary>Whether the next turn tries out a rewind that concerns it. Workers do not get it meanwhile.</summary>
+    public bool IsOnTrial { get; init; }
+
     /// <summary>A JSON object with <c>errorType</c>, <c>errorMessage</c> and more, as the protocol of Durable Task has it.</summary>
     public byte[]? Failure { get; init; }
 
@@ -74,6 +77,7 @@ internal sealed record WorkflowEvent(string Type)
         IsRecursive = json.IsSet("recursive"),
         LeavesChildren = json.IsSet("leavesChildren"),
         IsUndone = json.IsSet("undone"),
+        IsOnTrial = json.IsSet("onTrial"),
         Failure = json.FindObject("failure"),
         Tags = json.FindObject("tags"),
         Trace = json.FindText("trace"),
@@ -101,6 +105,7 @@ internal sealed record WorkflowEvent(string Type)
         .Add("recursive", IsRecursive)
         .Add("leavesChildren", LeavesChildren)
         .Add("undone", IsUndone)
+        .Add("onTrial", IsOnTrial)
         .Add("failure", Failure)
         .Add("tags", Tags)
         .Add("trace", Trace)

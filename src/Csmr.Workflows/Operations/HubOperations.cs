@@ -31,6 +31,9 @@ internal static class HubOperations
     private static readonly FieldDefinition IsSending =
         new("isSending", ValueType.Bool, "Whether messages for its children still wait.") { Since = Levels.EndsWorkflows };
 
+    private static readonly FieldDefinition IsAlive =
+        new("isAlive", ValueType.Bool, "Whether a purge would be refused.") { Since = Levels.EndsWorkflows };
+
     public static OperationDefinition Wake { get; } = Update("wake", "Fires timers, and ends leases.") with { IsInternal = true };
 
     public static IEnumerable<WorkflowOperation> All =>
@@ -95,10 +98,11 @@ internal static class HubOperations
     private static WorkflowOperation[] Reads =>
     [
         new(
-            Read(Children, "Lists the children of an instance that can be purged.", [Key, Parent], Items, IsSending),
+            Read(Children, "Lists the children of an instance that can be purged.", [Key, Parent], Items, IsSending, IsAlive),
             static (instance, call) => Outcome.Done(
                 Value.OfJson(JsonMembers.ToList(instance.ListPurgedWith(call.FindText(Parent.Name)))),
-                Value.Of(instance.IsSendingToChildren()))),
+                Value.Of(instance.IsSendingToChildren()),
+                Value.Of(instance.StopsPurge(call.FindText(Parent.Name))))),
         new(
             Read(RaisedOfTurn, "Lists the new raised events of a turn.", [Key, Token], Items with { IsNullable = true }) with
             {

@@ -62,6 +62,9 @@ internal static class Arrivals
     public static IEnumerable<string> ListPurgedWith(this Instance instance, string? parent) =>
         instance.ExistsBelow(parent) && !instance.IsAlive ? instance.ListChildren() : [];
 
+    /// <summary>Whether <see cref="Purge"/> would be refused.</summary>
+    public static bool StopsPurge(this Instance instance, string? parent) => instance.ExistsBelow(parent) && instance.IsAlive;
+
     /// <summary>Whether a start, a rewind or a termination of a child is still on its way. A purge must not pass it.</summary>
     public static bool IsSendingToChildren(this Instance instance) => instance.State.Outbox.ListAfter(instance.Key, 0)
         .TakeWhile(one => one.Sender == instance.Key)
@@ -101,9 +104,17 @@ internal static class Arrivals
             instance.Terminate(new WorkflowEvent(EventTypes.Terminated));
         }
 
+        // WF10: if a parent uses an id again, as a retry does, the children of the earlier instance stay its descendants.
+        var keepsChildren = instance.HasLevel10 && start.Instance is { } parent && instance.ExistsBelow(parent);
+        if (keepsChildren)
+        {
+            instance.Upgrade();
+        }
+
         // WF3: tasks that the earlier execution has left behind still run.
         instance.LeaveFamily();
-        instance.State.Remove(instance.Key, static (_, row) => row is not WorkRow { IsTask: true });
+        instance.State.Remove(
+            instance.Key, (_, row) => row is not WorkRow { IsTask: true } && !(keepsChildren && row is ChildRow or InstanceRow));
         instance.Begin(start, WorkflowStatus.Pending, instance.NowMs);
         return Changed;
     }

@@ -36,6 +36,7 @@ internal static class Expiries
 
     public static void Expire(this Instance instance, long number, WorkRow expiry)
     {
+        instance.Upgrade();
         if (!instance.IsNeeded())
         {
             instance.State.Remove(instance.Key);

@@ -87,6 +87,11 @@ internal static class FailingWork
             return true;
         }
 
+        if (instance.IsOnTrial())
+        {
+            instance.EndTrial(asked: []);
+        }
+
         // Each history begins with its start. The other events wait for a rewind.
         instance.Upgrade();
         instance.AppendTurn(instance.NowMs, lastEvent: instance.Row.HistoryCount == 0 ? instance.Inbox.First().Number : 0);

@@ -12,6 +12,9 @@ internal static class Family
     // An endless workflow must not grow for ever.
     private const int EndedChildrenMax = 10_000;
 
+    // Each child gets a copy of the output of a termination.
+    private const int PassedOutputCharsMax = 1024;
+
     public static bool HasOpenChildren(this Instance instance) => instance.ListRows(Table.Child).Any();
 
     public static ChildRow? FindChild(this Instance instance, WorkflowEvent sent) =>
@@ -48,6 +51,7 @@ internal static class Family
     {
         List<ChildRow> children = instance.Row.Counts is null ? instance.ListChildrenOfHistory() : [.. instance.ListRows(Table.Child)];
         children.RemoveAll(child => !instance.HasLevel10 && !child.AwaitsResult);
+        terminated = instance.HasLevel10 && terminated.Data?.Length > PassedOutputCharsMax ? terminated with { Data = null } : terminated;
         children.ForEach(child => instance.Send(child.Key, terminated with { Instance = instance.Key, Execution = child.Execution }));
         return children.Count > 0;
     }

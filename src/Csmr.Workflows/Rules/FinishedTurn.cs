@@ -32,6 +32,12 @@ internal sealed class FinishedTurn(Instance instance, IReadOnlyList<WorkflowEven
             return Outcome.Done(Value.Of(false));
         }
 
+        if (instance.IsOnTrial())
+        {
+            instance.EndTrial(actions);
+            return Outcome.Done(Value.Of(true));
+        }
+
         if (actions.Select(FindFlaw).FirstOrDefault(static flaw => flaw is not null) is { } flaw)
         {
             return Refusals.Invalid.Because(flaw);

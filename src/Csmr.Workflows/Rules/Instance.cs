@@ -45,8 +45,11 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
     public IEnumerable<WorkflowEvent> Events =>
         History.Concat(Inbox).Select(static one => one.Row.Read()).Where(static one => !one.IsUndone);
 
+    /// <summary>The last row of the history; null if it is empty.</summary>
+    public EventRow? LastRow => (EventRow?)state.Find(new Place(key, Table.History, Row.HistoryCount - 1));
+
     /// <summary>The last event of an instance that has ended.</summary>
-    public WorkflowEvent EndEvent => ((EventRow)state.Find(new Place(key, Table.History, Row.HistoryCount - 1))!).Read();
+    public WorkflowEvent EndEvent => LastRow!.Read();
 
     public static Message ToMessage(string receiver, WorkflowEvent sent) =>
         new(new Receiver(Receiver.Workflow, receiver), sent.Type, sent.ToJson());
@@ -135,6 +138,20 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
         var row = Row;
         state.Set(new Place(key, Table.History, row.HistoryCount), new EventRow(json));
         Row = row with { HistoryCount = row.HistoryCount + 1, Bytes = row.Bytes + json.Length };
+    }
+
+    /// <summary>Lists the history and the inbox with their places, also what a rewind has taken back.</summary>
+    public IEnumerable<PlacedEvent> ListPlaced() =>
+        from table in (Table[])[Table.History, Table.Inbox]
+        from one in state.List<EventRow>(key, table)
+        select new PlacedEvent(new Place(key, table, one.Number), one.Row.Read());
+
+    /// <summary>Stores an event with other marks.</summary>
+    public void Replace(Place place, WorkflowEvent marked)
+    {
+        var json = marked.ToJson();
+        Row = Row with { Bytes = Row.Bytes + json.Length - ((EventRow)state.Find(place)!).Json.Length };
+        state.Set(place, new EventRow(json));
     }
 
     /// <summary>Ends the turn, and moves the events that it has seen from the inbox to the history.</summary>

@@ -44,6 +44,36 @@ internal static class Rewinding
         }
     }
 
+    /// <summary>Lets an instance that is rewound wait for its open steps again.</summary>
+    public static void WaitAgain(this Instance instance)
+    {
+        var rewound = instance.LastRow!.Read();
+        foreach (var action in instance.ListForgotten())
+        {
+            if (action.Type == EventTypes.ChildStarted)
+            {
+                var child = new ChildRow(action.Instance!, instance.Row.Execution, action.Id!.Value, AwaitsResult: true);
+                instance.SetChild(child);
+                instance.TellChild(child, new WorkflowEvent(EventTypes.Rewound) { Data = rewound.Data });
+            }
+            else
+            {
+                instance.MakeWork(action, action.ToJson());
+            }
+        }
+
+        instance.MakeTurnIfRunning();
+    }
+
+    /// <summary>A rewind needs a turn, also if no event waits. A suspended instance gets one when it is resumed.</summary>
+    public static void MakeTurnIfRunning(this Instance instance)
+    {
+        if (instance.Row.Status == WorkflowStatus.Running)
+        {
+            instance.MakeTurn();
+        }
+    }
+
     private static Outcome? FindObstacle(this Instance instance)
     {
         if (instance.Row.Status != WorkflowStatus.Failed)
@@ -64,37 +94,25 @@ internal static class Rewinding
     private static void GoOn(this Instance instance, string? reason)
     {
         instance.Upgrade();
-        foreach (var (place, one) in new UndoneSteps(instance).Choose())
+        var steps = new UndoneSteps(instance);
+        var doubtful = steps.ChooseDoubtful().ToList();
+        foreach (var (place, one) in steps.ChooseSafe())
         {
-            var json = (one with { IsUndone = true }).ToJson();
-            var growth = json.Length - ((EventRow)instance.State.Find(place)!).Json.Length;
-            instance.Row = instance.Row with { Bytes = instance.Row.Bytes + growth };
-            instance.State.Set(place, new EventRow(json));
-        }
-
-        foreach (var action in instance.ListForgotten())
-        {
-            instance.WaitAgain(action, reason);
+            instance.Replace(place, one with { IsUndone = true });
         }
 
         instance.State.Remove(instance.Key, Table.Work, static row => row is WorkRow { Type.Kind: WorkKind.Expiry });
         instance.AppendTurn(instance.NowMs, lastEvent: 0);
         instance.Append(instance.Stamp(new WorkflowEvent(EventTypes.Rewound) { Data = reason }));
         instance.Row = instance.Row with { Status = WorkflowStatus.Running };
-        instance.MakeTurn();
-    }
-
-    private static void WaitAgain(this Instance instance, WorkflowEvent action, string? reason)
-    {
-        if (action.Type != EventTypes.ChildStarted)
+        if (doubtful.Count == 0)
         {
-            instance.MakeWork(action, action.ToJson());
-            return;
+            instance.WaitAgain();
         }
-
-        var child = new ChildRow(action.Instance!, instance.Row.Execution, action.Id!.Value, AwaitsResult: true);
-        instance.SetChild(child);
-        instance.TellChild(child, new WorkflowEvent(EventTypes.Rewound) { Data = reason });
+        else
+        {
+            instance.BeginTrial(doubtful);
+        }
     }
 
     /// <summary>Lists the tasks, timers and children that have no result, and for which the instance waits no longer.</summary>

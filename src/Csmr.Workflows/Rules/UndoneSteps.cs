@@ -8,46 +8,68 @@ namespace Csmr.Workflows.Rules;
 internal sealed record PlacedEvent(Place Place, WorkflowEvent Event);
 
 /// <summary>
-/// Chooses the events that a rewind takes back. A failure to which the code has answered with an action, such as a refund or a retry, must
-/// stay: without it, the code would not ask for that action, and would not fit its history.
+/// Chooses the events that a rewind takes back. An action that may have had an effect is never among them. The last such action is the
+/// <i>border</i>. Behind it, the history can be changed freely. A change in front of it needs a <see cref="RewindTrial"/>.
 /// </summary>
 internal sealed class UndoneSteps
 {
     private readonly List<PlacedEvent> _events;
     private readonly List<string> _causes;
-    private readonly List<Failure> _failures = [];
-    private readonly Dictionary<(string? Name, string? Data), int> _lastAttempts = [];
-
-    // After the last attempt of a retry policy, the SDK for .NET waits for a timer that is due at once. That is no answer of the code.
-    private readonly List<(int At, int Turn)> _closingTimers = [];
-    private int _lastAction = -1;
+    private readonly List<Answer> _answers = [];
+    private readonly int _border;
 
     public UndoneSteps(Instance instance)
     {
-        _events = [.. List(instance, Table.History), .. List(instance, Table.Inbox)];
+        _events = [.. instance.ListPlaced().Where(static one => !one.Event.IsUndone)];
         _causes = [.. ListMessages(instance.EndEvent.Failure)];
-        Scan();
+        var actions = new Dictionary<long, int>();
+        foreach (var (at, (_, one)) in _events.Index())
+        {
+            if (EventTypes.IsAction(one.Type))
+            {
+                actions[one.Id!.Value] = at;
+            }
+            else if (EventTypes.IsResult(one.Type) && one.Id is { } id && actions.TryGetValue(id, out var action))
+            {
+                _answers.Add(new Answer(at, action, one.Type));
+            }
+        }
+
+        var failedTasks = _answers.Where(static one => one.Type == EventTypes.TaskFailed).Select(static one => one.Action).ToHashSet();
+        _border = FindLast((at, type) => EventTypes.IsAction(type) && type != EventTypes.TimerCreated && !failedTasks.Contains(at));
     }
 
-    /// <summary>Returns the end, and the failures that the code has not dealt with, together with their tasks.</summary>
-    public List<PlacedEvent> Choose()
+    /// <summary>
+    /// Returns the end, and the failures behind the border that have led to it. The actions behind the first of these are timers and failed
+    /// tasks, such as those of a retry policy. They are taken back too, with their results.
+    /// </summary>
+    public IEnumerable<PlacedEvent> ChooseSafe()
     {
-        var closedTurns = _closingTimers.Select(static timer => timer.Turn).ToHashSet();
-        var failures = _failures.FindAll(one => one.At > _lastAction || (!closedTurns.Contains(one.Turn) && IsCauseInBranch(one)));
-        var timers = _closingTimers.Where(timer => timer.At > _lastAction).Select(timer => _events[timer.At].Event.Id).ToHashSet();
-        IEnumerable<PlacedEvent> chosen =
+        // The code may have dealt with a failure by waiting, and somebody outside may have answered that.
+        var lastTurn = FindLast(static (_, type) => type == EventTypes.Turn);
+        var end = FindLast(static (_, type) => type == EventTypes.Ended);
+        var lastAction = FindLast(static (_, type) => EventTypes.IsAction(type));
+        var lastNews = FindLast((at, type) => at < end && type is EventTypes.Raised or EventTypes.TimerFired);
+        var ignoredFrom = Math.Max(lastAction, Math.Min(lastTurn, lastNews));
+        var failures = ListFailures().Where(one => one.At > _border && (one.At > ignoredFrom || IsCause(one))).ToList();
+        var first = failures.Select(static one => one.At).Append(end).Min();
+        int[] chosen =
         [
-            .. failures.Select(one => _events[one.At]),
-            .. failures.Select(one => _events[one.Action]).Where(static one => one.Event.Type == EventTypes.TaskScheduled),
-            .. _events.Where(one => one.Event.Type is EventTypes.TimerCreated or EventTypes.TimerFired && timers.Contains(one.Event.Id)),
-            .. _events.Where(static one => one.Event.Type == EventTypes.Ended),
+            end,
+            .. failures.SelectMany(ListPositions),
+            .. Enumerable.Range(first, end - first).Where(at => EventTypes.IsAction(_events[at].Event.Type)),
+            .. _answers.Where(one => one.Action > first).Select(static one => one.At),
         ];
-        return [.. chosen.DistinctBy(static one => one.Place)];
+        return chosen.Distinct().Select(at => _events[at]);
     }
 
-    private static IEnumerable<PlacedEvent> List(Instance instance, Table table) => instance.State.List<EventRow>(instance.Key, table)
-        .Select(one => new PlacedEvent(new Place(instance.Key, table, one.Number), one.Row.Read()))
-        .Where(static one => !one.Event.IsUndone);
+    /// <summary>Returns the failures in front of the border that may have ended the instance, as that of a parallel branch does.</summary>
+    public IEnumerable<PlacedEvent> ChooseDoubtful() =>
+        ListFailures().Where(one => one.At < _border && IsCause(one)).SelectMany(ListPositions).Distinct().Select(at => _events[at]);
+
+    // A child is not started again, so its start stays.
+    private static int[] ListPositions(Answer failure) =>
+        failure.Type == EventTypes.TaskFailed ? [failure.Action, failure.At] : [failure.At];
 
     /// <summary>Lists the messages of a failure and of its causes.</summary>
     private static IEnumerable<string> ListMessages(byte[]? failure)
@@ -59,45 +81,18 @@ internal sealed class UndoneSteps
         }
     }
 
-    private void Scan()
-    {
-        var actions = new Dictionary<long, int>();
-        var turn = 0;
-        foreach (var (at, (_, one)) in _events.Index())
-        {
-            if (one.Type == EventTypes.Turn)
-            {
-                turn = at;
-            }
-            else if (one.Type == EventTypes.TimerCreated && one.DueMs <= _events[turn].Event.AtMs && _failures.LastOrDefault()?.Turn == turn)
-            {
-                _closingTimers.Add((at, turn));
-            }
-            else if (EventTypes.IsAction(one.Type))
-            {
-                actions[one.Id!.Value] = at;
-                _lastAttempts[(one.Name, one.Data)] = at;
-                _lastAction = at;
-            }
-            else if (EventTypes.IsFailure(one.Type) && one.Id is { } id && actions.TryGetValue(id, out var action))
-            {
-                _failures.Add(new Failure(at, action, turn));
-            }
-        }
-    }
+    private IEnumerable<Answer> ListFailures() => _answers.Where(static one => EventTypes.IsFailure(one.Type));
 
-    // In a parallel branch, a step may fail while the other branches go on. The instance then fails with that step's message.
-    private bool IsCauseInBranch(Failure failure)
+    private int FindLast(Func<int, string, bool> fits) =>
+        Enumerable.Range(0, _events.Count).LastOrDefault(at => fits(at, _events[at].Event.Type), -1);
+
+    /// <summary>Whether the failure of the instance has its message.</summary>
+    private bool IsCause(Answer failure)
     {
-        var action = _events[failure.Action].Event;
         var message = ListMessages(_events[failure.At].Event.Failure).FirstOrDefault() ?? "";
-        var isRetried = _lastAttempts[(action.Name, action.Data)] > failure.At;
-
-        // If it was the only new event of its turn, the actions of that turn are the answer to it.
-        var isAnswered = failure.At == failure.Turn + 1 && EventTypes.IsAction(_events[failure.At + 1].Event.Type);
-        return !isRetried && !isAnswered && _causes.Exists(cause => cause.Contains(message, StringComparison.Ordinal));
+        return _causes.Exists(cause => cause.Contains(message, StringComparison.Ordinal));
     }
 
-    /// <summary>The positions of a failure, of its task or child, and of the beginning of its turn.</summary>
-    private sealed record Failure(int At, int Action, int Turn);
+    /// <summary>The positions of a result and of its action.</summary>
+    private sealed record Answer(int At, int Action, string Type);
 }

@@ -86,6 +86,8 @@ internal sealed record EventRow(byte[] Json) : Row
     /// <summary>Whether it is of the type <see cref="EventTypes.Raised"/>. That needs no parser, because the type comes first.</summary>
     public bool IsRaised => Json.AsSpan().StartsWith("{\"type\":\"event-raised\""u8);
 
+    public bool IsRewound => Json.AsSpan().StartsWith("{\"type\":\"rewound\""u8);
+
     public WorkflowEvent Read() => WorkflowEvent.Read(Json);
 
     public override void Write(WireWriter writer) => writer.Bytes(Json);

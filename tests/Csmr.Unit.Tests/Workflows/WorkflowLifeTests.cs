@@ -43,6 +43,24 @@ public sealed class WorkflowLifeTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Purge_ThatADescendantStops_DeletesNothing()
+    {
+        await _rig.StartWorkerAsync(static tasks => tasks
+            .AddOrchestratorFunc("Waits", static context => context.WaitForExternalEvent<int>("go"))
+            .AddOrchestratorFunc("Two", static context => Task.WhenAll(((string[])["f1", "f2"]).Select(id =>
+                context.CallSubOrchestratorAsync<int>("Waits", null, new SubOrchestrationOptions(instanceId: id))))));
+        await _rig.StartAsync("Two", "f");
+        await Client.WaitForInstanceStartAsync("f2", _rig.Cancellation);
+        await Client.TerminateInstanceAsync("f", null, _rig.Cancellation);
+        await Client.TerminateInstanceAsync("f1", null, _rig.Cancellation);
+
+        await Assert.ThrowsAsync<InvalidOperationException>(
+            () => Client.PurgeInstanceAsync("f", new PurgeInstanceOptions(Recursive: true), _rig.Cancellation));
+
+        Assert.Equal([Terminated, Terminated, Running], await ListStatusesAsync());
+    }
+
+    [Fact]
     public async Task Child_ThatIsTerminated_FailsItsParents_AndAPlainPurgeLeavesIt()
     {
         await StartFamilyAsync();

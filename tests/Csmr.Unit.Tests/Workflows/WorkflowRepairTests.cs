@@ -51,7 +51,11 @@ public sealed class WorkflowRepairTests : IAsyncDisposable
     [InlineData("Activity", 2)]
     [InlineData("Retries", 2)]
     [InlineData("Branches", 3)]
+    [InlineData("Chains", 6)]
+    [InlineData("RetriesAll", 2)]
+    [InlineData("Wraps", 2)]
     [InlineData("Parent", 3)]
+    [InlineData("ParentWithABranch", 5)]
     [InlineData("Refund", 2)]
     public async Task Rewind_RepeatsWhatHasFailed_AndNoOperation(string workflow, long cents)
     {
@@ -71,16 +75,46 @@ public sealed class WorkflowRepairTests : IAsyncDisposable
         Assert.Equal((2, 1), (history.OfType<ExecutionRewoundEvent>().Count(), history.OfType<ExecutionCompletedEvent>().Count()));
     }
 
-    [Fact]
-    public async Task Rewind_AfterACompensation_LeavesItDone()
+    [Theory]
+    [InlineData("Compensates", 2)]
+    [InlineData("CompensatesAll", 3)]
+    public async Task Rewind_AfterACompensation_LeavesItDone(string workflow, long cents)
     {
         await _rig.StartWorkerAsync(AddBreakable);
-        Assert.Equal(Failed, (await _rig.RunAsync("Compensates")).RuntimeStatus);
+        Assert.Equal(Failed, (await _rig.PassUntilEndAsync(await _rig.StartAsync(workflow, workflow), Step)).RuntimeStatus);
 
         _isBroken = false;
-        await _rig.Client.RewindInstanceAsync("Compensates", "repaired", _rig.Cancellation);
+        await _rig.Client.RewindInstanceAsync(workflow, "repaired", _rig.Cancellation);
 
-        Assert.Equal((Failed, 2), ((await _rig.EndOfAsync("Compensates")).RuntimeStatus, await _rig.ReadCentsAsync("k")));
+        Assert.Equal((Failed, cents), ((await _rig.EndOfAsync(workflow)).RuntimeStatus, await _rig.ReadCentsAsync("k")));
+    }
+
+    [Fact]
+    public async Task Rewind_LeavesAFailure_WhoseAnswerHasComeFromOutside()
+    {
+        await _rig.StartWorkerAsync(tasks => tasks.AddOrchestratorFunc("Cash", async context =>
+        {
+            try
+            {
+                await context.Service<IKiosks>("kiosks").AddAsync("k", -5);
+                return "card";
+            }
+            catch (TaskFailedException)
+            {
+                context.SetCustomStatus("pay in cash");
+                await context.WaitForExternalEvent<bool>("paid");
+                return _isBroken ? throw new FormatException("A defect in the receipt.") : "cash";
+            }
+        }));
+        await UntilAsync(await _rig.StartAsync("Cash", "c"), static one => one.SerializedCustomStatus is not null);
+        await _rig.Client.RaiseEventAsync("c", "paid", true, _rig.Cancellation);
+        Assert.Equal(Failed, (await _rig.EndOfAsync("c")).RuntimeStatus);
+
+        _isBroken = false;
+        await _rig.Cluster.InvokeAsync("add", new { key = "k", cents = 5 }, new() { Service = "kiosks" }, _rig.Cancellation);
+        await _rig.Client.RewindInstanceAsync("c", "repaired", _rig.Cancellation);
+
+        Assert.Equal(("cash", 5), ((await _rig.EndOfAsync("c")).ReadOutputAs<string>(), await _rig.ReadCentsAsync("k")));
     }
 
     [Fact]
@@ -144,15 +178,49 @@ public sealed class WorkflowRepairTests : IAsyncDisposable
         await PayAsync(context);
     }
 
+    private static Task MailAsync(TaskOrchestrationContext context) => context.CallActivityAsync("Mail");
+
+    private static Task MailAsync(TaskOrchestrationContext context, int attempts) =>
+        context.CallActivityAsync("Mail", TaskOptions.FromRetryPolicy(new RetryPolicy(attempts, TimeSpan.FromSeconds(1))));
+
+    /// <summary>Pays twice. The second step begins after the steps that fail at once have failed.</summary>
+    private static Task PayLaterAsync(TaskOrchestrationContext context) =>
+        PayAroundAsync(context, () => context.CreateTimer(TimeSpan.FromSeconds(10), CancellationToken.None));
+
     private void AddBreakable(DurableTaskRegistry tasks) => tasks
         .AddActivityFunc("Mail", _ => _isBroken ? throw new IOException("The mail server is down.") : true)
         .AddActivityFunc("Never", static _ => Task.FromException<bool>(new IOException("The card is declined.")))
         .AddOrchestratorFunc("Throws", async context => await PayAsync(context) / (_isBroken ? 0 : 1))
         .AddOrchestratorFunc("Activity", static context => PayAroundAsync(context, () => context.CallActivityAsync("Mail")))
-        .AddOrchestratorFunc("Retries", static context => PayAroundAsync(
-            context, () => context.CallActivityAsync("Mail", TaskOptions.FromRetryPolicy(new RetryPolicy(2, TimeSpan.FromSeconds(1))))))
+        .AddOrchestratorFunc("Retries", static context => PayAroundAsync(context, () => MailAsync(context, attempts: 2)))
         .AddOrchestratorFunc("Branches", static context => Task.WhenAll(
             context.CallActivityAsync("Mail"), PayAroundAsync(context, () => PayAsync(context))))
+        .AddOrchestratorFunc("Chains", static context => Task.WhenAll(
+            MailAsync(context), PayAroundAsync(context, () => MailAsync(context)), PayLaterAsync(context), PayLaterAsync(context)))
+        .AddOrchestratorFunc("RetriesAll", static context => PayAroundAsync(
+            context, () => Task.WhenAll(Enumerable.Range(1, 3).Select(attempts => MailAsync(context, attempts)))))
+        .AddOrchestratorFunc("Wraps", static context => PayAroundAsync(context, async () =>
+        {
+            var mail = MailAsync(context);
+            _ = (await Task.WhenAny(mail)).IsFaulted ? throw new InvalidOperationException("Another text.") : 0;
+        }))
+        .AddOrchestratorFunc("ParentWithABranch", static async context =>
+        {
+            await PayAsync(context);
+            await Task.WhenAll(context.CallSubOrchestratorAsync("Activity"), PayLaterAsync(context));
+        })
+        .AddOrchestratorFunc("CompensatesAll", static async context =>
+        {
+            try
+            {
+                await Task.WhenAll(MailAsync(context), PayLaterAsync(context));
+            }
+            catch (TaskFailedException)
+            {
+                await PayAsync(context);
+                throw;
+            }
+        })
         .AddOrchestratorFunc("Parent", static async context =>
         {
             await PayAsync(context);

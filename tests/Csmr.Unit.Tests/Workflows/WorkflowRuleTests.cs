@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Csmr.TaskHub.Protocol;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.Operations;
 using Csmr.Workflows.Rules;
@@ -119,6 +120,43 @@ public sealed class WorkflowRuleTests
     }
 
     [Fact]
+    public void Rewind_AfterAStepOfAnotherBranch_TakesTheFailureBack() => Assert.False(KeepsFailure(inputWithoutIt: "the same"));
+
+    [Fact]
+    public void Rewind_AfterARefund_LeavesItsFailure() => Assert.True(KeepsFailure(inputWithoutIt: "another"));
+
+    [Fact]
+    public void Termination_ReachesTheChildrenOfAnEarlierAttempt_WhoseIdIsUsedAgain()
+    {
+        var rig = Begin(Levels.Newest, "root");
+        foreach (var attempt in Enumerable.Range(0, 3))
+        {
+            rig.Turn("root", attempt == 1 ? [Child(attempt, "child"), Continued] : [Child(attempt, "child")]);
+            rig.Turn("child", Child(0, $"grandchild-{attempt}"), End(Failed));
+        }
+
+        rig.Call("terminate-workflow", "root", ("recursive", true));
+
+        Assert.All(Enumerable.Range(0, 3), attempt => Assert.Equal("terminated", rig.StatusOf($"grandchild-{attempt}")));
+        Assert.Equal(3, rig.Read(HubOperations.Children, "child").GetArrayLength());
+        rig.PassSeconds(KeepSeconds);
+        Assert.Null(rig.StatusOf("root"));
+    }
+
+    [Fact]
+    public void Instance_ThatHasEndedInTheLastRelease_StaysWhileItsChildRuns()
+    {
+        var rig = Begin(Levels.RunsWorkflows, "root");
+        rig.Turn("root", Child(0, "child"), End(Completed));
+        rig.Machine.Raise(Levels.Newest);
+
+        rig.PassSeconds(2 * KeepSeconds);
+        rig.Call("terminate-workflow", "root", ("recursive", true));
+
+        Assert.Equal("terminated", rig.StatusOf("child"));
+    }
+
+    [Fact]
     public void Rewind_OfAnInstanceOfTheLastRelease_GetsTheLostResultsAgain()
     {
         var rig = Begin(Levels.RunsWorkflows, "w");
@@ -220,6 +258,21 @@ public sealed class WorkflowRuleTests
         Assert.Equal("", Raise());
 
         string Raise() => rig.Call("raise-event", "w", ("name", "go")).Code;
+    }
+
+    /// <summary>Rewinds an instance that has called an operation behind its failure.</summary>
+    private static bool KeepsFailure(string inputWithoutIt)
+    {
+        var rig = Begin(Levels.Newest, "w");
+        rig.Finish(ReadWork(rig.Turn("w", Task(0)))[0], EventTypes.TaskFailed);
+        rig.Turn("w", Task(1, Pay) with { Data = "the same" }, End(Failed) with { Failure = WorkflowEvent.Fail("Oops", "") });
+
+        rig.Call(ClientOperations.Rewind, "w");
+        Assert.Empty(ReadWork(rig.Turn("w", Task(0), Task(1, Pay) with { Data = inputWithoutIt }, Task(2, Pay))));
+
+        var past = rig.Take("w")!.PastEvents!.Where(HistoryEvents.IsForWorkers).ToList();
+        Assert.Equal("the same", Assert.Single(past, static one => one.Name == Pay).Data);
+        return past.Exists(static one => one.Type == EventTypes.TaskFailed);
     }
 
     private static MachineRig Begin(int level, string key)
