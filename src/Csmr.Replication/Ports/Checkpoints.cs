@@ -75,8 +75,8 @@ public sealed record StoredCheckpoint
 /// <summary>Stores checkpoints completely or not at all. Thread-safe. Its methods read and write files before they return.</summary>
 public interface ICheckpointStore
 {
-    /// <summary>The size of its file system; null if it is unknown.</summary>
-    long? DiskBytes => null;
+    /// <summary>The size and the free space of its file system; null if they are unknown.</summary>
+    (long Bytes, long FreeBytes)? Disk => null;
 
     /// <summary>Lists all checkpoints, the newest first. Unreadable ones come last, with their damage.</summary>
     /// <returns>The list.</returns>

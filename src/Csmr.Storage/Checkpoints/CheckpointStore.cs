@@ -29,13 +29,14 @@ public sealed class CheckpointStore : ICheckpointStore, IDisposable
     }
 
     /// <inheritdoc/>
-    public long? DiskBytes
+    public (long Bytes, long FreeBytes)? Disk
     {
         get
         {
             try
             {
-                return new DriveInfo(_directory.DirectoryPath).TotalSize;
+                var disk = new DriveInfo(_directory.DirectoryPath);
+                return (disk.TotalSize, disk.AvailableFreeSpace);
             }
             catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or ArgumentException)
             {

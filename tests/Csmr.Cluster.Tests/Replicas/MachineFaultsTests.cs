@@ -1,5 +1,7 @@
+using System.Runtime.Loader;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Grains.Replicas;
+using Csmr.Mutation;
 
 namespace Csmr.Cluster.Tests.Replicas;
 
@@ -37,6 +39,23 @@ public sealed class MachineFaultsTests : IDisposable
         Assert.Equal(3, _log.Messages.Count);
         Assert.Equal([10L, 100L], _log.Messages.Skip(1).Select(static message => message["Count"]));
         Assert.All(_log.Messages.Skip(1), static message => Assert.Contains(nameof(InvalidCastException), (string)message["Source"]!, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Exception_AtTheSamePlaceOfANewBuild_IsLoggedWholeAgain()
+    {
+        var faults = new MachineFaults("orders", "n1", _log.CreateLogger("Csmr.Grains"));
+        foreach (var build in (int[])[1, 2])
+        {
+            var source = $"public static class Order {{ public static void Place() => throw new System.Exception(\"build {build}\"); }}";
+            using var image = new MemoryStream(SourceAssembly.Compile("Orders", source));
+            var loaded = new AssemblyLoadContext($"build {build}", isCollectible: true).LoadFromStream(image);
+            var place = loaded.GetType("Order")!.GetMethod("Place")!.CreateDelegate<Action>();
+            faults.Note("place", Thrown(place));
+            faults.Note("place", Thrown(place));
+        }
+
+        Assert.Equal([false, true], _log.Messages.Select(static line => ((string)line["Exception"]!).Contains("build 2")));
     }
 
     [Fact]

@@ -52,11 +52,13 @@ public sealed class RoomTests
     public void Disk_IsFull_IfItLacksRoomForItsSnapshotsAndAMargin(int mib, int freeMib, bool? isSevere, bool isNearlyFull)
     {
         var disk = new ServerDisk("n1");
-        disk.Note(new Space((mib - freeMib) * Mib, mib * Mib), new DiskNeed(800 * Mib, Growth: 100 * Mib), isWritingSnapshot: false);
+        var space = new Space((mib - freeMib) * Mib, mib * Mib);
+        disk.Note(space, new DiskNeed(800 * Mib, Growth: 100 * Mib), isWritingSnapshot: false);
 
         Assert.Equal((isSevere, isNearlyFull), (disk.Shortage?.IsSevere, disk.IsNearlyFull));
         Assert.Equal(isSevere is not null, disk.Fill >= 1);
-        Assert.Equal((freeMib < 2_000, false), (disk.LacksRoomForCopy(mib * Mib), disk.LacksRoomForCopy(diskBytes: 1)));
+        Assert.Equal((freeMib < 2_000, false), (disk.LacksRoomForCopy(space), disk.LacksRoomForCopy(new Space(0, 1))));
+        Assert.Equal(mib <= 2_000, disk.LacksRoomForCopy(space with { UsedBytes = 0 }));
     }
 
     [Theory]

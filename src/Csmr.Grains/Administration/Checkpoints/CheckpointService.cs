@@ -6,6 +6,7 @@ using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Replicas.Room;
+using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
 using Csmr.Replication.Multicast;
 using Csmr.Replication.Ports;
@@ -63,7 +64,7 @@ internal sealed class CheckpointService : ICheckpoints
             throw new JobRefusedException(JobRefusal.Conflict, $"checkpoint '{name}' is there already: delete it first, or take another name");
         }
 
-        if (store.DiskBytes is { } diskBytes && DiskLoop.FindServerWithoutRoom(diskBytes) is { } server)
+        if (store.Disk is var (bytes, freeBytes) && DiskLoop.FindServerWithoutRoom(new Space(bytes - freeBytes, bytes)) is { } server)
         {
             throw new JobRefusedException(
                 JobRefusal.Conflict,

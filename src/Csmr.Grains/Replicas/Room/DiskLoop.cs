@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using Csmr.Grains.Routing;
 using Microsoft.Extensions.Logging;
 
 namespace Csmr.Grains.Replicas.Room;
@@ -25,7 +26,7 @@ internal sealed partial class DiskLoop(LocalReplicas local, LoopContext context,
     private ServerDisk Disk => local.Disk;
 
     /// <summary>Finds a server of this process whose next snapshots need the room that a checkpoint on a disk would take.</summary>
-    public static string? FindServerWithoutRoom(long diskBytes) => Watched.FirstOrDefault(one => one.Value.LacksRoomForCopy(diskBytes)).Key;
+    public static string? FindServerWithoutRoom(Space disk) => Watched.FirstOrDefault(one => one.Value.LacksRoomForCopy(disk)).Key;
 
     protected override Task<TimeSpan?> RunOnceAsync(CancellationToken stopping)
     {

@@ -43,7 +43,7 @@ internal sealed class ServerDisk(string silo)
         var margin = Math.Min(MarginMax, space.Bytes / MarginsInDiskMin);
         var measured = new Measured(space.Bytes, room, Fill: (double)(space.Bytes - room + margin) / space.Bytes)
         {
-            HasRoomForCopy = room - need.StateBytes > margin / 2,
+            FreeBytesForCopy = free - room + need.StateBytes + (margin / 2),
         };
         if (room > margin)
         {
@@ -56,12 +56,17 @@ internal sealed class ServerDisk(string silo)
         _last = measured with { Shortage = new Shortage(reason, IsSevere: room <= margin / 2) };
     }
 
-    /// <summary>Whether a copy of the data on a file system of this size would take the room of the next snapshots.</summary>
-    public bool LacksRoomForCopy(long diskBytes) => _last is { HasRoomForCopy: false } last && last.DiskBytes == diskBytes;
+    /// <summary>
+    /// Whether a copy of the data on a file system would take the room of the next snapshots. One with another size is another disk. One
+    /// with the same size may be too, so its own free space counts.
+    /// </summary>
+    public bool LacksRoomForCopy(Space disk) =>
+        _last is { } last && last.DiskBytes == disk.Bytes && disk.Bytes - disk.UsedBytes <= last.FreeBytesForCopy;
 
     private sealed record Measured(long DiskBytes, long RoomBytes, double Fill)
     {
-        public bool HasRoomForCopy { get; init; }
+        /// <summary>A copy of the data needs more free space than this.</summary>
+        public long FreeBytesForCopy { get; init; }
 
         public Shortage? Shortage { get; init; }
     }
