@@ -19,7 +19,7 @@ public sealed class MachineCatalog
             {
                 throw new MachineCatalogException(
                     $"Two machines are named '{definition.Name}': {_byName[definition.Name].GetType().FullName} and "
-                    + $"{machine.GetType().FullName}. Rename one.");
+                    + $"{machine.GetType().FullName}. Rename one. An entity can have another name than its class: [Entity(\"name\")].");
             }
         }
     }

@@ -26,9 +26,17 @@ internal sealed class ClassCode(Type type)
 
     public bool Sets(MethodBase method, FieldInfo field) => ListCode(method).Any(one => one.Code == OpCodes.Stfld && Names(one, field));
 
-    /// <summary>Whether a getter stores in a field what it has computed, as <c>Sum =&gt; _sum ??= Lines.Sum()</c> does.</summary>
-    public bool IsCache(FieldInfo field) => _types.SelectMany(static one => one.GetProperties(Own))
-        .Any(property => property.GetMethod is { } getter && Sets(getter, field) && FindShown(property) is null);
+    /// <summary>
+    /// Whether a field only keeps what can be computed again, as in <c>Sum =&gt; _sum ??= Lines.Sum()</c>. Other code may only reset it.
+    /// </summary>
+    public bool IsCache(FieldInfo field)
+    {
+        var writers = Methods.Where(method => Instructions.Read(method).Exists(one => one.Code == OpCodes.Stfld && Names(one, field)))
+            .ToLookup(method => FillsCache(method, field));
+        var stored = writers[false].SelectMany(ListStatements)
+            .Where(statement => statement[^1].Code == OpCodes.Stfld && Names(statement[^1], field));
+        return writers[true].Any() && stored.All(static statement => statement is [.., var value, _] && value.Is("ldnull", "ldc"));
+    }
 
     /// <summary>Whether a constructor uses a field in one statement with a parameter. An initializer does not.</summary>
     public bool Fills(ConstructorInfo constructor, FieldInfo field) => ListFillings(constructor, field).Any();
@@ -64,7 +72,8 @@ internal sealed class ClassCode(Type type)
         foreach (var instruction in Instructions.Read(method))
         {
             statement.Add(instruction);
-            if (instruction.Is("stfld", "pop", "ret") || (instruction.Is("call") && Instructions.CountStack(instruction).Given == 0))
+            if (instruction.Is("stfld", "pop", "ret", "throw")
+                || (instruction.Is("call") && Instructions.CountStack(instruction).Given == 0))
             {
                 yield return statement;
                 statement = [];
@@ -81,7 +90,15 @@ internal sealed class ClassCode(Type type)
     private static bool Names(Instruction instruction, FieldInfo field) =>
         instruction.Operand is FieldInfo named && named.HasSameMetadataDefinitionAs(field);
 
-    private bool IsOwn(MethodBase method) => Array.Exists(_types, one => one == method.DeclaringType);
+    // A getter such as _lines ??= [] computes nothing. It makes the place in which other methods store.
+    private bool FillsCache(MethodInfo method, FieldInfo field)
+    {
+        var mayBeEmpty = !field.FieldType.IsValueType || Nullable.GetUnderlyingType(field.FieldType) is not null;
+        return method.ReturnType != typeof(void) && method.GetParameters().Length == 0 && (method.IsSpecialName || mayBeEmpty)
+            && ListCode(method).Any(one => one.Operand is FieldInfo { IsStatic: false } other && IsOwn(other) && !Names(one, field));
+    }
+
+    private bool IsOwn(MemberInfo member) => Array.Exists(_types, one => one == member.DeclaringType);
 
     // Lambdas and iterators are methods of nested types.
     private bool IsOfCompiler(MethodBase method) => method.DeclaringType is { Name: ['<', ..], DeclaringType: { } outer }
@@ -105,6 +122,8 @@ internal sealed class ClassCode(Type type)
     private MethodBase[] ListRun(Instruction instruction) => instruction.Operand switch
     {
         MethodBase called when IsOfCompiler(called) => called.IsConstructor ? called.DeclaringType!.GetMethods(Own) : [called],
+        MethodInfo { IsVirtual: true } called when IsOwn(called) && instruction.Code != OpCodes.Call =>
+            [.. Methods.Where(one => one.GetBaseDefinition().HasSameMetadataDefinitionAs(called.GetBaseDefinition()))],
         MethodBase called when IsOwn(called) && instruction.Code != OpCodes.Newobj => [called],
         _ => [],
     };

@@ -19,7 +19,8 @@ internal sealed class CopyRules(JsonSerializerOptions contracts) : IComparisonRu
     public static IEnumerable<FieldInfo> ListObserved(Type type)
     {
         var code = new ClassCode(type);
-        var readers = code.Methods.Where(IsReader).ToArray();
+        var ignored = type.GetProperties().Where(HiddenFields.IsIgnored).Select(static one => $"get_{one.Name}");
+        var readers = code.Methods.Where(one => IsReader(one) && !ignored.Contains(one.Name)).ToArray();
         return code.Fields
             .Where(field => !HiddenFields.IsLeftOutOnPurpose(field) && !code.IsCache(field))
             .Where(field => !field.IsPrivate || Array.Exists(readers, reader => code.Uses(reader, field)));

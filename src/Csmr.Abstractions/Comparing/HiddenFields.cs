@@ -56,6 +56,9 @@ internal sealed class HiddenFields
     public static bool IsLeftOutOnPurpose(FieldInfo field) =>
         IsIgnored(field) || IsIgnored(Array.Find(field.DeclaringType!.GetProperties(), one => one.Name == ValueLoss.GetWrittenName(field)));
 
+    public static bool IsIgnored(MemberInfo? member) =>
+        member?.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always };
+
     private static string? FindInCollection(JsonTypeInfo contract) =>
         contract.Kind == JsonTypeInfoKind.Enumerable
             && ValueLoss.Name(contract.Type) is "ImmutableStack" or "IImmutableStack" or "ConcurrentStack"
@@ -70,9 +73,6 @@ internal sealed class HiddenFields
             .Append(contract.ElementType)
             .OfType<Type>();
     }
-
-    private static bool IsIgnored(MemberInfo? member) =>
-        member?.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always };
 
     private static bool IsOfUser(MethodInfo method) =>
         !method.IsDefined(typeof(CompilerGeneratedAttribute)) && !ValueComparison.IsOfDotNet(method.GetBaseDefinition().DeclaringType!);

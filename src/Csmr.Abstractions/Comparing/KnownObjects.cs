@@ -15,13 +15,17 @@ internal sealed class KnownObjects(JsonSerializerOptions plain) : JsonConverterF
     public override bool CanConvert(Type typeToConvert) =>
         typeToConvert.IsClass && !ValueComparison.IsOfDotNet(typeToConvert) && !ValueComparison.HasOwnEquals(typeToConvert)
         && ListFields(typeToConvert).Any() && new ClassCode(typeToConvert) is var code && code.Fields.All(field => IsConstant(field, code))
+        && (code.Fields.All(IsValue) || typeToConvert.GetConstructors().Length == 0)
         && plain.GetTypeInfo(typeToConvert) is { PolymorphismOptions: null } contract && WholeObjects.IsOfUser(contract);
 
     public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
         (JsonConverter)Activator.CreateInstance(typeof(Of<>).MakeGenericType(typeToConvert), plain)!;
 
-    private static bool IsConstant(FieldInfo field, ClassCode code) => (field.FieldType.IsValueType || field.FieldType == typeof(string))
-        && (field.IsInitOnly || (field.IsPrivate && !code.Methods.Any(method => code.Sets(method, field))));
+    // A class with a collection counts only if nobody else can make one. A Cart.Empty is no constant.
+    private static bool IsValue(FieldInfo field) => field.FieldType.IsValueType || field.FieldType == typeof(string);
+
+    private static bool IsConstant(FieldInfo field, ClassCode code) =>
+        field.IsInitOnly || (field.IsPrivate && !code.Methods.Any(method => code.Sets(method, field)));
 
     // A property such as Empty => new() has no field, and is no known object.
     private static IEnumerable<FieldInfo> ListFields(Type type) => type.GetFields(Statics | BindingFlags.NonPublic)

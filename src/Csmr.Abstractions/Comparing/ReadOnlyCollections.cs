@@ -11,6 +11,9 @@ internal sealed class ReadOnlyCollections : JsonConverterFactory
     private static readonly Dictionary<Type, Type> Filled = new()
     {
         [typeof(IReadOnlySet<>)] = typeof(HashSet<>),
+#if !NET8_0
+        [typeof(ReadOnlySet<>)] = typeof(HashSet<>),
+#endif
         [typeof(ReadOnlyCollection<>)] = typeof(List<>),
         [typeof(ReadOnlyDictionary<,>)] = typeof(Dictionary<,>),
     };

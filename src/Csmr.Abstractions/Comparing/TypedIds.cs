@@ -54,8 +54,8 @@ internal sealed class TypedIds(bool runsConstructors) : IJsonTypeInfoResolver
         : null;
 
     private static bool IsPlain(Type type) =>
-        type == typeof(string) || type == typeof(Guid) || (
-            !type.IsEnum && Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.UInt64);
+        type == typeof(string) || type == typeof(Guid)
+        || (!type.IsEnum && Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.UInt64);
 
     private static JsonTypeInfo CreateContract<TCollection, TKey, TValue>(
         JsonSerializerOptions options, JsonCollectionInfoValues<TCollection> values)

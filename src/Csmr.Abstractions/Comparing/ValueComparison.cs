@@ -81,6 +81,9 @@ internal sealed class ValueComparison
         return true;
     }
 
+    /// <summary>Whether it is a query or an iterator, which computes its items anew each time.</summary>
+    public static bool IsLazy(object? value) => value is IEnumerable and IEnumerator;
+
     public static bool HasOwnEquals(Type type) => type.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType is { } owner
         && owner != typeof(object) && owner != typeof(System.ValueType);
 
@@ -109,6 +112,7 @@ internal sealed class ValueComparison
         var (value, copy) when ReferenceEquals(value, copy) => null,
         (null, _) or (_, null) => LossKind.Value,
         (not JsonElement, JsonElement) when _rules.ComparesOnlyJson => null,
+        (var value, _) when _rules.ComparesOnlyJson && IsLazy(value) => null,
         (string value, string copy) => Unless(value == copy, IsText(value) ? LossKind.Value : LossKind.Text),
         (char value, char copy) => Unless(value == copy, char.IsSurrogate(value) ? LossKind.Text : LossKind.Value),
         (DateTime value, DateTime copy) => Unless(value == copy && value.Kind == copy.Kind),

@@ -22,8 +22,11 @@ internal sealed class ValueFormat
     {
         var resolver = JsonTypeInfoResolver.Combine(
             new TypedIds(runsConstructors: false), basis.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver());
-        Contracts = new JsonSerializerOptions(
-            basis) { IncludeFields = true, TypeInfoResolver = resolver.WithAddedModifier(WholeObjects.Read) };
+        Contracts = new JsonSerializerOptions(basis)
+        {
+            IncludeFields = true,
+            TypeInfoResolver = resolver.WithAddedModifier(WholeObjects.Read),
+        };
         Contracts.MakeReadOnly();
         Reading = new JsonSerializerOptions(Contracts) { Converters = { new KnownObjects(Contracts), new ReadOnlyCollections() } };
         Reading.MakeReadOnly();

@@ -59,7 +59,8 @@ internal sealed record MethodArgument(string Name, int Position, Type Type)
     /// <exception cref="ArgumentException">They differ.</exception>
     public void RequireCopy(object? value, ValueFormat format)
     {
-        if (value is not (null or IGiven) && format.Contracts.GetContract(Type).Kind != JsonTypeInfoKind.None)
+        if (value is not (null or IGiven) && !ValueComparison.IsLazy(value)
+            && format.Contracts.GetContract(Type).Kind != JsonTypeInfoKind.None)
         {
             format.RequireCopy(value, JsonSerializer.SerializeToElement(value, Type, format.Writing), Type);
         }

@@ -83,7 +83,8 @@ internal sealed class BuildComparison(EntityType earlier, EntityType next)
     {
         var operands = ListCode(earlier).SelectMany(static facts => Instructions.Read(facts.Method)).Select(static one => one.Operand)
             .ToList();
-        var called = operands.OfType<MethodBase>().Select(static method => method.Name).ToHashSet(StringComparer.Ordinal);
+        var ofClass = new ClassCode(earlier.Code.Written).Methods.SelectMany(Instructions.Read).Select(static one => one.Operand);
+        var called = operands.Concat(ofClass).OfType<MethodBase>().Select(static method => method.Name).ToHashSet(StringComparer.Ordinal);
         var texts = operands.OfType<string>().ToHashSet(StringComparer.Ordinal);
         var hasLaterCalls = called.Contains(nameof(EntityContext.CallLater));
         var doubtful = EntityMethod.ListMethods(earlier.Code.Written)
@@ -152,7 +153,7 @@ internal sealed class BuildComparison(EntityType earlier, EntityType next)
         var gained = EntityMethod.ListParameters(now).ToDictionary(EntityParameter.GetName);
         foreach (var parameter in EntityMethod.ListParameters(was))
         {
-            var place = new StoredPlace(EntityParameter.GetName(parameter), title, owner);
+            var place = new StoredPlace(EntityParameter.GetName(parameter), title, owner) { ConfirmedBefore = was.ReflectedType };
             var flaw = !gained.Remove(place.Name, out var kept) ? FindLostParameter(place)
                 : IsRequired(kept) && !IsRequired(parameter) ? place.DescribeRetype("is not optional any more")
                 : FindInDeclaration(parameter, kept, place) ?? changes.Compare(parameter.ParameterType, kept.ParameterType, place);
@@ -187,31 +188,57 @@ internal sealed class BuildComparison(EntityType earlier, EntityType next)
     // If the next build does not send it any more, a worker may still read the waiting ones with that class.
     private string? FindInPayload(SentPayload was, List<SentPayload> named, List<SentPayload> before, StoredPlace place, TypeChanges changes)
     {
-        var same = named.Find(now => now.Type.Name == was.Type.Name)?.Type;
         var gained = named.FindAll(
-            now => named.Count == 1 || !before.Exists(one => one.Name == now.Name && one.Type.Name == now.Type.Name));
-        var replacing = was.Name is not null && gained is [var only] ? only.Type : null;
-        var now = same ?? replacing ?? FindAssembly(was.Type)?.GetType(was.Type.FullName ?? was.Type.Name);
-        return now is null ? null : changes.Compare(was.Type, now, place);
-    }
-
-    // A running workflow replays its history, with the names of the operations and their results.
-    private string? FindInOperation(EntityMethod was)
-    {
-        if (next.Offered.FirstOrDefault(one => IsSame(one, was)) is { } now)
+            now => named.Count == 1 || !before.Exists(one => one.Name == now.Name && one.TypeName == now.TypeName));
+        var successor = named.Find(now => now.TypeName == was.TypeName)
+            ?? (was.Name is not null && gained is [var only] ? only : null)
+            ?? (was.IsAnonymous ? gained.Where(now => CountShared(now) > 0).MaxBy(CountShared) : null);
+        var type = successor?.Type ?? (was.IsAnonymous ? null : FindAssembly(was.Type)?.GetType(was.Type.FullName ?? was.Type.Name));
+        if (Declarations.FindMovedItem(was.Declaration, successor?.Declaration) is { } moved && place.DescribeRetype(moved) is { } flaw)
         {
-            var place = new StoredPlace(was.StoredName, $"the results that workflows have of {Class}", next.Class);
-            var hasResults = was.Method.ReturnType != typeof(void) && now.Method.ReturnType != typeof(void);
-            return hasResults ? CompareCalls(StoredForm.Payload).Compare(was.Method.ReturnType, now.Method.ReturnType, place) : null;
+            return flaw;
         }
 
-        var hasGained = next.Offered.Any(one => !earlier.Offered.Any(known => IsSame(one, known)));
-        return hasGained ? FindLostMethod(was.StoredName, $"the operations of {Class} that workflows call", next.Class) : null;
+        // The JSON of a derived class has the name that its base class gives it.
+        var naming = ValueFormat.FindNamingBase(was.Type);
+        return type is null ? null
+            : changes.Compare(was.Type, type, place)
+                ?? (naming == was.Type ? null : changes.Compare(naming, ValueFormat.FindNamingBase(type), place));
+
+        int CountShared(SentPayload now) => now.IsAnonymous ? now.TypeName.Split(',').Intersect(was.TypeName.Split(',')).Count() : 0;
+    }
+
+    // A running workflow replays its history, with the names of the operations and their results. A call that waits has its arguments.
+    private string? FindInOperation(EntityMethod was)
+    {
+        if (next.Offered.FirstOrDefault(one => IsSame(one, was)) is not { } now)
+        {
+            return FindLostMethod(was.StoredName, $"the operations of {Class} that workflows call", next.Class);
+        }
+
+        var place = new StoredPlace(
+            was.StoredName, $"the results that workflows have of {Class}", next.Class) { ConfirmedBefore = earlier.Class };
+        return FindInResult(was.Method, now.Method, place) ?? FindInParameters(was.Method, now.Method);
 
         static bool IsSame(EntityMethod one, EntityMethod other) =>
             one.Definition.Name == other.Definition.Name && GetOwner(one) == GetOwner(other);
 
         static string? GetOwner(EntityMethod method) =>
             method.Method.IsStatic ? OperationClasses.GetName(method.Method.DeclaringType!) : null;
+    }
+
+    private string? FindInResult(MethodInfo was, MethodInfo now, StoredPlace place)
+    {
+        if (now.ReturnType == typeof(void))
+        {
+            return null;
+        }
+
+        var change = was.ReturnType == typeof(void)
+            ? "had no result"
+            : Declarations.FindMovedItem(was.ReturnParameter, now.ReturnParameter);
+        return change is null
+            ? CompareCalls(StoredForm.Payload).Compare(was.ReturnType, now.ReturnType, place)
+            : place.DescribeRetype(change);
     }
 }

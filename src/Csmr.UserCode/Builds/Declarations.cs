@@ -30,7 +30,11 @@ internal static class Declarations
 
     private static bool Implies(ValidationAttribute was, ValidationAttribute now) => (was, now) switch
     {
-        (RangeAttribute known, RangeAttribute rule) => IsAtMost(rule.Minimum, known.Minimum) && IsAtMost(known.Maximum, rule.Maximum),
+        (RangeAttribute known, RangeAttribute rule) => IsAtMost(rule.Minimum, known.Minimum) && IsAtMost(known.Maximum, rule.Maximum)
+            && (known.MinimumIsExclusive || !rule.MinimumIsExclusive || !IsAtMost(known.Minimum, rule.Minimum))
+            && (known.MaximumIsExclusive || !rule.MaximumIsExclusive || !IsAtMost(rule.Maximum, known.Maximum)),
+        (AllowedValuesAttribute known, AllowedValuesAttribute rule) => HasAll(rule.Values, known.Values),
+        (DeniedValuesAttribute known, DeniedValuesAttribute rule) => HasAll(known.Values, rule.Values),
         (StringLengthAttribute known, StringLengthAttribute rule) =>
             rule.MinimumLength <= known.MinimumLength && known.MaximumLength <= rule.MaximumLength,
         (LengthAttribute known, LengthAttribute rule) => rule.MinimumLength <= known.MinimumLength
@@ -40,6 +44,10 @@ internal static class Declarations
         (RegularExpressionAttribute known, RegularExpressionAttribute rule) => known.Pattern == rule.Pattern,
         _ => was.GetType().Name == now.GetType().Name,
     };
+
+    // The members of an enum are other objects in each build.
+    private static bool HasAll(object?[] values, object?[] wanted) =>
+        !wanted.Select(static one => $"{one}").Except(values.Select(static one => $"{one}")).Any();
 
     private static bool IsAtMost(object bound, object other) => Equals(bound, other) || ToNumber(bound) <= ToNumber(other);
 

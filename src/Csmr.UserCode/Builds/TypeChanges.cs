@@ -27,7 +27,10 @@ internal enum StoredForm
 /// <param name="Confirming">The class whose attributes can confirm a change.</param>
 internal sealed record StoredPlace(string Name, string Owner, Type Confirming)
 {
-    public bool IsRetyped => Confirming.GetCustomAttributes<RetypedMembersAttribute>().Any(one => one.Names.Contains(Name));
+    /// <summary>That class in the earlier build. A confirmation that it has was meant for an earlier change.</summary>
+    public Type? ConfirmedBefore { get; init; }
+
+    public bool IsRetyped => CountRetypes(Confirming) > CountRetypes(ConfirmedBefore);
 
     public bool IsRemoved => StoredNames.FindRemoved(Confirming).Contains(Name);
 
@@ -36,7 +39,12 @@ internal sealed record StoredPlace(string Name, string Owner, Type Confirming)
 
     public string? DescribeRetype(string change) => IsRetyped ? null
         : $"'{Name}' of {Owner} {change}, so stored or waiting values may not fit. Keep its type, or add a member with another name. "
-            + $"If all values fit, put [RetypedMembers(\"{Name}\")] at {ValueLoss.Name(Confirming)}.";
+            + (CountRetypes(ConfirmedBefore) > 0
+                ? $"If all values fit, name it once more in [RetypedMembers] at {ValueLoss.Name(Confirming)}."
+                : $"If all values fit, put [RetypedMembers(\"{Name}\")] at {ValueLoss.Name(Confirming)}.");
+
+    private int CountRetypes(Type? owner) =>
+        owner?.GetCustomAttributes<RetypedMembersAttribute>().SelectMany(static one => one.Names).Count(name => name == Name) ?? 0;
 }
 
 /// <summary>G7: finds a change of a type after which an old value is unreadable, or means something else.</summary>
@@ -70,6 +78,7 @@ internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerO
         from gained in _gained
         where lost.Member.DeclaringType.Name != gained.DeclaringType.Name
         where lost.Member.Name == gained.Name || Name(lost.Member.PropertyType) == Name(gained.PropertyType)
+            || WiderTypes.Holds(DeclaredTypes.Plain(gained.PropertyType), DeclaredTypes.Plain(lost.Member.PropertyType))
         select lost.Place.DescribeLoss(
             $"If it is '{gained.Name}' of {ValueLoss.Name(gained.DeclaringType)} now, keep both, and let your code copy it.")).FirstOrDefault();
 
@@ -91,7 +100,7 @@ internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerO
         return was.Kind switch
         {
             JsonTypeInfoKind.Object => _seen.Count < PairsMax && _seen.Add((was.Type, now.Type)) ? FindInObject(was, now, place) : null,
-            JsonTypeInfoKind.None => was.Type.IsEnum ? FindInEnum(was, now) : null,
+            JsonTypeInfoKind.None => was.Type.IsEnum ? EnumChanges.Find(was, now, place) : null,
             _ => FindInKeys(was, now, place) ?? Find(was.ElementType!, now.ElementType!, place),
         };
     }
@@ -126,21 +135,12 @@ internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerO
     private static bool HoldsItsId(Type was, Type now) =>
         TypedIds.FindField(was) is not { } known || TypedIds.FindField(now) is not { } id || FitsAsValue(known.FieldType, id.FieldType);
 
-    private static string? FindInEnum(JsonTypeInfo was, JsonTypeInfo now) => ListNames(was).Except(ListNames(now))
-        .Select(name => new StoredPlace(name, ValueLoss.Name(now.Type), now.Type))
-        .Where(static lost => !lost.IsRemoved)
-        .Select(static lost => lost.DescribeLoss(
-            $"For a rename, give the new member the stored name: [JsonStringEnumMemberName(\"{lost.Name}\")]."))
-        .FirstOrDefault();
-
-    private static IEnumerable<string> ListNames(JsonTypeInfo choice) =>
-        Enum.GetValues(choice.Type).Cast<object>().Select(member => JsonSerializer.SerializeToElement(member, choice).ToString());
-
     private static List<JsonPropertyInfo> ListMembers(JsonTypeInfo type) =>
         type.Type.IsAbstract ? [] : [.. type.Properties.Where(static member => member is { Get: not null, IsExtensionData: false })];
 
     private static bool IsComputed(JsonPropertyInfo member) =>
-        member is { Set: null, AssociatedParameter: null } && HiddenSetters.Find(member.AttributeProvider) is null;
+        member is { Set: null, AssociatedParameter: null } && HiddenSetters.Find(member.AttributeProvider) is null
+        && (member.AttributeProvider is not PropertyInfo property || new ClassCode(member.DeclaringType).FindShown(property) is null);
 
     // A typed id is written as the value in it.
     private string? FindInKeys(JsonTypeInfo was, JsonTypeInfo now, StoredPlace place)
@@ -163,7 +163,9 @@ internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerO
         return flaws.FirstOrDefault(static flaw => flaw is not null) ?? FindRequired(gained, now.Type) ?? FindInDerived(was, now, place);
 
         // An anonymous type can have no attribute.
-        StoredPlace At(string name) => now.Type.Name[0] == '<' ? place with { Name = name } : new(name, ValueLoss.Name(now.Type), now.Type);
+        StoredPlace At(string name) => now.Type.Name[0] == '<'
+            ? place with { Name = name }
+            : new(name, ValueLoss.Name(now.Type), now.Type) { ConfirmedBefore = was.Type };
     }
 
     private string? FindInMember(JsonPropertyInfo was, JsonPropertyInfo now, StoredPlace place)
@@ -172,7 +174,7 @@ internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerO
         {
             var isSame = was.CustomConverter?.GetType().Name == now.CustomConverter?.GetType().Name
                 && Name(was.PropertyType) == Name(now.PropertyType);
-            return isSame ? null : place.DescribeRetype("has another converter or type");
+            return isSame ? EnumChanges.FindBehindConverter(was, now, place) : place.DescribeRetype("has another converter or type");
         }
 
         var losesNull = form == StoredForm.Argument

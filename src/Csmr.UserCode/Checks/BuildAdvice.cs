@@ -38,7 +38,7 @@ public static class BuildAdvice
         ListHiddenData(OperationClasses.ListMethods(operations), OperationClasses.Read(operations).Check);
 
     internal static string? FindFlaw(Type type) =>
-        Format.FindFlaw(type) ?? DoubtfulTypes.Find(Format.Contracts.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type));
+        Format.FindFlaw(type) ?? DoubtfulTypes.Find(Format, Format.Contracts.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type));
 
     private static IEnumerable<string> ListHiddenData(IEnumerable<MethodInfo> methods, CodeCheck check)
     {

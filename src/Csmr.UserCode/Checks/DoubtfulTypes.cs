@@ -13,21 +13,38 @@ internal static class DoubtfulTypes
     private static readonly string[] Arithmetic = ["op_Addition", "op_Subtraction", "op_Multiply", "op_Division", "Concat"];
 
     /// <summary>Returns sentences with the cure; null if there is no doubt.</summary>
-    public static string? Find(JsonTypeInfo root) => HiddenFields.ListContracts(root)
+    public static string? Find(ValueFormat format, JsonTypeInfo root) => HiddenFields.ListContracts(root)
         .Select(contract => contract.Type == typeof(object) && contract != root
             ? "An 'object' in it comes back as a JsonElement. Declare it with its own type, or as a JsonElement."
-            : ValueComparison.IsOfDotNet(contract.Type) ? null : FindInType(contract))
+            : ValueComparison.IsOfDotNet(contract.Type) ? FindInDotNet(format, contract) : FindInType(format, contract))
         .FirstOrDefault(static flaw => flaw is not null);
 
-    private static string? FindInType(JsonTypeInfo contract) => contract.Kind switch
+    private static string? FindInDotNet(ValueFormat format, JsonTypeInfo contract)
+    {
+        var isLost = contract.Kind switch
+        {
+            JsonTypeInfoKind.None => false,
+            JsonTypeInfoKind.Object => contract is { Type.IsValueType: true, Properties.Count: > 0 }
+                && contract.Properties.All(IsOnlyWritten),
+            _ => !SampleCopies.CanRead(format, contract),
+        };
+        return isLost
+            ? $"A {ValueLoss.Name(contract.Type)} is written, but cannot be read. Use a list, or a record with its values."
+            : null;
+
+        static bool IsOnlyWritten(JsonPropertyInfo member) => member is { Set: null, AssociatedParameter: null };
+    }
+
+    private static string? FindInType(ValueFormat format, JsonTypeInfo contract) => contract.Kind switch
     {
         JsonTypeInfoKind.None => null,
-        JsonTypeInfoKind.Object => FindUnnamedClass(contract) ?? FindHiddenField(contract) ?? FindInMembers(contract),
-        _ => new ClassCode(contract.Type)
-            .Fields.Any(static field => field.Name is ['<', ..] && field.Name.EndsWith("Field", StringComparison.Ordinal))
+        JsonTypeInfoKind.Object => FindUnnamedClass(contract) ?? FindHiddenField(contract) ?? FindInMembers(format, contract),
+        _ => new ClassCode(contract.Type).Fields.Any(IsOfProperty)
             ? $"{ValueLoss.Name(contract.Type)} is a collection, so its JSON lacks its properties. Use a record that has the collection."
             : null,
     };
+
+    private static bool IsOfProperty(FieldInfo field) => field.Name is ['<', ..] && field.Name.EndsWith("Field", StringComparison.Ordinal);
 
     private static string? FindUnnamedClass(JsonTypeInfo contract)
     {
@@ -49,7 +66,7 @@ internal static class DoubtfulTypes
             ? $"{ValueLoss.Name(field)} is not in its JSON. Give it a public property, or [JsonIgnore]."
             : null;
 
-    private static string? FindInMembers(JsonTypeInfo contract)
+    private static string? FindInMembers(ValueFormat format, JsonTypeInfo contract)
     {
         if (!WholeObjects.IsOfUser(contract) || WholeObjects.FindConstructor(contract) is not { } constructor)
         {
@@ -62,7 +79,7 @@ internal static class DoubtfulTypes
             let field = member.AttributeProvider is PropertyInfo property ? code.FindShown(property) : member.AttributeProvider as FieldInfo
             where field is not null
             select FindInMember(member, field, code, constructor);
-        return flaws.FirstOrDefault(static flaw => flaw is not null);
+        return flaws.FirstOrDefault(static flaw => flaw is not null) ?? SampleCopies.FindChange(format, contract);
     }
 
     private static string? FindInMember(JsonPropertyInfo member, FieldInfo field, ClassCode code, ConstructorInfo constructor)

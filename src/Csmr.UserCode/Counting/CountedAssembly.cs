@@ -1,3 +1,4 @@
+using Csmr.Entities;
 using Mono.Cecil;
 using Mono.Cecil.Cil;
 
@@ -52,11 +53,30 @@ internal sealed record CountedAssembly(byte[] Code, byte[]? Symbols)
             InMemory = true,
         });
         rules.Apply(path, module);
+        KeepFrames(module);
 
         // The copy has none of the code that was compiled ahead.
         module.Attributes = ModuleAttributes.ILOnly;
         module.Architecture = TargetArchitecture.I386;
         return Write(module);
+    }
+
+    /// <summary>
+    /// The JIT would inline a small method into the code that calls it by reflection. Its defect would have no line then.
+    /// </summary>
+    private static void KeepFrames(ModuleDefinition module)
+    {
+        var called = module.GetTypes().Where(static type => type.CustomAttributes.Any(static one =>
+            one.AttributeType.FullName == typeof(EntityAttribute).FullName || one.AttributeType.FullName == typeof(OperationsAttribute)
+                .FullName));
+        foreach (var method in called.SelectMany(ListMethods).Where(static one => one is { HasBody: true, IsSpecialName: false }))
+        {
+            method.AggressiveInlining = false;
+            method.NoInlining = true;
+        }
+
+        static IEnumerable<MethodDefinition> ListMethods(TypeDefinition type) =>
+            type.BaseType?.GetElementType() is TypeDefinition above ? type.Methods.Concat(ListMethods(above)) : type.Methods;
     }
 
     private static CountedAssembly Write(ModuleDefinition module)

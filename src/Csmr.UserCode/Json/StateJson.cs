@@ -118,9 +118,10 @@ internal sealed class StateJson
         (property.Get, property.Set) = (field.GetValue, field.SetValue);
         if (stored.Find<JsonConverterAttribute>() is { } attribute)
         {
-            property.CustomConverter = attribute.ConverterType is { } converter
-                ? (JsonConverter)Activator.CreateInstance(converter)!
+            var converter = attribute.ConverterType is { } type
+                ? (JsonConverter)Activator.CreateInstance(type)!
                 : attribute.CreateConverter(field.FieldType);
+            property.CustomConverter = NullableConverters.Fit(converter, field.FieldType, owner.Options);
         }
 
         return property;

@@ -21,6 +21,16 @@ internal sealed record PayloadSite(string Kind, Site Site, int NamePosition, Typ
 /// <param name="Type">The type.</param>
 internal sealed record SentPayload(string Kind, string? Name, Type Type)
 {
+    /// <summary>The field or the property with the typed name. It has the names of a tuple's items.</summary>
+    public ICustomAttributeProvider? Declaration { get; init; }
+
+    /// <summary>
+    /// What tells its type from others in each build. The compiler numbers anonymous types, so these go by their members.
+    /// </summary>
+    public string TypeName => IsAnonymous ? string.Join(',', Type.GetProperties().Select(static one => one.Name)) : Type.Name;
+
+    public bool IsAnonymous => Type.Name[0] == '<';
+
     /// <summary>Lists those of some code. This runs the initializers of the static fields that hold names.</summary>
     public static List<SentPayload> List(IEnumerable<MethodFacts> code) =>
     [
@@ -28,8 +38,11 @@ internal sealed record SentPayload(string Kind, string? Name, Type Type)
             from source in payload.Site.ListSources(payload.NamePosition)
             from type in payload.Types
             where type != typeof(object) && !type.ContainsGenericParameters
-            select new SentPayload(payload.Kind, FindName(source), type)).Distinct(),
+            select new SentPayload(payload.Kind, FindName(source), type) { Declaration = FindDeclaration(source) }).Distinct(),
     ];
+
+    private static ICustomAttributeProvider? FindDeclaration(Site source) =>
+        source.Operand is MethodInfo getter ? getter.ReturnParameter : source.Operand as FieldInfo;
 
     private static string? FindName(Site source) => source.Operand switch
     {

@@ -103,6 +103,24 @@ public sealed partial class EntityCheckTests
         Assert.Contains($"EntityCheckTests.cs:line {thrown.Message}", thrown.StackTrace);
     }
 
+    [Fact]
+    public void Exception_OfATinyMethod_HasItsLineAtEachCall()
+    {
+        var machine = new MachineUnderTest(new EntityType(typeof(WithDivision)));
+
+        Assert.All(Enumerable.Range(0, 200), _ => Assert.Contains(
+            "EntityCheckTests.cs:line", Assert.Throws<DivideByZeroException>(() => machine.Call("divide", ("key", "k"), ("by", 0)))
+                .StackTrace));
+    }
+
+    [Entity]
+    public sealed class WithDivision
+    {
+        public int Count { get; } = 5;
+
+        public int Divide(int by) => Count / by;
+    }
+
     [Entity]
     private sealed class WithTable
     {

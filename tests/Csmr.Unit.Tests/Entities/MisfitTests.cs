@@ -38,6 +38,11 @@ public sealed class MisfitTests
             public override void Write(System.Text.Json.Utf8JsonWriter json, Code code, System.Text.Json.JsonSerializerOptions options) =>
                 json.WriteNullValue();
         }
+        public enum Stage { Open, Paid } public enum Size { Small, Large }
+        public sealed record Line(decimal Cost);
+        public sealed class Bill { private List<Line> _lines = []; public IReadOnlyList<Line> Lines => _lines.AsReadOnly(); }
+        [JsonDerivedType(typeof(Sold), "sold")] public abstract record Happened; public sealed record Sold(int Seats) : Happened;
+        [RetypedMembers("share")] public sealed record Part(decimal Share);
         /*hall*/ [Entity] public sealed class Hall { public void Open() { } internal void Hear(int seats) { } }
         /*ticket*/ [Entity] public sealed class Ticket
         {
@@ -51,6 +56,24 @@ public sealed class MisfitTests
             private string? _buyer = "";
             private Means? _means;
             private Code _code;
+            [JsonConverter(typeof(JsonNumberEnumConverter<Stage>))] public Stage Stage { get; set; }
+            [JsonConverter(typeof(JsonStringEnumConverter))] public Size? Size { get; set; }
+            private Part? _part;
+            private Mail? _mail;
+            private short _points;
+            static readonly QueueName<(string From, string Into)> Moves = new("moves");
+            public int Shown => Half(); private int Half() => 1;
+            public (decimal Gross, decimal Vat) Quote([Range(0, 9)] int count, [AllowedValues(1, 2)] int zone) => default;
+            public void Close() { }
+            /*first*/
+            public void Post(EntityContext context, Bill bill)
+            {
+                context.Enqueue(Moves, ("a", "b"));
+                context.Enqueue("bills", bill);
+                context.Enqueue("log", new Sold(1));
+                context.Enqueue("post", new { Town = "", Parcel = 1 });
+                context.Enqueue("post", new { Town = "", Cause = "" });
+            }
             private string _zip = ""; private Seat _seat = new(); private sealed class Seat { public int Floor; }
             public void Tell(EntityContext context, Price price, Trip trip, Note note)
             {
@@ -63,11 +86,11 @@ public sealed class MisfitTests
             private void Remind(int days) { }
             private void Unplanned() { }
             public Receipt MarkPaid() => new(default);
-            public void Sell(EntityContext context, Hold hold, Mail mail, Refund refund)
+            public void Sell(EntityContext context, Hold hold, Refund refund)
             {
                 context.CallLater(nameof(Expire), TimeSpan.Zero, hold);
                 context.Send<Hall>("main", nameof(Hall.Hear), 1);
-                context.Enqueue("mails", mail);
+                context.Enqueue("mails", _mail!);
                 context.StartWorkflow(Refunds, "id", refund);
             }
             private void Expire(Hold held) { }
@@ -112,6 +135,23 @@ public sealed class MisfitTests
         "public decimal Net { get; set; } public Tax Tax { get; set; } = new(); } public sealed class Tax {",
         "public Tax Tax { get; set; } = new(); } public sealed class Tax { public decimal Net { get; set; }",
         "'net' is gone from Price")]
+    [InlineData("string From, string Into", "string Into, string From", "'moves' of the queues of Ticket has the item 'From' at another")]
+    [InlineData("decimal Gross, decimal Vat", "decimal Vat, decimal Gross", "'Quote' of the results that workflows have of Ticket has the")]
+    [InlineData("{ Open, Paid }", "{ New, Open, Paid }", "'stage' of Ticket has stored Open as 0, which now means another member")]
+    [InlineData("Small, Large", "Small, Big", "'Large' is gone from Size")]
+    [InlineData("decimal Cost", "decimal Fee", "'cost' is gone from Line")]
+    [InlineData("\"sold\"", "\"sale\"", "'sold' is gone from the derived classes of Happened")]
+    [InlineData("decimal Share", "int Share", "'share' of Part was Decimal and is Int32")]
+    [InlineData("public void Close() { }", "public int Close() => 1;", "'Close' of the results that workflows have of Ticket had no result")]
+    [InlineData("public void Close() { }", "", "'Close' is gone from the operations of Ticket that workflows call")]
+    [InlineData("int count", "int number", "'count' is gone from Ticket.Quote")]
+    [InlineData("Range(0, 9)", "Range(0, 9, MinimumIsExclusive = true)", "'count' of Ticket.Quote has a new or narrower [Range]")]
+    [InlineData("AllowedValues(1, 2)", "AllowedValues(1)", "'zone' of Ticket.Quote has a new or narrower [AllowedValues]")]
+    [InlineData("Parcel = 1", "Packet = 1", "'parcel' is gone from the queues of Ticket")]
+    [InlineData("/*first*/", "public int Peek() => new { X = 1 }.X;", null)]
+    [InlineData("Half", "Third", null)]
+    [InlineData("{ Open, Paid }", "{ Open, Settled, Late }", null)]
+    [InlineData("AllowedValues(1, 2)", "AllowedValues(1, 2, 3)", null)]
     [InlineData("Reason Why)", "Reason Why, decimal Rate = 1, string? Remark = null)", null)]
     [InlineData("short Id", "long Id", null)]
     [InlineData("int? _row", "decimal? _row", null)]
@@ -132,6 +172,7 @@ public sealed class MisfitTests
 
     [Theory]
     [InlineData("decimal _price", "int _price", "/*ticket*/", "[RetypedMembers(\"price\")]")]
+    [InlineData("decimal Share", "int Share", "(\"share\")", "(\"share\", \"share\")")]
     [InlineData("Amount", "Sum", "/*refund*/", "[RemovedMembers(\"amount\"), RetypedMembers(\"sum\")]")]
     [InlineData("Hear", "Listen", "/*hall*/", "[RemovedMembers(\"Hear\")]")]
     [InlineData("Hear", "Listen", "internal void", "[StoredName(\"Hear\")] internal void")]
@@ -142,6 +183,15 @@ public sealed class MisfitTests
 
         Assert.NotNull(Compare(changed, "Ticket"));
         Assert.Null(Compare(changed.Replace(place, cure, StringComparison.Ordinal), "Ticket"));
+    }
+
+    [Fact]
+    public void Member_ThatIsMovedRenamedAndWidened_IsFound()
+    {
+        var changed = First.Replace("private short _points;", "", StringComparison.Ordinal)
+            .Replace("public int Floor;", "public int Floor; public long Score;", StringComparison.Ordinal);
+
+        Assert.StartsWith("'points' is gone from Ticket", Compare(changed, "Ticket"), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -50,6 +50,23 @@ public sealed class HiddenFieldTests
             "T.All depends on _n"),
         ($"class T {{ public int Id; int _n; public int Total() => _n; public void Add(int n) => _n += n; {Make} }}",
             "T.Total depends on _n"),
+        ($"class T {{ List<int> _a; List<int> A => _a ??= []; public int Total => A.Sum(); public void Add(int n) => A.Add(n); {Make} }}",
+            "T.Total depends on _a"),
+        ($"class T {{ public string Name; string _nick; public string Nick => _nick ??= Name; "
+            + $"public void Add(int n) => _nick = n.ToString(); {Make} }}", "T.Nick depends on _nick"),
+        ($"abstract class B {{ public int Total => Sum(); protected abstract int Sum(); }} public class T : B {{ int _s; "
+            + $"protected override int Sum() => _s; public void Add(int n) => _s += n; {Make} }}", "T.Total depends on _s"),
+        ($"class T {{ public int N; int? _t; public int Twice() => _t ??= N * 2; public void Add(int n) => N += n; "
+            + $"{Make} {Show("Twice()")} }}", null),
+        ($"class T {{ public int N; bool _touched; [System.Text.Json.Serialization.JsonIgnore] public bool IsDirty => _touched; "
+            + $"public void Add(int n) {{ N += n; _touched = true; }} {Make} {Show("N")} }}", null),
+        ("class T { public T(string value) { if (!value.Contains('@')) throw new System.Exception(value + \" is wrong\"); "
+            + $"Value = value.Trim(); }} public string Value {{ get; }} public static T Make() => new(\"a@b\"); {Show("Value")} }}", null),
+        ($"class T {{ public static readonly T Paid = new([1]); T(int[] next) => Next = next; public int[] Next {{ get; }} "
+            + $"public static T Make() => Paid; {Show("this == Paid")} }}", null),
+        ($"record T(IEnumerable<System.Guid> Ids) {{ "
+            + $"public static T Make() => new(Enumerable.Range(0, 3).Select(_ => System.Guid.NewGuid())); "
+            + $"{Show("Ids.Count()")} }}", null),
         ("class T(int seed) { public int Twice => 2 * seed; public static T Make() => new(7); }", "T.Twice depends on seed"),
     ];
 
@@ -63,6 +80,12 @@ public sealed class HiddenFieldTests
             + "public static T Make() { I t = new T(); t.N = 4; return (T)t; } }", "I.N is not in its JSON"),
         ("class T(decimal price) { public decimal Price { get; } = price * 1.2m; public static T Make() => new(100); }",
             "The constructor computes T.Price"),
+        ("class T { public T(decimal amount) => Amount = WithVat(amount); public decimal Amount { get; } "
+            + "static decimal WithVat(decimal net) => net * 1.19m; public static T Make() => new(100); }", "'amount' of T changes each time"),
+        ("class T { public string Text { get; set => field = value.Replace(\"&\", \"&amp;\"); } = \"\"; "
+            + "public static T Make() => new() { Text = \"a&b\" }; }", "'text' of T changes each time"),
+        ("record T(System.Range Pages) { public static T Make() => new(2..5); }", "A Range is written, but cannot be read"),
+        ("record T(System.Collections.Frozen.FrozenSet<int> All) { public static T Make() => new([1]); }", "A FrozenSet is written"),
         ("record T(int N) { public static T Make() => new Cancelled(1); } public record Cancelled(int N) : T(N);", "does not tell its class"),
         ("class T { [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool Tell { get; set; } = true; "
             + "public static T Make() => new() { Tell = false }; }", "T.Tell gets its initial value"),
