@@ -10,6 +10,7 @@ using static Csmr.TaskHub.Protocol.RpcErrors;
 namespace Csmr.TaskHub;
 
 /// <summary>The gRPC service that the SDKs of Durable Task call.</summary>
+[BindServiceMethod(typeof(EncodedTurns), nameof(EncodedTurns.Bind))]
 internal sealed class TaskHubService : TaskHubSidecarService.TaskHubSidecarServiceBase
 {
     private const string OneHub = "The manifest makes the task hub, and clients cannot delete it. Purge its instances instead.";
@@ -31,8 +32,8 @@ internal sealed class TaskHubService : TaskHubSidecarService.TaskHubSidecarServi
         _changes = new InstanceChanges(hub, _reads);
     }
 
-    /// <summary>Finds the token that ends with the connection of a call. A call within the process has no connection.</summary>
-    public Func<ServerCallContext, CancellationToken> FindDisconnection { get; init; } = static _ => new CancellationToken(canceled: true);
+    /// <summary>Finds the token that ends with the connection of a call. Null if the calls come from this process.</summary>
+    public Func<ServerCallContext, CancellationToken>? FindDisconnection { get; init; }
 
     public override Task<Empty> Hello(Empty request, ServerCallContext context) => Task.FromResult(request);
 
@@ -99,7 +100,7 @@ internal sealed class TaskHubService : TaskHubSidecarService.TaskHubSidecarServi
 
     public override Task GetWorkItems(
         GetWorkItemsRequest request, IServerStreamWriter<WorkItem> responseStream, ServerCallContext context) =>
-        new WorkerStream(_hub, _histories, request, FindDisconnection(context)).RunAsync(responseStream, context.CancellationToken);
+        new WorkerStream(_hub, _histories, request, FindDisconnection?.Invoke(context)).RunAsync(responseStream, context.CancellationToken);
 
     public override Task<CompleteTaskResponse> CompleteOrchestratorTask(OrchestratorResponse request, ServerCallContext context) =>
         RunEmptyAsync<CompleteTaskResponse>(async () =>

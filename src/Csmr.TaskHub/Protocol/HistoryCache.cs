@@ -1,10 +1,14 @@
+using System.Buffers;
 using Csmr.TaskHub.Work;
 using Csmr.Workflows.Events;
 using Google.Protobuf;
-using Google.Protobuf.Collections;
 using Microsoft.DurableTask.Protobuf;
 
 namespace Csmr.TaskHub.Protocol;
+
+/// <summary>The history of a turn as a worker gets it.</summary>
+/// <param name="Encoded">The same events as the field <c>pastEvents</c> of a message.</param>
+internal readonly record struct PastEvents(ReadOnlyMemory<HistoryEvent> Events, ReadOnlyMemory<byte> Encoded);
 
 /// <summary>WF11: keeps the converted histories of recent turns, so that a turn reads and converts only what is new. Thread-safe.</summary>
 internal sealed class HistoryCache(MachineCalls machine, TimeProvider time)
@@ -23,8 +27,8 @@ internal sealed class HistoryCache(MachineCalls machine, TimeProvider time)
     private readonly Dictionary<string, LinkedListNode<History>> _byInstance = [];
     private long _memoryBytes;
 
-    /// <summary>Adds the past events of a turn to a message. Returns their size in it.</summary>
-    public async Task<long> CopyAsync(TakenWork turn, RepeatedField<HistoryEvent> target, CancellationToken cancellationToken)
+    /// <exception cref="OperationCanceledException">The instance has another history by now.</exception>
+    public async Task<PastEvents> ReadAsync(TakenWork turn, CancellationToken cancellationToken)
     {
         // A history has one user at a time, so it is out of the cache meanwhile.
         var history = Remove(turn.Id.Instance);
@@ -37,10 +41,9 @@ internal sealed class HistoryCache(MachineCalls machine, TimeProvider time)
             }
         }
 
-        target.AddRange(history.Events);
-        var bytes = history.Bytes;
+        var past = history.Past;
         Keep(history);
-        return bytes;
+        return past;
     }
 
     public void Forget(string instance) => Remove(instance);
@@ -51,7 +54,7 @@ internal sealed class HistoryCache(MachineCalls machine, TimeProvider time)
     /// <returns>False if the known part has changed.</returns>
     private async Task<bool> TryReadAsync(History history, long count, CancellationToken cancellationToken)
     {
-        var known = history.BackToLastTurn();
+        var known = history.LastTurn;
         var instance = Values.ToInstance(history.Instance, history.Execution);
         for (var number = known?.Number ?? 0; number < count;)
         {
@@ -73,7 +76,7 @@ internal sealed class HistoryCache(MachineCalls machine, TimeProvider time)
             }
         }
 
-        return known is null || known.Number < count;
+        return history.Count == count;
     }
 
     private History? Remove(string instance)
@@ -110,44 +113,45 @@ internal sealed class HistoryCache(MachineCalls machine, TimeProvider time)
         }
     }
 
-    /// <summary>The beginning of a turn, with the size of the converted history in front of it.</summary>
-    private sealed record TurnMark(long Number, long? AtMs, int Count, long Bytes);
+    /// <summary>The first event of a turn.</summary>
+    private sealed record TurnMark(long Number, long? AtMs);
 
+    /// <summary>It only grows, so a message can use a part of it without a copy.</summary>
     private sealed class History(string instance, long execution)
     {
-        private TurnMark? _lastTurn;
+        private readonly ArrayBufferWriter<HistoryEvent> _events = new();
+        private readonly ArrayBufferWriter<byte> _encoded = new();
 
         public string Instance => instance;
 
         public long Execution => execution;
 
-        public List<HistoryEvent> Events { get; } = [];
+        /// <summary>The number of the stored events that it has read.</summary>
+        public long Count { get; private set; }
 
-        public long Bytes { get; private set; }
+        public TurnMark? LastTurn { get; private set; }
 
-        public long MemoryBytes => (sizeof(char) * Bytes) + ((long)EventMemoryBytes * Events.Count);
+        public PastEvents Past => new(_events.WrittenMemory, _encoded.WrittenMemory);
+
+        public long MemoryBytes =>
+            _encoded.Capacity + (sizeof(char) * (long)_encoded.WrittenCount) + ((long)EventMemoryBytes * _events.WrittenCount);
 
         public long UsedAt { get; set; }
 
-        public TurnMark? BackToLastTurn()
-        {
-            var count = _lastTurn?.Count ?? 0;
-            Events.RemoveRange(count, Events.Count - count);
-            Bytes = _lastTurn?.Bytes ?? 0;
-            return _lastTurn;
-        }
-
         public void Add(long number, WorkflowEvent one, OrchestrationInstance owner)
         {
-            if (one.Type == EventTypes.Turn)
+            if (number < Count)
             {
-                _lastTurn = new TurnMark(number, one.AtMs, Events.Count, Bytes);
+                return;
             }
 
+            Count++;
+            LastTurn = one.Type == EventTypes.Turn ? new TurnMark(number, one.AtMs) : LastTurn;
             if (one.IsForWorkers())
             {
-                Events.Add(one.ToProtocol(owner));
-                Bytes += 1 + CodedOutputStream.ComputeMessageSize(Events[^1]);
+                var converted = one.ToProtocol(owner);
+                _events.Write([converted]);
+                new OrchestratorRequest { PastEvents = { converted } }.WriteTo(_encoded);
             }
         }
     }

@@ -3,7 +3,6 @@ using Csmr.TaskHub.Work;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.Operations;
 using Csmr.Workflows.State;
-using Google.Protobuf.Collections;
 using Grpc.Core;
 using Microsoft.DurableTask.Protobuf;
 
@@ -101,10 +100,9 @@ internal sealed class InstanceReads(Hub hub, HistoryCache histories)
 
     private async Task StreamPastAsync(TakenWork turn, IServerStreamWriter<HistoryChunk> stream, CancellationToken gone)
     {
-        var past = new RepeatedField<HistoryEvent>();
-        await histories.CopyAsync(turn, past, gone);
+        var past = await histories.ReadAsync(turn, gone);
         var (chunk, bytes) = (new HistoryChunk(), 0);
-        foreach (var one in past)
+        foreach (var one in past.Events.ToArray())
         {
             chunk.Events.Add(one);
             bytes += one.CalculateSize();

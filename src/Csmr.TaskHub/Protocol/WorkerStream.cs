@@ -7,8 +7,8 @@ using Microsoft.DurableTask.Protobuf;
 namespace Csmr.TaskHub.Protocol;
 
 /// <summary>Sends work items to one connected worker.</summary>
-/// <param name="disconnected">Ends with the connection of the stream.</param>
-internal sealed class WorkerStream(Hub hub, HistoryCache histories, GetWorkItemsRequest request, CancellationToken disconnected)
+/// <param name="connection">Ends with the connection of the stream; null for a worker in this process.</param>
+internal sealed class WorkerStream(Hub hub, HistoryCache histories, GetWorkItemsRequest request, CancellationToken? connection)
 {
     // The SDK for JavaScript names no limits.
     private const int LimitDefault = 500;
@@ -106,10 +106,10 @@ internal sealed class WorkerStream(Hub hub, HistoryCache histories, GetWorkItems
 
         var held = hub.Held.ListOf(worker).ToLookup(work => unsent.Contains(work.Token.ToString()));
         var sent = isWorkerGone ? held[false] : [];
-        var waits = !disconnected.IsCancellationRequested;
+        var waits = connection is { IsCancellationRequested: false };
         if (waits)
         {
-            _ = GiveBackLaterAsync(worker);
+            _ = GiveBackLaterAsync(worker, connection!.Value);
         }
 
         var lost = sent.Where(work => !waits || work.Type.Kind == WorkKind.Turn);
@@ -117,7 +117,7 @@ internal sealed class WorkerStream(Hub hub, HistoryCache histories, GetWorkItems
     }
 
     // WF3: the activities of a worker that stops in order still run. Another worker must not run them at the same time.
-    private async Task GiveBackLaterAsync(Worker worker)
+    private async Task GiveBackLaterAsync(Worker worker, CancellationToken disconnected)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(disconnected, hub.Stopping);
         await hub.Clock.PauseAsync(Farewell, over.Token);
@@ -140,7 +140,8 @@ internal sealed class WorkerStream(Hub hub, HistoryCache histories, GetWorkItems
 
     private async Task SendAsync(TakenWork work)
     {
-        var item = work.Type.Kind == WorkKind.Turn ? new WorkItem { OrchestratorRequest = await DescribeTurnAsync(work) }
+        var item = work.Type.Kind == WorkKind.Turn
+            ? await DescribeTurnAsync(work)
             : new WorkItem { ActivityRequest = DescribeActivity(work) };
         item.CompletionToken = work.Token.ToString();
         if (!_items.Writer.TryWrite(item))
@@ -150,7 +151,7 @@ internal sealed class WorkerStream(Hub hub, HistoryCache histories, GetWorkItems
     }
 
     // The history changes during a turn only if the turn is void, and the machine then drops its result (WF1).
-    private async Task<OrchestratorRequest> DescribeTurnAsync(TakenWork work)
+    private async Task<WorkItem> DescribeTurnAsync(TakenWork work)
     {
         var instance = Values.ToInstance(work.Id.Instance, work.Execution);
         var turn = new OrchestratorRequest
@@ -160,27 +161,39 @@ internal sealed class WorkerStream(Hub hub, HistoryCache histories, GetWorkItems
             NewEvents = { Convert(work.NewEvents) },
             OrchestrationTraceContext = work.Span is { } span ? Values.Parse<OrchestrationTraceContext>(span) : null,
         };
+        var item = new WorkItem { OrchestratorRequest = turn };
         if (work.PastEvents is { } past)
         {
             turn.PastEvents.AddRange(Convert(past));
-            return turn;
+        }
+        else
+        {
+            AddHistory(item, work.Token, await histories.ReadAsync(work, hub.Stopping));
         }
 
-        var bytes = turn.CalculateSize() + await histories.CopyAsync(work, turn.PastEvents, hub.Stopping);
-        if (bytes > MessageBytesMax && request.Capabilities.Contains(WorkerCapability.HistoryStreaming))
-        {
-            turn.RequiresHistoryStreaming = true;
-            turn.PastEvents.Clear();
-        }
-        else if (bytes > MessageBytesMax)
-        {
-            _large = new LargeTurn(work.Token, bytes);
-        }
-
-        return turn;
+        return item;
 
         IEnumerable<HistoryEvent> Convert(IEnumerable<WorkflowEvent> events) =>
             events.Where(HistoryEvents.IsForWorkers).Select(one => one.ToProtocol(instance));
+    }
+
+    private void AddHistory(WorkItem item, WorkToken token, PastEvents past)
+    {
+        var turn = item.OrchestratorRequest;
+        var bytes = turn.CalculateSize() + past.Encoded.Length;
+        if (connection is null)
+        {
+            turn.PastEvents.AddRange(past.Events.ToArray());
+        }
+        else if (bytes > MessageBytesMax && request.Capabilities.Contains(WorkerCapability.HistoryStreaming))
+        {
+            turn.RequiresHistoryStreaming = true;
+        }
+        else
+        {
+            EncodedTurns.Attach(item, past.Encoded);
+            _large = bytes > MessageBytesMax ? new LargeTurn(token, bytes) : _large;
+        }
     }
 
     private sealed record LargeTurn(WorkToken Token, long Bytes);

@@ -74,6 +74,39 @@ public sealed class WorkerTroubleTests(WorkflowCluster flows) : IClassFixture<Wo
         Assert.Contains("lacks the completion token", await flows.ShowAsync("tokenless"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task LongHistory_ReachesTheWorkerWhole_InTheTurnOrAsAStream(bool canStream)
+    {
+        var id = $"history-{canStream}";
+        var request = AskForTurns(id);
+        request.Capabilities.AddRange(canStream ? [WorkerCapability.HistoryStreaming] : []);
+        await flows.StartAsync(id, id);
+        using var worker = flows.Hub.GetWorkItems(request, AsWorker);
+        for (var count = 0; count < 7; count++)
+        {
+            var item = await TakeAsync(worker);
+            var turn = item.OrchestratorRequest;
+            var past = turn.RequiresHistoryStreaming ? await StreamAsync(turn) : [.. turn.PastEvents];
+
+            Assert.Equal(canStream && count == 6, turn.RequiresHistoryStreaming);
+            var raised = past.Concat(turn.NewEvents).Select(static one => one.EventRaised).OfType<EventRaisedEvent>();
+            Assert.Equal(Enumerable.Range(0, count).Select(static number => $"e{number}"), raised.Select(static one => one.Name));
+            await flows.Hub.CompleteOrchestratorTaskAsync(new() { InstanceId = id, CompletionToken = item.CompletionToken }, AsWorker);
+            var next = new RaiseEventRequest { InstanceId = id, Name = $"e{count}", Input = new string('x', 650_000) };
+            await (count < 6 ? flows.Hub.RaiseEventAsync(next, Bearer(flows.ClientKey)).ResponseAsync : Task.CompletedTask);
+        }
+
+        async Task<List<HistoryEvent>> StreamAsync(OrchestratorRequest turn)
+        {
+            using var stream =
+                flows.Hub.StreamInstanceHistory(
+                    new() { InstanceId = id, ExecutionId = turn.ExecutionId, ForWorkItemProcessing = true }, AsWorker);
+            return await stream.ResponseStream.ReadAllAsync().SelectMany(static chunk => chunk.Events).ToListAsync();
+        }
+    }
+
     [Fact]
     public async Task Start_AtTheTimeZero_HasNoTime()
     {
