@@ -27,6 +27,7 @@ internal sealed class HistoryCache(MachineCalls machine, TimeProvider time)
     private readonly Dictionary<string, LinkedListNode<History>> _byInstance = [];
     private long _memoryBytes;
 
+    /// <summary>Reads the events in front of a turn.</summary>
     /// <exception cref="OperationCanceledException">The instance has another history by now.</exception>
     public async Task<PastEvents> ReadAsync(TakenWork turn, CancellationToken cancellationToken)
     {
