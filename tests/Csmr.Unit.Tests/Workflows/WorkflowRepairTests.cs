@@ -99,11 +99,11 @@ public sealed class WorkflowRepairTests : IAsyncDisposable
                 await context.Service<IKiosks>("kiosks").AddAsync("k", -5);
                 return "card";
             }
-            catch (TaskFailedException)
+            catch (TaskFailedException declined)
             {
                 context.SetCustomStatus("pay in cash");
                 await context.WaitForExternalEvent<bool>("paid");
-                return _isBroken ? throw new FormatException("A defect in the receipt.") : "cash";
+                return _isBroken ? throw new FormatException("A defect in the receipt.", declined) : "cash";
             }
         }));
         await UntilAsync(await _rig.StartAsync("Cash", "c"), static one => one.SerializedCustomStatus is not null);

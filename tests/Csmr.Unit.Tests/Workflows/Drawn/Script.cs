@@ -26,6 +26,7 @@ public enum StepKind
     ContinueAsNew,
 }
 
+/// <summary>One step of a drawn workflow.</summary>
 /// <param name="Name">Of an event; else a name that no other step has.</param>
 public sealed record Step(StepKind Kind, string Name, Step[] Steps);
 

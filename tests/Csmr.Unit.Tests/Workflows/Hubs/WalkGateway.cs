@@ -62,6 +62,7 @@ internal sealed class WalkGateway : IWorkflowHost, IAsyncDisposable
         }
     }
 
+    /// <summary>Connects a worker.</summary>
     /// <param name="conduct">Null for a worker that finishes all work.</param>
     public Worker AddWorker(Func<TakenWork, Conduct>? conduct = null)
     {
