@@ -30,7 +30,13 @@ public sealed class PostgresServer : IAsyncDisposable
         : [];
 
     /// <summary>Makes a database and starts it. Only a durable one flushes its commits.</summary>
-    public static async Task<PostgresServer> StartAsync(Place? place = null, bool isDurable = false)
+    public static Task<PostgresServer> StartAsync(Place? place = null, bool isDurable = false) =>
+        StartAsync(place, isDurable, static server => server.InitializeAsync());
+
+    /// <summary>Copies this database, and starts the copy as a standby that streams its log.</summary>
+    public Task<PostgresServer> StartStandbyAsync() => StartAsync(_place, _isDurable, standby => standby.CopyAsync(this));
+
+    private static async Task<PostgresServer> StartAsync(Place? place, bool isDurable, Func<PostgresServer, Task> makeData)
     {
         var server = new PostgresServer(FindBinaries() ?? throw new HarnessException(WhyNot!), place ?? new Place())
         {
@@ -38,7 +44,8 @@ public sealed class PostgresServer : IAsyncDisposable
         };
         try
         {
-            await server.InitializeAsync();
+            server.OpenDirectory();
+            await makeData(server);
             await server.StartAgainAsync();
             return server;
         }
@@ -95,14 +102,25 @@ public sealed class PostgresServer : IAsyncDisposable
             ?? Array.Find([.. debian.Select(static path => Path.Combine(path, "bin")), "/usr/local/bin", "/usr/bin"], static path => File.Exists(Path.Combine(path, "postgres")));
     }
 
-    private async Task InitializeAsync()
+    private void OpenDirectory()
     {
         const UnixFileMode Everybody = (UnixFileMode)0b111_111_111;
         if (!OperatingSystem.IsWindows())
         {
             File.SetUnixFileMode(_directory.Path, Everybody);
         }
+    }
 
+    private async Task CopyAsync(PostgresServer primary)
+    {
+        var source = $"host={primary._place.Address} port={primary._port} user=csmr";
+        await using var copy = OwnedProcess.Start(
+            [Program("pg_basebackup"), "-d", source, "-D", _directory.Sub("pg"), "--write-recovery-conf", "--checkpoint=fast"], user: User);
+        HarnessException.Require(await copy.WaitForExitAsync(Limit) == 0, () => $"pg_basebackup failed:\n{copy.Output}");
+    }
+
+    private async Task InitializeAsync()
+    {
         await using var make = OwnedProcess.Start(
             [Program("initdb"), "-D", _directory.Sub("pg"), "-U", "csmr", "-A", "trust", "--no-sync"], user: User);
         HarnessException.Require(await make.WaitForExitAsync(Limit) == 0, () => $"initdb failed:\n{make.Output}");

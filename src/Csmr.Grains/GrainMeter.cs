@@ -29,6 +29,9 @@ public static class GrainMeter
     // The other statuses say something about the caller.
     private static readonly CallStatus[] Failures = [CallStatus.Unavailable, CallStatus.OutcomeUnknown, CallStatus.Fault];
 
+    internal static StandingCounter PeerMessages { get; } =
+        new(Meter, "csmr.peer.messages", "{message}", "Messages that this process has sent to other servers, and their answers");
+
     /// <summary>Messages between replicas that were dropped because the receiver's silo was not there.</summary>
     internal static StandingCounter MessagesDropped { get; } =
         new(Meter, "csmr.peer.messages_dropped", "{message}", "Messages between replicas that were dropped because the receiver was not there");

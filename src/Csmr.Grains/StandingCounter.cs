@@ -40,6 +40,9 @@ public sealed class StandingCounter
     /// <param name="second">The value of the second label, if there is one.</param>
     public void Add(string first = "", string second = "") => Of(first, second).Add();
 
+    /// <summary>Several events of a counter without labels have happened.</summary>
+    internal void AddSeveral(int count) => Of("", "").Add(count);
+
     private Series Of(string first, string second) => _series.TryGetValue((first, second), out var known) ? known
         : _series.GetOrAdd((first, second), new Series([.. _labels.Zip([first, second], static (label, value) => new KeyValuePair<string, object?>(label, value))]));
 
@@ -47,7 +50,7 @@ public sealed class StandingCounter
     {
         private long _count;
 
-        public void Add() => Interlocked.Increment(ref _count);
+        public void Add(int count = 1) => Interlocked.Add(ref _count, count);
 
         public Measurement<long> Measure() => new(Interlocked.Read(ref _count), tags);
     }

@@ -3,6 +3,7 @@ using System.Globalization;
 using Csmr.Load.Compare.Research;
 using Csmr.Load.Compare.Small;
 using Csmr.Load.Compare.Systems;
+using Csmr.Load.Compare.Transfers;
 using Csmr.Load.Storage;
 using Csmr.Load.Upkeep;
 
@@ -24,7 +25,10 @@ public sealed class Comparison
 
     /// <summary>The parts that a quick look leaves out.</summary>
     public static IReadOnlyList<string> LongParts { get; } =
-        ["entities", "operations", "indexes", "workflows", "composite", .. SmallMachines.Parts, "research", .. UpkeepFigures.Parts];
+        [
+            "entities", "operations", "transfers", "indexes", "workflows", "composite", .. SmallMachines.Parts, "research",
+            .. UpkeepFigures.Parts,
+        ];
 
     /// <summary>The parts.</summary>
     public static IReadOnlyList<string> Parts { get; } =
@@ -89,6 +93,7 @@ public sealed class Comparison
         "orleans" => OrleansAsync(),
         "sizes" => Sizes.MeasureAsync(_contest.Options, _results, _log, _cancellation),
         "operations" => new OperationFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
+        "transfers" => new TransferFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
         "entities" => new EntityFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
         "indexes" => new IndexFigures(_contest, _results, _log, _cancellation).MeasureAsync(),
         "workflows" => new WorkflowFigures(_contest, _results, _log, _cancellation).MeasureAsync(),

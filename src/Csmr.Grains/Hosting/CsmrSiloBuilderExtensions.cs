@@ -183,6 +183,7 @@ public static class CsmrSiloBuilderExtensions
         services.AddSingleton<SiloMap>();
         services.AddSingleton<RelayFilter>();
         services.AddSingleton<IOutgoingGrainCallFilter>(static provider => provider.GetRequiredService<RelayFilter>());
+        services.AddSingleton<IOutgoingGrainCallFilter, PeerMessageCounter>();
         services.AddSingleton<SiloConnections>();
         services.AddOptions<SiloConnectionOptions>().Configure<SiloConnections>(static (options, connections) =>
             options.ConfigureSiloOutboundConnection(builder => builder.Use(connections.Track)));
