@@ -241,4 +241,13 @@ public static class Levels
     /// change its settings.
     /// </summary>
     public const int EndsWorkflows = 10;
+
+    /// <summary>One proposal can have the messages of several groups.</summary>
+    public const int BundlesMessages = 10;
+
+    /// <summary>The two groups of an operation can send each other their entities, and both run the method.</summary>
+    public const int SharesRuns = 10;
+
+    /// <summary>A replica can tell that a page of an index has stayed the same, so a query of partitions needs no log.</summary>
+    public const int ReadsIndexesWithoutLog = 10;
 }

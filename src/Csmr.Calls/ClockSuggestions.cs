@@ -9,6 +9,9 @@ internal sealed class ClockSuggestions
     // Groups take no clock that is further ahead of their time.
     private const long AheadUsMax = 1_000_000;
 
+    // A late call gets its group's next clock. That one should not be the clock of the next suggestion.
+    private const long Gap = 8;
+
     private long _last;
 
     /// <summary>
@@ -22,7 +25,7 @@ internal sealed class ClockSuggestions
         {
             var last = Volatile.Read(ref _last);
             var now = groupTimeMs * 1_000;
-            var next = last < now || last - now > AheadUsMax ? now : last + 1;
+            var next = last < now || last - now > AheadUsMax ? now : last + Gap;
             if (Interlocked.CompareExchange(ref _last, next, last) == last)
             {
                 return next;

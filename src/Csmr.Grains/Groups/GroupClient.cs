@@ -46,6 +46,7 @@ internal sealed class GroupClient : IGroups, IDisposable
         (_locations, _clock, _ticker) = (locations, clock, ticker);
         Previous = new PreviousGroups(_groups, locations, clock);
         Atomic = new AtomicSender(this, clock);
+        Waves = new ChannelWaves(clock);
         _sweep = new Ticker.Duty(ticker, Sweep);
         ticker.Add(_sweep);
         Stopping = lifetime.ApplicationStopping;
@@ -59,6 +60,8 @@ internal sealed class GroupClient : IGroups, IDisposable
     public PreviousGroups Previous { get; }
 
     public AtomicSender Atomic { get; }
+
+    public ChannelWaves Waves { get; }
 
     public IEnumerable<GroupConnection> All => _groups.Values;
 

@@ -2,11 +2,12 @@ using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Hosting;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Multicast;
 
 namespace Csmr.Grains.Groups;
 
 /// <summary>The way from this silo to one group: a queue of its commands and one of its reads. A request gets one result here; <see cref="GroupClient"/> decides whether it is sent again.</summary>
-internal sealed class GroupConnection
+internal sealed class GroupConnection : IChannelReceiver
 {
     // A command may be much larger than the client's arguments, because it may use one of them in many locations. It must fit into one record of a journal.
     private const int InvocationBytesMax = 32 << 20;
@@ -41,6 +42,8 @@ internal sealed class GroupConnection
     /// <summary>The group's time, as this silo computes it, in milliseconds.</summary>
     public long TimeMs => _time.NowMs;
 
+    public bool TakesBundles => Leaders.Level >= Levels.BundlesMessages;
+
     /// <summary>Returns the limit of its commands, or that of its reads.</summary>
     public QueueLimit GetLimit(bool isOrdered) => (isOrdered ? _commands : _reads).Limit;
 
@@ -65,24 +68,27 @@ internal sealed class GroupConnection
     public PendingRequest Read(byte[] invocation, Deadline deadline, CancellationToken cancellationToken) =>
         Add(_reads, new PendingRequest(new Command { Invocation = invocation }, default, deadline, cancellationToken));
 
-    /// <summary>Brings messages of another group's outbox into this group's log. It tries once; the sender repeats it.</summary>
-    /// <returns>The number of the last message that the group has received; null if no leader said so.</returns>
-    public async Task<long?> DeliverAsync(byte[] batch)
+    /// <summary>Brings a notice into this group's log. It tries once.</summary>
+    /// <returns>The number that the group has answered; null if no leader said so.</returns>
+    public async Task<long?> DeliverAsync(byte[] notice) => (await DeliverAsync([notice]))?[0];
+
+    public async Task<long[]?> DeliverAsync(IReadOnlyList<byte[]> batches)
     {
         if (await Leaders.FindAsync(_options.ProbeTimeout) is not { } leader)
         {
             return null;
         }
 
-        var sending = leader.Begin(batch.Length);
+        var bundle = ChannelBundle.Pack(batches);
+        var sending = leader.Begin(bundle.Length);
         var isLate = false;
         try
         {
-            var reply = await leader.Grain.ProposeAsync(batch).WaitAsync(sending.Patience, _clock, leader.Lost);
+            var reply = await leader.Grain.ProposeAsync(bundle).WaitAsync(sending.Patience, _clock, leader.Lost);
             switch (reply.Kind)
             {
                 case GroupReplyKind.Answered:
-                    return ReplicatedMachine.ReadReceived(reply.Replies);
+                    return ChannelBundle.ReadReceived(reply.Replies, batches.Count);
                 case GroupReplyKind.NotLeader:
                     Leaders.Follow(leader, reply.Leader);
                     return null;

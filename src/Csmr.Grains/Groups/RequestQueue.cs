@@ -20,8 +20,8 @@ internal sealed partial class RequestQueue(
     TimeProvider clock,
     bool isRead)
 {
-    // Requests gather for at most this time after the last batch was sent.
-    private static readonly TimeSpan GatherMax = TimeSpan.FromMilliseconds(5);
+    // After a batch was sent, requests gather for twice as long as the last one took: for this time at least, and for AwaitedMax at most.
+    private static readonly TimeSpan GatherMin = TimeSpan.FromMilliseconds(5);
 
     // Other queues do not wait for a batch that takes longer: its group may have no leader.
     private static readonly TimeSpan AwaitedMax = TimeSpan.FromMilliseconds(20);
@@ -46,6 +46,7 @@ internal sealed partial class RequestQueue(
     private readonly Stack<SentBatch> _free = [];
     private long _waitingBytes;
     private long _sentAt;
+    private TimeSpan _gatherTime = GatherMin;
     private volatile bool _hasManyResults;
     private bool _isStarting;
 
@@ -165,7 +166,7 @@ internal sealed partial class RequestQueue(
     private bool MaySend() =>
         _waiting.Count >= options.BatchCommandsMax
         || _waitingBytes >= _max.Bytes
-        || clock.GetElapsedTime(_sentAt) >= GatherMax
+        || clock.GetElapsedTime(_sentAt) >= _gatherTime
         || scheduler.MayBegin(this, _waiting.Count);
 
     private bool TryFill(SentBatch batch, bool isFirst)
@@ -175,6 +176,12 @@ internal sealed partial class RequestQueue(
         lock (_lock)
         {
             _isStarting &= !isFirst;
+            if (!isFirst)
+            {
+                var took = clock.GetElapsedTime(batch.BegunAt);
+                _gatherTime = TimeSpan.FromTicks(Math.Clamp(2 * took.Ticks, GatherMin.Ticks, AwaitedMax.Ticks));
+            }
+
             var mayTake = isFirst || (!_isStarting && MaySend());
             var bytes = 0;
             while (mayTake && requests.Count < options.BatchCommandsMax && _waiting.TryPeek(out var request))

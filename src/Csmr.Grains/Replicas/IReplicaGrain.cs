@@ -6,6 +6,7 @@ using Csmr.Replication.Messages;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
 using Csmr.Replication.Verifying;
+using Orleans.Concurrency;
 
 namespace Csmr.Grains.Replicas;
 
@@ -26,10 +27,10 @@ internal interface IReplicaGrain : IGrainWithStringKey
     [Alias("Reset"), ResponseTimeout("00:05:00")]
     Task ResetAsync();
 
-    /// <summary>Packs messages from the outbox to another group.</summary>
-    /// <param name="after">The number of the last message that the group has acknowledged.</param>
+    /// <summary>Packs a batch of messages for each of some other groups.</summary>
+    /// <param name="after">For each of them, the number of the last message that it has acknowledged.</param>
     [Alias("PackOutgoing"), ResponseTimeout("00:05:00")]
-    Task<byte[]> PackOutgoingAsync(string to, long after);
+    Task<Immutable<byte[][]>> PackOutgoingAsync([Immutable] string[] to, [Immutable] long[] after);
 
     /// <summary>Packs the first updates that are due without a call (<see cref="ITimedStateMachine"/>).</summary>
     [Alias("PackDue"), ResponseTimeout("00:05:00")]

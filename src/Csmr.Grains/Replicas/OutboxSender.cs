@@ -25,6 +25,7 @@ internal sealed class OutboxSender(
 
     private readonly Dictionary<GroupId, Outbox> _outboxes = [];
     private bool _isLeading;
+    private bool _isInWave;
 
     /// <summary>Whether an outbox has messages.</summary>
     public bool HasWork => _outboxes.Values.Any(static outbox => outbox.Oldest != long.MaxValue);
@@ -34,9 +35,9 @@ internal sealed class OutboxSender(
     public void Tick(bool isLeading)
     {
         _isLeading = isLeading && trust.IsTrusted;
+        Start();
         foreach (var outbox in _outboxes.Values)
         {
-            Start(outbox);
             if (_isLeading && outbox.Received >= outbox.Newest && outbox.Received >= outbox.Oldest && ++outbox.QuietTicks > AcknowledgeTicks)
             {
                 outbox.QuietTicks = 0;
@@ -59,13 +60,14 @@ internal sealed class OutboxSender(
         {
             if (!_outboxes.TryGetValue(to, out var outbox))
             {
-                _outboxes.Add(to, outbox = new Outbox(to));
+                _outboxes.Add(to, outbox = new Outbox(to, groups.Find(to)));
             }
 
             outbox.QuietTicks = oldest == outbox.Oldest && newest == outbox.Newest ? outbox.QuietTicks : 0;
             (outbox.Oldest, outbox.Newest) = (oldest, newest);
-            Start(outbox);
         }
+
+        Start();
     }
 
     public void Stop() => _isLeading = false;
@@ -83,35 +85,64 @@ internal sealed class OutboxSender(
         return false;
     }
 
-    private void Start(Outbox outbox)
+    private bool IsReady(Outbox outbox) => _isLeading && !outbox.IsSending && outbox.Received < outbox.Newest && outbox.Other is not null;
+
+    private void Start()
     {
-        if (_isLeading && outbox.Sending.IsCompleted && outbox.Received < outbox.Newest && groups.Find(outbox.To) is { } other)
+        if (!_isInWave && _outboxes.Values.Any(IsReady))
         {
-            outbox.Sending = StartAsync(outbox, other);
+            _isInWave = true;
+            _ = JoinWaveAsync();
         }
     }
 
-    private Task StartAsync(Outbox outbox, GroupConnection other) => runner.RunAsync(DutyRunner.Channels, () => SendAsync(outbox, other));
-
-    private async Task SendAsync(Outbox outbox, GroupConnection other)
+    private async Task JoinWaveAsync()
     {
-        while (_isLeading && outbox.Received < outbox.Newest)
-        {
-            var batch = await executor.PackOutgoingAsync(outbox.To.Name, outbox.Received);
-            if (trust.IsTrusted && await other.DeliverAsync(batch) is { } received && received > outbox.Received)
-            {
-                outbox.Received = received;
-            }
-            else
-            {
-                await Task.Delay(PauseAfterFailure, clock);
-            }
-        }
+        await runner.RunAsync(DutyRunner.Channels, () => groups.Waves.SendAsync(PackAsync));
+        _isInWave = false;
+        Start();
     }
 
-    private sealed class Outbox(GroupId to)
+    private async Task<IReadOnlyList<ChannelBatch>> PackAsync()
+    {
+        Outbox[] ready = [.. _outboxes.Values.Where(IsReady)];
+        var packed = await executor.PackOutgoingAsync(
+            Array.ConvertAll(ready, static outbox => outbox.To.Name), Array.ConvertAll(ready, static outbox => outbox.Received));
+
+        // K6: the replica may have lost its trust while it packed.
+        _isLeading &= trust.IsTrusted;
+        var batches = new List<ChannelBatch>(ready.Length);
+        for (var i = 0; _isLeading && i < ready.Length; i++)
+        {
+            batches.Add(new ChannelBatch(ready[i].Other!, packed.Value[i], ready[i].Newest - ready[i].Received));
+            _ = AwaitReceiptAsync(ready[i], batches[i]);
+        }
+
+        return batches;
+    }
+
+    private async Task AwaitReceiptAsync(Outbox outbox, ChannelBatch batch)
+    {
+        outbox.IsSending = true;
+        if (await batch.Received.Task is { } received && received > outbox.Received)
+        {
+            outbox.Received = received;
+        }
+        else
+        {
+            await Task.Delay(PauseAfterFailure, clock);
+        }
+
+        outbox.IsSending = false;
+        Start();
+    }
+
+    private sealed class Outbox(GroupId to, GroupConnection? other)
     {
         public GroupId To { get; } = to;
+
+        /// <summary>Null if the manifest of this server lacks the group.</summary>
+        public GroupConnection? Other { get; } = other;
 
         public long Oldest { get; set; } = long.MaxValue;
 
@@ -120,7 +151,7 @@ internal sealed class OutboxSender(
         /// <summary>The last message that the other group has acknowledged.</summary>
         public long Received { get; set; }
 
-        public Task Sending { get; set; } = Task.CompletedTask;
+        public bool IsSending { get; set; }
 
         public int QuietTicks { get; set; }
     }

@@ -9,6 +9,7 @@ using Csmr.Replication.Messages;
 using Csmr.Replication.Ports;
 using Csmr.Replication.Preparing;
 using Microsoft.Extensions.Logging;
+using Orleans.Concurrency;
 using Orleans.GrainDirectory;
 using Orleans.Placement;
 
@@ -141,7 +142,8 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         return Task.CompletedTask;
     }
 
-    public Task<byte[]> PackOutgoingAsync(string to, long after) => Task.FromResult(_machine.PackOutgoing(new GroupId(to), after, ChannelBytesMax));
+    public Task<Immutable<byte[][]>> PackOutgoingAsync(string[] to, long[] after) => Task.FromResult(
+        to.Select((group, i) => _machine.PackOutgoing(new GroupId(group), after[i], ChannelBytesMax)).ToArray().AsImmutable());
 
     public Task<byte[][]> PackDueAsync(long nowMs) => Task.FromResult(_machine.PackDue(nowMs, DueSender.AtOnceMax));
 

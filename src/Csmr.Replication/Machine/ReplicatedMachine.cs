@@ -139,7 +139,8 @@ public sealed class ReplicatedMachine
     public IEnumerable<(GroupId OriginalGroup, KeyRangeLocation Range)> KeyRanges => _executor.Locations.All;
 
     /// <summary>Whether a proposal of an entry holds messages of another group, or a notice (else it holds commands).</summary>
-    public static bool IsChannelBatch(ReadOnlyMemory<byte> proposal) => Channels.IsBatch(proposal) || GroupNotice.IsOne(proposal);
+    public static bool IsChannelBatch(ReadOnlyMemory<byte> proposal) =>
+        Channels.IsBatch(proposal) || ChannelBundle.IsOne(proposal) || GroupNotice.IsOne(proposal);
 
     /// <summary>Applies the next chosen entry.</summary>
     /// <param name="slot">Its slot: the one after <see cref="AppliedUpTo"/>.</param>
@@ -166,6 +167,10 @@ public sealed class ReplicatedMachine
             if (Channels.IsBatch(proposal))
             {
                 Receive(proposal);
+            }
+            else if (ChannelBundle.IsOne(proposal) && Level >= Levels.BundlesMessages)
+            {
+                Array.ForEach(ChannelBundle.Unpack(proposal), Receive);
             }
             else if (GroupNotice.IsOne(proposal) && Level >= Levels.GivesCallsUp)
             {

@@ -20,7 +20,7 @@ public sealed class ExpectedCalls(ReplicatedMachine machine, IPreparingThreads t
         foreach (var delivery in deliveries)
         {
             (entry.Slot, entry.TimeMs) = (delivery.Slot, Math.Max(entry.TimeMs, delivery.Entry.TimeMs));
-            var commands = delivery.Entry.Proposals.Where(static proposal => !Channels.IsBatch(proposal))
+            var commands = delivery.Entry.Proposals.Where(static proposal => !ReplicatedMachine.IsChannelBatch(proposal))
                 .SelectMany(proposal => ReceivedBatches.UnpackCommands(proposal, machine.Level));
 
             // The steps of an atomic call wait for other groups, so nobody knows their contexts yet.

@@ -2,6 +2,7 @@ using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas;
 using Csmr.Grains.Routing;
 using Csmr.Replication.Paxos;
+using Orleans.Concurrency;
 
 namespace Csmr.Cluster.Tests.Replicas;
 
@@ -73,7 +74,7 @@ public sealed class ExecutionQueueTests
 
         public Task ResetAsync() => throw new NotSupportedException();
 
-        public Task<byte[]> PackOutgoingAsync(string to, long after) => throw new NotSupportedException();
+        public Task<Immutable<byte[][]>> PackOutgoingAsync(string[] to, long[] after) => throw new NotSupportedException();
 
         public Task<PendingStatus> PendingAsync(long nowMs) => throw new NotSupportedException();
 
