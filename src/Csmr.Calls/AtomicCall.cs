@@ -89,7 +89,9 @@ internal sealed class AtomicCall(Call call, IGroups groups, ClockSuggestions clo
             IsComposite = true,
             GiveUp = giveUp,
             SuggestedClock = suggests ? clocks.Next(sent.Destinations.Max(groups.FindTimeMs)) : 0,
-            AllowsTentative = suggests && level >= Levels.ExecutesTentatively && rate.Allows(name),
+
+            // The tentative steps of a method only take entities. They cost nothing to roll back, and save an exchange.
+            AllowsTentative = suggests && level >= Levels.ExecutesTentatively && (sent.Program.MethodStep >= 0 || rate.Allows(name)),
         };
         PlannedKey[] keys = sent.HasMovedKeys && identity.IsRepeatable ? [.. new StepKeys(call.Plan, sent).Keys] : [];
         return _request = new CompositeRequest(sent.Destinations, command, identity.Retention, keys)

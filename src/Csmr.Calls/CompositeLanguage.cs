@@ -1,3 +1,4 @@
+using Csmr.Composition.Methods;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
 using Csmr.Replication.Keys;
@@ -8,12 +9,14 @@ namespace Csmr.Grains.Replicas;
 /// <summary>The programs of composite operations, as the replicated layer asks for them.</summary>
 public sealed class CompositeLanguage : ICompositeLanguage
 {
+    private readonly ProgramShapes _shapes = new();
+
     /// <inheritdoc/>
-    public ICompositeRun Start(ReadOnlyMemory<byte> program) => new Run(new ProgramRun(CompositeProgram.Read(program)));
+    public ICompositeRun Start(ReadOnlyMemory<byte> program) => new Run(new ProgramRun(_shapes.Read(program)));
 
     /// <inheritdoc/>
     public ICompositeRun Start(ReadOnlyMemory<byte> program, Func<int> getLevel) =>
-        new Run(new ProgramRun(CompositeProgram.Read(program)) { GetLevel = getLevel });
+        new Run(new ProgramRun(_shapes.Read(program)) { GetLevel = getLevel });
 
     /// <summary>The end of a step, for the gateway's run.</summary>
     /// <param name="result">The result that a group sent.</param>
@@ -39,17 +42,19 @@ public sealed class CompositeLanguage : ICompositeLanguage
         _ => StepResult.Of(end.Outcome!),
     };
 
-    private static byte[] Pack(ProgramStep step, Value[] arguments)
+    private static byte[] Pack(ProgramStep step, Value[] arguments) => Pack(step, step.Operation, arguments);
+
+    private static byte[] Pack(ProgramStep step, string operation, ReadOnlySpan<Value> arguments)
     {
         var writer = WireWriter.Begin();
-        Invocation.Pack(writer, step.Operation, arguments);
+        Invocation.Pack(writer, operation, arguments);
         var packed = writer.Finish();
         return step.Location is { } place ? new MovedKeyCall(place.OriginalGroup, place.Epoch, packed).Pack()
             : step.Store is { } store ? new HeldKeysCall(store, packed).Pack()
             : packed;
     }
 
-    private sealed class Run(ProgramRun run) : ICompositeRun
+    private sealed class Run(ProgramRun run) : ICompositeRun, IMethodSteps
     {
         // An operation may wait for long, and its memory is counted without this.
         private const int KeptBytesMax = 1024;
@@ -61,9 +66,23 @@ public sealed class CompositeLanguage : ICompositeLanguage
 
         public int Level => run.Program.Level;
 
+        public IMethodSteps? Method => run.Program.MethodStep >= 0 ? this : null;
+
+        public int Step => run.Program.MethodStep;
+
+        public ReadOnlySpan<char> Operation => Home.Operation.AsSpan(0, Math.Max(0, Home.Operation.IndexOf('(', StringComparison.Ordinal)));
+
         public int StepCount => run.Program.Steps.Count;
 
+        private ProgramStep Home => run.Program.Steps[Step];
+
+        private Value HomeKey => Home.Arguments is [{ Expression: ConstantExpression key }, ..] ? key.Constant : Value.Null;
+
         public int GetGroup(int step) => run.Program.Steps[step].Group;
+
+        public byte[] PackHomeTake() => Pack(Home, EntitySteps.Take.Signature!, [HomeKey]);
+
+        public byte[] PackHomeStore(Value change) => Pack(Home, EntitySteps.Store.Signature!, [HomeKey, change]);
 
         public ReadOnlyMemory<byte>? Preview(int step)
         {

@@ -8,27 +8,20 @@ namespace Csmr.Composition.Programs;
 /// </summary>
 public sealed class CompositeProgram
 {
-    // Null if no step waits for another one, which is the usual case. This saves time, because each group of a call decodes the program.
-    private readonly int[][]? _awaited;
-
-    // Null where a refusal rolls nothing back.
-    private readonly bool[]? _isFirstPhase;
+    // Gateways seldom need it, and replicas take it from an earlier program of the same shape.
+    private Analysis? _analysis;
 
     /// <summary>Creates a program.</summary>
     /// <param name="groupCount">The number of its groups.</param>
     /// <param name="steps">The steps.</param>
     /// <param name="isUndoable">Whether a refusal rolls back the steps that are done.</param>
-    public CompositeProgram(int groupCount, IReadOnlyList<ProgramStep> steps, bool isUndoable = false)
-    {
-        (GroupCount, Steps) = (groupCount, steps);
-        if (!isUndoable && steps.All(static step => step.IsFree))
-        {
-            return;
-        }
+    public CompositeProgram(int groupCount, IReadOnlyList<ProgramStep> steps, bool isUndoable = false) =>
+        (GroupCount, Steps, IsUndoable, MethodStep) = (groupCount, steps, isUndoable, PassedStates.FindOnlyMethod(steps));
 
-        OrderedStep[] ordered = [.. steps.Select(static step => step.Ordering)];
-        _awaited = StepOrder.Awaited(ordered, isUndoable);
-        _isFirstPhase = isUndoable ? StepOrder.FirstPhase(ordered, _awaited, (one, other) => steps[one].Group == steps[other].Group) : null;
+    private CompositeProgram(CompositeProgram shape, ProgramStep[] steps)
+    {
+        (GroupCount, Steps, IsUndoable, MethodStep) = (shape.GroupCount, steps, shape.IsUndoable, shape.MethodStep);
+        _analysis = shape.Analyzed;
     }
 
     /// <summary>The number of groups. Steps refer to them by their positions, starting at 0.</summary>
@@ -38,20 +31,25 @@ public sealed class CompositeProgram
     public IReadOnlyList<ProgramStep> Steps { get; }
 
     /// <summary>Whether a refusal rolls back the steps that are done. False if no step can be refused after another one has written.</summary>
-    public bool IsUndoable => _isFirstPhase is not null;
+    public bool IsUndoable { get; }
 
     /// <summary>The level that a group needs for the expressions and marks of the steps.</summary>
-    public int Level => ProgramLevels.Of(Steps);
+    public int Level => Analyzed.Level;
+
+    /// <summary>The step that runs a method, if all other steps only take or store its entities; else -1.</summary>
+    public int MethodStep { get; }
+
+    private Analysis Analyzed => _analysis ??= Analyze();
 
     /// <summary>Returns the earlier steps whose results a step waits for (see <see cref="StepOrder"/>).</summary>
     /// <param name="step">The step.</param>
     /// <returns>Their positions, in ascending order.</returns>
-    public IReadOnlyList<int> AwaitedBy(int step) => _awaited is null ? [] : _awaited[step];
+    public IReadOnlyList<int> AwaitedBy(int step) => Analyzed.Awaited?[step] ?? [];
 
     /// <summary>Whether a step runs before the verdict. False for all steps of a program that is not undoable.</summary>
     /// <param name="step">The step.</param>
     /// <returns>Whether it does.</returns>
-    public bool IsFirstPhase(int step) => _isFirstPhase is not null && _isFirstPhase[step];
+    public bool IsFirstPhase(int step) => IsUndoable && Analyzed.IsFirstPhase![step];
 
     /// <summary>Encodes the program.</summary>
     /// <returns>The bytes.</returns>
@@ -62,6 +60,45 @@ public sealed class CompositeProgram
     /// <returns>The program.</returns>
     /// <exception cref="WireFormatException">The bytes are not a program.</exception>
     public static CompositeProgram Read(ReadOnlyMemory<byte> bytes) => ProgramCodec.Read(bytes);
+
+    /// <summary>Makes the same program with other values for the arguments that are constants. It is not analyzed again.</summary>
+    internal CompositeProgram With(ReadOnlySpan<ConstantExpression> constants)
+    {
+        var steps = new ProgramStep[Steps.Count];
+        var next = 0;
+        for (var step = 0; step < steps.Length; step++)
+        {
+            var arguments = new ProgramArgument[Steps[step].Arguments.Count];
+            for (var i = 0; i < arguments.Length; i++)
+            {
+                var argument = Steps[step].Arguments[i];
+                arguments[i] = argument.Expression is ConstantExpression ? argument with { Expression = constants[next++] } : argument;
+            }
+
+            steps[step] = Steps[step] with { Arguments = arguments };
+        }
+
+        return new CompositeProgram(this, steps);
+    }
+
+    private Analysis Analyze()
+    {
+        var level = ProgramLevels.Of(Steps);
+        if (!IsUndoable && Steps.All(static step => step.IsFree))
+        {
+            return new Analysis(level, Awaited: null, IsFirstPhase: null);
+        }
+
+        OrderedStep[] ordered = [.. Steps.Select(static step => step.Ordering)];
+        var awaited = StepOrder.Awaited(ordered, IsUndoable);
+        var isFirst = IsUndoable ? StepOrder.FirstPhase(ordered, awaited, (one, other) => Steps[one].Group == Steps[other].Group) : null;
+        return new Analysis(level, awaited, isFirst);
+    }
+
+    /// <summary>What follows from the steps, whatever values their constant arguments have.</summary>
+    /// <param name="Awaited">Null if no step waits for another one.</param>
+    /// <param name="IsFirstPhase">Null if a refusal rolls nothing back.</param>
+    private sealed record Analysis(int Level, int[][]? Awaited, bool[]? IsFirstPhase);
 }
 
 /// <summary>A step of a program.</summary>

@@ -37,6 +37,9 @@ internal sealed class ExpressionCodec(int step)
         Gather = 18,
     }
 
+    /// <summary>Whether a constant was read as a part of another expression.</summary>
+    public bool HasInnerConstant { get; private set; }
+
     /// <summary>Returns the type for a kind of value. Programs do not distinguish records, lists and other JSON.</summary>
     public static ValueType ToValueType(byte carrier) => (ValueKind)carrier switch
     {
@@ -111,6 +114,13 @@ internal sealed class ExpressionCodec(int step)
 
     public Expression Read(ref WireReader reader) => Read(ref reader, DepthMax);
 
+    /// <summary>Reads a constant, behind its tag.</summary>
+    public static ConstantExpression ReadConstant(ref WireReader reader)
+    {
+        var value = reader.Value();
+        return new ConstantExpression(value, value.IsNull ? ValueType.Json : ToValueType((byte)value.Kind));
+    }
+
     private static void WriteTag(WireWriter writer, Expression expression)
     {
         var (tag, hasCount) = expression switch
@@ -142,6 +152,7 @@ internal sealed class ExpressionCodec(int step)
 
         var tag = (Tag)reader.Byte();
         var inner = depth - 1;
+        HasInnerConstant |= tag == Tag.Constant && depth < DepthMax;
         return tag switch
         {
             Tag.Constant => ReadConstant(ref reader),
@@ -167,12 +178,6 @@ internal sealed class ExpressionCodec(int step)
             Tag.Template => new TemplateExpression(ReadMany(ref reader, inner)),
             _ => throw new WireFormatException($"unknown kind of expression {(byte)tag}"),
         };
-    }
-
-    private static ConstantExpression ReadConstant(ref WireReader reader)
-    {
-        var value = reader.Value();
-        return new ConstantExpression(value, value.IsNull ? ValueType.Json : ToValueType((byte)value.Kind));
     }
 
     private int ReadStep(ref WireReader reader)

@@ -11,6 +11,25 @@ public static class PassedStates
     public static Outcome Hide(ProgramStep step, Outcome outcome) =>
         step.PassesStates && outcome is { IsDone: true, Fields.Length: > 1 } ? Outcome.Done(outcome.Fields[0]) : outcome;
 
+    /// <summary>Finds the step that runs a method, if all others only take or store its entities; else -1.</summary>
+    internal static int FindOnlyMethod(IReadOnlyList<ProgramStep> steps)
+    {
+        var method = -1;
+        for (var i = 0; i < steps.Count; i++)
+        {
+            var step = steps[i];
+            var fits = method < 0 ? step.PassesStates : step is { MayBeRefused: false, MayFail: false } && IsStore(step);
+            if (!fits || step is not { NamesItsState: true, When: null, Require: null })
+            {
+                return -1;
+            }
+
+            method = method < 0 && !IsTaking(step) ? i : method;
+        }
+
+        return method;
+    }
+
     /// <summary>Whether an argument is such a state. Its bytes are no JSON, so the bounds of JSON do not count.</summary>
     internal static bool IsState(CompositeProgram program, Expression argument) =>
         argument is FieldExpression { Field: > 0 } field && program.Steps[field.Step].PassesStates;
@@ -34,4 +53,9 @@ public static class PassedStates
 
         return bytes > EntitySteps.BytesMax;
     }
+
+    private static bool IsStore(ProgramStep step) => step.Operation == EntitySteps.Store.Signature;
+
+    private static bool IsTaking(ProgramStep step) =>
+        step.Operation == EntitySteps.Take.Signature || step.Operation == EntitySteps.Look.Signature;
 }

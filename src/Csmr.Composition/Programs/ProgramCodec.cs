@@ -81,7 +81,9 @@ internal static class ProgramCodec
         return writer.Finish();
     }
 
-    public static CompositeProgram Read(ReadOnlyMemory<byte> bytes)
+    /// <summary>Decodes a program.</summary>
+    /// <param name="constants">Receives the places of its constants.</param>
+    public static CompositeProgram Read(ReadOnlyMemory<byte> bytes, ConstantPlaces? constants = null)
     {
         var reader = new WireReader(bytes);
         var first = reader.Byte();
@@ -99,9 +101,10 @@ internal static class ProgramCodec
         }
 
         var steps = new ProgramStep[count];
+        var known = version == UndoableVersion ? StepFlags.All | StepFlags.IsRequired : StepFlags.All;
         for (var i = 0; i < count; i++)
         {
-            steps[i] = ReadStep(ref reader, i, (int)groups, version == UndoableVersion ? StepFlags.All | StepFlags.IsRequired : StepFlags.All);
+            steps[i] = ReadStep(ref reader, i, (int)groups, known, constants);
         }
 
         if (first != version)
@@ -193,7 +196,7 @@ internal static class ProgramCodec
         }
     }
 
-    private static ProgramStep ReadStep(ref WireReader reader, int index, int groups, StepFlags known)
+    private static ProgramStep ReadStep(ref WireReader reader, int index, int groups, StepFlags known, ConstantPlaces? constants)
     {
         var group = reader.VarUInt();
         var flags = (StepFlags)reader.Byte();
@@ -215,10 +218,17 @@ internal static class ProgramCodec
         for (var i = 0; i < arguments.Length; i++)
         {
             var parameter = ReadParameter(ref reader);
+            var afterTag = reader.Position + 1;
             arguments[i] = new ProgramArgument(expressions.Read(ref reader), parameter);
+            if (arguments[i].Expression is ConstantExpression)
+            {
+                constants?.Arguments.Add(afterTag..reader.Position);
+            }
+
             areKnown &= arguments[i].Expression is ConstantExpression || parameter is not null;
         }
 
+        constants?.HasOthers |= when is not null || require is not null || expressions.HasInnerConstant;
         if (!areKnown)
         {
             throw new WireFormatException("an argument that is not known yet has no parameter");
@@ -291,4 +301,14 @@ internal static class ProgramCodec
 
     private static TFlags Flag<TFlags>(bool isSet, TFlags flag)
         where TFlags : struct, Enum => isSet ? flag : default;
+}
+
+/// <summary>Where the constants of a program are in its bytes.</summary>
+internal sealed class ConstantPlaces
+{
+    /// <summary>The values of the arguments that are constants, in the order of the steps.</summary>
+    public List<Range> Arguments { get; } = [];
+
+    /// <summary>Whether a step has a condition, or a constant inside an expression. The client's arguments may be in them.</summary>
+    public bool HasOthers { get; set; }
 }

@@ -191,9 +191,11 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     public Outcome Fail(string operation, Exception exception, string? key = null)
     {
         NoteFault(operation, exception, key);
-        return Outcome.Fault(
-            "machine-failed", $"Operation '{operation}' of machine '{factory.Definition.Name}' failed: {exception.GetType().Name}.");
+        return DescribeFault(operation, exception);
     }
+
+    private Outcome DescribeFault(string operation, Exception exception) => Outcome.Fault(
+        "machine-failed", $"Operation '{operation}' of machine '{factory.Definition.Name}' failed: {exception.GetType().Name}.");
 
     /// <summary>The footprint; nothing if the invocation cannot be executed, everything if the machine cannot tell.</summary>
     public Footprint GetFootprint(ReadOnlyMemory<byte> packed) =>

@@ -28,6 +28,7 @@ internal sealed class AtomicMulticast : IOrderedActions
     private readonly StuckCalls _stuck;
     private readonly DroppedCalls _dropped;
     private readonly ResetSteps _resets;
+    private readonly LocalCalls _local;
 
     public AtomicMulticast(GroupId self, Executor executor, SessionTable sessions, ICompositeLanguage? language)
     {
@@ -44,6 +45,7 @@ internal sealed class AtomicMulticast : IOrderedActions
         _dropped = new DroppedCalls(Requests);
         _rounds = new VoteRounds(self, _clock, _order, Requests, Channels, _moves, _steps, _tentative, _stuck, _dropped, _entry);
         _resets = new ResetSteps(_order, _rounds, Channels, _stuck, _dropped, executor.Locations, _entry);
+        _local = new LocalCalls(_clock, _order, Requests, _steps, _entry);
     }
 
     public Channels Channels { get; }
@@ -305,6 +307,11 @@ internal sealed class AtomicMulticast : IOrderedActions
         if (_rounds.FindRejection(command.Id, content, call, run) is { } rejection)
         {
             return rejection;
+        }
+
+        if (_local.CanExecute(call, run))
+        {
+            return _local.Execute(command, run);
         }
 
         var composite = _rounds.Begin(command, content, call, run);

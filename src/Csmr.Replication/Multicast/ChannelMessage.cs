@@ -33,6 +33,9 @@ internal abstract record ChannelMessage(RequestId Id)
 
         /// <summary>From level <see cref="Levels.ResetsGroups"/> on.</summary>
         Greeting = 11,
+
+        /// <summary>Only from <see cref="Levels.SharesRuns"/> on.</summary>
+        ProposedWithOffer = 12,
     }
 
     public byte[] Pack()
@@ -45,7 +48,8 @@ internal abstract record ChannelMessage(RequestId Id)
                 proposed.Command.Write(writer);
                 writer.VarUInt((ulong)proposed.Clock);
                 writer.VarUInt((ulong)proposed.RemainingMs);
-                if (proposed.HasResults)
+                proposed.Offer?.Write(writer);
+                if (proposed.HasResults || proposed.Offer is not null)
                 {
                     proposed.WriteResults(writer);
                 }
@@ -94,6 +98,7 @@ internal abstract record ChannelMessage(RequestId Id)
         {
             Kind.Proposed or Kind.ProposedFree => new Proposed(Command.Read(ref reader), reader.Number(), ReadMs(ref reader), kind == Kind.ProposedFree),
             Kind.ProposedWithResults => new Proposed(Command.Read(ref reader), reader.Number(), ReadMs(ref reader), IsFree: true).WithResults(ref reader),
+            Kind.ProposedWithOffer => ReadWithOffer(ref reader),
             Kind.ProposedFirm =>
                 new Proposed(Command.Read(ref reader), reader.Number(), ReadMs(ref reader), IsFree: false) { IsFirm = true },
             Kind.GivenUp => new GivenUp(RequestId.Read(ref reader), new GroupId(reader.String())),
@@ -108,7 +113,17 @@ internal abstract record ChannelMessage(RequestId Id)
         return message;
     }
 
-    private static Kind GetKind(Proposed proposed) => proposed.HasResults ? Kind.ProposedWithResults
+    private static Proposed ReadWithOffer(ref WireReader reader)
+    {
+        var proposed = new Proposed(Command.Read(ref reader), reader.Number(), ReadMs(ref reader), IsFree: true)
+        {
+            Offer = RunOffer.Read(ref reader),
+        };
+        return proposed.WithResults(ref reader);
+    }
+
+    private static Kind GetKind(Proposed proposed) => proposed.Offer is not null ? Kind.ProposedWithOffer
+        : proposed.HasResults ? Kind.ProposedWithResults
         : proposed.IsFree ? Kind.ProposedFree
         : proposed.IsFirm ? Kind.ProposedFirm
         : Kind.Proposed;
@@ -206,6 +221,9 @@ internal sealed record Proposed(Command Command, long Clock, long RemainingMs, b
     /// <summary>The sender's vote about an undoable operation, if its first-phase steps have ended tentatively.</summary>
     public bool? Vote { get; init; }
 
+    /// <summary>Null if the group cannot run the operation's method beside the other group.</summary>
+    public RunOffer? Offer { get; init; }
+
     /// <summary>Whether there are results, or a vote.</summary>
     public bool HasResults => Results.Count > 0 || Vote is not null;
 
@@ -232,7 +250,7 @@ internal sealed record Proposed(Command Command, long Clock, long RemainingMs, b
             results[i] = (ReadStep(ref reader), StepResult.Read(ref reader));
         }
 
-        return vote <= 2 && (vote > 0 || results.Length > 0)
+        return vote <= 2 && (vote > 0 || results.Length > 0 || Offer is not null)
             ? this with { Results = results, Vote = vote == 0 ? null : vote == 2 }
             : throw new WireFormatException("a proposal says that it has results, and has none");
     }

@@ -113,8 +113,7 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
     public void Close(OrderedOperation operation)
     {
         _open.Remove(operation.Command.Id);
-        var expiresAtMs = Math.Max(operation.Command.ExpiresAtMs, entry.TimeMs + KeptAfterReleaseMs);
-        var command = operation.Command with { ExpiresAtMs = expiresAtMs };
+        var command = Prolong(operation.Command);
         if (operation is Composite { GivenUpFor: { } waitsFor } composite)
         {
             // M9: a read must not be confirmed later. A write has left no trace, so its client may retry it with the same key.
@@ -130,6 +129,14 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
         {
             sessions.Keep(command, operation.Reply.Slot, outcome);
         }
+    }
+
+    /// <summary>An operation was executed without entering the order: hands its answer to the session table.</summary>
+    public CommandReply AnswerAtOnce(in Command command, Outcome outcome)
+    {
+        sessions.OnExecuted(command.Id, entry.Slot);
+        sessions.Keep(Prolong(command), entry.Slot, outcome);
+        return entry.Answer(outcome);
     }
 
     /// <summary>No group executes an operation: answers it if it was in the order here, and refuses late copies.</summary>
@@ -151,6 +158,9 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
 
     private static CommandReply? FindReply(OrderedOperation open) =>
         open is Composite { GivenUpFor: { } waitsFor } ? CommandReply.Blocked(waitsFor) : open.IsReleased ? open.Reply : null;
+
+    private Command Prolong(in Command command) =>
+        command with { ExpiresAtMs = Math.Max(command.ExpiresAtMs, entry.TimeMs + KeptAfterReleaseMs) };
 
     private bool IsSame(in Command one, in Command other) => Command.AreSame(one.GetFingerprint(Level), other.GetFingerprint(Level), Level);
 

@@ -10,15 +10,18 @@ namespace Csmr.Replication.Multicast;
 /// </summary>
 internal sealed class TentativeSteps(Executor executor, StepExecutor steps, UndecidedSteps undecided, OwnSteps runner, CurrentEntry entry)
 {
+    private readonly SharedRuns _shared = new(executor, steps, entry);
+
     /// <summary>Executes the steps of this group whose arguments are known, as far as they can be rolled back.</summary>
-    public void Execute(Composite composite)
+    /// <returns>The group's offer to run the operation's method; null for none.</returns>
+    public RunOffer? Execute(Composite composite)
     {
         while (composite.Run.TryNext(composite.Self, out var step))
         {
             var known = step.Decided ?? (executor.CanBeTentative(step.Invocation) ? undecided.TryExecute(composite, step) : null);
             if (known is not { } result)
             {
-                return;
+                return null;
             }
 
             composite.Settle(step.Index, result, entry.Slot);
@@ -28,17 +31,19 @@ internal sealed class TentativeSteps(Executor executor, StepExecutor steps, Unde
         {
             composite.Votes[composite.Self] = composite.FindOwnVote();
         }
+
+        return _shared.MakeOffer(composite);
     }
 
     /// <summary>The proposal of this group, with the results that other groups need.</summary>
-    public Proposed MakeProposal(Composite composite, bool isFree)
+    public Proposed MakeProposal(Composite composite, bool isFree, RunOffer? offer)
     {
         var results = new List<(int Step, StepResult Result)>();
         foreach (var (step, result, _) in composite.Results.Values)
         {
             for (var group = 0; group < composite.Call.Destinations.Count; group++)
             {
-                if (group != composite.Self && composite.Run.IsNeededBy(step, group))
+                if (group != composite.Self && (offer is not null || composite.Run.IsNeededBy(step, group)))
                 {
                     results.Add((step, result));
                     break;
@@ -50,6 +55,7 @@ internal sealed class TentativeSteps(Executor executor, StepExecutor steps, Unde
         {
             IsFirm = composite.Command.GiveUp == GiveUpRule.UntilPromised && composite.HasPromised(composite.Self),
             Results = results,
+            Offer = offer,
             Vote = composite.Run.IsUndoable ? composite.Votes[composite.Self] : null,
         };
     }
@@ -57,7 +63,8 @@ internal sealed class TentativeSteps(Executor executor, StepExecutor steps, Unde
     /// <summary>The timestamp is final: keeps the results that are in their place, and rolls back the other steps of this group.</summary>
     public void Settle(VoteRound round, Composite composite, Timestamp final)
     {
-        if (!IsInPlace(round.GetProposal(composite.Self)!, final))
+        var own = round.GetProposal(composite.Self)!;
+        if (!IsInPlace(own, final))
         {
             // A step that could not be rolled back is not executed again.
             RollBack(composite).ForEach(step => runner.Settle(composite, step, OwnSteps.UndoFailed));
@@ -83,6 +90,11 @@ internal sealed class TentativeSteps(Executor executor, StepExecutor steps, Unde
             {
                 Invariant.Require(composite.Run.IsUndoable && composite.HasFirstPhase(group), "M7");
                 composite.Votes[group] = vote;
+            }
+
+            if (IsInPlace(own, final))
+            {
+                _shared.TryRun(composite, own, proposal);
             }
         }
     }

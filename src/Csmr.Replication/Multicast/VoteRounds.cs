@@ -184,13 +184,10 @@ internal sealed class VoteRounds(
         moves.Add(composite);
         requests.Add(composite);
         order.Add(composite);
-        if (isFree && command.AllowsTentative && clock.Now == command.SuggestedClock && call.Destinations.Count > 1
-            && !footprint.IsEverything)
-        {
-            tentative.Execute(composite);
-        }
-
-        SendVote(round, tentative.MakeProposal(composite, isFree));
+        var isTentative = isFree && command.AllowsTentative && clock.Now == command.SuggestedClock && call.Destinations.Count > 1
+            && !footprint.IsEverything;
+        var offer = isTentative ? tentative.Execute(composite) : null;
+        SendVote(round, tentative.MakeProposal(composite, isFree, offer));
         return composite;
     }
 

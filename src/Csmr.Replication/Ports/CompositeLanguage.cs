@@ -68,6 +68,11 @@ public interface ICompositeRun
     /// <summary>The level from which all replicas can read the program. Below it, no replica executes it.</summary>
     int Level => Levels.First;
 
+    /// <summary>
+    /// The method, if all other steps only take or store its entities. Before the verdict, only its step changes anything.
+    /// </summary>
+    IMethodSteps? Method => null;
+
     /// <summary>Whether a step runs before the verdict. Of a program that is not undoable, none does.</summary>
     /// <param name="step">The step.</param>
     /// <returns>Whether it does.</returns>
@@ -100,6 +105,22 @@ public interface ICompositeRun
     /// <param name="group">The group.</param>
     /// <returns>Whether they are.</returns>
     bool IsFinished(int group);
+}
+
+/// <summary>The one method of an operation. The key of its step names the <em>home</em>, the entity whose group runs it.</summary>
+public interface IMethodSteps
+{
+    /// <summary>The step that runs it.</summary>
+    int Step { get; }
+
+    /// <summary>The name of that step's operation.</summary>
+    ReadOnlySpan<char> Operation { get; }
+
+    /// <summary>Makes the invocation that takes the home as the other entities are taken. Its second field is the entity.</summary>
+    byte[] PackHomeTake();
+
+    /// <summary>Makes the invocation that stores a change of the home.</summary>
+    byte[] PackHomeStore(Value change);
 }
 
 /// <summary>A step that can be settled now.</summary>

@@ -22,11 +22,11 @@ internal sealed record EntityChange(EntityBytes? State, bool IsDeleted, LaterCal
 
     public Value Pack()
     {
-        var writer = new WireWriter();
+        var writer = WireWriter.Begin();
         TakenEntity.WriteState(State, writer);
         writer.Bool(IsDeleted);
         Entities.LaterCalls.Write(LaterCalls, writer);
         Message.WriteAll(Messages, writer);
-        return Value.OfJson(writer.ToArray());
+        return Value.OfJson(writer.Finish());
     }
 }

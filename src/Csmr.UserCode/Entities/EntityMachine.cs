@@ -17,7 +17,7 @@ namespace Csmr.UserCode.Entities;
 /// </summary>
 internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     : IDivisibleStateMachine, ITimedStateMachine, IFollowableStore, IHeirStateMachine, IParallelStateMachine,
-        IIndexedStateMachine, ILeveledStateMachine, IMessageSender, IMessageReceiver, IRetryingMachine
+        IIndexedStateMachine, ILeveledStateMachine, IMessageSender, IMessageReceiver, IRetryingMachine, IMethodRunner
 {
     // A later call that throws is tried again after 1, 2, 4 … seconds, and then each 68 minutes. A new build may mend it.
     private const int RetryDoublingsMax = 12;
@@ -47,6 +47,8 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     public long FailingCalls => _store.LaterCalls.FailingCount;
 
     public bool HasEverStored => _store.States.Revision > 0;
+
+    public MachineDefinition Methods => type.Joined.Steps;
 
     private StoreQueries Queries => _queries ??= type.Queries.Over(_store.States);
 
@@ -83,6 +85,9 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
         return Queries.Apply(invocation, context);
     }
+
+    public Outcome Run(Invocation step, Value home, in ApplyContext agreed, in ApplyContext own, out Value homeChange) =>
+        new OperationSteps(type, settings, _store).RunWithoutStore(step, TakenEntity.Read(home), agreed, own, out homeChange);
 
     public IPreparedCall? Prepare(Invocation invocation, in ApplyContext context)
     {

@@ -176,6 +176,8 @@ public sealed class EntityType : IStateMachineType, IComparedBuild
     /// <summary>Finds the method over several entities that a step runs.</summary>
     internal OperationMethod? FindStatic(string operation) => _statics.GetValueOrDefault(operation);
 
+    internal JoinedMethods Joined => field ??= new JoinedMethods(Definition.Name, Code.Operations);
+
     private IEnumerable<OperationDefinition> ReadStatics()
     {
         foreach (var method in Code.Operations.SelectMany(code => code.ListRunBy(Code.Written)))

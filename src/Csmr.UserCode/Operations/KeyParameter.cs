@@ -1,3 +1,4 @@
+using System.Collections;
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Reflection;
@@ -31,6 +32,8 @@ internal sealed class KeyParameter(ParameterInfo parameter)
 
     public bool RefusesUnknownKey { get; } =
         !parameter.IsDefined(typeof(CreatesAttribute)) && Existence.IsStrict(FindEntity(parameter.ParameterType)!);
+
+    public bool HasRules => _rules.Length > 0;
 
     public bool IsMarkedHome => parameter.IsDefined(typeof(HomeAttribute));
 
@@ -107,15 +110,15 @@ internal sealed class KeyParameter(ParameterInfo parameter)
 
     public EntityPlace Place(int item) => new(EntityType.GetName(Entity), Service, Name, IsList ? item : null, FixedKey);
 
-    public object? ToArgument(object[] entities)
+    public object? ToArgument(List<object> entities)
     {
         if (!IsList)
         {
             return entities.FirstOrDefault();
         }
 
-        var array = Array.CreateInstance(Entity, entities.Length);
-        entities.CopyTo(array, 0);
+        var array = Array.CreateInstance(Entity, entities.Count);
+        ((ICollection)entities).CopyTo(array, 0);
         return parameter.ParameterType.IsArray ? array : Activator.CreateInstance(MakeListType(Entity), [array])!;
     }
 

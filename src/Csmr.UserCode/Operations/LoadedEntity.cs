@@ -66,12 +66,18 @@ internal sealed class LoadedEntity
         var isWritten = !Call.IsDeleted && (IsOther(state) || (Call.IsNew && (hasOtherCalls || IsCreated)));
         if (isWritten || hasOtherCalls || Call.Messages.Count > 0 || (Call.IsDeleted && !Call.IsNew))
         {
-            var stored = Taken.LaterCalls.ToHashSet(ReferenceEqualityComparer.Instance);
-            var laterCalls = Array.ConvertAll(Call.LaterCalls, later => stored.Contains(later) ? later : later with { Id = 0 });
+            var laterCalls = Call.LaterCalls.Length == 0 ? [] : ClearNewIds();
             change = new EntityChange(isWritten ? state : null, Call.IsDeleted, laterCalls, Call.Messages);
         }
 
         return null;
+    }
+
+    // The entity's own group numbers the new later calls.
+    private LaterCall[] ClearNewIds()
+    {
+        var stored = Taken.LaterCalls.ToHashSet(ReferenceEqualityComparer.Instance);
+        return Array.ConvertAll(Call.LaterCalls, later => stored.Contains(later) ? later : later with { Id = 0 });
     }
 
     private object Load(out List<StaticInstance>? lent) =>

@@ -55,6 +55,9 @@ public sealed class OperationCode
 
     internal OperationMethod[] Methods { get; }
 
+    /// <summary>Whether it may run code that is neither checked nor counted.</summary>
+    internal bool TrustsCode => CodeRules.Of(_written) is { TrustedAssemblies: [_, ..] } or { TrustedMembers: [_, ..] };
+
     /// <summary>Its entities, by their classes in its copy. The first call reads them, because each of them reads this class.</summary>
     internal FrozenDictionary<Type, EntityType> Entities =>
         field ??= OperationClasses.ListEntities(_written).ToFrozenDictionary(_copy.Find, ReadEntity);

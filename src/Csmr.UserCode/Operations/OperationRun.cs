@@ -81,7 +81,7 @@ internal sealed class OperationRun(OperationMethod method, Invocation invocation
     {
         foreach (var key in method.Keys)
         {
-            if (key.FindFlaw(ListPlaces(key).Select(place => taken[place]!.Key)) is { } flaw)
+            if (key.HasRules && key.FindFlaw(ListPlaces(key).Select(place => taken[place]!.Key)) is { } flaw)
             {
                 return $"Argument '{key.Name}' {flaw}";
             }
@@ -166,9 +166,17 @@ internal sealed class OperationRun(OperationMethod method, Invocation invocation
         method.Call.AddContext(_arguments, new Context(_entities));
         foreach (var key in method.Keys)
         {
-            var entities = ListPlaces(key).Select(place => _places[place]!).ToList();
-            entities.ForEach(entity => entity.IsCreated |= key.Creates);
-            _arguments[key.Position] = key.ToArgument([.. entities.Select(static entity => entity.Object)]);
+            var objects = new List<object>(1);
+            for (var place = 0; place < _places.Length; place++)
+            {
+                if (method.Places[place] == key && _places[place] is { } entity)
+                {
+                    entity.IsCreated |= key.Creates;
+                    objects.Add(entity.Object);
+                }
+            }
+
+            _arguments[key.Position] = key.ToArgument(objects);
         }
     }
 

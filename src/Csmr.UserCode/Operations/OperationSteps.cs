@@ -18,13 +18,81 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
             : Outcome.Done(Value.Null, Take(key, entry).Pack());
     }
 
+    /// <inheritdoc cref="IMethodRunner.Run"/>
+    public Outcome RunWithoutStore(Invocation step, TakenEntity home, in ApplyContext agreed, in ApplyContext own, out Value homeChange)
+    {
+        homeChange = Value.Null;
+        var method = type.Joined[step];
+        var outcome = Compute(method, step, home, agreed, revision: 0, out var run);
+        if (run is null)
+        {
+            return outcome;
+        }
+
+        Compare(method, step, home, own, outcome, run);
+        homeChange = run.Changes[0]?.Pack() ?? Value.Null;
+        return PassChanges(run, outcome);
+    }
+
     /// <summary>OP6.</summary>
-    private static bool AreTooLarge(int ownBytes, IEnumerable<Value> others) =>
-        ownBytes + others.Sum(static other => (long)ArgumentBounds.GetSize(other)) > EntitySteps.BytesMax;
+    private static bool AreTooLarge(long bytes, ReadOnlySpan<Value> others)
+    {
+        foreach (var other in others)
+        {
+            bytes += ArgumentBounds.GetSize(other);
+        }
+
+        return bytes > EntitySteps.BytesMax;
+    }
+
+    /// <summary>Runs a method, and stores nothing.</summary>
+    /// <param name="changing">The run, if it is an update that is done; else null.</param>
+    private static Outcome Compute(
+        OperationMethod method, Invocation step, TakenEntity home, in ApplyContext entry, long revision, out OperationRun? changing)
+    {
+        changing = null;
+        var others = step.Arguments[^(method.Places.Length - 1)..];
+        if (AreTooLarge(home.Stored?.Json.Length ?? 0, others))
+        {
+            return EntitySteps.TooManyBytes;
+        }
+
+        // The first call of a process reads the classes. That must not count as steps of this call.
+        _ = method.Code.Entities;
+        var taken = new TakenEntity?[method.Places.Length];
+        taken[0] = home;
+        for (var i = 0; i < others.Length; i++)
+        {
+            taken[i + 1] = others[i].IsNull ? null : TakenEntity.Read(others[i]);
+        }
+
+        var run = new OperationRun(method, step, taken, entry, revision);
+        var outcome = run.Compute();
+        changing = outcome.IsDone && step.Operation.Access == OperationAccess.Update ? run : null;
+        return outcome;
+    }
+
+    /// <summary>Adds the changes of the other entities to the result, with which they travel to their groups.</summary>
+    private static Outcome PassChanges(OperationRun run, Outcome answer)
+    {
+        var fields = new Value[Math.Max(1, Array.FindLastIndex(run.Changes, static change => change is not null) + 1)];
+        fields[0] = answer.Fields[0];
+        for (var place = 1; place < fields.Length; place++)
+        {
+            fields[place] = run.Changes[place]?.Pack() ?? Value.Null;
+        }
+
+        return AreTooLarge(run.Changes[0]?.State?.Json.Length ?? 0, fields) ? EntitySteps.TooManyBytes : Outcome.Done(fields);
+    }
 
     private TakenEntity Take(string key, in ApplyContext entry)
     {
-        var given = settings;
+        var given = new Dictionary<string, Value>();
+        for (var i = 0; i < type.Definition.Settings.Count; i++)
+        {
+            given.Add(type.Definition.Settings[i].Name, settings[type.Definition.Settings[i].Name]);
+        }
+
         return new TakenEntity
         {
             Key = key,
@@ -34,7 +102,7 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
             TimeMs = entry.StepsAtMs > 0 ? entry.StepsAtMs : entry.TimeMs,
             OutboxRoom = store.Outbox.FindRoom(key, entry.Level),
             Members = type.MemberHashes,
-            Settings = type.Definition.Settings.ToDictionary(static setting => setting.Name, setting => given[setting.Name]),
+            Settings = given,
         };
     }
 
@@ -51,50 +119,45 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
         return Outcome.Done(Value.Of(!change.IsNull));
     }
 
-    private Outcome Run(OperationMethod method, Invocation step, ApplyContext entry)
+    private Outcome Run(OperationMethod method, Invocation step, in ApplyContext entry)
     {
         var own = Take(step[0].AsString(), entry);
-        var others = step.Arguments[^(method.Places.Length - 1)..].ToArray();
-        if (AreTooLarge(own.Stored?.Json.Length ?? 0, others))
-        {
-            return EntitySteps.TooManyBytes;
-        }
-
-        // The first call of a process reads the classes. That must not count as steps of this call.
-        _ = method.Code.Entities;
-        TakenEntity?[] taken = [own, .. others.Select(static other => other.IsNull ? null : TakenEntity.Read(other))];
-        var run = new OperationRun(method, step, taken, entry, store.States.Revision);
-        var outcome = run.Compute();
-        if (!outcome.IsDone || step.Operation.Access != OperationAccess.Update)
+        var outcome = Compute(method, step, own, entry, store.States.Revision, out var run);
+        if (run is null)
         {
             return outcome;
         }
 
-        var compared = new ComparedCall(method.Call, entry, store.States.Revision, own.Key, own.Stored);
-        type.Comparer?.Note(compared, step.Arguments, outcome.Fields[0], run.Changes);
+        Compare(method, step, own, entry, outcome, run);
 
         // FS1: only an operation on one entity gets this flag. Gateways refuse the others.
-        var grows = entry.MustNotGrow && run.Changes[0] is { } change && store.WouldGrow(own.Key, change);
-        return grows ? Outbox.NoRoom : Commit(run, own, outcome);
-    }
-
-    private Outcome Commit(OperationRun run, TakenEntity own, Outcome answer)
-    {
-        // The result travels to the other groups with their changes.
-        var count = Array.FindLastIndex(run.Changes, static change => change is not null) + 1;
-        Value[] fields = [answer.Fields[0], .. run.Changes.Take(count).Skip(1).Select(static change => change?.Pack() ?? Value.Null)];
-        if (AreTooLarge(run.Changes[0]?.State?.Json.Length ?? 0, fields))
+        if (entry.MustNotGrow && run.Changes[0] is { } change && store.WouldGrow(own.Key, change))
         {
-            return EntitySteps.TooManyBytes;
+            return Outbox.NoRoom;
         }
 
+        var answer = PassChanges(run, outcome);
+        if (answer.IsDone)
+        {
+            Commit(run, own);
+        }
+
+        return answer;
+    }
+
+    private void Compare(OperationMethod method, Invocation step, TakenEntity own, in ApplyContext entry, Outcome outcome, OperationRun run)
+    {
+        var compared = new ComparedCall(method.Call, entry, store.States.Revision, own.Key, own.Stored);
+        type.Comparer?.Note(compared, step.Arguments, outcome.Fields[0], run.Changes);
+    }
+
+    private void Commit(OperationRun run, TakenEntity own)
+    {
         store.IsStrict = store.RefusesLosses;
         store.States.Revision = run.Revision;
         if (run.Changes[0] is { } ownChange)
         {
             store.Store(own.Key, ownChange, own.TimeMs);
         }
-
-        return Outcome.Done(fields);
     }
 }

@@ -58,7 +58,7 @@ internal sealed record TakenEntity
 
     public Value Pack()
     {
-        var writer = new WireWriter();
+        var writer = WireWriter.Begin();
         writer.String(Key);
         WriteState(Stored, writer);
         Entities.LaterCalls.Write(LaterCalls, writer);
@@ -73,7 +73,7 @@ internal sealed record TakenEntity
             writer.Value(value);
         }
 
-        return Value.OfJson(writer.ToArray());
+        return Value.OfJson(writer.Finish());
     }
 
     private static Dictionary<string, Value> ReadSettings(ref WireReader reader)

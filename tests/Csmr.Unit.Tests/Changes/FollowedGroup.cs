@@ -2,12 +2,16 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Replicas;
 using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Multicast;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
 
 namespace Csmr.Unit.Tests.Changes;
 
-/// <summary>Three replicas of a store on one log. The first has room for all changes. The second has little room, and restarts from snapshots. The third keeps no changes.</summary>
+/// <summary>
+/// Three replicas of a store on one log. The first has room for all changes. The second has little room, and restarts from snapshots. The
+/// third keeps no changes, takes no short cuts (OP7, OP8), and gets the messages of an entry as one bundle (M14).
+/// </summary>
 internal sealed class FollowedGroup
 {
     private readonly GroupPlan _plan;
@@ -46,20 +50,38 @@ internal sealed class FollowedGroup
         (_replicas[1] = Create(48)).Restore(snapshot.ToArray());
     }
 
-    public Outcome Read(int replica, byte[] packed)
+    public Outcome Read(int replica, byte[] packed) => ReadReply(replica, packed).Outcome!;
+
+    public CommandReply ReadReply(int replica, byte[] packed)
     {
         var writer = new WireWriter();
         CommandBatch.WriteReads([packed], writer);
-        return CommandBatch.ReadReplies(_replicas[replica].Read(writer.ToArray()), 1)[0].Outcome!;
+        return CommandBatch.ReadReplies(_replicas[replica].Read(writer.ToArray()), 1)[0];
     }
 
     public ChangePage Ask(int replica, ChangeQuery query) => ChangePage.Read(Read(replica, query.Pack()).Fields[0].AsJson());
 
-    private void Apply(Entry entry) => Array.ForEach(_replicas, replica => replica.Apply(replica.AppliedUpTo.Next, entry, null));
+    private static Entry Bundle(Entry entry)
+    {
+        var commands = entry.Proposals.TakeWhile(static proposal => !Channels.IsBatch(proposal)).ToArray();
+        var batches = entry.Proposals[commands.Length..];
+        return batches.Length > 1 && Array.TrueForAll(batches, Channels.IsBatch)
+            ? new Entry(entry.TimeMs, [.. commands, ChannelBundle.Pack(Array.ConvertAll(batches, static batch => batch.ToArray()))])
+            : entry;
+    }
+
+    private void Apply(Entry entry)
+    {
+        foreach (var replica in _replicas)
+        {
+            replica.Apply(replica.AppliedUpTo.Next, replica == _replicas[^1] ? Bundle(entry) : entry, null);
+        }
+    }
 
     private ReplicatedMachine Create(int changeBytes)
     {
-        var machine = new ReplicatedMachine(_plan.Machine, _plan.Settings, _plan.Id, new CompositeLanguage(), _builds);
+        ICompositeLanguage language = changeBytes > 0 ? new CompositeLanguage() : new OrderingLanguage();
+        var machine = new ReplicatedMachine(_plan.Machine, _plan.Settings, _plan.Id, language, _builds);
         machine.Writes.Changes = changeBytes > 0 ? new ChangeHistory(changeBytes) : null;
         return machine;
     }

@@ -60,6 +60,9 @@ internal sealed class MovingStore(Random random, Plan composition, IBuilds? buil
 
     public Plan GatewayPlan { get; set; } = composition;
 
+    /// <summary>Whether calls allow tentative steps; null if each second one does.</summary>
+    public bool? AllowsTentative { get; set; }
+
     public bool IsEmpty => false;
 
     private bool IsQuiet => _underWay.Count == 0 && !Groups.Any(static group => group.Leader.Pending.Any());
@@ -74,14 +77,21 @@ internal sealed class MovingStore(Random random, Plan composition, IBuilds? buil
     /// <summary>Sends a call once. The check gets its answer, unless a move has made it void.</summary>
     public void Call(string operation, object arguments, Action<Outcome>? check = null)
     {
-        var plan = GatewayPlan.Operations.Single(known => known.Name == operation);
-        Assert.True(ArgumentBinder.TryBind(plan.Parameters, JsonSerializer.SerializeToUtf8Bytes(arguments), out var values, out _));
-        var run = new PlanRun(plan, values, this);
-        var id = Send(run.Call.Destinations, run.Call.Program, run.Call.Destinations, isTentative: random.Next(2) == 0);
+        var run = Bind(operation, arguments);
+        var id = Send(run.Call.Destinations, run.Call.Program, run.Call.Destinations, AllowsTentative ?? random.Next(2) == 0);
         if (check is not null)
         {
             _awaited.Add((run, id, check));
         }
+    }
+
+    public OperationPlan FindPlan(string operation) => GatewayPlan.Operations.Single(known => known.Name == operation);
+
+    public PlanRun Bind(string operation, object arguments)
+    {
+        var plan = FindPlan(operation);
+        Assert.True(ArgumentBinder.TryBind(plan.Parameters, JsonSerializer.SerializeToUtf8Bytes(arguments), out var values, out _));
+        return new PlanRun(plan, values, this);
     }
 
     public void Move(GroupId home, string from, string? to, GroupId into)
@@ -93,6 +103,9 @@ internal sealed class MovingStore(Random random, Plan composition, IBuilds? buil
             Send(both, TransferPrograms.Move(home, from, to, Array.IndexOf(both, source), into, source), [source], isTentative: false);
         }
     }
+
+    /// <summary>The commands that are under way never arrive. Their groups hear of the calls from each other.</summary>
+    public void LoseCalls() => _underWay.Clear();
 
     /// <summary>Has a group execute a command at once.</summary>
     public void Submit(FollowedGroup group, byte[] invocation)

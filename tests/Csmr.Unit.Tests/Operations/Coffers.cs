@@ -135,3 +135,18 @@ public static class FeeOperations
     public static decimal PayFee(OperationContext context, [Home] Coffer payer, [FixedKey("bank")] Strongbox bank) =>
         payer.Add(bank.Fees - bank.Charge(context.For(bank)));
 }
+
+[Entity]
+public sealed class TipJar
+{
+    public int Coins { get; private set; }
+
+    public int Drop() => ++Coins;
+}
+
+[Operations("tips")]
+public static class TipOperations
+{
+    /// <summary>The answer tells whether the jar was stored.</summary>
+    public static decimal Tip([Home] Coffer payer, [FixedKey("jar")] TipJar jar) => payer.Add(Coffer.Opening - jar.Drop() - payer.Balance);
+}

@@ -30,14 +30,17 @@ internal sealed class OperationWalk
 
     private readonly Random _random;
     private readonly MovingStore _store;
+    private readonly int _entriesAfterAct;
     private readonly Dictionary<string, Coffer> _plain = Keys.ToDictionary(static key => key, static _ => new Coffer());
     private readonly Dictionary<string, int> _reminders = Keys.ToDictionary(static key => key, static _ => 0);
     private readonly Dictionary<int, (Func<decimal> Run, decimal Result)> _done = [];
 
-    public OperationWalk(int seed)
+    /// <summary>A calm walk has few calls at a time, and all allow tentative steps. So both groups often run a method (OP9).</summary>
+    public OperationWalk(int seed, bool isCalm = false)
     {
         _random = new Random(seed);
-        _store = new MovingStore(_random, Plan);
+        _store = new MovingStore(_random, Plan) { AllowsTentative = isCalm ? true : null };
+        _entriesAfterAct = isCalm ? 2 : 0;
     }
 
     public static Plan Plan { get; } = ManifestCompiler
@@ -55,7 +58,12 @@ internal sealed class OperationWalk
     {
         for (var step = 0; step < steps; step++)
         {
-            Act(_random.Next(movesKeys ? 100 : 98));
+            var choice = _random.Next(movesKeys ? 100 : 98);
+            Act(choice);
+            for (var entries = 0; choice < 15 && entries < _entriesAfterAct; entries++)
+            {
+                _store.Step();
+            }
         }
 
         _store.Settle();

@@ -17,6 +17,14 @@ public sealed class OperationWalkTests
     public void Operations_WhileKeysMove_AgreeWithPlainObjects() => RunWithMoves(Enumerable.Range(100, 12));
 
     [Fact]
+    public void Operations_ThatSeldomMeet_AgreeWithPlainObjects() => RunWithMoves(Enumerable.Range(200, 16), isCalm: true);
+
+    [Fact]
+    [Trait("Long", "seeds")]
+    public void Operations_ThatSeldomMeet_WithFurtherSeeds_AgreeWithPlainObjects() =>
+        RunWithMoves(FurtherSeeds.After(216, seeds: 200), isCalm: true);
+
+    [Fact]
     [Trait("Long", "seeds")]
     public void Operations_WithFurtherSeeds_AgreeWithPlainObjects() => RunWithMoves(FurtherSeeds.After(112, seeds: 300));
 
@@ -31,16 +39,16 @@ public sealed class OperationWalkTests
         Assert.Equal("entity.too-large", store.Execute("fill-all", new { all, bytes = 1 }).Code);
     }
 
-    private static void RunWithMoves(IEnumerable<int> seeds)
+    private static void RunWithMoves(IEnumerable<int> seeds, bool isCalm = false)
     {
-        var walks = Run(seeds, movesKeys: true);
+        var walks = Run(seeds, movesKeys: true, isCalm);
         Assert.InRange(walks.Count(static walk => walk.HasMovedKeys), walks.Length / 2, walks.Length);
         Assert.InRange(walks.Sum(static walk => walk.Done), 15 * walks.Length, int.MaxValue);
     }
 
-    private static OperationWalk[] Run(IEnumerable<int> seeds, bool movesKeys) => FurtherSeeds.Run(seeds, seed =>
+    private static OperationWalk[] Run(IEnumerable<int> seeds, bool movesKeys, bool isCalm = false) => FurtherSeeds.Run(seeds, seed =>
     {
-        var walk = new OperationWalk(seed);
+        var walk = new OperationWalk(seed, isCalm);
         walk.Run(steps: 250, movesKeys);
         return walk;
     });
