@@ -5,4 +5,15 @@ internal interface IIndexedStateMachine
 {
     /// <summary>Whether a call of the operation would wait. Replicas differ in this, so no log entry may ask it.</summary>
     bool IsBuilding(string operation);
+
+    /// <summary>Marks this moment, and notes the changes of the indexes from now on. It changes no replicated state.</summary>
+    IndexMark MarkIndexes();
+
+    /// <summary>Whether a query has had its present answer at each moment since a mark. False if the machine cannot tell.</summary>
+    bool HasKeptAnswer(Invocation query, IndexMark since);
 }
+
+/// <summary>A moment of a machine's indexes.</summary>
+/// <param name="Notes">The machine's list of changes.</param>
+/// <param name="Count">The length of that list at the moment.</param>
+internal readonly record struct IndexMark(object Notes, int Count);

@@ -1,6 +1,4 @@
 using Csmr.Composition.Plans;
-using Csmr.Composition.Programs;
-using Csmr.Grains.Replicas;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;
 
@@ -112,18 +110,10 @@ internal sealed class AtomicCall(Call call, IGroups groups, ClockSuggestions clo
 
         foreach (var settled in MulticastCall.ReadResults(outcome).Where(settled => !Run.HasEnded(settled.Step)))
         {
-            var (step, answer, program) = (Run.Call.PlanSteps[settled.Step], settled.Result.Outcome, Run.Call.Program);
-            Run.Settle(settled.Step, CompositeLanguage.ToEnd(settled.Result), result.IsKept ? result.Location.Group : null);
-            call.Add(step, settled.Slot, answer, result);
+            call.Settle(settled, result);
             if (result.IsReplayed)
             {
-                call.CheckLease(step, answer, groups.FindTimeMs(result.Location.Group));
-            }
-
-            if (call.Try is not null && answer is not null
-                && CompositeLanguage.PackPreview(new ProgramRun(program), settled.Step) is { } touched)
-            {
-                call.Try.NoteAtomic(Run.Call.Destinations[program.Steps[settled.Step].Group], settled.Slot, touched);
+                call.CheckLease(Run.Call.PlanSteps[settled.Step], settled.Result.Outcome, groups.FindTimeMs(result.Location.Group));
             }
         }
 

@@ -1,5 +1,8 @@
 using Csmr.Composition.Plans;
+using Csmr.Composition.Programs;
+using Csmr.Grains.Replicas;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Multicast;
 
 namespace Csmr.Calls;
 
@@ -110,6 +113,19 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
             _replays += result.IsReplayed ? 1 : 0;
             HasEffects |= !IsHarmless(operation);
             Try?.NoteUpdate(operation, outcome);
+        }
+    }
+
+    /// <summary>A step of an atomic call has ended at its group.</summary>
+    public void Settle(in SettledStep settled, in GroupResult result)
+    {
+        var (sent, answer) = (Run.Call, settled.Result.Outcome);
+        Run.Settle(settled.Step, CompositeLanguage.ToEnd(settled.Result), result.IsKept ? result.Location.Group : null);
+        Add(sent.PlanSteps[settled.Step], settled.Slot, answer, result);
+        if (Try is not null && answer is not null
+            && CompositeLanguage.PackPreview(new ProgramRun(sent.Program), settled.Step) is { } touched)
+        {
+            Try.NoteAtomic(sent.Destinations[sent.Program.Steps[settled.Step].Group], settled.Slot, touched);
         }
     }
 

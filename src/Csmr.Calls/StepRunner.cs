@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
 using Csmr.Composition.Plans;
+using Csmr.Replication.Multicast;
+using Csmr.Replication.Ports;
 
 namespace Csmr.Calls;
 
@@ -13,14 +15,27 @@ internal sealed class StepRunner(IGroups groups)
     /// <summary>Refuses an atomic call that no group has got, because one of them is overloaded.</summary>
     public CallReply Refuse(Call call, GroupId overloaded)
     {
-        if (!call.Identity.IsRepeatable)
-        {
-            call.Identity = _session.Begin(call.Identity);
-            _session.End(call.Identity.Sequence);
-        }
-
+        GiveNumber(call);
         var result = GroupResult.NotExecuted(NotExecutedReason.Overloaded) with { Location = KeyLocation.ForUnmoved(overloaded) };
         return CallReplies.NotAnswered(call, [result]);
+    }
+
+    /// <summary>Answers a call whose steps were read without the logs (<see cref="SteadyQueries"/>).</summary>
+    public CallReply Answer(Call call, GroupResult[] results)
+    {
+        GiveNumber(call);
+        if (Array.Exists(results, static result => result.Outcome is null))
+        {
+            return CallReplies.NotAnswered(call, [.. results.Where(static result => result.Outcome is null)]);
+        }
+
+        for (var step = 0; step < results.Length; step++)
+        {
+            var result = results[step];
+            call.Settle(new SettledStep(step, StepResult.Of(result.Outcome!), result.Slot), result);
+        }
+
+        return CallReplies.Of(call);
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -70,6 +85,16 @@ internal sealed class StepRunner(IGroups groups)
             {
                 _session.End(call.Identity.Sequence);
             }
+        }
+    }
+
+    // The answer has the id of the request, although no group has got it.
+    private void GiveNumber(Call call)
+    {
+        if (!call.Identity.IsRepeatable)
+        {
+            call.Identity = _session.Begin(call.Identity);
+            _session.End(call.Identity.Sequence);
         }
     }
 }

@@ -29,6 +29,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     private readonly LevelCheck _levels;
     private readonly BuildCheck _builds;
     private readonly IndexCheck _indexes;
+    private readonly IndexReads _indexReads;
     private readonly RoomCheck _room;
     private readonly OfferedPlan _offered;
     private readonly GroupReads _reads;
@@ -57,6 +58,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         _levels = new LevelCheck(groups, level, start, clock);
         _builds = new BuildCheck(groups, clock);
         _indexes = new IndexCheck(groups, clock);
+        _indexReads = new IndexReads(groups, _steps, clock);
         _room = new RoomCheck(groups, clock);
         _offered = new OfferedPlan(plan, groups);
         _reads = new GroupReads(plan);
@@ -169,7 +171,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         }
 
         var reply = (_builds.IsNeeded ? await _builds.RefuseAsync(call) : null)
-            ?? (_indexes.IsNeeded(call.Plan) ? await _indexes.RefuseAsync(call) : null)
+            ?? (_indexes.IsNeeded(call.Plan) ? await _indexReads.TryReadAsync(call) ?? await _indexes.RefuseAsync(call) : null)
             ?? (KnownShortage.MayExist ? await _room.RefuseAsync(call) : null)
             ?? await _steps.RunAsync(call);
         Workers.Note(call, request.Worker);

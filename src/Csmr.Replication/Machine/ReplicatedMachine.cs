@@ -115,6 +115,8 @@ public sealed class ReplicatedMachine
 
     internal Executor Executor => _executor;
 
+    private SteadyReads SteadyReads => field ??= new SteadyReads(_executor);
+
     internal IEnumerable<SavedState> UndecidedSteps => _multicast.Pending.SelectMany(static call => call.Images);
 
     /// <summary>
@@ -215,6 +217,12 @@ public sealed class ReplicatedMachine
                 var page = _executor.ReadChanges(changes, _multicast.Pending.Where(static call => call.Images.Count > 0),
                     _multicast.Moving);
                 CommandBatch.WriteReply(new CommandReply(CommandReplyKind.Executed, AppliedUpTo, page), _writer);
+                continue;
+            }
+
+            if (SteadyRead.Read(packed) is { } steady)
+            {
+                CommandBatch.WriteReply(SteadyReads.Answer(steady, _multicast, last), _writer);
                 continue;
             }
 

@@ -138,6 +138,10 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public bool IsBuilding(string operation) => Queries.IsBuilding(operation);
 
+    public IndexMark MarkIndexes() => Queries.Mark();
+
+    public bool HasKeptAnswer(Invocation query, IndexMark since) => Queries.HasKeptAnswer(query, since);
+
     public IEnumerable<Invocation> FindDue(long nowMs) => _store.LaterCalls.FindDue(nowMs)
         .Select(static due => new Invocation(StateOperations.RunLaterCall, [Value.Of(due.Key), Value.Of(due.Id)]));
 

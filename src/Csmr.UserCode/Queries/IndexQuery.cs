@@ -10,12 +10,41 @@ internal sealed class IndexQuery(IndexOperations operations, EntryTree entries, 
     private byte[] _prefix = [];
     private int _from;
     private int _to = int.MaxValue;
+
+    // The same range as bytes. Without an end, it has all entries behind the first.
+    private byte[] _first = [];
+    private byte[]? _end;
     private Outcome? _refusal;
+
+    private bool IsPage => call.Operation.Name == operations.Find.Name;
+
+    private bool IsDescending => call["descending"] == Value.Of(true);
+
+    private long Limit => call.Limit(IndexOperations.LimitMax) ?? KeyLists.LimitDefault;
 
     public Outcome Answer()
     {
         Filter();
-        return _refusal ?? (call.Operation.Name == operations.Find.Name ? Find() : Outcome.Done(Value.Of(Math.Max(0, _to - _from))));
+        return _refusal ?? (IsPage ? List() : Outcome.Done(Value.Of(Math.Max(0, _to - _from))));
+    }
+
+    /// <summary>
+    /// Whether the answer might differ with or without one of some entries. A page depends on the first entry behind it, too.
+    /// </summary>
+    public bool DependsOn(IEnumerable<byte[]> changed)
+    {
+        Filter();
+        return _refusal is null && changed.Any(entry => IsInRange(entry) && !IsBehindPage(entry));
+    }
+
+    private bool IsInRange(ReadOnlySpan<byte> entry) =>
+        entry.SequenceCompareTo(_first) >= 0 && (_end is null || entry.SequenceCompareTo(_end) < 0);
+
+    // More entries than the limit stand in front of it. In a descending page, one fewer is counted, because the index may have the entry.
+    private bool IsBehindPage(ReadOnlySpan<byte> entry)
+    {
+        var below = entries.CountBelow(entry);
+        return IsPage && (IsDescending ? _to - below - 1 : below - _from) > Limit;
     }
 
     private void Filter()
@@ -41,23 +70,23 @@ internal sealed class IndexQuery(IndexOperations operations, EntryTree entries, 
             BeginAt([isNull.AsBool() ? SortKeys.Null : SortKeys.NotNull]);
             EndAt([isNull.AsBool() ? SortKeys.NotNull : SortKeys.Behind]);
         }
+
+        if (IsPage && _refusal is null && call.TextOrNull("after") is { } after)
+        {
+            BeginBehind(after);
+        }
     }
 
-    private Outcome Find()
+    private void BeginBehind(string after)
     {
-        var isDescending = call["descending"] == Value.Of(true);
-        if (call.TextOrNull("after") is not { } after)
-        {
-            return List(isDescending);
-        }
-
         if (!IndexOperations.IsCursor(after) || !after.StartsWith(operations.Index.Stamp, StringComparison.Ordinal))
         {
-            return Outcome.Refused(IndexOperations.OtherCursor.Code, IndexOperations.OtherCursor.Summary);
+            _refusal = Outcome.Refused(IndexOperations.OtherCursor.Code, IndexOperations.OtherCursor.Summary);
+            return;
         }
 
         var position = Convert.FromHexString(after.AsSpan(operations.Index.Stamp.Length));
-        if (isDescending)
+        if (IsDescending)
         {
             EndAt(position);
         }
@@ -65,17 +94,15 @@ internal sealed class IndexQuery(IndexOperations operations, EntryTree entries, 
         {
             BeginAt([.. position, SortKeys.Behind]);
         }
-
-        return List(isDescending);
     }
 
-    private Outcome List(bool isDescending)
+    private Outcome List()
     {
-        var limit = Value.Of(call.Limit(IndexOperations.LimitMax) ?? KeyLists.LimitDefault);
+        var limit = Value.Of(Limit);
         var items = new JsonBuilder().BeginList();
         var count = 0;
         string? cursor = null;
-        foreach (var (page, at) in entries.List(_from, _to, isDescending))
+        foreach (var (page, at) in entries.List(_from, _to, IsDescending))
         {
             var entry = new IndexEntry(page[at]);
             if (KeyLists.IsFull(count, limit, items.Length + entry.Values.Length))
@@ -120,7 +147,21 @@ internal sealed class IndexQuery(IndexOperations operations, EntryTree entries, 
         return sortKey.ToArray();
     }
 
-    private void BeginAt(ReadOnlySpan<byte> bound) => _from = Math.Max(_from, entries.CountBelow([.. _prefix, .. bound]));
+    private void BeginAt(ReadOnlySpan<byte> bound)
+    {
+        byte[] first = [.. _prefix, .. bound];
+        if (first.SequenceCompareTo(_first) > 0)
+        {
+            (_first, _from) = (first, entries.CountBelow(first));
+        }
+    }
 
-    private void EndAt(ReadOnlySpan<byte> bound) => _to = Math.Min(_to, entries.CountBelow([.. _prefix, .. bound]));
+    private void EndAt(ReadOnlySpan<byte> bound)
+    {
+        byte[] end = [.. _prefix, .. bound];
+        if (_end is null || end.SequenceCompareTo(_end) < 0)
+        {
+            (_end, _to) = (end, entries.CountBelow(end));
+        }
+    }
 }

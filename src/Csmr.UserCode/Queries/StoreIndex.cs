@@ -43,7 +43,7 @@ internal sealed class StoreIndex(DeclaredIndex declared, EntryTree entries)
     }
 
     /// <inheritdoc cref="IKvObserver.Replace"/>
-    public void Replace(string key, ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
+    public void Replace(string key, ReadOnlySpan<byte> before, ReadOnlySpan<byte> after, IndexChanges changes)
     {
         _before.Scan(before);
         _after.Scan(after);
@@ -54,6 +54,8 @@ internal sealed class StoreIndex(DeclaredIndex declared, EntryTree entries)
 
         var removed = _before.Make(key, before);
         var added = _after.Make(key, after);
+        changes.Note(this, removed);
+        changes.Note(this, added);
         if (_missed is null || !TryLeaveToBuilder(removed, added))
         {
             entries.Replace(removed, added);

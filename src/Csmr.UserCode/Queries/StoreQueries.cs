@@ -10,6 +10,7 @@ internal sealed class StoreQueries : IKvObserver
     private readonly EntityQueries _queries;
     private readonly KvMachine _states;
     private readonly StoreIndex[] _indexes;
+    private readonly IndexChanges _changes = new();
 
     public StoreQueries(EntityQueries queries, KvMachine states, StoreQueries? original)
     {
@@ -30,11 +31,20 @@ internal sealed class StoreQueries : IKvObserver
     /// <inheritdoc cref="IIndexedStateMachine.IsBuilding"/>
     public bool IsBuilding(string operation) => _queries.FindIndex(operation) is { } at && _indexes[at].IsBuilding;
 
+    /// <inheritdoc cref="IIndexedStateMachine.MarkIndexes"/>
+    public IndexMark Mark() => _changes.Mark();
+
+    /// <inheritdoc cref="IIndexedStateMachine.HasKeptAnswer"/>
+    public bool HasKeptAnswer(Invocation query, IndexMark since) =>
+        _queries.FindIndex(query.Operation.Name) is { } at
+        && _changes.List(_indexes[at], since) is { } changed
+        && !new IndexQuery(_queries.Indexes[at], _indexes[at].WaitForEntries(), query).DependsOn(changed);
+
     public void Replace(string key, ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
     {
         foreach (var index in _indexes)
         {
-            index.Replace(key, before, after);
+            index.Replace(key, before, after, _changes);
         }
     }
 

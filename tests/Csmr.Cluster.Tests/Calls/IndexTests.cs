@@ -57,6 +57,44 @@ public sealed class IndexTests
         await Task.WhenAll(cluster.Plan.Groups.Select(group => cluster.UntilEqualAsync(group.Id.Name, 3)));
     }
 
+    /// <summary>IX5.</summary>
+    [Fact]
+    public async Task Queries_OfPartitions_WriteNothingToTheLogs_AndFailIfAGroupIsDown()
+    {
+        const string Manifest = """
+            apiVersion: csmr/v3
+            kind: Composition
+            metadata: {name: race}
+            nodes: [n1, n2, n3]
+            services:
+              runners: {machine: runner, partitions: {hash: {groups: 2} } }
+            expose: [runners]
+            """;
+        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Manifest, new EntityType(typeof(Runner))));
+        await FinishAsync(cluster, "fedcba");
+        Assert.Equal("fedcba", await KeysAsync(cluster, "find-runner-by-seconds"));
+        var before = await CountEntriesAsync();
+
+        for (var query = 0; query < 50; query++)
+        {
+            Assert.Equal("fedcba", await KeysAsync(cluster, "find-runner-by-seconds"));
+        }
+
+        // A new leader would write an entry, too.
+        Assert.InRange(await CountEntriesAsync() - before, 0, 10);
+        await FinishAsync(cluster, "abcdef");
+        Assert.Equal("abcdef", await KeysAsync(cluster, "find-runner-by-seconds"));
+
+        await Task.WhenAll(cluster.Plan.Nodes.Take(2).Select(cluster.KillSiloAsync));
+        Assert.Equal(CallStatus.Unavailable, (await cluster.CallAsync("find-runner-by-seconds", "{}", timeoutMs: 300)).Status);
+
+        async Task<long> CountEntriesAsync()
+        {
+            var groups = await Task.WhenAll(cluster.Plan.Groups.Select(group => cluster.View.GetGroupAsync(group.Id)));
+            return groups.Sum(static group => group!.Replicas.Max(static replica => replica.Status!.LastSlot));
+        }
+    }
+
     private static async Task MoveAndRestoreAsync(SiloCluster cluster)
     {
         var checkpoints = cluster.ServicesOf("gateway").GetRequiredService<IClusterCheckpoints>();
