@@ -81,20 +81,27 @@ public sealed class CsmrSystem : ILoadSystem
         Action<string> log,
         Place? place = null,
         string apiVersion = "csmr/v1",
-        CancellationToken cancellationToken = default) => StartAsync(composition, log, place, place, apiVersion, cancellationToken);
+        CancellationToken cancellationToken = default) =>
+        StartAsync(composition, log, place, place, apiVersion, hasMetrics: false, cancellationToken);
 
     /// <summary>Starts a cluster of <c>csmr/v3</c> whose gateway has a place of its own.</summary>
     public static Task<CsmrSystem> StartWithGatewayAsync(
         string composition, Action<string> log, Place gateway, CancellationToken cancellationToken) =>
-        StartAsync(composition, log, replicas: null, gateway, "csmr/v3", cancellationToken);
+        StartAsync(composition, log, replicas: null, gateway, "csmr/v3", hasMetrics: false, cancellationToken);
+
+    /// <summary>Starts a cluster of <c>csmr/v3</c> whose replicas serve their metrics.</summary>
+    public static Task<CsmrSystem> StartWithMetricsAsync(string composition, Action<string> log, CancellationToken cancellationToken) =>
+        StartAsync(composition, log, replicas: null, gateway: null, "csmr/v3", hasMetrics: true, cancellationToken);
 
     private static async Task<CsmrSystem> StartAsync(
-        string composition, Action<string> log, Place? replicas, Place? gateway, string apiVersion, CancellationToken cancellationToken)
+        string composition, Action<string> log, Place? replicas, Place? gateway, string apiVersion, bool hasMetrics,
+        CancellationToken cancellationToken)
     {
         var options = new ServerClusterOptions
         {
             Gateways = 1,
             IsArchived = false,
+            ReplicasServeHttp = hasMetrics,
             SnapshotJournalMib = 64,
             Log = log,
             Manifest = nodes => $$"""

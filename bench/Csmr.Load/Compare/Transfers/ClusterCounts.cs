@@ -11,8 +11,8 @@ internal readonly record struct ClusterCounts(double Entries, double Messages, d
 {
     public static async Task<ClusterCounts> ReadAsync(ServerCluster cluster)
     {
-        var metrics = new Uri("/metrics", UriKind.Relative);
-        var pages = await Task.WhenAll(cluster.Members.Select(member => member.Process!.Http.GetStringAsync(metrics)));
+        var pages = await Task.WhenAll(
+            cluster.Members.Select(member => member.Process!.Http.GetStringAsync(new Uri(member.Url!, "/metrics"))));
         string[] lines = [.. pages.SelectMany(static page => page.Split('\n'))];
         return new ClusterCounts(
             Sum("csmr_replica_chosen_slot") / cluster.Replicas.Count, Sum("csmr_peer_messages_total"), Sum("csmr_wal_sync_duration_seconds_count"));

@@ -50,7 +50,7 @@ internal sealed class TransferFigures(Contest contest, Results results, Action<s
     }
 
     private Task<CsmrSystem> StartAsync(int groups) =>
-        CsmrSystem.StartAsync(CsmrBank.GetComposition(groups), log, apiVersion: "csmr/v3", cancellationToken: cancellation);
+        CsmrSystem.StartWithMetricsAsync(CsmrBank.GetComposition(groups), log, cancellation);
 
     private async Task<string> CountAsync(Side side, Load load, int clients)
     {
