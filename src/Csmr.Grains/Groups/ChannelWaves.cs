@@ -32,7 +32,7 @@ internal sealed class ChannelWaves(TimeProvider clock)
     private const int FewMessages = 12;
     private const int BundleBytesMax = 256 << 10;
 
-    // A wave waits so long for a sender to pack, and for a receiver to answer.
+    // A wave waits at most so long for its receivers.
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(5);
 
@@ -130,7 +130,11 @@ internal sealed class ChannelWaves(TimeProvider clock)
 
     private async Task RunAsync(Wave wave)
     {
-        await wave.Packed.Task.WaitAsync(Patience, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!wave.Packed.Task.IsCompleted)
+        {
+            await wave.Packed.Task.WaitAsync(FindSlow(), clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         Wave next;
         IChannelReceiver[] awaited;
         lock (_lock)
@@ -161,15 +165,24 @@ internal sealed class ChannelWaves(TimeProvider clock)
     /// </summary>
     private IChannelReceiver[] ChooseAwaited(List<ChannelBatch> batches)
     {
-        if (batches.Sum(static batch => batch.Messages) < FewMessages || _durations.Count == 0)
+        if (batches.Sum(static batch => batch.Messages) < FewMessages)
         {
             return [];
         }
 
-        var usual = _durations.Values.Order().ElementAt((_durations.Count - 1) / 2);
-        var slow = usual < Patience / 2 ? (2 * usual) + Margin : Patience;
+        var slow = FindSlow();
         var quick = batches.FindAll(batch => _durations.GetValueOrDefault(batch.To, TimeSpan.MaxValue) <= slow);
         return quick.Sum(static batch => batch.Messages) < FewMessages ? [] : [.. quick.Select(static batch => batch.To).Distinct()];
+    }
+
+    /// <summary>Finds the time after which a sender that packs, or a receiver, is much slower than most deliveries.</summary>
+    private TimeSpan FindSlow()
+    {
+        lock (_lock)
+        {
+            var usual = _durations.Values.Order().ElementAtOrDefault((_durations.Count - 1) / 2);
+            return usual < (Patience - Margin) / 2 ? (2 * usual) + Margin : Patience;
+        }
     }
 
     private sealed class Wave

@@ -20,9 +20,6 @@ internal sealed partial class RequestQueue(
     TimeProvider clock,
     bool isRead)
 {
-    // After a batch was sent, requests gather for twice as long as the last one took: for this time at least, and for AwaitedMax at most.
-    private static readonly TimeSpan GatherMin = TimeSpan.FromMilliseconds(5);
-
     // Other queues do not wait for a batch that takes longer: its group may have no leader.
     private static readonly TimeSpan AwaitedMax = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan OverloadPause = TimeSpan.FromMilliseconds(50);
@@ -44,9 +41,8 @@ internal sealed partial class RequestQueue(
 
     // Batches that have returned, to be used again.
     private readonly Stack<SentBatch> _free = [];
+    private readonly GatherTime _gathering = new(clock, AwaitedMax);
     private long _waitingBytes;
-    private long _sentAt;
-    private TimeSpan _gatherTime = GatherMin;
     private volatile bool _hasManyResults;
     private bool _isStarting;
 
@@ -166,7 +162,7 @@ internal sealed partial class RequestQueue(
     private bool MaySend() =>
         _waiting.Count >= options.BatchCommandsMax
         || _waitingBytes >= _max.Bytes
-        || clock.GetElapsedTime(_sentAt) >= _gatherTime
+        || _gathering.IsOver
         || scheduler.MayBegin(this, _waiting.Count);
 
     private bool TryFill(SentBatch batch, bool isFirst)
@@ -178,8 +174,7 @@ internal sealed partial class RequestQueue(
             _isStarting &= !isFirst;
             if (!isFirst)
             {
-                var took = clock.GetElapsedTime(batch.BegunAt);
-                _gatherTime = TimeSpan.FromTicks(Math.Clamp(2 * took.Ticks, GatherMin.Ticks, AwaitedMax.Ticks));
+                _gathering.NoteReturned(batch.BegunAt);
             }
 
             var mayTake = isFirst || (!_isStarting && MaySend());
@@ -207,7 +202,7 @@ internal sealed partial class RequestQueue(
             }
             else
             {
-                batch.BegunAt = _sentAt = clock.GetTimestamp();
+                batch.BegunAt = _gathering.Begin();
                 batch.SetAwaited(requests.Count);
                 scheduler.Begin(requests.Count);
             }
@@ -253,7 +248,7 @@ internal sealed partial class RequestQueue(
         var sending = default(KnownLeader.Sending);
         try
         {
-            var packed = Pack(batch);
+            var packed = isRead ? batch.PackReads() : batch.PackCommands(time.NowMs, _hasManyResults);
             using var span = !CallTrace.IsOn ? null : CallTrace.StartTry(group, requests.Select(static request => request.Trace), isRead);
             batch.AskedAt = clock.GetTimestamp();
             sending = leader.Begin(packed.Length);
@@ -362,23 +357,4 @@ internal sealed partial class RequestQueue(
     }
 
     private void MarkReturned(List<PendingRequest> requests, bool isCertain) => requests.ForEach(request => request.MarkReturned(isCertain || isRead));
-
-    private byte[] Pack(SentBatch batch)
-    {
-        if (isRead)
-        {
-            batch.Reads.Clear();
-            batch.Requests.ForEach(request => batch.Reads.Add(request.Command.Invocation));
-            CommandBatch.WriteReads(batch.Reads, batch.Writer);
-        }
-        else
-        {
-            batch.Commands.Clear();
-            var nowMs = time.NowMs;
-            batch.Requests.ForEach(request => batch.Commands.Add(request.Stamp(nowMs, _hasManyResults)));
-            CommandBatch.Write(batch.Commands, batch.Writer);
-        }
-
-        return batch.Writer.ToArray();
-    }
 }

@@ -5,6 +5,9 @@ namespace Csmr.Grains.Groups;
 /// <summary>One batch on its way to a leader, with the buffers that packing it needs.</summary>
 internal sealed class SentBatch(RequestQueue queue)
 {
+    private readonly List<Command> _commands = [];
+    private readonly List<ReadOnlyMemory<byte>> _reads = [];
+    private readonly WireWriter _writer = new(1024);
     private int _awaited;
 
     /// <summary>Its queue.</summary>
@@ -19,14 +22,21 @@ internal sealed class SentBatch(RequestQueue queue)
     /// <summary>The timestamp at which the leader was asked; far ahead while no answer is awaited.</summary>
     public long AskedAt { get; set; }
 
-    /// <summary>The commands to pack.</summary>
-    public List<Command> Commands { get; } = [];
+    public byte[] PackReads()
+    {
+        _reads.Clear();
+        Requests.ForEach(request => _reads.Add(request.Command.Invocation));
+        CommandBatch.WriteReads(_reads, _writer);
+        return _writer.ToArray();
+    }
 
-    /// <summary>The reads to pack.</summary>
-    public List<ReadOnlyMemory<byte>> Reads { get; } = [];
-
-    /// <summary>Packs them.</summary>
-    public WireWriter Writer { get; } = new(1024);
+    public byte[] PackCommands(long nowMs, bool hasManyResults)
+    {
+        _commands.Clear();
+        Requests.ForEach(request => _commands.Add(request.Stamp(nowMs, hasManyResults)));
+        CommandBatch.Write(_commands, _writer);
+        return _writer.ToArray();
+    }
 
     /// <summary>The batch is sent, and other queues wait until its requests have returned.</summary>
     /// <param name="requests">How many they are.</param>

@@ -83,8 +83,8 @@ public sealed class ChannelWaveTests
         var held = await SendAsync(_other, 1);
         Assert.Empty(_other.Sizes);
 
-        _clock.Advance(TimeSpan.FromMilliseconds(50));
-        await held.Received.Task;
+        _clock.Advance(TimeSpan.FromMilliseconds(5));
+        await held.Received.Task.WaitAsync(Until.Limit);
         await DeliverAsync(_other);
 
         var late = new ChannelBatch(_one, [], 1);

@@ -12,7 +12,7 @@ public sealed class ClockSuggestionsTests
     {
         var clocks = new ClockSuggestions();
         long[] suggested = [clocks.Next(TimeMs), clocks.Next(TimeMs), clocks.Next(TimeMs - 3), clocks.Next(TimeMs + 1)];
-        Assert.Equal([TimeMs * 1_000, (TimeMs * 1_000) + 1, (TimeMs * 1_000) + 2, (TimeMs + 1) * 1_000], suggested);
+        Assert.Equal([TimeMs * 1_000, (TimeMs * 1_000) + 8, (TimeMs * 1_000) + 16, (TimeMs + 1) * 1_000], suggested);
     }
 
     /// <summary>The first one goes by the gateway's wall clock, which may be wrong: groups would take none that follows it.</summary>
