@@ -99,12 +99,13 @@ public sealed class WorkflowRepairTests : IAsyncDisposable
                 await context.Service<IKiosks>("kiosks").AddAsync("k", -5);
                 return "card";
             }
-            catch (TaskFailedException declined)
+            catch (TaskFailedException)
             {
                 context.SetCustomStatus("pay in cash");
-                await context.WaitForExternalEvent<bool>("paid");
-                return _isBroken ? throw new FormatException("A defect in the receipt.", declined) : "cash";
             }
+
+            await context.WaitForExternalEvent<bool>("paid");
+            return _isBroken ? throw new FormatException("A defect in the receipt.") : "cash";
         }));
         await UntilAsync(await _rig.StartAsync("Cash", "c"), static one => one.SerializedCustomStatus is not null);
         await _rig.Client.RaiseEventAsync("c", "paid", true, _rig.Cancellation);
