@@ -14,6 +14,6 @@ internal interface IIndexedStateMachine
 }
 
 /// <summary>A moment of a machine's indexes.</summary>
-/// <param name="Notes">The machine's list of changes.</param>
+/// <param name="List">Names the machine's list of changes. It keeps no memory alive.</param>
 /// <param name="Count">The length of that list at the moment.</param>
-internal readonly record struct IndexMark(object Notes, int Count);
+internal readonly record struct IndexMark(object List, int Count);

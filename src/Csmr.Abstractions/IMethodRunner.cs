@@ -3,7 +3,7 @@ namespace Csmr;
 /// <summary>A machine of entities that can run a method over several entities without its own state (OP9).</summary>
 internal interface IMethodRunner
 {
-    /// <summary>The steps that run such methods. They include those whose home is an entity of another class.</summary>
+    /// <summary>The steps that run such methods.</summary>
     MachineDefinition Methods { get; }
 
     /// <summary>Runs a method, and stores nothing. No state of this machine and no slot or time of its group decides the outcome.</summary>

@@ -12,7 +12,7 @@ public static class ProgramAssemblies
             .Where(static path => !Libraries.HasSharedName(Path.GetFileNameWithoutExtension(path)) && File.Exists(path))
             .Where(static path => Build.ReadReferences(path).Any(static name => name is "Csmr.Entities" or "Csmr.Abstractions"))
             .Select(static path => Assembly.Load(AssemblyName.GetAssemblyName(path)))
-            .Union(Assembly.GetEntryAssembly() is { } entry ? [entry] : []),
+            .UnionBy(Assembly.GetEntryAssembly() is { } entry ? [entry] : [], static assembly => assembly.FullName),
     ]);
 
     /// <summary>The compiler drops references that the code does not use, so the list of the runtime is read.</summary>

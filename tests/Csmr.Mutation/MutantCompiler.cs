@@ -112,6 +112,7 @@ public sealed class MutantCompiler
     /// <summary>The framework and the product's other assemblies.</summary>
     private IEnumerable<MetadataReference> References() => LoadableAssemblies.Where(name => name != _name
         && (name is "YamlDotNet" or "Cronos" or "Mono.Cecil" or "Mono.Cecil.Rocks" or "netstandard"
+            or "Google.Protobuf" or "Grpc.Core.Api" or "Microsoft.DurableTask.Grpc" or "Microsoft.Extensions.Logging.Abstractions"
             || name.StartsWith("System", StringComparison.Ordinal)
             || name.StartsWith("Csmr.", StringComparison.Ordinal)));
 }

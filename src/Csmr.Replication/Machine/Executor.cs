@@ -55,6 +55,8 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
 
     public KeyLocations Locations { get; } = new(self, factory.Create, retentionMs);
 
+    public IStateMachine OwnMachine => _machine;
+
     public IEnumerable<(GroupId OriginalGroup, IStateMachine Machine)> Machines => Locations.Received.Prepend((self, _machine));
 
     /// <summary>Whether a restore has replaced the machine's state since the last call.</summary>
@@ -159,7 +161,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         }
     }
 
-    private ApplyContext ToEntry(in ApplyContext at) => factory.Definition.IsEntity ? at with { Group = self, Level = factory.Level } : at;
+    public ApplyContext ToEntry(in ApplyContext at) => factory.Definition.IsEntity ? at with { Group = self, Level = factory.Level } : at;
 
     private Outcome ApplyToHeld(ReadOnlyMemory<byte> packed, Invocation invocation, ApplyContext context) =>
         GetHeld(packed).Execute(invocation, (machine, originalGroup) => Apply(packed, machine, originalGroup, invocation, context));
@@ -194,7 +196,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         return DescribeFault(operation, exception);
     }
 
-    private Outcome DescribeFault(string operation, Exception exception) => Outcome.Fault(
+    public Outcome DescribeFault(string operation, Exception exception) => Outcome.Fault(
         "machine-failed", $"Operation '{operation}' of machine '{factory.Definition.Name}' failed: {exception.GetType().Name}.");
 
     /// <summary>The footprint; nothing if the invocation cannot be executed, everything if the machine cannot tell.</summary>

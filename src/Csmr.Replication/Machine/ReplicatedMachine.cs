@@ -115,7 +115,7 @@ public sealed class ReplicatedMachine
 
     internal Executor Executor => _executor;
 
-    private SteadyReads SteadyReads => field ??= new SteadyReads(_executor);
+    private ReadExecutor Reads => field ??= new ReadExecutor(_executor);
 
     internal IEnumerable<SavedState> UndecidedSteps => _multicast.Pending.SelectMany(static call => call.Images);
 
@@ -199,47 +199,8 @@ public sealed class ReplicatedMachine
         _writer.Clear();
         foreach (var packed in ReceivedBatches.UnpackReads(batch))
         {
-            if (_writer.Length > AnswerBytesMax)
-            {
-                CommandBatch.WriteReply(SendAgain, _writer);
-                continue;
-            }
-
-            if (RequestStatusQuery.TryRead(packed, out var query))
-            {
-                var status = RequestStatusQuery.Answer(_multicast.Requests.Find(query, TimeMs), TimeMs);
-                CommandBatch.WriteReply(new CommandReply(CommandReplyKind.Executed, AppliedUpTo, status), _writer);
-                continue;
-            }
-
-            if (ChangeQuery.Read(packed) is { } changes)
-            {
-                var page = _executor.ReadChanges(changes, _multicast.Pending.Where(static call => call.Images.Count > 0),
-                    _multicast.Moving);
-                CommandBatch.WriteReply(new CommandReply(CommandReplyKind.Executed, AppliedUpTo, page), _writer);
-                continue;
-            }
-
-            if (SteadyRead.Read(packed) is { } steady)
-            {
-                CommandBatch.WriteReply(SteadyReads.Answer(steady, _multicast, last), _writer);
-                continue;
-            }
-
-            if (_multicast.MustBeOrdered(packed) || _executor.IsOutdated(packed, last, nowMs))
-            {
-                CommandBatch.WriteReply(CommandReply.Of(CommandReplyKind.MustBeOrdered), _writer);
-                continue;
-            }
-
-            if (!_executor.ServesKeyOf(packed, out var originalGroup, out var range))
-            {
-                CommandBatch.WriteReply(MovedKeys.MakeReply(originalGroup, range), _writer);
-                continue;
-            }
-
-            var outcome = _executor.Execute(packed, last, isRead: true);
-            CommandBatch.WriteReply(new CommandReply(CommandReplyKind.Executed, AppliedUpTo, outcome), _writer);
+            var reply = _writer.Length > AnswerBytesMax ? SendAgain : Reads.Answer(packed, _multicast, last, nowMs);
+            CommandBatch.WriteReply(reply, _writer);
         }
 
         return _writer.ToArray();

@@ -13,11 +13,14 @@ internal sealed class SharedRuns(Executor executor, StepExecutor steps, CurrentE
     // Larger entities of the home's group stay there. A user marks an entity as the home to keep it from travelling.
     private const int HomeBytesMax = 16 << 10;
 
+    private readonly MethodExecutor _methods = new(executor);
+
     /// <summary>Makes the offer of a group that has executed its tentative steps; null if it has none.</summary>
     public RunOffer? MakeOffer(Composite composite)
     {
         if (executor.Factory.Level < Levels.SharesRuns || composite.Call.Destinations.Count != 2 || !composite.Run.IsUndoable
-            || composite.Run.Method is not { } method || !executor.CanRun(method.Operation) || CountTaken(composite, method) is not { } bytes)
+            || composite.Run.Method is not { } method || !_methods.CanRun(method.Operation)
+                || CountTaken(composite, method) is not { } bytes)
         {
             return null;
         }
@@ -56,7 +59,7 @@ internal sealed class SharedRuns(Executor executor, StepExecutor steps, CurrentE
         // The other group has voted yes with its offer. So the verdict is certain, and the home needs no saved state.
         if (home == composite.Self && composite.Votes[home] == true)
         {
-            Invariant.Require(steps.Execute(composite.Command, method.PackHomeStore(change)).IsDone, "OP4");
+            steps.Execute(composite.Command, method.PackHomeStore(change));
         }
     }
 
@@ -95,6 +98,6 @@ internal sealed class SharedRuns(Executor executor, StepExecutor steps, CurrentE
             Trace = ofHome.Command.Trace,
         };
         var isHome = home == composite.Self;
-        return executor.RunMethod(step.Invocation, ofHome.Offer.Home, agreed, entry.GetContext(composite.Command), isHome, out change);
+        return _methods.Run(step.Invocation, ofHome.Offer.Home, agreed, entry.GetContext(composite.Command), isHome, out change);
     }
 }

@@ -176,7 +176,7 @@ public sealed class EntityType : IStateMachineType, IComparedBuild
     /// <summary>Finds the method over several entities that a step runs.</summary>
     internal OperationMethod? FindStatic(string operation) => _statics.GetValueOrDefault(operation);
 
-    internal JoinedMethods Joined => field ??= new JoinedMethods(Definition.Name, Code.Operations);
+    internal JoinedMethods Joined => field ??= new JoinedMethods(Definition.Name, Code.Operations, Code.Written);
 
     private IEnumerable<OperationDefinition> ReadStatics()
     {

@@ -1,4 +1,6 @@
 using System.Collections.Frozen;
+using System.Reflection;
+using System.Text.RegularExpressions;
 using Csmr.Comparing;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Counting;
@@ -55,8 +57,10 @@ public sealed class OperationCode
 
     internal OperationMethod[] Methods { get; }
 
-    /// <summary>Whether it may run code that is neither checked nor counted.</summary>
-    internal bool TrustsCode => CodeRules.Of(_written) is { TrustedAssemblies: [_, ..] } or { TrustedMembers: [_, ..] };
+    /// <summary>Whether it may run trusted code or a regular expression. No limit of steps ends these.</summary>
+    internal bool HasUncountedCode => CodeRules.Of(_written) is { TrustedAssemblies: [_, ..] } or { TrustedMembers: [_, ..] }
+        || Check.Reached.SelectMany(static facts => facts.Sites)
+            .Any(static site => site.Operand is MethodBase called && called.DeclaringType == typeof(Regex));
 
     /// <summary>Its entities, by their classes in its copy. The first call reads them, because each of them reads this class.</summary>
     internal FrozenDictionary<Type, EntityType> Entities =>

@@ -30,8 +30,9 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
         }
 
         Compare(method, step, home, own, outcome, run);
-        homeChange = run.Changes[0]?.Pack() ?? Value.Null;
-        return PassChanges(run, outcome);
+        var answer = PassChanges(run, outcome);
+        homeChange = answer.IsDone && run.Changes[0] is { } change ? change.Pack() : Value.Null;
+        return answer;
     }
 
     /// <summary>OP6.</summary>

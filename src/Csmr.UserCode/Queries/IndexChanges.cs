@@ -11,12 +11,13 @@ internal sealed class IndexChanges
 
     // Null while nothing is noted.
     private List<(StoreIndex Index, byte[] Entry)>? _notes;
+    private object _name = new();
     private int _bytes;
 
     public IndexMark Mark()
     {
         _notes ??= [];
-        return new IndexMark(_notes, _notes.Count);
+        return new IndexMark(_name, _notes.Count);
     }
 
     public void Note(StoreIndex index, ReadOnlySpan<byte> entry)
@@ -30,14 +31,12 @@ internal sealed class IndexChanges
         _bytes += entry.Length + BytesOfAnItem;
         if (_bytes > BytesMax)
         {
-            // Old marks still refer to the list.
-            _notes.Clear();
-            (_notes, _bytes) = (null, 0);
+            (_notes, _name, _bytes) = (null, new object(), 0);
         }
     }
 
     /// <summary>Lists the entries that an index has got or lost since a mark; null if they are not known.</summary>
-    public IEnumerable<byte[]>? List(StoreIndex index, IndexMark since) => ReferenceEquals(since.Notes, _notes)
-        ? _notes.Skip(since.Count).Where(note => note.Index == index).Select(static note => note.Entry)
+    public IEnumerable<byte[]>? List(StoreIndex index, IndexMark since) => since.List == _name
+        ? _notes?.Skip(since.Count).Where(note => note.Index == index).Select(static note => note.Entry)
         : null;
 }

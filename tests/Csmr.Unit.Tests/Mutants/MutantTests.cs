@@ -55,14 +55,15 @@ public sealed partial class MutantTests
         Assert.All(tests.Distinct(), static one => Assert.Null(Run(one.Project, null, one.Test)));
     }
 
-    // Source generators do not run here. A regular expression is made from its attribute, and the tests write no status.
+    // Source generators do not run here. A regular expression is made from its attribute, and the tests write no status and no log.
     private static string WithoutGenerators(string text) => PartialRegex()
         .Replace(text, """
             Regex ${name}() => System.Attribute.GetCustomAttribute(
                 System.Reflection.MethodBase.GetCurrentMethod()!, typeof(GeneratedRegexAttribute)) is GeneratedRegexAttribute given
                 ? new Regex(given.Pattern, given.Options) : null!;
             """)
-        .Replace(" : JsonSerializerContext;", " { public static JsonSerializerContext? Default => null; }", StringComparison.Ordinal);
+        .Replace(" : JsonSerializerContext;", " { public static JsonSerializerContext? Default => null; }", StringComparison.Ordinal)
+        .Replace("private static partial void Log", "static partial void Log", StringComparison.Ordinal);
 
     [GeneratedRegex(@"partial Regex (?<name>\w+)\(\);", RegexOptions.ExplicitCapture)]
     private static partial Regex PartialRegex();

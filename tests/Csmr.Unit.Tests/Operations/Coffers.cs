@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using System.Text.RegularExpressions;
 using Csmr.Entities;
 
 namespace Csmr.Unit.Tests.Operations;
@@ -136,6 +137,13 @@ public static class FeeOperations
         payer.Add(bank.Fees - bank.Charge(context.For(bank)));
 }
 
+[Operations("trusted-fees")]
+public static class TrustedFeeOperations
+{
+    public static long ChargeBoth(OperationContext context, Strongbox one, Strongbox other) =>
+        one.Charge(context.For(one)) + other.Charge(context.For(other));
+}
+
 [Entity]
 public sealed class TipJar
 {
@@ -147,6 +155,16 @@ public sealed class TipJar
 [Operations("tips")]
 public static class TipOperations
 {
-    /// <summary>The answer tells whether the jar was stored.</summary>
-    public static decimal Tip([Home] Coffer payer, [FixedKey("jar")] TipJar jar) => payer.Add(Coffer.Opening - jar.Drop() - payer.Balance);
+    public static int Pool(TipJar one, TipJar other) => one.Drop() + other.Drop();
+
+    public static int Tip(TipJar one, Coffer other) => one.Drop() + (int)other.Add(1) - Coffer.Opening;
+}
+
+[Operations("labelled-tips")]
+public static partial class LabelledTipOperations
+{
+    public static int PoolLabelled(TipJar one, TipJar other) => Label().Count("tip") * (one.Drop() + other.Drop());
+
+    [GeneratedRegex("^[a-z]+$")]
+    private static partial Regex Label();
 }

@@ -1,6 +1,8 @@
 using System.Text.Json;
 using Csmr.Composition.Compiling;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Multicast;
+using Csmr.Replication.Paxos;
 using Csmr.Services;
 using Csmr.Unit.Tests.Changes;
 using Csmr.UserCode;
@@ -108,28 +110,49 @@ public sealed class SharedRunTests
         Assert.Equal([1, 0], _store.Groups[..2].Select(static group => group.Leader.Faults));
     }
 
-    /// <summary>The class of the fees trusts a library.</summary>
+    /// <summary>A method that hangs stops each group that runs it.</summary>
     [Theory]
-    [InlineData("tip-jar", "tips", "tip", 1)]
-    [InlineData("strongbox", "fees", "pay-fee", 3)]
-    public void Entities_OfTwoClasses_ShareTheRun_UnlessTheyTrustCode(string machine, string operations, string operation, int messages)
+    [InlineData("tip-jar", "tips", "pool", 1)]
+    [InlineData("tip-jar", "tips", "tip", 3)]
+    [InlineData("tip-jar", "labelled-tips", "pool-labelled", 3)]
+    [InlineData("strongbox", "trusted-fees", "charge-both", 3)]
+    public void Method_OfTwoServicesOrWithUncountedCode_RunsInOneGroup(string machine, string operations, string operation, int messages)
     {
         var manifest = $$"""
             apiVersion: csmr/v3
             kind: Composition
             metadata: {name: two}
             services:
-              coffers: {machine: coffer}
-              other: {machine: {{machine}} }
-            expose: [{{operations}}, coffers]
-            changes: [coffers]
+              jars: {machine: {{machine}}, partitions: {hash: {groups: 2} } }
+              other: {machine: coffer}
+            expose: [{{operations}}, jars]
+            changes: [jars]
             """;
         var source = ManifestSources.FromText("two", manifest, static () => [typeof(Coffer).Assembly]);
         var store = new MovingStore(new Random(1), ManifestCompiler.Compile(source, ShippedMachines.Catalog).Plan!) { AllowsTentative = true };
+        var arguments = new { one = KeysOf(0)[0], other = KeysOf(1)[0] };
+        var groups = store.Bind(operation, arguments)
+            .Call.Destinations.Select(id => Array.FindIndex(store.Groups, group => group.Id == id));
+        var other = groups.Single(static group => group != 0);
 
-        Assert.Equal("99", $"{store.Execute(operation, new { payer = "a" }).Fields[0]}");
-        Assert.Equal([messages, 1], CountMessages(store));
-        Assert.Equal("98", $"{store.Execute(operation, new { payer = "a" }).Fields[0]}");
+        Assert.Equal("2", $"{store.Execute(operation, arguments).Fields[0]}");
+        Assert.Equal([messages, 1], [Received(store, 0, other), Received(store, other, 0)]);
+        Assert.Equal("4", $"{store.Execute(operation, arguments).Fields[0]}");
+    }
+
+    [Fact]
+    public void Bundle_IsTakenInItsOrder()
+    {
+        var (sender, receiver) = (_store.Groups[0], _store.Groups[1]);
+        Array.ForEach(KeysOf(0)[..2], from => _store.Call("transfer", new { from, to = KeysOf(1)[0], amount = 1 }));
+        _store.Step(sender);
+        byte[][] batches =
+            [sender.Leader.PackOutgoing(receiver.Id, 0, bytesMax: 1), sender.Leader.PackOutgoing(receiver.Id, 1, bytesMax: 1)];
+        var replies = new List<byte[]>();
+
+        receiver.Leader.Apply(receiver.Leader.AppliedUpTo.Next, new Entry(receiver.TimeMs, [ChannelBundle.Pack(batches)]), replies);
+
+        Assert.Equal([1, 2], ChannelBundle.ReadReceived(Assert.Single(replies), batches.Length));
     }
 
     private static (string Operation, object Arguments) Draw(Random random, int call)
