@@ -40,15 +40,14 @@ public sealed class DrawnWorkflowTests
         await using var rig = new WorkflowRig($"{{turnEventBytes: {turnEventBytes[(seed - 1) % 3]}, leaseSeconds: 3600}}");
         var runner = new ScriptRunner();
         var roots = Enumerable.Range(0, 4).Select(number => new Root(rig, $"{seed}r{number}", Script.Draw(random, $"{seed}r{number}"))).ToList();
-        await rig.StartWorkerAsync(runner.AddTo, RejectAll);
-        var worker = await rig.StartWorkerAsync(runner.AddTo);
         await Task.WhenAll(roots.Select(root => rig.StartAsync(ScriptRunner.Workflow, root.Id, root.Script)));
+        var workers = await StartWorkersAsync();
 
         for (var round = 0; roots.Exists(static root => !root.HasEnded); round++)
         {
             Assert.True(round < RoundsMax, $"seed {seed}: these do not end: {string.Join(", ", roots.Where(static root => !root.HasEnded))}");
             await roots[random.Next(roots.Count)].DisturbAsync(random);
-            worker = random.Next(60) == 0 && round < 400 ? await ReplaceAsync(worker) : worker;
+            workers = random.Next(30) == 0 && round < 400 ? await ReplaceAsync(workers) : workers;
             await rig.PassAsync(Round);
         }
 
@@ -59,10 +58,21 @@ public sealed class DrawnWorkflowTests
 
         Assert.Empty(await rig.Client.GetAllInstancesAsync().ToListAsync(rig.Cancellation));
 
-        async Task<IHostedService> ReplaceAsync(IHostedService leaving)
+        // Events and suspensions pile up before the workers come, so the next turns end in the middle of them.
+        async Task<IHostedService[]> StartWorkersAsync()
         {
-            await leaving.StopAsync(rig.Cancellation);
-            return await rig.StartWorkerAsync(runner.AddTo);
+            foreach (var root in roots)
+            {
+                await root.PileUpAsync(random);
+            }
+
+            return [await rig.StartWorkerAsync(runner.AddTo, RejectAll), await rig.StartWorkerAsync(runner.AddTo)];
+        }
+
+        async Task<IHostedService[]> ReplaceAsync(IHostedService[] leaving)
+        {
+            await Task.WhenAll(leaving.Select(worker => worker.StopAsync(rig.Cancellation)));
+            return await StartWorkersAsync();
         }
     }
 
@@ -110,6 +120,14 @@ public sealed class DrawnWorkflowTests
             {
                 await rig.Client.ResumeInstanceAsync(id, null, rig.Cancellation);
             }
+        }
+
+        public async Task PileUpAsync(Random random)
+        {
+            await RaiseAsync(random.Next(3));
+            await rig.Client.SuspendInstanceAsync(id, null, rig.Cancellation);
+            await RaiseAsync(random.Next(1, 5));
+            await rig.Client.ResumeInstanceAsync(id, null, rig.Cancellation);
         }
 
         public async Task CheckAsync()
