@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -14,6 +15,9 @@ namespace Csmr.Comparing;
 [SuppressMessage("Usage", "MA0015", Justification = "The value is an argument of the user's call, whose name is not known here.")]
 internal sealed class ValueFormat
 {
+    // Each message asks, and the search takes longer than the rest of its sending. The table keeps no old build loaded.
+    private static readonly ConditionalWeakTable<Type, Type> NamingBases = [];
+
     private readonly ConcurrentDictionary<Type, string?> _flaws = new();
 
     /// <summary>Makes the format.</summary>
@@ -47,18 +51,7 @@ internal sealed class ValueFormat
     public JsonSerializerOptions Writing { get; }
 
     /// <summary>Finds the base class that names a class with <see cref="JsonDerivedTypeAttribute"/>; else the class itself.</summary>
-    public static Type FindNamingBase(Type type)
-    {
-        var bases = new List<Type>();
-        for (var above = type.BaseType; above is not null; above = above.BaseType)
-        {
-            bases.Add(above);
-        }
-
-        bases.AddRange(type.GetInterfaces().OrderBy(static one => one.FullName, StringComparer.Ordinal));
-        return bases.Find(one => one.GetCustomAttributes<JsonDerivedTypeAttribute>(inherit: false)
-            .Any(named => named.DerivedType == type && named.TypeDiscriminator is not null)) ?? type;
-    }
+    public static Type FindNamingBase(Type type) => NamingBases.GetValue(type, SearchNamingBase);
 
     /// <summary>The serializer would replace half of a surrogate pair without a word.</summary>
     /// <exception cref="ArgumentException">The text has one.</exception>
@@ -110,6 +103,19 @@ internal sealed class ValueFormat
 
         var loss = ValueComparison.FindLoss(new CopyRules(Contracts), value, copy, declared, $"A {ValueLoss.Name(value.GetType())}");
         return loss is null ? null : throw new ArgumentException(loss.ToString());
+    }
+
+    private static Type SearchNamingBase(Type type)
+    {
+        var bases = new List<Type>();
+        for (var above = type.BaseType; above is not null; above = above.BaseType)
+        {
+            bases.Add(above);
+        }
+
+        bases.AddRange(type.GetInterfaces().OrderBy(static one => one.FullName, StringComparer.Ordinal));
+        return bases.Find(one => one.GetCustomAttributes<JsonDerivedTypeAttribute>(inherit: false)
+            .Any(named => named.DerivedType == type && named.TypeDiscriminator is not null)) ?? type;
     }
 
     // An interface with members is a view that the author has chosen.

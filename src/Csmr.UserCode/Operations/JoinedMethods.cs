@@ -14,9 +14,7 @@ internal sealed class JoinedMethods
     {
         OperationMethod[] methods =
         [
-            .. classes.Where(static code => !code.HasUncountedCode)
-                .SelectMany(code => code.ListRunBy(entity))
-                .Where(static method => Array.TrueForAll(method.Places, place => place.Entity == method.Places[0].Entity)),
+            .. classes.Where(static code => !code.HasUncountedCode).SelectMany(code => code.ListRunBy(entity)).Where(HasOneService),
         ];
         _byName = methods.ToFrozenDictionary(static method => method.Definition.Run.Name, StringComparer.Ordinal);
         Steps = new MachineDefinition(machine, "", Array.ConvertAll(methods, static method => method.Definition.Run)) { IsEntity = true };
@@ -25,4 +23,7 @@ internal sealed class JoinedMethods
     public MachineDefinition Steps { get; }
 
     public OperationMethod this[Invocation step] => _byName[step.Operation.Name];
+
+    private static bool HasOneService(OperationMethod method) =>
+        method.Places.DistinctBy(static place => (place.Entity, place.Service)).Count() == 1;
 }
