@@ -11,4 +11,9 @@ public sealed class RemovedMembersAttribute(params string[] names) : Attribute
 {
     /// <summary>The stored names.</summary>
     public IReadOnlyList<string> Names { get; } = names ?? [];
+
+    /// <summary>
+    /// Whether the next update of an entity drops their values. Otherwise they stay, so that an earlier build finds them.
+    /// </summary>
+    public bool Erase { get; set; }
 }

@@ -44,6 +44,20 @@ internal sealed class IndexCalls(INamedTypeSymbol type, string entity, string[] 
         return Reserved.Contains(name, StringComparer.Ordinal) ? $"{name}Equals" : name;
     }
 
+    /// <summary>An index has the items of a list, without its nulls.</summary>
+    private static ITypeSymbol? FindItemType(ITypeSymbol stored)
+    {
+        var list = stored.SpecialType == SpecialType.System_String ? null : WithoutNull(stored);
+        var item = list?.AllInterfaces.Prepend(list as INamedTypeSymbol)
+            .FirstOrDefault(static one => one?.OriginalDefinition.SpecialType == SpecialType.System_Collections_Generic_IEnumerable_T);
+        return item is null ? null : WithoutNull(item.TypeArguments[0]);
+    }
+
+    private static ITypeSymbol WithoutNull(ITypeSymbol stored) =>
+        stored is INamedTypeSymbol { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T } nullable
+            ? nullable.TypeArguments[0]
+            : stored.WithNullableAnnotation(NullableAnnotation.NotAnnotated);
+
     private string Write()
     {
         var by = $"By{string.Concat(Name.Split('-').Select(Capitalize))}";
@@ -87,9 +101,14 @@ internal sealed class IndexCalls(INamedTypeSymbol type, string entity, string[] 
     private CallParameter Define(string member, string name, bool isOptional) =>
         new(FindType(member)?.ToCode() ?? "object", name, isOptional);
 
-    /// <summary>Returns null if the interface cannot name the type. The compiler sees no private member of another project.</summary>
+    /// <summary>
+    /// Finds the type of a member, or of its items; null if the interface cannot name it. The compiler sees no private member of another
+    /// project.
+    /// </summary>
     private ITypeSymbol? FindType(string member) => type.WithBases()
         .SelectMany(owner => owner.GetMembers(member))
         .Select(static found => (found as IPropertySymbol)?.Type ?? (found as IFieldSymbol)?.Type)
-        .FirstOrDefault(static found => found?.IsPublic() == true);
+        .OfType<ITypeSymbol>()
+        .Select(static found => FindItemType(found) ?? found)
+        .FirstOrDefault(static found => found.IsPublic());
 }

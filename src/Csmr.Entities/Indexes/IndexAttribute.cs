@@ -5,7 +5,10 @@ namespace Csmr.Entities.Indexes;
 /// the operations <c>find-order-by-status</c> and <c>count-order-by-status</c>.
 /// </summary>
 /// <remarks>It has a namespace of its own, because Entity Framework has an attribute of this name.</remarks>
-/// <param name="members">Stored fields or properties. The last one sorts the answer. A caller gives a value for each other one.</param>
+/// <param name="members">
+/// Stored fields or properties. The last one sorts the answer. A caller gives a value for each other one. One of them may be a list: then
+/// each of its items finds the entity.
+/// </param>
 [AttributeUsage(AttributeTargets.Class, AllowMultiple = true)]
 public sealed class IndexAttribute(params string[] members) : Attribute
 {
@@ -20,4 +23,7 @@ public sealed class IndexAttribute(params string[] members) : Attribute
     /// variable was null. Set it for each new index.
     /// </summary>
     public bool NullIsValue { get; set; }
+
+    /// <summary>Whether its texts are found and sorted without regard to case. Answers have the texts as they are stored.</summary>
+    public bool IgnoreCase { get; set; }
 }

@@ -89,8 +89,8 @@ internal static class PlanReader
             return group;
         }
 
-        var needs = group.Machine is EntityType { HasTypedIds: true } && build.Needs.Level < Levels.KeepsValuesWhole
-            ? new NeededLevel(Levels.KeepsValuesWhole, "a typed id as a key or in an index")
+        var needs = group.Machine is EntityType { NeedOfLevel10: { } need } && build.Needs.Level < Levels.KeepsValuesWhole
+            ? new NeededLevel(Levels.KeepsValuesWhole, need)
             : build.Needs;
         return group with
         {

@@ -55,7 +55,7 @@ internal sealed class ComputedCall(
 
     private Outcome Store(long taken)
     {
-        if ((EntityOutcomes.RefuseSize(state, call.LaterCalls) ?? RefuseMessages()) is { } refusal)
+        if ((type.RefuseSize(call, state) ?? RefuseMessages()) is { } refusal)
         {
             return refusal;
         }

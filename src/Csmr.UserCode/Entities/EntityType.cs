@@ -109,8 +109,11 @@ public sealed class EntityType : IStateMachineType, IComparedBuild
     /// <summary>Its public methods, and the operations that its groups run.</summary>
     internal IEnumerable<EntityMethod> Offered => _byOperation.Values.Concat(_statics.Values.Select(static method => method.Call));
 
-    /// <summary>Whether it has a typed id as the key of a dictionary or in an index. Releases below level 10 refuse such a class.</summary>
-    public bool HasTypedIds => SerializedTypes.OfState(Class).Any(TypedIds.IsDictionaryWithIds)
+    /// <summary>Names a part of the class that releases below level 10 refuse; null if it has none.</summary>
+    public string? NeedOfLevel10 =>
+        HasTypedIds ? "a typed id as a key or in an index" : Queries.OfLists is [] ? null : "a list in an index";
+
+    private bool HasTypedIds => SerializedTypes.OfState(Class).Any(TypedIds.IsDictionaryWithIds)
         || Queries.Indexes.Any(static index => Array.Exists(index.Index.Members, static member => member.Id is not null));
 
     internal CallLimits Limits { get; }
@@ -159,6 +162,10 @@ public sealed class EntityType : IStateMachineType, IComparedBuild
 
     /// <summary>Says why a state cannot be read. The text is the same in each version of .NET.</summary>
     internal string Explain(JsonException flaw) => $"class {Class.Name} cannot read the stored member '{flaw.Path?.TrimStart('$', '.')}'";
+
+    /// <summary>Returns null if the entity fits after a call.</summary>
+    internal Outcome? RefuseSize(EntityCall call, EntityBytes state) =>
+        EntityOutcomes.RefuseSize(state, call.LaterCalls) ?? Queries.RefuseSize(call.Key, call.Stored, state);
 
     internal void WarnOnce(ValueLoss loss)
     {

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
+using Csmr.Entities;
 using Members = System.Collections.Generic.Dictionary<string, System.Text.Json.JsonElement>;
 
 namespace Csmr.UserCode.Json;
@@ -104,6 +105,7 @@ internal sealed class StateJson
         unknown.Get = static owner => UnknownMembers.TryGetValue(owner, out var members) ? members : null;
         unknown.Set = static (owner, members) => UnknownMembers.AddOrUpdate(owner, (Members)members!);
         info.Properties.Add(unknown);
+        EraseRemoved(info);
         if (!type.IsSealed)
         {
             info.OnSerializing += value => _ = value.GetType() == type ? value : throw new InvalidOperationException(
@@ -125,6 +127,24 @@ internal sealed class StateJson
         }
 
         return property;
+    }
+
+    private static void EraseRemoved(JsonTypeInfo info)
+    {
+        var attributes = info.Type.GetCustomAttributes<RemovedMembersAttribute>();
+        string[] erased = [.. attributes.Where(static removed => removed.Erase).SelectMany(static removed => removed.Names)];
+        if (erased.Length == 0)
+        {
+            return;
+        }
+
+        info.OnDeserialized += owner =>
+        {
+            if (UnknownMembers.TryGetValue(owner, out var members))
+            {
+                Array.ForEach(erased, name => members.Remove(name));
+            }
+        };
     }
 
     private static void UseFieldsToWrite(JsonTypeInfo info)

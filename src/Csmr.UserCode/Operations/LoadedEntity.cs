@@ -52,7 +52,7 @@ internal sealed class LoadedEntity
             return EntityOutcomes.LosesValue(loss!);
         }
 
-        if (EntityOutcomes.RefuseSize(state, Call.LaterCalls) is { } refusal)
+        if (Type.RefuseSize(Call, state) is { } refusal)
         {
             return refusal;
         }

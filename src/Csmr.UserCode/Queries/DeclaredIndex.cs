@@ -15,12 +15,17 @@ internal sealed class DeclaredIndex(string name, IndexedMember[] members)
     /// <inheritdoc cref="Csmr.Entities.Indexes.IndexAttribute.NullIsValue"/>
     public bool NullIsValue { get; init; }
 
+    /// <summary>The position of the member that is a list; -1 for none.</summary>
+    public int ListAt { get; } = Array.FindIndex(members, static member => member.IsList);
+
     /// <summary>IX4: equal in two builds if their pages can be merged, and their cursors fit each other.</summary>
-    public string Stamp { get; } = Hash($"{string.Join(' ', members.Select(static member => member.Name))} {members[^1].Order}");
+    public string Stamp { get; } = Hash($"{string.Join(' ', members.Select(Describe))} {members[^1].Order}");
 
     /// <summary>Whether the index of another build has the same entries.</summary>
     public bool HasEntriesOf(DeclaredIndex other) =>
         members.Select(static member => member.Identity).SequenceEqual(other.Members.Select(static member => member.Identity));
+
+    private static string Describe(IndexedMember member) => $"{member.Name}{(member.IsList ? "[]" : "")}{(member.IgnoresCase ? "~" : "")}";
 
     private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 4);
 }

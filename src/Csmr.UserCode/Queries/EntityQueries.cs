@@ -1,5 +1,6 @@
 using Csmr.Services.KeyValue;
 using Csmr.UserCode.Entities;
+using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Queries;
 
@@ -14,6 +15,7 @@ internal sealed class EntityQueries
     {
         _entity = EntityType.GetName(type.Class);
         Indexes = Array.ConvertAll(IndexDeclarations.Read(type, _flaws), index => new IndexOperations(_entity, index, type.Calls));
+        OfLists = [.. Indexes.Select(static one => one.Index).Where(static index => index.ListAt >= 0)];
         foreach (var (at, index) in Indexes.Index())
         {
             _indexByOperation[index.Find.Name] = at;
@@ -29,6 +31,9 @@ internal sealed class EntityQueries
     public IReadOnlyList<string> Flaws => _flaws;
 
     public IndexOperations[] Indexes { get; }
+
+    /// <summary>The indexes that have a list.</summary>
+    public DeclaredIndex[] OfLists { get; }
 
     /// <summary>Builds the indexes of stored entities.</summary>
     public TaskScheduler Scheduler { get; set; } = TaskScheduler.Default;
@@ -54,6 +59,25 @@ internal sealed class EntityQueries
         .. Indexes.SelectMany(static index => new[] { index.Find, index.Count }),
     ];
 
+    /// <summary>
+    /// Each item of a list repeats the key and the other members, so a small state could fill the memory. An entity that is past the limit
+    /// already, because its index is new, may keep its size.
+    /// </summary>
+    /// <returns>Null if the state fits into each index.</returns>
+    public Outcome? RefuseSize(string key, EntityBytes? before, EntityBytes after)
+    {
+        foreach (var index in OfLists)
+        {
+            var bytes = CountBytes(index, key, after);
+            if (bytes > EntityOutcomes.BytesMax && bytes > CountBytes(index, key, before.GetValueOrDefault()))
+            {
+                return EntityOutcomes.RefuseItems(index.Name, bytes);
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Finds the position of an operation's index; null if it has none.</summary>
     public int? FindIndex(string operation) => _indexByOperation.TryGetValue(operation, out var at) ? at : null;
 
@@ -61,4 +85,11 @@ internal sealed class EntityQueries
     /// <param name="states">The store's states.</param>
     /// <param name="original">The same for the store of which this one is a new copy; null if it is no copy.</param>
     public StoreQueries Over(KvMachine states, StoreQueries? original = null) => new(this, states, original);
+
+    private static long CountBytes(DeclaredIndex index, string key, EntityBytes state)
+    {
+        var maker = new EntryMaker(index);
+        maker.Scan(state.Json.Span);
+        return maker.CountBytes(key, state.Json.Span);
+    }
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 
 namespace Csmr.UserCode.Queries;
@@ -39,23 +40,68 @@ internal sealed class EntryMaker(DeclaredIndex index)
     /// <summary>Returns the entry, which is valid until the next call. It is empty without a state that the class can read.</summary>
     public ReadOnlySpan<byte> Make(string key, ReadOnlySpan<byte> state)
     {
-        if (!_isFound)
-        {
-            return [];
-        }
-
-        _entry.Clear();
-        _values.Clear();
         try
         {
-            for (var at = 0; at < _members.Length; at++)
-            {
-                _members[at].Write(state[_places[at]], _entry, _values);
-            }
+            return _isFound ? Make(key, state, item: []) : [];
         }
-        catch (Exception cause) when (cause is JsonException or InvalidOperationException or FormatException or ArgumentException)
+        catch (Exception cause) when (IsUnreadable(cause))
         {
             return [];
+        }
+    }
+
+    /// <summary>For an index with a list: returns an entry for each item. Of items that sort alike, the first one counts.</summary>
+    public List<byte[]> MakeForItems(string key, ReadOnlySpan<byte> state)
+    {
+        var entries = new List<byte[]>();
+        var positions = new HashSet<byte[]>(BytesComparer.Instance);
+        try
+        {
+            foreach (var item in ListItems(state))
+            {
+                var entry = Make(key, state, item);
+                if (positions.Add(new IndexEntry(entry).Position.ToArray()))
+                {
+                    entries.Add(entry.ToArray());
+                }
+            }
+
+            return entries;
+        }
+        catch (Exception cause) when (IsUnreadable(cause))
+        {
+            return [];
+        }
+    }
+
+    /// <summary>For an index with a list: counts the bytes that its entries repeat, without making them. Each has the key too.</summary>
+    public long CountBytes(string key, ReadOnlySpan<byte> state)
+    {
+        try
+        {
+            var items = ListItems(state);
+            var others = _places.Where((_, at) => at != index.ListAt).Sum(static place => place.End.Value - place.Start.Value);
+            return (items.Count * (long)(Encoding.UTF8.GetByteCount(key) + others)) + items.Sum(static item => item.Length);
+        }
+        catch (JsonException)
+        {
+            return 0;
+        }
+    }
+
+    private static bool IsUnreadable(Exception cause) =>
+        cause is JsonException or InvalidOperationException or FormatException or ArgumentException;
+
+    private List<byte[]> ListItems(ReadOnlySpan<byte> state) =>
+        _isFound ? _members[index.ListAt].ListItems(state[_places[index.ListAt]]) : [];
+
+    private ReadOnlySpan<byte> Make(string key, ReadOnlySpan<byte> state, ReadOnlySpan<byte> item)
+    {
+        _entry.Clear();
+        _values.Clear();
+        for (var at = 0; at < _members.Length; at++)
+        {
+            _members[at].Write(at == index.ListAt ? item : state[_places[at]], _entry, _values);
         }
 
         IndexEntry.Finish(_entry, key, _values.Written);

@@ -37,7 +37,7 @@ internal sealed class IndexArgument(IndexedMember member, CallJson json)
     {
         try
         {
-            SortKeys.Write(GivenNull.IsAny(value) ? null : Read(value), sortKey);
+            member.WriteSortKey(GivenNull.IsAny(value) ? null : Read(value), sortKey);
             return null;
         }
         catch (Exception cause) when (cause is JsonException or InvalidOperationException or FormatException or ArgumentException)

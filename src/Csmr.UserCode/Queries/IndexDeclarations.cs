@@ -19,7 +19,7 @@ internal static class IndexDeclarations
         var indexes = new SortedDictionary<string, DeclaredIndex>(StringComparer.Ordinal);
         foreach (var attribute in type.Class.GetCustomAttributes<IndexAttribute>())
         {
-            if ((FindFlaw(type.Class, attribute.Members) ?? TryAdd(type, attribute, indexes)) is { } flaw)
+            if ((FindFlaw(type, attribute.Members) ?? TryAdd(type, attribute, indexes)) is { } flaw)
             {
                 flaws.Add($"[Index({string.Join(", ", attribute.Members)})] of {type.Class.Name} {flaw}");
             }
@@ -43,10 +43,18 @@ internal static class IndexDeclarations
             using var culture = new InvariantCulture();
             using var apart = Meter.BeginInitializer();
             var fresh = StateJson.FindConstructor(type.Class)!.Invoke(null);
-            var index = new DeclaredIndex(name, Array.ConvertAll(fields, field => new IndexedMember(type, field, fresh)))
+            var members = Array.ConvertAll(fields, field => new IndexedMember(type, field, fresh, attribute.IgnoreCase));
+            if (members.Count(static member => member.IsList) > 1)
             {
-                NullIsValue = attribute.NullIsValue,
-            };
+                return "has two lists. Give each an index of its own.";
+            }
+
+            if (attribute.IgnoreCase && !Array.Exists(members, static member => member.IgnoresCase))
+            {
+                return "has IgnoreCase, but no text. Remove that option.";
+            }
+
+            var index = new DeclaredIndex(name, members) { NullIsValue = attribute.NullIsValue };
             return indexes.TryAdd(name, index) ? null : $"is named '{name}', as another index is. Add Name = \"…\" to one of them.";
         }
         catch (Exception cause) when (EntityCode.Explain(cause) is { } reason)
@@ -55,35 +63,49 @@ internal static class IndexDeclarations
         }
     }
 
-    private static string? FindFlaw(Type entity, IReadOnlyList<string> members)
+    private static string? FindFlaw(EntityType entity, IReadOnlyList<string> members)
     {
         if (members.Count is 0 or > MembersMax || members.Distinct().Count() < members.Count)
         {
             return $"needs 1 to {MembersMax} different members. Write it as [Index(nameof(Status), nameof(PlacedAt))].";
         }
 
-        return entity.IsDefined(typeof(JsonConverterAttribute), inherit: false)
+        return entity.Class.IsDefined(typeof(JsonConverterAttribute), inherit: false)
             ? "cannot find members in what a converter has written. Remove [JsonConverter] from the class."
             : members.Select(member => FindFlaw(entity, member)).FirstOrDefault(static flaw => flaw is not null);
     }
 
-    private static string? FindFlaw(Type entity, string member)
+    private static string? FindFlaw(EntityType entity, string member)
     {
-        if (FindField(entity, member) is not { } field)
+        if (FindField(entity.Class, member) is not { } field)
         {
-            var stored = string.Join(", ", StateJson.ListFields(entity).Select(static one => one.WrittenName));
+            var stored = string.Join(", ", StateJson.ListFields(entity.Class).Select(static one => one.WrittenName));
             return $"names '{member}', which is not stored. Keep the value in a field, or name one of these: {stored}.";
         }
 
-        var type = DeclaredTypes.Plain(field.Field.FieldType);
+        var item = FindItemType(entity, field);
+        var type = DeclaredTypes.Plain(item ?? field.Field.FieldType);
         if (SortKeys.FindKind(type) is null && IndexedId.Find(type) is null)
         {
-            return $"cannot sort '{member}', which is a {type.Name.Split('`')[0]}. "
-                + "Keep a text, number, bool, enum, time or Guid in a field of its own, and name that.";
+            return $"cannot sort '{member}', which is a {(item is null ? "" : "list of ")}{type.Name.Split('`')[0]}. "
+                + "Keep a text, number, bool, enum, time or Guid, or a list of these, in a field of its own, and name that.";
         }
 
         return field.Find<JsonConverterAttribute>() is null ? null
             : $"cannot read '{member}', which has a [JsonConverter]. Remove it, or keep the value in a second field without one.";
+    }
+
+    // The check of the state explains a type that cannot be stored.
+    private static Type? FindItemType(EntityType entity, StoredField field)
+    {
+        try
+        {
+            return IndexedMember.FindItemType(entity, field);
+        }
+        catch (Exception cause) when (EntityCode.Explain(cause) is not null)
+        {
+            return null;
+        }
     }
 
     private static bool IsInName(char one) => char.IsAsciiLetterLower(one) || char.IsAsciiDigit(one);

@@ -13,6 +13,8 @@ internal sealed record IndexedId(Type? Inner)
 
     public string Order => Inner is null ? "Converted" : SortKeys.FindKind(Inner)!;
 
+    public bool MayBeText => Inner is null || Inner == typeof(string);
+
     /// <summary>Returns null if the type is no typed id.</summary>
     public static IndexedId? Find(Type type) => TypedIds.FindField(type) is { } field
         ? new IndexedId(type.IsDefined(typeof(JsonConverterAttribute), inherit: false) ? null : field.FieldType)

@@ -7,7 +7,7 @@ using Csmr.UserCode.Json;
 
 namespace Csmr.UserCode.Queries;
 
-/// <summary>A stored member in an index. Reading it runs no code of the user. Thread-safe.</summary>
+/// <summary>A stored member in an index. For a list, it describes one item. Reading it runs no code of the user. Thread-safe.</summary>
 internal sealed class IndexedMember
 {
     private readonly JsonTypeInfo _reading;
@@ -20,22 +20,26 @@ internal sealed class IndexedMember
     /// <param name="type">The entity's type.</param>
     /// <param name="stored">The field.</param>
     /// <param name="fresh">An entity as its constructor has made it.</param>
-    public IndexedMember(EntityType type, StoredField stored, object fresh)
+    /// <param name="ignoresCase">Whether the index does.</param>
+    public IndexedMember(EntityType type, StoredField stored, object fresh, bool ignoresCase)
     {
-        var declared = stored.Field.FieldType;
+        var item = FindItemType(type, stored);
+        var declared = item ?? stored.Field.FieldType;
+        IsList = item is not null;
         Type = DeclaredTypes.Plain(declared);
         Id = IndexedId.Find(Type);
         Name = GetName(stored);
         StoredName = Encoding.UTF8.GetBytes(stored.Name);
-        IsNullable = new NullabilityInfoContext().Create(stored.Field).ReadState != NullabilityState.NotNull;
+        IgnoresCase = ignoresCase && (Id is null ? Type == typeof(string) : Id.MayBeText);
+        IsNullable = !IsList && new NullabilityInfoContext().Create(stored.Field).ReadState != NullabilityState.NotNull;
         _reading = type.Exact.Reading.GetTypeInfo(declared);
-        _initial = type.Exact.WriteJson(stored.Field.GetValue(fresh)!, declared);
+        _initial = type.Exact.WriteJson(stored.Field.GetValue(fresh)!, stored.Field.FieldType);
         _choices = Type.IsEnum ? [.. Enum.GetValues(Type).Cast<object>().Select(one => (one, type.Exact.WriteJson(one)))] : [];
         var kind = Id?.Order ?? SortKeys.FindKind(Type);
         Order = $"{kind}{string.Concat(_choices.Select(static one => $" {ToText(one.Json)}={one.Value:D}"))}";
 
         var names = Type.IsEnum ? string.Join(' ', Enum.GetNames(Type).Select(name => $"{name}={Enum.Parse(Type, name):D}")) : "";
-        Identity = $"{stored.Name} {declared} {Type.GetTypeCode(Type)} {Order} {names} {ToText(_initial)}";
+        Identity = $"{stored.Name} {stored.Field.FieldType} {IgnoresCase} {Type.GetTypeCode(Type)} {Order} {names} {ToText(_initial)}";
 
         static string ToText(byte[] json) => Encoding.UTF8.GetString(json);
     }
@@ -51,7 +55,12 @@ internal sealed class IndexedMember
     /// <summary>Null unless it is a typed id.</summary>
     public IndexedId? Id { get; }
 
+    /// <summary>False for a list, whose null items are left out.</summary>
     public bool IsNullable { get; }
+
+    public bool IsList { get; }
+
+    public bool IgnoresCase { get; }
 
     /// <summary>Equal in two builds if they sort its values alike.</summary>
     public string Order { get; }
@@ -61,15 +70,50 @@ internal sealed class IndexedMember
 
     public static string GetName(StoredField stored) => JsonNamingPolicy.CamelCase.ConvertName(stored.WrittenName.TrimStart('_'));
 
+    /// <summary>Returns the type of a list's items; null if the field is stored as no list.</summary>
+    public static Type? FindItemType(EntityType type, StoredField stored) =>
+        type.Exact.Reading.GetTypeInfo(DeclaredTypes.Plain(stored.Field.FieldType)) is { Kind: JsonTypeInfoKind.Enumerable } list
+            ? list.ElementType
+            : null;
+
+    /// <summary>Lists the items of a stored list that are not null.</summary>
+    /// <param name="stored">The list; empty if the state lacks the member.</param>
+    /// <exception cref="JsonException">It is no list.</exception>
+    public List<byte[]> ListItems(ReadOnlySpan<byte> stored)
+    {
+        var json = stored.IsEmpty ? _initial : stored;
+        var reader = new Utf8JsonReader(json);
+        var items = new List<byte[]>();
+        reader.Read();
+        if (reader.TokenType is not (JsonTokenType.StartArray or JsonTokenType.Null))
+        {
+            throw new JsonException();
+        }
+
+        while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
+        {
+            var start = (int)reader.TokenStartIndex;
+            reader.Skip();
+            if (reader.TokenType != JsonTokenType.Null)
+            {
+                items.Add(json[start..(int)reader.BytesConsumed].ToArray());
+            }
+        }
+
+        return items;
+    }
+
+    public void WriteSortKey(object? value, WireWriter sortKey) => SortKeys.Write(IgnoresCase ? CaseFolding.Fold(value) : value, sortKey);
+
     /// <summary>Writes a stored value for an entry.</summary>
-    /// <param name="stored">The value; empty if the state lacks the member.</param>
+    /// <param name="stored">The value, or the item of a list; empty if the state lacks the member.</param>
     /// <param name="sortKey">Gets its sort key.</param>
     /// <param name="values">Gets its JSON.</param>
     /// <exception cref="JsonException">The class cannot read it.</exception>
     public void Write(ReadOnlySpan<byte> stored, WireWriter sortKey, WireWriter values)
     {
         var json = stored.IsEmpty ? _initial : stored;
-        SortKeys.Write(Id is null ? Read(ref json) : Id.Read(json), sortKey);
+        WriteSortKey(Id is null ? Read(ref json) : Id.Read(json), sortKey);
         values.Raw(json);
         values.Byte(IndexEntry.End);
     }

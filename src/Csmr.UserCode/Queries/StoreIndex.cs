@@ -52,8 +52,27 @@ internal sealed class StoreIndex(DeclaredIndex declared, EntryTree entries)
             return;
         }
 
-        var removed = _before.Make(key, before);
-        var added = _after.Make(key, after);
+        if (Declared.ListAt < 0)
+        {
+            Replace(_before.Make(key, before), _after.Make(key, after), changes);
+            return;
+        }
+
+        // A new entry may take the place of an old one, so the old ones go first.
+        var (was, now) = (_before.MakeForItems(key, before), _after.MakeForItems(key, after));
+        foreach (var removed in was.Except(now, BytesComparer.Instance))
+        {
+            Replace(removed, added: [], changes);
+        }
+
+        foreach (var added in now.Except(was, BytesComparer.Instance))
+        {
+            Replace(removed: [], added, changes);
+        }
+    }
+
+    private void Replace(ReadOnlySpan<byte> removed, ReadOnlySpan<byte> added, IndexChanges changes)
+    {
         changes.Note(this, removed);
         changes.Note(this, added);
         if (_missed is null || !TryLeaveToBuilder(removed, added))
@@ -77,7 +96,14 @@ internal sealed class StoreIndex(DeclaredIndex declared, EntryTree entries)
         foreach (var state in states.From(""))
         {
             maker.Scan(state.Value.Span);
-            entries.Replace([], maker.Make(state.Key, state.Value.Span));
+            if (Declared.ListAt < 0)
+            {
+                entries.Replace([], maker.Make(state.Key, state.Value.Span));
+            }
+            else
+            {
+                maker.MakeForItems(state.Key, state.Value.Span).ForEach(entry => entries.Replace([], entry));
+            }
         }
 
         while (TakeMissed() is { Count: > 0 } writes)

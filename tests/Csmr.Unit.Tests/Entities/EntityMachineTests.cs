@@ -99,6 +99,21 @@ public sealed class EntityMachineTests
     }
 
     [Fact]
+    public void ErasedMember_IsDroppedByTheNextUpdate_OnlyFromItsOwnClass()
+    {
+        var old = new MachineUnderTest(Old);
+        old.Call("set", ("key", "k"), ("text", "passport"), ("count", 3));
+        var next = new MachineUnderTest(new EntityType(typeof(ErasingCard)));
+        next.Restore(old.Snapshot());
+
+        Assert.Equal(Value.Of(true), next.Call("look", ("key", "k"))["result"]);
+        Assert.Equal(old.Snapshot(), next.Snapshot());
+
+        next.Call("touch", ("key", "k"));
+        Assert.Equal("""{"back":{},"count":3}""", next.Call("read-card", ("key", "k"))["value"].ToString());
+    }
+
+    [Fact]
     public void State_ThatTheClassCannotRead_IsAFaultWithTheMember_AndStays()
     {
         var broken = new MachineUnderTest(new EntityType(typeof(BrokenCard)));
@@ -171,6 +186,26 @@ public sealed class EntityMachineTests
         public void Set(string text, decimal count, string? note) => (Greeting, Limit) = (text + note, count);
 
         public string Shout() => $"{Greeting += "!"} {Limit}";
+    }
+
+    [RemovedMembers("count", Erase = true)]
+    private sealed record ErasingBack(int? Unused = null)
+    {
+        [JsonIgnore]
+        public int? Unused { get; } = Unused;
+    }
+
+    [Entity("card")]
+    [RemovedMembers("text", Erase = true)]
+    [RemovedMembers("count")]
+    private sealed class ErasingCard
+    {
+        public ErasingBack Back { get; } = new();
+
+        public bool Touch() => Look();
+
+        [Read]
+        public bool Look() => Back.Unused is null;
     }
 
     [Entity("card")]

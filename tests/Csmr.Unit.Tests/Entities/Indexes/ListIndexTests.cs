@@ -1,0 +1,148 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using Csmr.Client;
+using Csmr.Client.InMemory;
+using Csmr.Composition.Compiling;
+using Csmr.Entities;
+using Csmr.Entities.Indexes;
+using Csmr.Services;
+using Csmr.Unit.Tests.Changes;
+using Csmr.UserCode;
+using Csmr.UserCode.Queries;
+
+namespace Csmr.Unit.Tests.Entities.Indexes;
+
+/// <summary>Indexes with the items of a list, and with texts in any case.</summary>
+public sealed class ListIndexTests
+{
+    private const string Manifest = """
+        apiVersion: csmr/v3
+        kind: Composition
+        metadata: {name: blog}
+        services:
+          essays: {machine: essay, partitions: {hash: {groups: 2}}, spares: 1}
+          other: {machine: kv}
+        expose: [essays, essay-copies]
+        changes: [essays]
+        """;
+
+    private static readonly string[] Tags = ["red", "Red", "RED", "réd", "RÉD", "green", "", "ΟΔΟΣ", "οδος"];
+
+    private InMemoryCluster Cluster => field ??= InMemoryCluster.FromText(Manifest);
+
+    private IEssayCalls Essays => Cluster.Service<IEssayCalls>();
+
+    [Fact]
+    public async Task Text_InAnyCase_IsFoundAndSorted_AndAnsweredAsItIsStored()
+    {
+        foreach (var author in (string[])["zoe", "ÄNNE", "Bob", "änne", "anna"])
+        {
+            await Essays.WriteAsync($"by {author}", author, []);
+        }
+
+        Assert.Equal(["ÄNNE", "änne"], ListAuthors(await Essays.FindByAuthorAsync("Änne")));
+        Assert.Equal(["anna", "Bob", "zoe", "ÄNNE", "änne"], ListAuthors(await Essays.FindByAuthorAsync()));
+        Assert.Equal(["Bob"], ListAuthors(await Essays.FindByAuthorAsync(from: "B", to: "C")));
+
+        static IEnumerable<string> ListAuthors(IndexPage<IEssayCalls.ByAuthor> page) => page.Items.Select(static item => item.Value.Author);
+    }
+
+    [Fact]
+    public async Task Item_OfAList_FindsItsEntityOnce()
+    {
+        await Essays.WriteAsync("a", "anna", ["Red", "green", "red", null]);
+        await Essays.WriteAsync("b", "bob", ["RED"]);
+        await Essays.WriteAsync("c", "carl", null);
+
+        var found = (await Essays.FindByTagsAsync("red")).Items;
+        Assert.Equal([("a", "Red"), ("b", "RED")], found.Select(static item => (item.Key, item.Value.Tags)));
+        Assert.Equal(3, await Essays.CountByTagsAsync());
+        Assert.Equal(2, await Essays.CountByDaysAsync(DayOfWeek.Monday, from: "b"));
+
+        await Essays.WriteAsync("a", "anna", ["green"]);
+        await Essays.DropAsync("b");
+        Assert.Equal((0, 1), (await Essays.CountByTagsAsync("red"), await Essays.CountByTagsAsync("GREEN")));
+    }
+
+    [Fact]
+    public async Task Items_ThatRepeatTooManyBytes_AreRefused_AlsoInAnOperation()
+    {
+        var (key, tags) = (new string('k', 500), Enumerable.Range(0, 3000).Select(static number => $"{number}").ToArray());
+        await Essays.WriteAsync("short", "anna", tags);
+
+        Func<Task>[] calls = [() => Essays.WriteAsync(key, "anna", tags), () => Cluster.Service<IEssayCopiesCalls>().CopyAsync("short", key)];
+        foreach (var call in calls)
+        {
+            var refusal = await Assert.ThrowsAnyAsync<CsmrException>(call);
+            Assert.Equal("entity.too-large", refusal.Code);
+            Assert.Contains("in the index 'tags'", refusal.Message, StringComparison.Ordinal);
+        }
+
+        Assert.Equal(3000, await Essays.CountByTagsAsync());
+    }
+
+    /// <summary>IX1. Moved keys and restarts build the index anew.</summary>
+    [Fact]
+    public void Lists_AfterEachRandomStep_AreFoundAsInAModel()
+    {
+        var random = new Random(1);
+        var source = ManifestSources.FromText("blog", Manifest, static () => [typeof(Essay).Assembly]);
+        var store = new MovingStore(random, ManifestCompiler.Compile(source, ShippedMachines.Catalog).Plan!);
+        var model = new SortedDictionary<string, string[]>(StringComparer.Ordinal);
+        for (var step = 0; step < 200; step++)
+        {
+            var key = $"k{random.Next(8)}";
+            model[key] = random.GetItems(Tags, random.Next(4));
+            Assert.True(store.Execute("write", new { key, author = "anna", tags = model[key] }).IsDone);
+            if (random.Next(10) == 0)
+            {
+                store.Move(store.Groups[random.Next(2)].Id, key, null, store.Groups[random.Next(3)].Id);
+                store.Groups[random.Next(3)].RestartSecond();
+            }
+
+            var tag = Tags[random.Next(Tags.Length)];
+            var expected = model.Where(one => one.Value.Contains(tag, StringComparer.OrdinalIgnoreCase)).Select(static one => one.Key);
+            var page = JsonElement.Parse(store.Execute("find-essay-by-tags", new { tags = tag }).Fields[0].AsJson());
+            Assert.Equal(expected, page.EnumerateArray().Select(static item => $"{item.GetProperty("key")}"));
+        }
+
+        Assert.All(store.Groups, static group => Assert.True(group.HasEqualReplicas));
+    }
+
+    /// <summary>Cursors have folded texts, and replicas must agree. So another result needs a new level.</summary>
+    [Fact]
+    public void Folding_OfEachCharacter_IsAsItWas()
+    {
+        var all = string.Concat(Enumerable.Range(0, char.MaxValue + 1).Select(static code => (char)code));
+        var pairs = all.Zip((string)CaseFolding.Fold(all)!).Where(static pair => pair.First != pair.Second).ToArray();
+        var text = string.Concat(pairs.Select(static pair => $"{pair.First}{pair.Second}"));
+
+        Assert.Equal("straße ıİ οδοσ \u017f", CaseFolding.Fold("STRAẞE ıİ οδος \u017f"));
+        Assert.Equal((698, "62ee03b5868c42a7"), (pairs.Length, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 8)));
+    }
+}
+
+[Entity]
+[Index(nameof(Author), IgnoreCase = true, NullIsValue = true)]
+[Index(nameof(Tags), IgnoreCase = true, NullIsValue = true)]
+[Index(nameof(Days), nameof(Author), NullIsValue = true)]
+public sealed class Essay
+{
+    public string Author { get; private set; } = "";
+
+    public IReadOnlyList<string?>? Tags { get; private set; }
+
+    public HashSet<DayOfWeek> Days { get; } = [DayOfWeek.Monday, DayOfWeek.Friday];
+
+    [Creates]
+    public void Write(string author, string?[]? tags) => (Author, Tags) = (author, tags?.ToList());
+
+    public void Drop(EntityContext context) => context.Delete();
+}
+
+[Operations]
+public static class EssayCopies
+{
+    public static void Copy(Essay from, [Creates] Essay to) => to.Write(from.Author, from.Tags?.ToArray());
+}
