@@ -5,6 +5,7 @@ namespace Csmr.Grains.Groups;
 /// <summary>One batch on its way to a leader, with the buffers that packing it needs.</summary>
 internal sealed class SentBatch(RequestQueue queue)
 {
+    private readonly List<PendingRequest> _requests = [];
     private readonly List<Command> _commands = [];
     private readonly List<ReadOnlyMemory<byte>> _reads = [];
     private readonly WireWriter _writer = new(1024);
@@ -14,7 +15,7 @@ internal sealed class SentBatch(RequestQueue queue)
     public RequestQueue Queue { get; } = queue;
 
     /// <summary>The requests that have no answer yet.</summary>
-    public List<PendingRequest> Requests { get; } = [];
+    public List<PendingRequest> Requests => _requests;
 
     /// <summary>The timestamp at which the queue filled it.</summary>
     public long BegunAt { get; set; }
@@ -25,7 +26,11 @@ internal sealed class SentBatch(RequestQueue queue)
     public byte[] PackReads()
     {
         _reads.Clear();
-        Requests.ForEach(request => _reads.Add(request.Command.Invocation));
+        foreach (var request in _requests)
+        {
+            _reads.Add(request.Command.Invocation);
+        }
+
         CommandBatch.WriteReads(_reads, _writer);
         return _writer.ToArray();
     }
@@ -33,7 +38,11 @@ internal sealed class SentBatch(RequestQueue queue)
     public byte[] PackCommands(long nowMs, bool hasManyResults)
     {
         _commands.Clear();
-        Requests.ForEach(request => _commands.Add(request.Stamp(nowMs, hasManyResults)));
+        foreach (var request in _requests)
+        {
+            _commands.Add(request.Stamp(nowMs, hasManyResults));
+        }
+
         CommandBatch.Write(_commands, _writer);
         return _writer.ToArray();
     }

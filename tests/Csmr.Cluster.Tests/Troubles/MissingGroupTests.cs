@@ -48,6 +48,9 @@ public sealed class MissingGroupTests
         var lost = new LostCalls();
         await using var cluster = await SiloCluster.StartForFailoverAsync(TroubledShop.Plan, lost.Use);
         await cluster.DoAsync("cache.put", new { key = "kept", value = 1 });
+
+        // The first wide call compiles much code. On a busy machine, the healthy group would miss its second too.
+        Assert.Equal("1", await cluster.DoAsync("cache.count", new { }));
         lost.DeafGroup = TroubledShop.Spare.Name;
         var count = await cluster.TryAsync("cache.count", new { }, timeoutMs: 1_000);
         await cluster.TryAsync("cache.delete-all", new { prefix = "k" }, timeoutMs: 500);
