@@ -42,10 +42,7 @@ internal static class EntityOutcomes
             : null;
     }
 
-    public static Outcome RefuseItems(string index, long bytes) => Outcome.Refused(
-        TooLarge,
-        $"The entity would have {bytes} bytes in the index '{index}', and may have {BytesMax}. Each item of the list counts with the key "
-        + "and the other members. Spread the items over more keys.");
+    public static Outcome RefuseSize(string reason) => Outcome.Refused(TooLarge, reason);
 
     public static long CountBytes(EntityBytes state, LaterCall[] laterCalls) =>
         state.Json.Length + state.Notes.Length + laterCalls.Sum(static later => later.Bytes);

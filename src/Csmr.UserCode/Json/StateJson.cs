@@ -131,8 +131,16 @@ internal sealed class StateJson
 
     private static void EraseRemoved(JsonTypeInfo info)
     {
-        var attributes = info.Type.GetCustomAttributes<RemovedMembersAttribute>();
-        string[] erased = [.. attributes.Where(static removed => removed.Erase).SelectMany(static removed => removed.Names)];
+        // A name as it was in C# counts too, because nobody would notice that its data stay.
+        string[] erased =
+        [
+            .. from type in info.Type.GetInterfaces().Append(info.Type)
+               from removed in type.GetCustomAttributes<RemovedMembersAttribute>()
+               where removed.Erase
+               from name in removed.Names
+               from spelling in (string[])[name, StoredField.ToStoredName(name)]
+               select spelling,
+        ];
         if (erased.Length == 0)
         {
             return;
@@ -176,7 +184,9 @@ internal sealed record StoredField(FieldInfo Field)
 
     public bool IsStored => Find<JsonIgnoreAttribute>() is not { Condition: JsonIgnoreCondition.Always };
 
-    public string Name => Find<JsonPropertyNameAttribute>()?.Name ?? JsonNamingPolicy.CamelCase.ConvertName(WrittenName.TrimStart('_'));
+    public string Name => Find<JsonPropertyNameAttribute>()?.Name ?? ToStoredName(WrittenName);
+
+    public static string ToStoredName(string written) => JsonNamingPolicy.CamelCase.ConvertName(written.TrimStart('_'));
 
     public T? Find<T>()
         where T : Attribute => Field.GetCustomAttribute<T>()

@@ -59,19 +59,15 @@ internal sealed class EntityQueries
         .. Indexes.SelectMany(static index => new[] { index.Find, index.Count }),
     ];
 
-    /// <summary>
-    /// Each item of a list repeats the key and the other members, so a small state could fill the memory. An entity that is past the limit
-    /// already, because its index is new, may keep its size.
-    /// </summary>
-    /// <returns>Null if the state fits into each index.</returns>
+    /// <summary>Returns null if the state fits into each index. An entity that a new index has left out can still be changed.</summary>
     public Outcome? RefuseSize(string key, EntityBytes? before, EntityBytes after)
     {
         foreach (var index in OfLists)
         {
-            var bytes = CountBytes(index, key, after);
-            if (bytes > EntityOutcomes.BytesMax && bytes > CountBytes(index, key, before.GetValueOrDefault()))
+            if (HasTooManyItems(index, key, after) && !HasTooManyItems(index, key, before.GetValueOrDefault()))
             {
-                return EntityOutcomes.RefuseItems(index.Name, bytes);
+                return EntityOutcomes.RefuseSize(
+                    $"The entity would have too many items for the index '{index.Name}'. {IndexOperations.ItemLimit}");
             }
         }
 
@@ -86,10 +82,10 @@ internal sealed class EntityQueries
     /// <param name="original">The same for the store of which this one is a new copy; null if it is no copy.</param>
     public StoreQueries Over(KvMachine states, StoreQueries? original = null) => new(this, states, original);
 
-    private static long CountBytes(DeclaredIndex index, string key, EntityBytes state)
+    private static bool HasTooManyItems(DeclaredIndex index, string key, EntityBytes state)
     {
         var maker = new EntryMaker(index);
         maker.Scan(state.Json.Span);
-        return maker.CountBytes(key, state.Json.Span);
+        return maker.HasTooManyItems(key, state.Json.Span);
     }
 }

@@ -1,11 +1,15 @@
 using System.Text;
 using System.Text.Json;
+using Csmr.UserCode.Entities;
 
 namespace Csmr.UserCode.Queries;
 
 /// <summary>Makes the <see cref="IndexEntry"/> of one stored state after another. Not thread-safe.</summary>
 internal sealed class EntryMaker(DeclaredIndex index)
 {
+    // A write makes all entries of its entity again.
+    public const int ItemsMax = 1000;
+
     private readonly IndexedMember[] _members = index.Members;
     private readonly Range[] _places = new Range[index.Members.Length];
     private readonly WireWriter _entry = new();
@@ -50,14 +54,23 @@ internal sealed class EntryMaker(DeclaredIndex index)
         }
     }
 
-    /// <summary>For an index with a list: returns an entry for each item. Of items that sort alike, the first one counts.</summary>
+    /// <summary>
+    /// For an index with a list: returns an entry for each item. Of items that sort alike, the first one counts. An entity with too many
+    /// gets one entry, behind those that queries can find.
+    /// </summary>
     public List<byte[]> MakeForItems(string key, ReadOnlySpan<byte> state)
     {
         var entries = new List<byte[]>();
         var positions = new HashSet<byte[]>(BytesComparer.Instance);
         try
         {
-            foreach (var item in ListItems(state))
+            var items = ListItems(state);
+            if (AreTooMany(key, items))
+            {
+                return [MakeLeftOut(key)];
+            }
+
+            foreach (var item in items)
             {
                 var entry = Make(key, state, item);
                 if (positions.Add(new IndexEntry(entry).Position.ToArray()))
@@ -74,23 +87,37 @@ internal sealed class EntryMaker(DeclaredIndex index)
         }
     }
 
-    /// <summary>For an index with a list: counts the bytes that its entries repeat, without making them. Each has the key too.</summary>
-    public long CountBytes(string key, ReadOnlySpan<byte> state)
+    /// <summary>For an index with a list: whether it leaves the entity out.</summary>
+    public bool HasTooManyItems(string key, ReadOnlySpan<byte> state)
     {
         try
         {
-            var items = ListItems(state);
-            var others = _places.Where((_, at) => at != index.ListAt).Sum(static place => place.End.Value - place.Start.Value);
-            return (items.Count * (long)(Encoding.UTF8.GetByteCount(key) + others)) + items.Sum(static item => item.Length);
+            return AreTooMany(key, ListItems(state));
         }
         catch (JsonException)
         {
-            return 0;
+            return false;
         }
     }
 
     private static bool IsUnreadable(Exception cause) =>
         cause is JsonException or InvalidOperationException or FormatException or ArgumentException;
+
+    // Each entry has the key and the other members, so a small state could fill the memory.
+    private bool AreTooMany(string key, List<byte[]> items)
+    {
+        var others = _places.Where((_, at) => at != index.ListAt).Sum(static place => place.End.Value - place.Start.Value);
+        var bytes = (items.Count * (long)(Encoding.UTF8.GetByteCount(key) + others)) + items.Sum(static item => item.Length);
+        return items.Count > ItemsMax || bytes > EntityOutcomes.BytesMax;
+    }
+
+    private byte[] MakeLeftOut(string key)
+    {
+        _entry.Clear();
+        _entry.Byte(SortKeys.Behind);
+        IndexEntry.Finish(_entry, key, values: []);
+        return _entry.ToArray();
+    }
 
     private List<byte[]> ListItems(ReadOnlySpan<byte> state) =>
         _isFound ? _members[index.ListAt].ListItems(state[_places[index.ListAt]]) : [];

@@ -19,22 +19,25 @@ internal sealed class IndexOperations
         Index = index;
         Arguments = Array.ConvertAll(index.Members, member => new IndexArgument(member, json));
         var members = string.Join(" and ", index.Members.Select(static member => member.Name));
+        var remarks = DescribeList(index) + (
+            Array.Exists(index.Members, static member => member.IgnoresCase) ? " Case does not count." : "");
+        RefusalDefinition[] ofList = index.ListAt < 0 ? [] : [Incomplete];
         var count = new OperationDefinition
         {
             Name = $"count-{entity}-by-{index.Name}",
-            Summary = $"Counts each {entity} that has the given {members}.",
+            Summary = $"Counts each {entity} that has the given {members}.{remarks}",
             Access = OperationAccess.Read,
             Level = Levels.IndexesEntities,
             Spread = new(SpreadKind.IndexCount),
             Parameters = [.. DefineFilter().OrderBy(static parameter => parameter.IsOptional)],
             Fields = [new FieldDefinition("count", ValueType.Long, "The number of entities.")],
-            Refusals = [.. EntityOutcomes.ListRefusals(isRead: true)],
+            Refusals = [.. EntityOutcomes.ListRefusals(isRead: true), .. ofList],
         };
         Count = Sign(count);
         Find = Sign(count with
         {
             Name = $"find-{entity}-by-{index.Name}",
-            Summary = $"Finds each {entity} that has the given {members}, sorted by {index.Members[^1].Name} and then by key.",
+            Summary = $"Finds each {entity} that has the given {members}, sorted by {index.Members[^1].Name} and then by key.{remarks}",
             Spread = new(SpreadKind.IndexPage),
             Parameters = [.. count.Parameters, .. DefinePaging()],
             Fields = DefinePage(),
@@ -44,6 +47,12 @@ internal sealed class IndexOperations
 
     public static RefusalDefinition OtherCursor { get; } = new(
         "entity.other-cursor", "Argument 'after' belongs to another index, or a new build has changed this one. Begin again without it.");
+
+    public static RefusalDefinition Incomplete { get; } = new(
+        "entity.index-incomplete", "An entity that is older than the index has too many items for it.");
+
+    public static string ItemLimit { get; } = FormattableString.Invariant(
+        $"A list may have {EntryMaker.ItemsMax} items, and 1 MiB if each counts with the key and the other members of the index.");
 
     public DeclaredIndex Index { get; }
 
@@ -55,6 +64,10 @@ internal sealed class IndexOperations
     public OperationDefinition Count { get; }
 
     public static bool IsCursor(string text) => text.Length > 0 && text.Length % 2 == 0 && !text.AsSpan().ContainsAnyExcept(HexDigits);
+
+    private static string DescribeList(DeclaredIndex index) => index.ListAt < 0
+        ? ""
+        : $" A value of {index.Members[index.ListAt].Name} is one item of that list. An entity counts once for each item that fits.";
 
     private static ParameterDefinition[] DefinePaging() =>
     [

@@ -25,7 +25,7 @@ internal sealed class IndexQuery(IndexOperations operations, EntryTree entries, 
     public Outcome Answer()
     {
         Filter();
-        return _refusal ?? (IsPage ? List() : Outcome.Done(Value.Of(Math.Max(0, _to - _from))));
+        return _refusal ?? RefuseIncomplete() ?? (IsPage ? List() : Outcome.Done(Value.Of(Math.Max(0, _to - _from))));
     }
 
     /// <summary>
@@ -34,7 +34,28 @@ internal sealed class IndexQuery(IndexOperations operations, EntryTree entries, 
     public bool DependsOn(IEnumerable<byte[]> changed)
     {
         Filter();
-        return _refusal is null && changed.Any(entry => IsInRange(entry) && !IsBehindPage(entry));
+        return _refusal is null && changed.Any(entry => entry[0] == SortKeys.Behind || (IsInRange(entry) && !IsBehindPage(entry)));
+    }
+
+    /// <summary>An entity that the index has left out might fit the query.</summary>
+    private Outcome? RefuseIncomplete()
+    {
+        if (operations.Index.ListAt < 0)
+        {
+            return null;
+        }
+
+        var (from, to) = (entries.CountBelow([SortKeys.Behind]), entries.CountBelow([SortKeys.Behind, SortKeys.Behind]));
+        if (from == to)
+        {
+            return null;
+        }
+
+        var (page, at) = entries.List(from, to, isDescending: false).First();
+        return Outcome.Refused(
+            IndexOperations.Incomplete.Code,
+            $"The entity '{new IndexEntry(page[at]).ReadKey()}' has too many items for this index, so the answer could lack it. "
+            + $"{IndexOperations.ItemLimit} Shorten its list, or delete it.");
     }
 
     private bool IsInRange(ReadOnlySpan<byte> entry) =>

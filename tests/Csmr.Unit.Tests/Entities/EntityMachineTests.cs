@@ -13,6 +13,12 @@ public sealed class EntityMachineTests
     private static readonly EntityType Old = new(typeof(OldCard));
     private static readonly EntityType New = new(typeof(NewCard));
 
+    [RemovedMembers("count", Erase = true)]
+    private interface IErasing
+    {
+        int? Unused { get; }
+    }
+
     [Fact]
     public void Refusal_AfterAChange_LeavesNothingForTheNextCall()
     {
@@ -188,15 +194,14 @@ public sealed class EntityMachineTests
         public string Shout() => $"{Greeting += "!"} {Limit}";
     }
 
-    [RemovedMembers("count", Erase = true)]
-    private sealed record ErasingBack(int? Unused = null)
+    private sealed record ErasingBack(int? Unused = null) : IErasing
     {
         [JsonIgnore]
         public int? Unused { get; } = Unused;
     }
 
     [Entity("card")]
-    [RemovedMembers("text", Erase = true)]
+    [RemovedMembers("_text", Erase = true)]
     [RemovedMembers("count")]
     private sealed class ErasingCard
     {

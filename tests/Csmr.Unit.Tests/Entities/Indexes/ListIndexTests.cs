@@ -7,8 +7,10 @@ using Csmr.Composition.Compiling;
 using Csmr.Entities;
 using Csmr.Entities.Indexes;
 using Csmr.Services;
+using Csmr.TestKit.Machines;
 using Csmr.Unit.Tests.Changes;
 using Csmr.UserCode;
+using Csmr.UserCode.Entities;
 using Csmr.UserCode.Queries;
 
 namespace Csmr.Unit.Tests.Entities.Indexes;
@@ -66,20 +68,44 @@ public sealed class ListIndexTests
     }
 
     [Fact]
-    public async Task Items_ThatRepeatTooManyBytes_AreRefused_AlsoInAnOperation()
+    public async Task Items_PastALimit_AreRefused_AlsoInAnOperation()
     {
-        var (key, tags) = (new string('k', 500), Enumerable.Range(0, 3000).Select(static number => $"{number}").ToArray());
+        var (key, tags) = (new string('k', 500), Enumerable.Range(0, 1000).Select(static number => $"{number,600}").ToArray());
         await Essays.WriteAsync("short", "anna", tags);
 
-        Func<Task>[] calls = [() => Essays.WriteAsync(key, "anna", tags), () => Cluster.Service<IEssayCopiesCalls>().CopyAsync("short", key)];
+        Func<Task>[] calls =
+        [
+            () => Essays.WriteAsync("short", "anna", [.. tags, "one more"]),
+            () => Essays.WriteAsync(key, "anna", tags),
+            () => Cluster.Service<IEssayCopiesCalls>().CopyAsync("short", key),
+        ];
         foreach (var call in calls)
         {
             var refusal = await Assert.ThrowsAnyAsync<CsmrException>(call);
             Assert.Equal("entity.too-large", refusal.Code);
-            Assert.Contains("in the index 'tags'", refusal.Message, StringComparison.Ordinal);
+            Assert.Contains("for the index 'tags'", refusal.Message, StringComparison.Ordinal);
         }
 
-        Assert.Equal(3000, await Essays.CountByTagsAsync());
+        Assert.Equal(1000, await Essays.CountByTagsAsync());
+    }
+
+    [Fact]
+    public void NewIndex_OfAnEntityPastTheLimit_SaysThatItIsIncomplete_UntilTheListIsShort()
+    {
+        var before = new MachineUnderTest(new EntityType(typeof(PlainBag)));
+        before.Call("fill", ("key", "large"), ("count", 5000));
+        before.Call("fill", ("key", "small"), ("count", 2));
+        var bags = new MachineUnderTest(new EntityType(typeof(IndexedBag)));
+        bags.Restore(before.Snapshot());
+        Assert.True(bags.Call("fill", ("key", "large"), ("count", 4000)).Outcome.IsDone);
+
+        Assert.StartsWith(
+            "Refused entity.index-incomplete: The entity 'large' has too many items",
+            bags.Call("count-bag-by-items", ("items", 1)).ToString(),
+            StringComparison.Ordinal);
+
+        bags.Call("fill", ("key", "large"), ("count", 3));
+        Assert.Equal(Value.Of(2), bags.Call("count-bag-by-items", ("items", 1))["count"]);
     }
 
     /// <summary>IX1. Moved keys and restarts build the index anew.</summary>
@@ -121,6 +147,20 @@ public sealed class ListIndexTests
         Assert.Equal("straße ıİ οδοσ \u017f", CaseFolding.Fold("STRAẞE ıİ οδος \u017f"));
         Assert.Equal((698, "62ee03b5868c42a7"), (pairs.Length, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 8)));
     }
+
+    private abstract class Bag
+    {
+        public int[] Items { get; private set; } = [];
+
+        public void Fill(int count) => Items = [.. Enumerable.Range(0, count)];
+    }
+
+    [Entity("bag")]
+    private sealed class PlainBag : Bag;
+
+    [Entity("bag")]
+    [Index(nameof(Items))]
+    private sealed class IndexedBag : Bag;
 }
 
 [Entity]
