@@ -111,10 +111,8 @@ internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvid
     {
         foreach (var held in _held.Values.OrderBy(static held => held.Work.Token.Take))
         {
-            var turnMax = LeasesOfTurnMax * held.Work.Lease;
-            if (held.Work.Type.Kind == WorkKind.Turn && ownTime.GetElapsedTime(held.TakenAt) > turnMax)
+            if (FindOverdue(held.Work, ownTime.GetElapsedTime(held.TakenAt)) is { } reason)
             {
-                var reason = $"Its worker has not answered within {turnMax.TotalSeconds:F0} s. The workflow's code may loop or block.";
                 _ = GiveBackAsync(held.Work.Token, new FailedTake(reason, IsLost: true) { IsFaultOfWorker = true });
             }
             else if (held.Renewal.IsCompleted && time.GetElapsedTime(held.RenewedAt) > held.Work.Lease / RenewalsPerLease)
@@ -122,6 +120,19 @@ internal sealed class HeldWork(MachineCalls machine, Workers workers, TimeProvid
                 held.Renewal = TryRenewAsync(held);
             }
         }
+    }
+
+    /// <summary>The protocol has no sign of life for some work. So only its time shows that it hangs, or that its result is lost.</summary>
+    /// <returns>Why the work is given back; null if it may go on.</returns>
+    private static string? FindOverdue(TakenWork work, TimeSpan elapsed)
+    {
+        var (limit, cause) = work.Type.Kind switch
+        {
+            WorkKind.Turn => (LeasesOfTurnMax * work.Lease, "The workflow's code may loop or block."),
+            WorkKind.Activity => (work.ActivityMax, "That is the setting activitySecondsMax."),
+            _ => (default(TimeSpan?), ""),
+        };
+        return elapsed > limit ? $"Its worker has not answered within {limit.Value.TotalSeconds:F0} s. {cause}" : null;
     }
 
     private async Task<bool> RenewAsync(Held held)

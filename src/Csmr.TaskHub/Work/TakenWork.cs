@@ -37,6 +37,9 @@ internal sealed class TakenWork(JsonElement json)
 
     public TimeSpan Lease { get; } = TimeSpan.FromMilliseconds(json.FindNumber("leaseMs")!.Value);
 
+    /// <summary>The longest time of an activity; null for no limit.</summary>
+    public TimeSpan? ActivityMax { get; } = json.FindNumber("activityMsMax") is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
+
     public long Execution => json.FindNumber("execution")!.Value;
 
     /// <summary>The type of the instance's turns.</summary>

@@ -51,7 +51,7 @@ internal static class Leases
         }
         else
         {
-            json.Add("task", work.Event);
+            json.Add("task", work.Event).Add("activityMsMax", instance.Settings.FindActivityMsMax(instance.Level));
         }
 
         instance.SetWork(number, work);

@@ -26,6 +26,14 @@ internal sealed class WorkflowSettings(MachineSettings given)
         Since = Levels.EndsWorkflows,
     };
 
+    private static readonly SettingDefinition Activity = new(
+        "activitySecondsMax", ValueType.Long, Value.Of(0), "An activity that has no result after this time is given out again. 0 is no limit.")
+    {
+        Minimum = 0,
+        Maximum = YearSeconds,
+        Since = Levels.EndsWorkflows,
+    };
+
     private static readonly SettingDefinition Lease = new(
         "leaseSeconds", ValueType.Long, Value.Of(30), "The time after which work returns if its gateway has died.")
     {
@@ -50,7 +58,7 @@ internal sealed class WorkflowSettings(MachineSettings given)
         Since = Levels.RunsWorkflows,
     };
 
-    public static IReadOnlyList<SettingDefinition> Definitions { get; } = [Lease, Keep, History, TurnEvents];
+    public static IReadOnlyList<SettingDefinition> Definitions { get; } = [Lease, Keep, History, TurnEvents, Activity];
 
     public long LeaseMs { get; } = 1000 * given[Lease.Name].AsLong();
 
@@ -62,6 +70,11 @@ internal sealed class WorkflowSettings(MachineSettings given)
     private long HistoryBytesMax { get; } = given[History.Name].AsLong();
 
     private long TurnEventBytes { get; } = given[TurnEvents.Name].AsLong();
+
+    private long ActivitySecondsMax { get; } = given[Activity.Name].AsLong();
+
+    /// <summary>Returns null for no limit.</summary>
+    public long? FindActivityMsMax(int level) => level >= Activity.Since && ActivitySecondsMax > 0 ? 1000 * ActivitySecondsMax : null;
 
     public long GetKeepMs(ChosenSettings chosen) => chosen.KeepSeconds > 0 ? 1000 * chosen.KeepSeconds : KeepMs;
 

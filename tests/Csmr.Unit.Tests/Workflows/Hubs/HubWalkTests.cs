@@ -95,6 +95,23 @@ public sealed class HubWalkTests
     }
 
     [Fact]
+    public void Activity_WhoseResultIsLost_IsShownAndRunsAgain_AfterItsLongestTime()
+    {
+        var takes = 0;
+        var world = new HubWorld(seed: 1, activitySecondsMax: 20) { RunCode = CallOneActivity };
+        world.FindDuration = work => TimeSpan.FromSeconds(work.Type.Kind != WorkKind.Activity ? 0.01 : ++takes == 1 ? 86_400 : 19);
+        world.AddGateway().AddWorker();
+        Start(world, "w");
+
+        world.RunUntil(() => ListWork(world, "w")[0].FindNumber("failedTakes") == 1, "the take is counted", seconds: 22);
+        Assert.Equal(
+            "Its worker has not answered within 20 s. That is the setting activitySecondsMax.", ListWork(world, "w")[0].FindText("reason"));
+
+        world.RunUntil(() => world.Describe("w").FindText("status") == "completed", "it ends", seconds: 60);
+        Assert.Equal(2, takes);
+    }
+
+    [Fact]
     public void Waits_ForOneInstance_ShareTheirCalls()
     {
         var world = new HubWorld(seed: 1) { RunCode = CallOneActivity };
@@ -142,7 +159,8 @@ public sealed class HubWalkTests
 
     private static HubWorld Walk(int seed)
     {
-        var world = new HubWorld(seed) { HasFaults = true };
+        // A result is lost with the gateway that gets it. If another one has the worker's stream, only the time shows that.
+        var world = new HubWorld(seed, activitySecondsMax: 200) { HasFaults = true };
         var raised = Roots.ToDictionary(static root => root, static _ => 0);
         Array.ForEach(Roots, root => Start(world, root));
         world.AddGateway().AddWorker();

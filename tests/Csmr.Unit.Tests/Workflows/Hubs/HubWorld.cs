@@ -11,24 +11,27 @@ namespace Csmr.Unit.Tests.Workflows.Hubs;
 /// <summary>A cluster in memory and real task hubs, with one simulated clock. The seed decides everything.</summary>
 internal sealed class HubWorld
 {
-    private const string Manifest = """
-        services:
-          sums: {machine: kv}
-          workflows: {machine: workflow, calls: [sums.add], settings: {leaseSeconds: 6}, partitions: {hash: {groups: 2} } }
-        expose: [sums, workflows]
-        """;
-
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(20);
 
     private readonly WalkScheduler _scheduler;
     private readonly InMemoryCluster _cluster;
     private readonly List<Task> _running = [];
 
-    public HubWorld(int seed)
+    public HubWorld(int seed, int activitySecondsMax = 0)
     {
+        var manifest = $$"""
+            services:
+              sums: {machine: kv}
+              workflows:
+                machine: workflow
+                calls: [sums.add]
+                settings: {leaseSeconds: 6, activitySecondsMax: {{activitySecondsMax}} }
+                partitions: {hash: {groups: 2} }
+            expose: [sums, workflows]
+            """;
         Random = new Random(seed);
         _scheduler = new WalkScheduler(Random);
-        _cluster = InMemoryCluster.FromText(PeerCluster.Manifest(Manifest), _scheduler.Clock);
+        _cluster = InMemoryCluster.FromText(PeerCluster.Manifest(manifest), _scheduler.Clock);
         HubClock = new HubClock(_scheduler.Clock, _scheduler);
         FindDuration = _ => TimeSpan.FromMilliseconds(Random.Next(1, 200));
     }
