@@ -20,7 +20,7 @@ internal sealed class SharedRuns(Executor executor, StepExecutor steps, CurrentE
     {
         if (executor.Factory.Level < Levels.SharesRuns || composite.Call.Destinations.Count != 2 || !composite.Run.IsUndoable
             || composite.Run.Method is not { } method || !_methods.CanRun(method.Operation)
-                || CountTaken(composite, method) is not { } bytes)
+            || CountTaken(composite, method) is not { } bytes)
         {
             return null;
         }

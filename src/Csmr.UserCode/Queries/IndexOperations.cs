@@ -19,8 +19,8 @@ internal sealed class IndexOperations
         Index = index;
         Arguments = Array.ConvertAll(index.Members, member => new IndexArgument(member, json));
         var members = string.Join(" and ", index.Members.Select(static member => member.Name));
-        var remarks = DescribeList(index) + (
-            Array.Exists(index.Members, static member => member.IgnoresCase) ? " Case does not count." : "");
+        var ofCase = Array.Exists(index.Members, static member => member.IgnoresCase) ? " Case does not count." : "";
+        var remarks = DescribeList(index) + ofCase;
         RefusalDefinition[] ofList = index.ListAt < 0 ? [] : [Incomplete];
         var count = new OperationDefinition
         {

@@ -4,8 +4,12 @@ using System.Text.Json;
 using Csmr.Client;
 using Csmr.Client.InMemory;
 using Csmr.Composition.Compiling;
+using Csmr.Composition.Manifests;
+using Csmr.Composition.Plans;
 using Csmr.Entities;
 using Csmr.Entities.Indexes;
+using Csmr.Replication.Machine;
+using Csmr.Replication.Ports;
 using Csmr.Services;
 using Csmr.TestKit.Machines;
 using Csmr.Unit.Tests.Changes;
@@ -108,6 +112,36 @@ public sealed class ListIndexTests
         Assert.Equal(Value.Of(2), bags.Call("count-bag-by-items", ("items", 1))["count"]);
     }
 
+    /// <summary>Only one group refuses. The answers of the others must not pass for the whole.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void NewIndex_OverPartitions_IsIncomplete_WhereverTheLongListIs(bool isMoved)
+    {
+        var builds = new BagBuilds();
+        var store = new MovingStore(new Random(1), builds.Compile(builds.First), builds);
+        Switch(builds.First);
+        Array.ForEach(Tags, tag => store.Execute("fill", new { key = $"k{tag}", count = 2 }));
+        store.Execute("fill", new { key = "large", count = 5000 });
+        Switch("indexed");
+        if (isMoved)
+        {
+            store.Move(store.Bind("read-bag", new { key = "large" }).Call.Destinations[0], "large", null, store.Groups[2].Id);
+        }
+
+        Assert.Equal("entity.index-incomplete", store.Execute("count-bag-by-items", new { items = 1 }).Code);
+        Assert.Equal("entity.index-incomplete", store.Execute("find-bag-by-items", new { items = 1, limit = 1 }).Code);
+
+        store.Execute("fill", new { key = "large", count = 3 });
+        Assert.Equal(Tags.Length + 1, store.Execute("count-bag-by-items", new { items = 1 }).Fields[0].AsLong());
+
+        void Switch(string build)
+        {
+            Array.ForEach(store.Groups, group => store.Submit(group, BuildSwitch.Pack(group.Leader.Code.Id, build)));
+            store.GatewayPlan = builds.Compile(build);
+        }
+    }
+
     /// <summary>IX1. Moved keys and restarts build the index anew.</summary>
     [Fact]
     public void Lists_AfterEachRandomStep_AreFoundAsInAModel()
@@ -146,6 +180,39 @@ public sealed class ListIndexTests
 
         Assert.Equal("straße ıİ οδοσ \u017f", CaseFolding.Fold("STRAẞE ıİ οδος \u017f"));
         Assert.Equal((698, "62ee03b5868c42a7"), (pairs.Length, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 8)));
+    }
+
+    private sealed class BagBuilds : IBuilds
+    {
+        private const string Bags = """
+            apiVersion: csmr/v3
+            kind: Composition
+            metadata: {name: bags}
+            services:
+              store: {machine: bag, partitions: {hash: {groups: 2}}, spares: 1}
+              other: {machine: bag}
+            expose: [store]
+            changes: [store]
+            """;
+
+        private readonly Dictionary<string, EntityType> _types = new()
+        {
+            ["plain"] = new(typeof(PlainBag)),
+            ["indexed"] = new(typeof(IndexedBag)),
+        };
+
+        public string First => "plain";
+
+        public bool HasEarlier => true;
+
+        public bool Has(string build) => true;
+
+        public MachineBuild Find(string build) => new(build, _types[build], MachineSettings.Defaults(_types[build].Definition));
+
+        public void Release() => throw new NotSupportedException();
+
+        public Plan Compile(string build) =>
+            ManifestCompiler.Compile(ManifestSource.FromText("bags.yaml", Bags), ShippedMachines.Catalog.With(_types[build])).Plan!;
     }
 
     private abstract class Bag
