@@ -25,6 +25,7 @@ public sealed class ReplayTests(ITestOutputHelper output)
     [InlineData("timed", 9168, "a witness has the only snapshot, and it is an old one")]
     [InlineData("groups", 81, "a witness wants a snapshot before its group is formed")]
     [InlineData("groups", 3392, "the first promise is always of one that has dropped its log and lost its snapshot")]
+    [InlineData("groups", 112732447181597, "the tries of impatient clients keep a slow group too busy to answer in time")]
     [InlineData("moving", 18615, "a group answers an old try of a call while the next one is at another group")]
     [InlineData("walk", 204908, "a configuration that was proposed in vain is chosen late")]
     [InlineData("walk", 759630, "the same, behind two configurations")]

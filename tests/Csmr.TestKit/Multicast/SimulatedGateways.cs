@@ -162,6 +162,7 @@ internal sealed class SimulatedGateways
         }
         else
         {
+            client.Patience *= _simulation.IsHealed ? 2 : 1;
             Invoke(attempt.Client, attempt.Request);
         }
     }
@@ -233,7 +234,8 @@ internal sealed class SimulatedGateways
         _simulation.Mark($"the gateway sends to g{group}");
         var request = new GatewayRequest(attempt, group, attempt.Request.IsRead && !attempt.MustBeOrdered);
         _simulation.Groups[group].Transmit(EventKind.Request, _targets[attempt.Gateway, group], 0, request);
-        _simulation.Schedule(_plan.TimeoutUs + _random.Between(0, _plan.TimeoutUs / 4), EventKind.Timeout, attempt.Client, WaitedEnough, group, attempt);
+        var waitUs = (_plan.TimeoutUs * _clients[attempt.Client].Patience) + _random.Between(0, _plan.TimeoutUs / 4);
+        _simulation.Schedule(waitUs, EventKind.Timeout, attempt.Client, WaitedEnough, group, attempt);
     }
 
     private bool IsPaused(int gateway, out long leftUs) => (leftUs = _pausedUntilUs[gateway] - _simulation.NowUs) > 0;
@@ -245,7 +247,8 @@ internal sealed class SimulatedGateways
         var gateway = _random.Below(_plan.Gateways);
         var attempt = new GatewayAttempt(index, request, gateway, _lives[gateway], _clocks.Next(TimedGroup.EpochMs + (_simulation.NowUs / 1000)));
         _clients[index].Current = attempt;
-        _simulation.Schedule((_plan.TimeoutUs * 3) + _random.Between(0, _plan.TimeoutUs), EventKind.Timeout, index, WaitedEnough, OfTheClient, attempt);
+        var waitUs = (_plan.TimeoutUs * 3 * _clients[index].Patience) + _random.Between(0, _plan.TimeoutUs);
+        _simulation.Schedule(waitUs, EventKind.Timeout, index, WaitedEnough, OfTheClient, attempt);
         foreach (var group in request.Groups.OrderBy(_ => _random.Next()).ToArray())
         {
             if (!_simulation.IsHealed && _random.Chance(_plan.GatewayCrashes))
@@ -280,6 +283,7 @@ internal sealed class SimulatedGateways
     private void Next(Client client, int index)
     {
         client.Current = null;
+        client.Patience = 1;
         _simulation.Schedule(_random.Between(_plan.ThinkUs / 2, _plan.ThinkUs), EventKind.Call, index);
     }
 
@@ -290,5 +294,11 @@ internal sealed class SimulatedGateways
         public int Sequence { get; set; }
 
         public GatewayAttempt? Current { get; set; }
+
+        /// <summary>
+        /// Multiplies the time-outs of its call. It grows once the faults have ended. No call ends if each try is given up before a slow
+        /// group can answer, and the tries of all clients keep that group slow.
+        /// </summary>
+        public int Patience { get; set; } = 1;
     }
 }

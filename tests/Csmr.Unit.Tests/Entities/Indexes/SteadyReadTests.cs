@@ -16,7 +16,7 @@ public sealed class SteadyReadTests
     private FollowedGroup First => Store.Groups[0];
 
     [Fact]
-    public Task Queries_BesideWrites_AreOfOneMoment() => RunAsync(Enumerable.Range(1, 8));
+    public Task Queries_BesideWrites_AreOfOneMoment() => RunAsync([.. Enumerable.Range(1, 8), 447181457]);
 
     [Fact]
     [Trait("Long", "seeds")]

@@ -23,6 +23,7 @@ internal sealed class SteadyWalk
     private readonly FakeTimeProvider _clock = new();
     private readonly SteadyQueries _queries;
     private readonly List<(GroupId Group, byte[] Read, TaskCompletionSource<GroupResult> Answer)> _asked = [];
+    private bool _changesLeaders = true;
 
     public SteadyWalk(Random random)
     {
@@ -47,7 +48,8 @@ internal sealed class SteadyWalk
             _clock.Advance(TimeSpan.FromMilliseconds(_random.Next(1500)));
         }
 
-        // Progress: without writes, no query needs the logs.
+        // Progress: without writes and new leaders, no query needs the logs.
+        _changesLeaders = false;
         Store.Settle();
         BuildIndexes();
         Assert.NotNull(await ReadAsync(Bind("find-lot-by-stage", new { stage = "open" }), static () => { }));
@@ -118,7 +120,8 @@ internal sealed class SteadyWalk
             _asked.RemoveAt(at);
 
             // Another replica may have become the leader.
-            answer.SetResult(GroupResult.Of(Get(group).ReadReply(_random.Next(12) == 0 ? 1 : 0, read)));
+            var replica = _changesLeaders && _random.Next(12) == 0 ? 1 : 0;
+            answer.SetResult(GroupResult.Of(Get(group).ReadReply(replica, read)));
         }
 
         Assert.True(reading.IsCompleted);
