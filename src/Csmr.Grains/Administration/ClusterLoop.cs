@@ -46,6 +46,11 @@ internal sealed class ClusterLoop(
     {
         var isServing = await _checks.RunAsync();
         var isRaising = !view.HasStarted && !isServing.Contains(false) && await upgrade.IsNewAndBehindAsync();
+        if (!view.HasStarted)
+        {
+            upgrade.FollowGroups();
+        }
+
         var hanging = groups.All.Where(static group => group.Leaders.Hangs.Calls.Length > 0).ToArray();
         view.Hangs = [.. hanging.SelectMany(static group => group.Leaders.Hangs.Calls, static (group, call) => (group.Group.Id, call))];
         var hopeless = groups.All.Count(group => group.Leaders.Known is null && (hanging.Contains(group) || group.Leaders.IsLost));

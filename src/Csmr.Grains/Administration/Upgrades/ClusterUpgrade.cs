@@ -4,6 +4,7 @@ using Csmr.Grains.Groups;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
 using Csmr.Grains.Upgrades;
+using Csmr.Replication.Ports;
 using Orleans.Runtime;
 
 namespace Csmr.Grains.Administration.Upgrades;
@@ -11,7 +12,8 @@ namespace Csmr.Grains.Administration.Upgrades;
 /// <summary>Asks the silos for their levels, and has them agree; see <see cref="IClusterUpgrade"/>. Then the leaders raise their groups (<see cref="AgreedLevels"/>).</summary>
 /// <param name="digests">Compares the replicas of a group.</param>
 internal sealed class ClusterUpgrade(
-    Plan plan, GroupClient callers, IClusterMembershipService membership, IClusterView view, GroupDigests digests, IGrainFactory grains, TimeProvider clock) : IClusterUpgrade
+    Plan plan, GroupClient callers, IClusterMembershipService membership, IClusterView view, GroupDigests digests, IGrainFactory grains,
+    ISiloLevel own, TimeProvider clock) : IClusterUpgrade
 {
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan RaisePatience = TimeSpan.FromSeconds(20);
@@ -71,6 +73,16 @@ internal sealed class ClusterUpgrade(
     internal async Task<bool> IsNewAndBehindAsync() =>
         callers.All.Any(static group => group.Leaders.Level < Levels.Newest)
         && Array.TrueForAll(await AskAsync(), static silo => silo.Hello is null or { IsNew: true, Protocol: >= Levels.Newest });
+
+    /// <summary>Agrees to the level that all groups have. A silo that joins while the others agree has missed it.</summary>
+    internal void FollowGroups()
+    {
+        var reached = callers.All.Select(static group => group.Leaders.Level).DefaultIfEmpty().Min();
+        if (reached > own.Current.Level && reached <= Levels.Newest)
+        {
+            own.Raise(own.Current with { Level = reached });
+        }
+    }
 
     /// <summary>Has all silos agree to a level, although some groups do not serve. Replicas are not compared.</summary>
     /// <returns>The obstacles; none if all have agreed.</returns>
