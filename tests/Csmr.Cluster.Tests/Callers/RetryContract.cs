@@ -171,7 +171,13 @@ public abstract class RetryContract
     {
         await (isDescribed ? LearnAsync() : Task.CompletedTask);
         First.Description = Second.Description = isDescribed ? Description : "no description";
-        First.Otherwise = static _ => Task.FromResult(FakeProxy.Failed(CallStatus.OutcomeUnknown, Certainty.Unknown));
+
+        // A client that gets no description may have moved on to the second gateway before its first attempt.
+        var attempts = 0;
+        First.Otherwise = Second.Otherwise = request => Task.FromResult(
+            Interlocked.Increment(ref attempts) == 1
+                ? FakeProxy.Failed(CallStatus.OutcomeUnknown, Certainty.Unknown)
+                : Second.Execute(request));
         var before = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds();
         await Client.InvokeAsync("put");
         Assert.True(Requests.Length > 1);
