@@ -250,4 +250,16 @@ public static class Levels
 
     /// <summary>A replica can tell that a page of an index has stayed the same, so a query of partitions needs no log.</summary>
     public const int ReadsIndexesWithoutLog = 10;
+
+    /// <summary>A class can have migrations, and an index can have a computed member.</summary>
+    public const int MigratesEntities = 10;
+
+    /// <summary>One call reads the states of several entities, by their keys or by an index.</summary>
+    public const int ReadsManyEntities = 10;
+
+    /// <summary>An operator can store rows of a file as entities.</summary>
+    public const int ImportsEntities = 10;
+
+    /// <summary>Groups have the operation <c>$erase</c>, and servers delete the files that are older than it.</summary>
+    public const int ErasesData = 10;
 }

@@ -30,8 +30,14 @@ internal enum SpreadKind
 
 /// <summary>How an operation on many keys works in a store with several groups.</summary>
 /// <param name="Kind">The form of its answer.</param>
-/// <param name="Other">For a deletion, the read that refuses it before any key is deleted. For items, the operation of one item.</param>
+/// <param name="Other">
+/// For a deletion, the read that refuses it before any key is deleted. For items, the operation of one item. For a page of an index with
+/// whole states, the operation that finds the same entities.
+/// </param>
 internal sealed record SpreadRule(SpreadKind Kind, OperationDefinition? Other = null)
 {
     public bool UsesIndex => Kind is SpreadKind.IndexPage or SpreadKind.IndexCount;
+
+    /// <summary>Whether the answer depends on nothing but the entries of an index.</summary>
+    public bool UsesOnlyIndex => UsesIndex && Other is null;
 }

@@ -75,7 +75,7 @@ internal static class CallReplies
         : $"No leader of group '{group}' was reached within the call's time. {trouble}");
 
     public static CallReply BuildsIndex(GroupId group, string operation) =>
-        Unavailable($"Group '{group}' still builds the index of '{operation}'. Call again in a few seconds.");
+        Unavailable($"Group '{group}' still builds the index of '{operation}', or migrates its members. Call again in a few seconds.");
 
     /// <summary>A group has not given its changes. A fault means that its leader has another manifest for now.</summary>
     public static CallReply NoChanges(GroupId group, in GroupResult result) => result.Outcome is { Kind: OutcomeKind.Refused } refusal
@@ -208,7 +208,7 @@ internal static class CallReplies
             Certainty.Unknown,
             Superseded,
             "The request was answered before, and that answer does not hold any more: "
-            + "a later number has acknowledged it, its lease is over, or a checkpoint was restored since. "
+            + "a later number has acknowledged it, its lease is over, it was erased, or a checkpoint was restored since. "
             + "Look at what is there now; to have it done again, send a new request."),
         NotExecutedReason.Expired => new CallReply(
             CallStatus.Expired,

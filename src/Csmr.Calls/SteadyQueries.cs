@@ -24,7 +24,7 @@ internal sealed class SteadyQueries(Func<Call, GroupId, byte[], Task<GroupResult
     /// <summary>Whether a call has only queries of indexes, and none needs the answer of another.</summary>
     public static bool Suits(Call call) =>
         !call.Identity.IsRepeatable
-        && call.Plan.Steps.All(static step => step is { Operation.Spread.UsesIndex: true, Store: not null })
+        && call.Plan.Steps.All(static step => step is { Operation.Spread.UsesOnlyIndex: true, Store: not null })
         && call.Run.Call.Program is { IsUndoable: false, Steps.Count: > 1 } program
         && program.Steps.All(static step => step is { IsWhole: true, When: null, MayBeRefused: false });
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Csmr.Cli.Calls;
 using Csmr.Cli.Commands;
+using Csmr.Cli.Rows;
 
 namespace Csmr.Cli;
 
@@ -90,6 +91,9 @@ public static class CommandLine
             NewKeyCommand.Create(screen),
             CheckpointCommands.Create(screen),
             BackupCommands.Create(screen),
+            ExportCommand.Create(screen),
+            ImportCommand.Create(screen),
+            EraseCommand.Create(screen),
             CompletionCommand.Create(screen),
             GatewayAddress.LeadingOption(),
         };

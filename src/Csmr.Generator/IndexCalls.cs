@@ -15,19 +15,42 @@ internal sealed class IndexCalls(INamedTypeSymbol type, string entity, string[] 
     private string Name => givenName
         ?? string.Join("-and-", members.Take(Math.Max(1, members.Length - 1)).Select(static one => one.TrimStart('_').Replace('_', '-')));
 
-    public static IEnumerable<string> WriteAll(INamedTypeSymbol type, string entity) =>
+    private string By => $"By{string.Concat(Name.Split('-').Select(Capitalize))}";
+
+    public static IEnumerable<IndexCalls> List(INamedTypeSymbol type, string entity) =>
         from index in ListIndexes(type)
         from list in index.ConstructorArguments
         where list is { Kind: TypedConstantKind.Array, IsNull: false, Values.Length: > 0 }
         let members = list.Values.Select(static member => $"{member.Value}").Distinct(StringComparer.Ordinal).ToArray()
         let calls = new IndexCalls(type, entity, members, FindOption(index, "Name") as string, IsNullValue(index))
         group calls by calls.Name into named
-        select named.First().Write();
+        select named.First();
 
     public static IEnumerable<AttributeData> ListIndexes(INamedTypeSymbol type) =>
         type.WithBases().SelectMany(static owner => owner.Find("Csmr.Entities.Indexes.IndexAttribute"));
 
     public static bool IsNullValue(AttributeData index) => FindOption(index, "NullIsValue") is true;
+
+    public string Write()
+    {
+        var values = members.Select(member => $"{FindType(member)?.ToCode() ?? AnyJson} {Capitalize(member)}");
+        return $"""
+                /// <summary>Finds a page of entities by {string.Join(" and ", members)}.</summary>
+                [global::Csmr.Client.CsmrName({CallsInterface.Quote($"find-{entity}-by-{Name}")})]
+                {WriteFind(By)}
+
+                /// <summary>Counts entities by {string.Join(" and ", members)}.</summary>
+                [global::Csmr.Client.CsmrName({CallsInterface.Quote($"count-{entity}-by-{Name}")})]
+                {CallsInterface.Task}<long> Count{By}Async({CallParameter.WriteAll([.. ListFilter()])});
+
+                /// <summary>The members of that index.</summary>
+                public sealed record {By}({string.Join(", ", values)});
+            """;
+    }
+
+    /// <summary>Writes the method that finds a page of items of a type.</summary>
+    public string WriteFind(string item) =>
+        $"{CallsInterface.Task}<global::Csmr.Client.IndexPage<{item}>> Find{By}Async({CallParameter.WriteAll([.. ListFilter(), .. Paging])});";
 
     private static object? FindOption(AttributeData index, string name) =>
         index.NamedArguments.FirstOrDefault(option => option.Key == name).Value.Value;
@@ -57,25 +80,6 @@ internal sealed class IndexCalls(INamedTypeSymbol type, string entity, string[] 
         stored is INamedTypeSymbol { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T } nullable
             ? nullable.TypeArguments[0]
             : stored.WithNullableAnnotation(NullableAnnotation.NotAnnotated);
-
-    private string Write()
-    {
-        var by = $"By{string.Concat(Name.Split('-').Select(Capitalize))}";
-        var values = members.Select(member => $"{FindType(member)?.ToCode() ?? AnyJson} {Capitalize(member)}");
-        CallParameter[] filter = [.. ListFilter()];
-        return $"""
-                /// <summary>Finds a page of entities by {string.Join(" and ", members)}.</summary>
-                [global::Csmr.Client.CsmrName({CallsInterface.Quote($"find-{entity}-by-{Name}")})]
-                {CallsInterface.Task}<global::Csmr.Client.IndexPage<{by}>> Find{by}Async({CallParameter.WriteAll([.. filter, .. Paging])});
-
-                /// <summary>Counts entities by {string.Join(" and ", members)}.</summary>
-                [global::Csmr.Client.CsmrName({CallsInterface.Quote($"count-{entity}-by-{Name}")})]
-                {CallsInterface.Task}<long> Count{by}Async({CallParameter.WriteAll(filter)});
-
-                /// <summary>The members of that index.</summary>
-                public sealed record {by}({string.Join(", ", values)});
-            """;
-    }
 
     private IEnumerable<CallParameter> ListFilter()
     {

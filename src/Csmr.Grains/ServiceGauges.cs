@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using Csmr.Grains.Routing;
 
 namespace Csmr.Grains;
 
@@ -21,6 +22,7 @@ internal static class ServiceGauges
     private static readonly Meter Meter = new(GrainMeter.Name);
     private static readonly ConcurrentDictionary<(string Silo, string Group), (Measured Kind, QueueFigures All)> Totals = new();
     private static readonly ConcurrentDictionary<(string Silo, string Group), long> FailingCalls = new();
+    private static readonly ConcurrentDictionary<(string Silo, string Group), MigrationStatus?> Migrations = new();
 
     static ServiceGauges()
     {
@@ -37,6 +39,16 @@ internal static class ServiceGauges
             static () => FailingCalls.Select(static one => ToMeasurement(one.Value, one.Key)),
             "{call}",
             "Later calls of entities that have failed, and wait for a retry");
+        Meter.CreateObservableGauge(
+            "csmr.entity.unmigrated",
+            static () => Migrations.Select(static one => ToMeasurement(one.Value?.Left ?? 0, one.Key)),
+            "{entity}",
+            "Entities that have not passed the last migration of their class");
+        Meter.CreateObservableGauge(
+            "csmr.entity.failed_migrations",
+            static () => Migrations.Select(static one => ToMeasurement(one.Value?.Failed ?? 0, one.Key)),
+            "{entity}",
+            "Entities for which a migration has failed");
 
         static long GetSeconds(QueueFigures all) => all.WaitMs / 1000;
     }
@@ -48,8 +60,11 @@ internal static class ServiceGauges
 
     public static void NoteFailingCalls(string silo, string group, long count) => FailingCalls[(silo, group)] = count;
 
+    public static void NoteMigration(string silo, string group, MigrationStatus? migration) => Migrations[(silo, group)] = migration;
+
     public static void Forget(string silo, string group)
     {
+        Migrations.TryRemove((silo, group), out _);
         Totals.TryRemove((silo, group), out _);
         FailingCalls.TryRemove((silo, group), out _);
     }

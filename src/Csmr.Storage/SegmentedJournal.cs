@@ -24,6 +24,7 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
     private readonly SegmentRemover _remover;
     private readonly JournalTail _tail;
     private readonly JournalRetention _retention;
+    private readonly SegmentRetirement _retirement;
     private readonly Dictionary<GroupId, List<JournalRecord>> _recovered;
 
     // Guards all fields below. Never held during disk operations.
@@ -54,6 +55,7 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
         Level = opened.Level;
         (_options, _directory, _allocator, _remover, _tail) = (options, opened.Directory, opened.Allocator, opened.Remover, opened.Tail);
         (_retention, _recovered) = (opened.Content.Retention, opened.Content.Records);
+        _retirement = new SegmentRetirement(_retention, _remover, FlushAsync) { Current = _tail.End.Segment };
         _announcedStart = opened.Content.Start;
         _start = Math.Max(_announcedStart, _retention.FirstSegment(_tail.End.Segment));
         _remover.RemoveBelow(_announcedStart);
@@ -154,9 +156,6 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
         return durable;
     }
 
-    /// <inheritdoc/>
-    public long HeldBytes(GroupId group) => _retention.HeldBytes(group);
-
     /// <summary>Writes the queued records, flushes the last mark and releases the directory.</summary>
     /// <returns>A task that completes when all files are closed.</returns>
     public async ValueTask DisposeAsync()
@@ -199,7 +198,7 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
         JournalPosition at;
         try
         {
-            at = _tail.Write(batch);
+            at = _tail.Write(batch, _retirement.Below);
         }
         catch (Exception exception)
         {
@@ -208,6 +207,7 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
         }
 
         _retention.Add(batch.Notes, at, _tail.End.Bytes);
+        _retirement.Current = at.Segment;
         batch.Complete();
         Release(batch, at.Segment);
         lock (_gate)
@@ -227,25 +227,6 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
 
     // Under the gate.
     private bool HasQueued => _full.Count > 0 || _filling.RecordCount > 0 || _start > _announcedStart;
-
-    // J3: a segment is deleted only when a durable record says that the journal starts after it. The current segment stays.
-    private void Release(BatchBuffer durable, long current)
-    {
-        Invariant.Require(durable.Start <= current, "J3");
-        if (durable.Start > 0)
-        {
-            _remover.RemoveBelow(durable.Start);
-        }
-
-        if (durable.Notes.Any(static note => note.Start is not null))
-        {
-            var first = _retention.FirstSegment(current);
-            lock (_gate)
-            {
-                _start = Math.Max(_start, first);
-            }
-        }
-    }
 
     private void RequireWritable(IReadOnlyList<JournalRecord> records)
     {

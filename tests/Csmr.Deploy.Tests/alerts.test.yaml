@@ -241,6 +241,32 @@ tests:
           - exp_labels: {severity: warning, namespace: shop, job: csmr, loop: leader-due}
             exp_annotations: {summary: 'The background work leader-due keeps failing.'}
 
+  - name: a migration fails, one projection is behind at all gateways, and another one only at a gateway that it has left
+    interval: 1m
+    input_series:
+      - {series: 'csmr_entity_failed_migrations{namespace="shop", job="csmr", group="orders", silo="n1"}', values: '2x20'}
+      - {series: 'csmr_entity_failed_migrations{namespace="shop", job="csmr", group="stock", silo="n1"}', values: '0x20'}
+      - {series: 'csmr_projection_lag_seconds{namespace="shop", job="csmr", projection="orders", silo="g1"}', values: '0+60x20'}
+      - {series: 'csmr_projection_lag_seconds{namespace="shop", job="csmr", projection="stock", silo="g1"}', values: '0+60x20'}
+      - {series: 'csmr_projection_lag_seconds{namespace="shop", job="csmr", projection="stock", silo="g2"}', values: '2x20'}
+      - {series: 'csmr_projection_failed_rows{namespace="shop", job="csmr", projection="stock", silo="g2"}', values: '3x20'}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: CsmrMigrationFails
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, job: csmr, group: orders}
+            exp_annotations: {summary: 'A migration has failed for 2 entities of group orders.'}
+      - eval_time: 15m
+        alertname: CsmrProjectionLags
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, job: csmr, projection: orders}
+            exp_annotations: {summary: 'The table of projection orders is more than five minutes behind.'}
+      - eval_time: 15m
+        alertname: CsmrProjectionLacksRows
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, job: csmr, projection: stock}
+            exp_annotations: {summary: 'Projection stock cannot write 3 rows.'}
+
   - name: workflows of one group have failed, and the workers of another one have stopped
     interval: 1m
     input_series:

@@ -174,6 +174,24 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The entities of group {{ $labels.group }} have {{ $value }} later calls that fail.'
+      - alert: CsmrMigrationFails
+        expr: max by (namespace, job, group) (csmr_entity_failed_migrations) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A migration has failed for {{ $value }} entities of group {{ $labels.group }}.'
+      - alert: CsmrProjectionLags
+        expr: min by (namespace, job, projection) (csmr_projection_lag_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The table of projection {{ $labels.projection }} is more than five minutes behind.'
+      - alert: CsmrProjectionLacksRows
+        expr: max by (namespace, job, projection) (csmr_projection_failed_rows) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Projection {{ $labels.projection }} cannot write {{ $value }} rows.'
       - alert: CsmrBackgroundWorkFails
         expr: sum by (namespace, job, loop) (increase(csmr_loop_failures_total[5m])) > 0
         for: 15m

@@ -15,7 +15,9 @@ public sealed record UpgradeAnswer(
     [property: JsonRequired] IReadOnlyList<GroupLevel> Groups,
     IReadOnlyList<GroupBuild>? Builds = null);
 
-/// <summary>The build of a user's machine in a group, and what keeps the group or a replica from the build that its servers run.</summary>
+/// <summary>
+/// The build of a user's machine in a group, and what is left of a rollout: replicas with other builds, or entities to migrate.
+/// </summary>
 public sealed record GroupBuild(string Group, string? Build, IReadOnlyList<string> Obstacles);
 
 public sealed record SiloVersion(
@@ -49,7 +51,7 @@ public sealed record BackupsAnswer(
     [property: JsonRequired] IReadOnlyList<BackupAnswer> Backups,
     string? ListedAt);
 
-public sealed record BackupAnswer([property: JsonRequired] string Backup, string Identity, string VerifiedAt, long Bytes);
+public sealed record BackupAnswer([property: JsonRequired] string Backup, string Identity, string VerifiedAt, long Bytes, string? DueAt);
 
 public sealed record JobsAnswer(IReadOnlyList<JobAnswer> Jobs, IReadOnlyList<string>? Unreachable);
 

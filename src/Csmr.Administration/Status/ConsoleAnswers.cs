@@ -122,7 +122,13 @@ public sealed record ServersAnswer(
 
     /// <summary>Null if no workflow has failed or lacks a worker.</summary>
     public WorkflowTrouble? Workflows { get; init; }
+
+    /// <summary>Null if none has reported.</summary>
+    public IEnumerable<ListedProjection>? Projections { get; init; }
 }
+
+/// <summary><c>Problem</c> is null if there is none, or if the caller may not see keys.</summary>
+public sealed record ListedProjection(string Name, long LagMs, long FailedRows, string? Problem, bool IsSilent);
 
 /// <summary>The number of dead messages, and the groups in which one has waited for more than a minute.</summary>
 public sealed record MessageTrouble(long Dead, IEnumerable<string> LateGroups);

@@ -58,6 +58,8 @@ public sealed class UntypedAttribute : Attribute;
 [JsonSerializable(typeof(ReplicationSetAnswer))]
 [JsonSerializable(typeof(CheckpointsAnswer))]
 [JsonSerializable(typeof(BackupsAnswer))]
+[JsonSerializable(typeof(ColumnsAnswer))]
+[JsonSerializable(typeof(ImportAnswer))]
 [JsonSerializable(typeof(JobsAnswer))]
 [JsonSerializable(typeof(OverviewAnswer))]
 [JsonSerializable(typeof(CompositionAnswer))]

@@ -247,7 +247,8 @@ internal static class Gateway
     // The path is relative to the gateway's address, which may have a path itself.
     private static HttpRequestMessage CreateRequest(HttpMethod method, string path) => new(method, path.TrimStart('/'));
 
-    private static async Task<GatewayAnswer> UseAsync(
+    /// <summary>Sends a request, and gives a good answer to a reader as it arrives.</summary>
+    public static async Task<GatewayAnswer> UseAsync(
         Screen screen, string url, HttpRequestMessage request, TimeSpan limit, bool isRead, Func<HttpResponseMessage, Task> use, CancellationToken cancellation)
     {
         using var http = Connect(screen, url, limit, Environment.GetEnvironmentVariable);

@@ -89,8 +89,8 @@ internal static class JobFollower
                 return ExitCode.Good;
             case "failed":
                 // Keys move in several steps.
-                var left = job.Keys is null or ""
-                    ? "Nothing was changed"
+                var left = job.Kind == "erase" ? "All else is erased. Mend this, and run the same command again"
+                    : job.Keys is null or "" ? "Nothing was changed"
                     : "Some keys may have moved. To continue, run the same command again";
                 screen.Tell($"csmr: {text}. {left}: {job.Error}");
                 return ExitCode.Bad;

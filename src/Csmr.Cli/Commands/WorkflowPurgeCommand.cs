@@ -30,7 +30,7 @@ internal sealed class WorkflowPurgeCommand(Screen screen)
     }
 
     // Other forms, such as 1/2/2030, mean different days in different countries.
-    private static long? ParseTime(string text) => DateTimeOffset.TryParseExact(
+    public static long? ParseTime(string text) => DateTimeOffset.TryParseExact(
         text,
         ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK"],
         CultureInfo.InvariantCulture,

@@ -34,9 +34,8 @@ public static class CsmrChangeExtensions
             StoreChange[] changes = [];
             try
             {
-                var page = await caller.InvokeAsync(Operation, new { store, prefix, after, waitSeconds = WaitSeconds }, Options, cancellationToken).ConfigureAwait(false);
-                changes = [.. page.Result.Deserialize<StoreChange[]>(Json)!.Select(change => change with { Format = page.Format })];
-                after = page.Field("next").GetString();
+                var arguments = new { store, prefix, after, waitSeconds = WaitSeconds };
+                (changes, after, _) = await caller.ReadChangesAsync(arguments, Options, cancellationToken).ConfigureAwait(false);
             }
             catch (CsmrException cause) when (cause is CsmrUnavailableException or CsmrOutcomeUnknownException && cause.InnerException is not ObjectDisposedException)
             {
@@ -49,4 +48,15 @@ public static class CsmrChangeExtensions
             }
         }
     }
+
+    internal static async Task<ChangesPage> ReadChangesAsync(
+        this ICsmrCaller caller, object arguments, CallOptions options, CancellationToken cancellationToken)
+    {
+        var page = await caller.InvokeAsync(Operation, arguments, options, cancellationToken).ConfigureAwait(false);
+        var changes = page.Result.Deserialize<StoreChange[]>(Json)!.Select(change => change with { Format = page.Format });
+        return new ChangesPage([.. changes], page.Field("next").GetString(), page.Json.TryGetProperty("more", out _));
+    }
 }
+
+/// <summary>Some events, the id to go on with, and whether the gateway knows of further ones.</summary>
+internal sealed record ChangesPage(StoreChange[] Changes, string? Next, bool HasMore);

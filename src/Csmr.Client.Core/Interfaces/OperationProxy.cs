@@ -11,9 +11,9 @@ namespace Csmr.Client;
 /// operation does not stop a program that never calls it.
 /// </summary>
 [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives a class from it.")]
-internal class OperationProxy : DispatchProxy
+internal class OperationProxy : DispatchProxy, IServiceProvider
 {
-    private const string Mismatch = "interface-mismatch";
+    public const string Mismatch = "interface-mismatch";
 
     // By client, because a program may create a proxy for each call.
     private static readonly ConditionalWeakTable<ClusterOperations, ConcurrentDictionary<CheckKey, MethodCheck>> Checks = [];
@@ -48,6 +48,20 @@ internal class OperationProxy : DispatchProxy
         }
     }
 
+    /// <summary>Gives the property <c>States</c> of a generated interface its object.</summary>
+    public object? GetService(Type serviceType) => StatesProxy.IsOfStates(serviceType) ? StatesProxy.Create(serviceType, this) : null;
+
+    /// <summary>Calls an operation of the interface's service that has no method.</summary>
+    public Task<CallResult> SendAsync(string operation, object arguments, CallOptions? options, CancellationToken cancellationToken)
+    {
+        var given = (options ?? CallOptions.None) with { Service = options?.Service ?? _service, OnlyReads = true };
+        return _caller.InvokeAsync(_names?.GetValueOrDefault(operation) ?? operation, arguments, given, cancellationToken);
+    }
+
+    /// <summary>Calls another operation with the arguments of a method.</summary>
+    public async Task<CallResult> SendInsteadAsync(OperationMethod method, object?[] values, string operation) =>
+        (await SendAsync(method, values, operation).ConfigureAwait(false)).Answer;
+
     /// <inheritdoc/>
     protected override object Invoke(MethodInfo? targetMethod, object?[]? args)
     {
@@ -57,10 +71,19 @@ internal class OperationProxy : DispatchProxy
 
     private static OperationMethod[] ReadMethods(Type type) => type.IsInterface
         ? [.. type.GetInterfaces().Prepend(type).SelectMany(static one => one.GetMethods(BindingFlags.Instance | BindingFlags.Public))
-            .Select(OperationMethod.Of)]
+            .Where(static method => !IsPropertyOfStates(method)).Select(OperationMethod.Of)]
         : throw new NotSupportedException($"{type.Name} is no interface. Write an interface with a method for each operation.");
 
+    private static bool IsPropertyOfStates(MethodInfo method) => method.IsSpecialName && StatesProxy.IsOfStates(method.ReturnType);
+
     private async Task<object?> CallAsync(OperationMethod method, object?[] values)
+    {
+        var (answer, check) = await SendAsync(method, values, GetName(method)).ConfigureAwait(false);
+        return Read(method, answer, check, GetFormat(method), (json, type) =>
+            json.Deserialize(type, method.Class is null ? GetFormat(method) : InterfaceFormat.OfClasses.Reading));
+    }
+
+    private async Task<(CallResult Answer, MethodCheck? Check)> SendAsync(OperationMethod method, object?[] values, string operation)
     {
         var (options, cancellationToken) = (method.GetOptions(values) ?? CallOptions.None, method.GetToken(values));
         var arguments = ListArguments(method, values, method.Class is null ? GetFormat(method) : InterfaceFormat.OfClasses.Writing);
@@ -72,9 +95,7 @@ internal class OperationProxy : DispatchProxy
         var service = options.Service ?? _service;
         var check = await CheckAsync(method, service, options, cancellationToken).ConfigureAwait(false);
         var given = options with { Service = check?.Service ?? service };
-        var answer = await _caller.InvokeAsync(GetName(method), arguments, given, cancellationToken).ConfigureAwait(false);
-        return Read(method, answer, check, GetFormat(method), (json, type) =>
-            json.Deserialize(type, method.Class is null ? GetFormat(method) : InterfaceFormat.OfClasses.Reading));
+        return (await _caller.InvokeAsync(operation, arguments, given, cancellationToken).ConfigureAwait(false), check);
     }
 
     /// <summary>Converts the arguments of a call, unless one of them or its result would lose data.</summary>

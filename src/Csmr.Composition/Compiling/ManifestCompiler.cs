@@ -49,7 +49,7 @@ public static class ManifestCompiler
             Compositions = ShapeReader.Read(loader.Files),
             Exposed = [.. root.Expose.Select(static name => name.Value)],
             AllowsTransactions = version.Level >= Levels.SecondManifestVersion && root.Transactions != false,
-            Operations = [.. operations.Select(operation => operation.ExposeIn(version))],
+            Operations = [.. StateReads.AddTo(operations, context).Select(operation => operation.ExposeIn(version))],
         };
         plan = WorkflowCompiler.Apply(plan, loader.Files, context);
         plan = MessageRoutes.Apply(plan, loader.Files, context);

@@ -27,6 +27,9 @@ public sealed record ChangeRequest(FollowedStore Store, string Prefix, string? A
     /// <summary>The name of the operation that takes such a request. No manifest can use it.</summary>
     public const string OperationName = "$changes";
 
+    /// <summary>If it is not null, the client wants no events.</summary>
+    public ProjectionReport? Projection { get; init; }
+
     /// <summary>The operation. It has no steps of its own.</summary>
     public static OperationPlan Entry { get; } = new()
     {
@@ -40,11 +43,13 @@ public sealed record ChangeRequest(FollowedStore Store, string Prefix, string? A
             new("prefix", ValueType.String, "The prefix of the keys; any key by default.") { IsOptional = true, BytesMax = 1024 },
             new("after", ValueType.String, "The id of the last event that the client has. Without it, the events begin with all keys. With 'now' (csmr/v3), they begin with the next change.") { IsOptional = true, BytesMax = 16_384 },
             new("waitSeconds", ValueType.Long, "How long to wait for an event, within the call's time; 0 by default.") { IsOptional = true, Minimum = 0, Maximum = 60 },
+            ProjectionReport.Parameter,
         ],
         Fields =
         [
             new("events", ValueType.ListOf(ValueType.Json), "The events, each with id and type. A put has key, value and version. A delete and an expire have key and version. A reset has a reason."),
             new("next", ValueType.String, "The value of 'after' for the next call."),
+            new("more", ValueType.Bool, "True if further events wait; else it is missing.", IsNullable: true),
         ],
         Consistency = Consistency.Independent,
         Steps = [],
@@ -83,7 +88,11 @@ public sealed record ChangeRequest(FollowedStore Store, string Prefix, string? A
             return false;
         }
 
-        request = new ChangeRequest(found, ToText(arguments[1]) ?? "", ToText(arguments[2]), TimeSpan.FromSeconds(arguments[3].IsNull ? 0 : arguments[3].AsLong()));
+        request = new ChangeRequest(found, ToText(arguments[1])
+            ?? "", ToText(arguments[2]), TimeSpan.FromSeconds(arguments[3].IsNull ? 0 : arguments[3].AsLong()))
+        {
+            Projection = ProjectionReport.Read(arguments[4]),
+        };
         return true;
     }
 

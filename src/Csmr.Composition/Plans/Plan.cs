@@ -232,6 +232,9 @@ public sealed record OperationPlan
     /// <summary>The exposed service that offers it.</summary>
     public required string Service { get; init; }
 
+    /// <summary>The operations that show the same data. A caller needs the right to call all of them. Empty for most operations.</summary>
+    public IReadOnlyList<OperationPlan> Needs { get; init; } = [];
+
     /// <summary>A description in one sentence.</summary>
     public required string Summary { get; init; }
 

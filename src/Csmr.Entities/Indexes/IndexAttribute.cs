@@ -6,8 +6,8 @@ namespace Csmr.Entities.Indexes;
 /// </summary>
 /// <remarks>It has a namespace of its own, because Entity Framework has an attribute of this name.</remarks>
 /// <param name="members">
-/// Stored fields or properties. The last one sorts the answer. A caller gives a value for each other one. One of them may be a list: then
-/// each of its items finds the entity.
+/// Fields or properties, also computed ones. The last one sorts the answer. A caller gives a value for each other one. One of them may be a
+/// list: then each of its items finds the entity.
 /// </param>
 [AttributeUsage(AttributeTargets.Class, AllowMultiple = true)]
 public sealed class IndexAttribute(params string[] members) : Attribute

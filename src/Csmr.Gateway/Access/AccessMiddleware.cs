@@ -71,7 +71,7 @@ internal sealed class AccessMiddleware(RequestDelegate next, AccessControl? cont
             return false;
         }
 
-        var needed = DescribePermission(missing, RouteAccess.Default);
+        var needed = principal.User is null ? DescribePermission(missing, RouteAccess.Default) : $"call {missing.FullName}";
         await RefuseAsync(context, CreateRefusal(principal, needed), needed, audit);
         return true;
     }
@@ -85,7 +85,8 @@ internal sealed class AccessMiddleware(RequestDelegate next, AccessControl? cont
     }
 
     public static string DescribePermission(OperationPlan? operation, RouteAccess access) =>
-        operation is not null ? $"call {operation.FullName}"
+        operation is { Needs.Count: > 0 } ? $"call {string.Join(" and ", operation.Needs.Select(static one => one.FullName))}"
+        : operation is not null ? $"call {operation.FullName}"
         : access.Need == RoutePermission.Administration ? $"administer {access.Area}{(access.Or is { } or ? $" or {or}" : "")}"
         : "to be known";
 

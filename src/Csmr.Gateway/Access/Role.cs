@@ -29,8 +29,13 @@ internal sealed record Principal(string Name, IReadOnlyList<Role> Roles)
         ? Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"csmr-session-of\0{session}{User}")), 0, 16)
         : named;
 
-    public bool MayCall(OperationPlan operation) => Roles.Any(role => role.Operations.Contains(operation.UniqueName));
+    /// <summary>An application may guard the paths that it offers, so its users need each operation by its name too.</summary>
+    public bool MayCall(OperationPlan operation) => operation.Needs.Count == 0
+        ? IsGranted(operation)
+        : operation.Needs.All(IsGranted) && (User is null || IsGranted(operation));
 
     public bool MayAdminister(string area) =>
         Roles.Any(role => role.Areas.Contains(area) || role.Areas.Contains(AdministrationArea.Everything));
+
+    private bool IsGranted(OperationPlan operation) => Roles.Any(role => role.Operations.Contains(operation.UniqueName));
 }

@@ -20,8 +20,12 @@ internal static class CheckpointAnswers
         all.Identity,
         all.NextAt is { } next ? Text(next.ToUnixTimeMilliseconds()) : null,
         all.Failure,
-        [.. all.Backups.Select(static backup =>
-            new BackupAnswer(backup.Id, backup.Identity, Text(backup.VerifiedAt.ToUnixTimeMilliseconds()), backup.Bytes))],
+        [.. all.Backups.Select(static backup => new BackupAnswer(
+            backup.Id,
+            backup.Identity,
+            Text(backup.VerifiedAt.ToUnixTimeMilliseconds()),
+            backup.Bytes,
+            Text(backup.DueAt.ToUnixTimeMilliseconds())))],
         all.ListedAt is { } listed ? Text(listed.ToUnixTimeMilliseconds()) : null);
 
     public static JobsAnswer Of(ClusterList<JobStatus> all) => new([.. all.Items.Select(Of)], all.Silent.Count > 0 ? all.Silent : null);

@@ -117,8 +117,8 @@ internal sealed record DiagnosedGroup(GroupStatus Status, GroupProblem Problem, 
 
 /// <summary>The state of the cluster in one word, with what it is about. The page makes a sentence of it.</summary>
 /// <param name="Code"><c>group-hangs</c>, <c>lost</c>, <c>no-leader</c>, <c>call-stuck</c>, <c>full</c>, <c>stopped</c>,
-/// <c>replica-hangs</c>, <c>emptied</c>, <c>lacks-build</c>, <c>node-down</c>, <c>replica-down</c>, <c>behind</c>, <c>starting</c> or
-/// <c>well</c>.</param>
+/// <c>replica-hangs</c>, <c>emptied</c>, <c>lacks-build</c>, <c>node-down</c>, <c>replica-down</c>, <c>behind</c>, <c>starting</c>,
+/// <c>migration-fails</c>, <c>migrating</c> or <c>well</c>.</param>
 internal sealed record ClusterDiagnosis(string Code)
 {
     /// <summary>The groups, the worst first.</summary>
@@ -148,8 +148,11 @@ internal sealed record ClusterDiagnosis(string Code)
     /// <summary>The hanging call that it is about.</summary>
     private LongCall? Hang { get; init; }
 
+    private MigrationStatus? Migration { get; init; }
+
     /// <summary>The same for a caller that may see keys.</summary>
-    public ClusterDiagnosis WithKey() => this with { Detail = Hang?.Describe(showsKey: true) ?? Detail };
+    public ClusterDiagnosis WithKey() =>
+        this with { Detail = Hang?.Describe(showsKey: true) ?? Migration?.Describe(showsKey: true) ?? Detail };
 
     /// <summary>Examines a cluster.</summary>
     /// <param name="status">Its status.</param>
@@ -190,7 +193,7 @@ internal sealed record ClusterDiagnosis(string Code)
             : Find(ReplicaState.Down) is { } down ? Create("replica-down", down)
             : Find(ReplicaState.Behind) is { } behind ? Create("behind", behind) with { Lag = behind.Replica.Lag }
             : Find(ReplicaState.Starting) is { } starting ? Create("starting", starting) with { Lag = starting.Replica.Lag }
-            : new ClusterDiagnosis("well") { Groups = groups };
+            : FindMigration(groups) ?? new ClusterDiagnosis("well") { Groups = groups };
 
         (string Group, DiagnosedReplica Replica)? Find(ReplicaState state) =>
             replicas.Where(one => one.Replica.State == state).OrderByDescending(static one => one.Replica.Lag).Select(static one => ((string, DiagnosedReplica)?)one).FirstOrDefault();
@@ -243,6 +246,25 @@ internal sealed record ClusterDiagnosis(string Code)
             Group = first.Id.Name,
             Detail = ClusterAnswers.FindShortage(first),
             Count = full.Length,
+        };
+    }
+
+    private static ClusterDiagnosis? FindMigration(DiagnosedGroup[] groups)
+    {
+        var migrating = (
+            from one in groups
+            from replica in one.Status.Replicas
+            where replica.Status is { IsServing: true, Code.Migration: not null }
+            let migration = replica.Status!.Code!.Migration!
+            orderby migration.Failed descending, migration.Left descending
+            select (one.Status.Id.Name, migration)).ToArray();
+        return migrating is not [var (name, worst), ..] ? null : new ClusterDiagnosis(worst.Failed > 0 ? "migration-fails" : "migrating")
+        {
+            Groups = groups,
+            Group = name,
+            Migration = worst,
+            Detail = worst.Describe(showsKey: false),
+            Count = migrating.Length,
         };
     }
 

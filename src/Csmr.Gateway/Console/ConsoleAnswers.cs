@@ -89,6 +89,7 @@ internal static class ConsoleAnswers
         Jobs = FindTrouble(reports, showsNames),
         Messages = FindMessageTrouble(reports),
         Workflows = WorkflowReport.Join(reports.SelectMany(static one => one.Workflows)),
+        Projections = ListProjections(reports, showsNames),
     };
 
     public static LengthsAnswer Lengths(IReadOnlyList<QueueLength> lengths) =>
@@ -152,6 +153,14 @@ internal static class ConsoleAnswers
         .Concat(reports.SelectMany(static one => one.Dead).OrderByDescending(static dead => dead.AtMs))
         .DistinctBy(static dead => dead.Group, StringComparer.Ordinal)
         .ToDictionary(static dead => dead.Group, static dead => dead.Count, StringComparer.Ordinal);
+
+    // The message of a database may quote a row.
+    private static ListedProjection[]? ListProjections(IReadOnlyList<SiloReport> reports, bool showsNames)
+    {
+        var all = ProjectionStatus.Join(reports.SelectMany(static one => one.Projections))
+            .Select(one => new ListedProjection(one.Name, one.LagMs, one.FailedRows, showsNames ? one.Problem : null, one.IsSilent));
+        return all.ToArray() is { Length: > 0 } listed ? listed : null;
+    }
 
     private static MessageTrouble? FindMessageTrouble(IReadOnlyList<SiloReport> reports)
     {

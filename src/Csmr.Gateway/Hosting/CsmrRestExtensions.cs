@@ -100,6 +100,7 @@ public static class CsmrRestExtensions
             UpkeepRoutes.Map(app, plan, upkeep);
         }
 
+        MapRowsAndErasure(app);
         if (app.Services.GetService<IClusterMessages>() is { } messages)
         {
             MessageRoutes.Map(app, plan, messages);
@@ -133,6 +134,19 @@ public static class CsmrRestExtensions
         HealthRoutes.Map(app, view, app.Services.GetRequiredService<ServingState>());
         OpenApiRoutes.Map(app, options, plan.Name);
         return app;
+    }
+
+    private static void MapRowsAndErasure(WebApplication app)
+    {
+        if (app.Services.GetService<IClusterRows>() is { } rows)
+        {
+            RowRoutes.Map(app, rows);
+        }
+
+        if (app.Services.GetService<IClusterErasure>() is { } erasure)
+        {
+            EraseRoute.Map(app, erasure);
+        }
     }
 
     private static void AddAccess(IServiceCollection services, Plan plan, RestOptions options)

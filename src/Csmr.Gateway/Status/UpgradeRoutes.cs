@@ -15,7 +15,8 @@ internal static class UpgradeRoutes
         routes.MapRead("/v1/upgrade", async context =>
         {
             var (status, cluster) = (upgrade.GetStatusAsync(context.RequestAborted), view.GetStatusAsync(context.RequestAborted));
-            await WriteAsync(context, await status, (await cluster).Groups.Select(FindBuild).OfType<GroupBuild>().ToArray());
+            var builds = (await cluster).Groups.Select(group => FindBuild(group, context.MaySeeKeys()));
+            await WriteAsync(context, await status, [.. builds.OfType<GroupBuild>()]);
         }).RequireAdministration(AdministrationArea.Status);
         routes.MapPost("/v1/upgrade/finish", async context =>
         {
@@ -26,7 +27,7 @@ internal static class UpgradeRoutes
         }).RequireAdministration(AdministrationArea.Members);
     }
 
-    private static GroupBuild? FindBuild(GroupStatus group)
+    private static GroupBuild? FindBuild(GroupStatus group, bool showsKeys)
     {
         var replicas = group.Replicas.Where(static replica => replica.Status?.Code is not null).ToArray();
         if (replicas.MaxBy(static replica => (replica.Status!.IsServing, replica.Status.AppliedUpTo))?.Status!.Code is not { } newest)
@@ -40,8 +41,9 @@ internal static class UpgradeRoutes
             { Running: var running } when running != newest.Named => $"{replica.Node} runs build {running}",
             _ => null,
         });
-        var ofLeader = newest.Obstacle is { } obstacle ? [$"the leader waits, because {obstacle}"] : Array.Empty<string>();
-        return new GroupBuild(group.Id.Name, newest.Named, [.. obstacles.OfType<string>(), .. ofLeader]);
+        var wait = newest.Obstacle is { } obstacle ? $"the leader waits, because {obstacle}" : null;
+        var all = obstacles.Append(wait).Append(newest.Migration?.Describe(showsKeys));
+        return new GroupBuild(group.Id.Name, newest.Named, [.. all.OfType<string>()]);
     }
 
     private static Task WriteAsync(HttpContext context, UpgradeStatus status, GroupBuild[] builds) =>

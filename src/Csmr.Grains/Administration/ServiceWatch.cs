@@ -32,8 +32,15 @@ internal sealed class ServiceWatch(
         {
             _next = default;
             Forget();
+            return;
         }
-        else if (_next.IsOver && _measuring.IsCompleted)
+
+        if (kind == Measured.Messages)
+        {
+            ServiceGauges.NoteMigration(local.Silo, group.Name, status.Code?.Migration);
+        }
+
+        if (_next.IsOver && _measuring.IsCompleted)
         {
             _next = Deadline.After(Pause, clock);
             _measuring = MeasureAsync(status.TimeMs);

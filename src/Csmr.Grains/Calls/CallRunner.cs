@@ -73,6 +73,8 @@ internal sealed class CallRunner : IInvoker, IServiceReader
 
     public QueueWorkers Workers { get; }
 
+    public KnownProjections Projections => _changes.Projections;
+
     public ValueTask<InvocationReply> InvokeAsync(
         InvocationRequest request, string? caller = null, CancellationToken cancellationToken = default) =>
         request.Operation == ChangeRequest.OperationName
@@ -85,6 +87,10 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         binder.TryFind(request.ToCallRequest(caller, _options), out var operation, out var refusal)
             ? BeginAsync(binder, operation.WithoutSpares(_isNew), request, caller, cancellationToken)
             : new(refusal.ToInvocationReply());
+
+    /// <summary>Executes an operation that the gateway has made for this call.</summary>
+    public ValueTask<InvocationReply> InvokeAsync(OperationPlan operation, InvocationRequest request, string? caller) =>
+        BeginAsync(_binder, operation, request, caller, CancellationToken.None);
 
     public ValueTask<InvocationReply> ReadAsync(
         GroupId group, string operation, byte[] arguments, GroupId? at, CancellationToken cancellationToken = default)

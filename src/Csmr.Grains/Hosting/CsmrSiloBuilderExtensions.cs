@@ -3,6 +3,7 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Administration;
 using Csmr.Grains.Administration.Backups;
 using Csmr.Grains.Administration.Checkpoints;
+using Csmr.Grains.Administration.Erasing;
 using Csmr.Grains.Administration.Moves;
 using Csmr.Grains.Administration.Resets;
 using Csmr.Grains.Administration.Upgrades;
@@ -95,22 +96,13 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton<CallRunner>();
         services.TryAddSingleton<IMessageCalls, MessageCalls>();
         services.TryAddSingleton<IClusterMessages, ClusterMessages>();
+        services.TryAddSingleton<IClusterRows, ClusterRows>();
         services.TryAddSingleton<IWorkflowHost, WorkflowHost>();
         services.TryAddSingleton<IInvoker>(static provider => provider.GetRequiredService<CallRunner>());
         services.TryAddSingleton<IServiceReader>(static provider => provider.GetRequiredService<CallRunner>());
         services.TryAddSingleton<IClusterAdmin, ClusterAdmin>();
         services.TryAddSingleton<JobList>();
-        services.TryAddSingleton<CheckpointService>();
-        services.TryAddSingleton<ICheckpoints>(static provider => provider.GetRequiredService<CheckpointService>());
-        services.TryAddSingleton<CheckpointKeeper>();
-        services.TryAddSingleton<ClusterCheckpoints>();
-        services.TryAddSingleton<IClusterCheckpoints>(static provider => provider.GetRequiredService<ClusterCheckpoints>());
-        services.TryAddSingleton(new BackupOptions());
-        services.TryAddSingleton<RestoreGate>();
-        services.TryAddSingleton<ClusterIdentity>();
-        services.TryAddSingleton<BackupMaker>();
-        services.TryAddSingleton<ClusterBackups>();
-        services.TryAddSingleton<IClusterBackups>(static provider => provider.GetRequiredService<ClusterBackups>());
+        AddCopiesOfData(services);
         services.TryAddSingleton<IKeyMoves, KeyMover>();
         services.TryAddSingleton<Verifier>();
         services.TryAddSingleton<GroupResetter>();
@@ -206,4 +198,22 @@ public static class CsmrSiloBuilderExtensions
             logging.AddFilter(category, LogLevel.None);
         }
     });
+
+    private static void AddCopiesOfData(IServiceCollection services)
+    {
+        services.TryAddSingleton<CheckpointService>();
+        services.TryAddSingleton<ICheckpoints>(static provider => provider.GetRequiredService<CheckpointService>());
+        services.TryAddSingleton<CheckpointKeeper>();
+        services.TryAddSingleton<ClusterCheckpoints>();
+        services.TryAddSingleton<IClusterCheckpoints>(static provider => provider.GetRequiredService<ClusterCheckpoints>());
+        services.TryAddSingleton(new BackupOptions());
+        services.TryAddSingleton<RestoreGate>();
+        services.TryAddSingleton<ClusterIdentity>();
+        services.TryAddSingleton<BackupMaker>();
+        services.TryAddSingleton<ClusterBackups>();
+        services.TryAddSingleton<IClusterBackups>(static provider => provider.GetRequiredService<ClusterBackups>());
+        services.TryAddSingleton<ClusterErasure>();
+        services.TryAddSingleton<IClusterErasure>(static provider => provider.GetRequiredService<ClusterErasure>());
+        services.AddHostedService<EraseLoop>();
+    }
 }

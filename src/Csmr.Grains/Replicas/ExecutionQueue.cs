@@ -64,6 +64,9 @@ internal sealed class ExecutionQueue(
     /// <inheritdoc cref="ExecutionResult.Build"/>
     public (MachineBuild? Code, bool IsNamed) Build { get; private set; }
 
+    /// <inheritdoc cref="ExecutionResult.Migration"/>
+    public MigrationStatus? Migration { get; private set; }
+
     /// <summary>The build that the replica lacks; null while it has a state.</summary>
     public string? MissingBuild { get; private set; }
 
@@ -223,7 +226,7 @@ internal sealed class ExecutionQueue(
             using var span = CallTrace.StartExecution(FindTrace(work), pending.Group, work.Deliveries.Count > 0 ? work.Deliveries[0].Slot.Number : 0);
             var result = await replica.ExecuteAsync(work);
             span?.Stop();
-            (Build, MissingBuild) = (result.Build, result.MissingBuild);
+            (Build, MissingBuild, Migration) = (result.Build, result.MissingBuild, result.Migration);
             TimeMs = result.TimeMs;
             MessagesAtMs = result.MessagesAtMs;
             Oldest = result.Oldest;

@@ -160,6 +160,10 @@ internal sealed class ExecutionResult
     [field: NonSerialized]
     public (MachineBuild? Code, bool IsNamed) Build { get; set; }
 
+    /// <inheritdoc cref="BuildStatus.Migration"/>
+    [field: NonSerialized]
+    public MigrationStatus? Migration { get; set; }
+
     /// <summary>The build that the work needed and the server lacks. The state is gone then, and only the answers count.</summary>
     [field: NonSerialized]
     public string? MissingBuild { get; set; }

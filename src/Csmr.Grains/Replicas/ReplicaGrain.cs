@@ -134,6 +134,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         result.KeptBytes = _machine.KeptBytes;
         result.HasWaitingWriters = _watches.HasWaitingWriters;
         result.Build = (_machine.Code, _machine.Build is not null);
+        result.Migration = MigrationStatus.Of(_machine.MeasureMigration());
     }
 
     public Task ResetAsync()

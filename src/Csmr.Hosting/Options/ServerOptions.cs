@@ -135,6 +135,10 @@ internal sealed record ServerOptions
     [Description("The days for which it keeps them")]
     public int CheckpointDays { get; init; }
 
+    [Flag("erase-hours", "HOURS", Max = 87_600, Default = "{value}: no limit")]
+    [Description("The longest time for which a deleted value stays in the files of the cluster's replicas")]
+    public int EraseHours { get; init; }
+
     [FlagGroup]
     public BackupFlags Backups { get; init; } = new();
 

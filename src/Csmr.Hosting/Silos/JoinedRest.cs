@@ -24,9 +24,9 @@ internal sealed partial class JoinedRest(ServerOptions options, IServiceProvider
         if (options.Checkpoints is { } directory)
         {
             services.AddSingleton<ICheckpointStore>(_ => CheckpointStore.Open(Path.GetFullPath(directory)));
-            services.Configure<CheckpointOptions>(kept => SiloPlanner.SetRetention(kept, options));
         }
 
+        services.Configure<CheckpointOptions>(kept => SiloPlanner.SetRetention(kept, options));
         services.Configure<GatewayOptions>(gateway => RestServer.Fit(gateway, options.Rest));
         services.Configure<LoggerFilterOptions>(filters => BorrowedLogs.AddDefaults(filters, options.LogLevel, hasAllNodes: false));
         services.AddHostedService(provider => ActivatorUtilities.CreateInstance<JoinedRest>(provider, options));

@@ -223,9 +223,9 @@ internal sealed partial class SiloNode : IAsyncDisposable
         if (_checkpoints is not null)
         {
             builder.Services.AddSingleton<ICheckpointStore>(_checkpoints);
-            builder.Services.Configure(Settings.Retention);
         }
 
+        builder.Services.Configure(Settings.Retention);
         Settings.Traces?.Invoke(builder.Services);
         builder.UseOrleans(Configure);
         if (WorkflowAddresses.List(Settings.Urls, Settings.WorkflowPort) is [_, ..] urls)

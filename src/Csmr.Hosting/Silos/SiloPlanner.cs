@@ -83,6 +83,7 @@ internal static class SiloPlanner
     {
         kept.KeptMax = options.CheckpointsKept;
         kept.KeptDays = options.CheckpointDays;
+        kept.EraseWithin = options.EraseHours > 0 ? TimeSpan.FromHours(options.EraseHours) : null;
     }
 
     private static int? GetWorkflowPort(ServerOptions options, Plan plan) => options.WorkflowPort is null || plan.Workflows is not null

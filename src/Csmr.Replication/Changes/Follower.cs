@@ -19,6 +19,7 @@ public abstract class Follower
 
     private readonly JsonBuilder _answer = new JsonBuilder().BeginObject().Member("result").BeginList();
     private readonly WireWriter _id = new(64);
+    private readonly HashSet<int> _groupsWithMore = [];
     private readonly byte _idFormat;
     private readonly ulong _subject;
 
@@ -87,6 +88,7 @@ public abstract class Follower
     /// <summary>Takes the answer of a group.</summary>
     public void Take(int group, ChangePage page)
     {
+        _ = page.HasMore ? _groupsWithMore.Add(group) : _groupsWithMore.Remove(group);
         if (page.Reset is { } reason)
         {
             Reset(reason == ChangeKind.Restored ? "restored" : "history-lost");
@@ -106,8 +108,12 @@ public abstract class Follower
         }
     }
 
-    /// <summary>Returns the answer to the client: the events, and the id to go on with.</summary>
-    public byte[] Finish() => _answer.EndList().Member("next").Text(WriteId()).EndObject().ToUtf8();
+    /// <summary>Returns the answer to the client: the events, the id to go on with, and whether a group has more.</summary>
+    public byte[] Finish()
+    {
+        _answer.EndList().Member("next").Text(WriteId());
+        return (_groupsWithMore.Count > 0 ? _answer.Member("more").Value(Value.Of(true)) : _answer).EndObject().ToUtf8();
+    }
 
     private protected static void Require(bool isId)
     {

@@ -22,6 +22,17 @@ public sealed partial class LanedNode
 
     public void Compact(Slot slot) => StepAll(node => node.Compact(slot));
 
+    public bool TryDropUpTo(Slot slot)
+    {
+        var areDropped = true;
+        foreach (var lane in _lanes)
+        {
+            areDropped &= lane.Node.TryDropUpTo(slot);
+        }
+
+        return areDropped;
+    }
+
     public void RewriteIdentity() => StepAll(static node => node.RewriteIdentity());
 
     public void SnapshotReceived(Slot slot, long offset)

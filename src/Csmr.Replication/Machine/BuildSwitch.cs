@@ -9,6 +9,9 @@ public static class BuildSwitch
     /// <summary>The group operation. It has the build that the group leaves, and the next one.</summary>
     public const string Operation = "$build";
 
+    /// <summary>The code of the refusal of a build that stored members would not reach.</summary>
+    public const string Renames = "build.renames";
+
     /// <summary>G2: lists the nodes that hold a switch back. A witness executes nothing, so its build does not count.</summary>
     /// <param name="members">The group's members.</param>
     /// <param name="next">The build of the leader's server.</param>
@@ -48,11 +51,18 @@ public static class BuildSwitch
         }
 
         var heirs = locations.ReceivedMachines.Append(machine).OfType<IHeirStateMachine>().ToList();
+        var gaps = heirs.OfType<IMigratingMachine>().Select(former => former.FindLostMigration(next.Type));
+        if (factory.Level >= Levels.MigratesEntities && factory.Build is not null
+            && gaps.FirstOrDefault(static one => one is not null) is { } gap)
+        {
+            return Outcome.Refused("build.lacks-migration", gap);
+        }
+
         var renames = heirs.Select(former => former.FindRename(next.Type));
         if (factory.Level >= Levels.RefusesRenames && factory.Build is not null
             && renames.FirstOrDefault(static one => one is not null) is { } rename)
         {
-            return Outcome.Refused("build.renames", rename);
+            return Outcome.Refused(Renames, rename);
         }
 
         if (invocation[2] is { IsNull: false } misfit && heirs.Exists(static heir => heir.HasEverStored))

@@ -29,6 +29,18 @@ internal readonly struct DueCalls(GroupId self, IStateMachine own, KeyLocations 
         : locations.IsEmpty ? sender.Outbox.DueAtMs
         : locations.ReceivedMachines.Append(own).Min(static machine => ((IMessageSender)machine).Outbox.DueAtMs);
 
+    /// <summary>Returns null if no entity of the group waits for a migration.</summary>
+    public MigrationFigures? MeasureMigration()
+    {
+        var all = (own as IMigratingMachine)?.Migration;
+        foreach (var received in own is IMigratingMachine && !locations.IsEmpty ? locations.ReceivedMachines : [])
+        {
+            all = ((IMigratingMachine)received).Migration is { } one ? all?.Add(one) ?? one : all;
+        }
+
+        return all;
+    }
+
     /// <summary>Packs the updates that are due, at most <paramref name="countMax"/> of each machine.</summary>
     /// <param name="isBlocked">Tells which ones must wait. They would take the place of all later ones.</param>
     public byte[][] Pack(long nowMs, int countMax, Predicate<byte[]> isBlocked)

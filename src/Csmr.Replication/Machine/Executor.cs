@@ -66,6 +66,13 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         return isReplaced;
     }
 
+    /// <summary>Returns <see cref="StateTransfer.ErasedUpTo"/>, and clears it.</summary>
+    public Slot TakeErased()
+    {
+        (var upTo, _transfer.ErasedUpTo) = (_transfer.ErasedUpTo, Slot.None);
+        return upTo;
+    }
+
     /// <summary>Whether an earlier answer is no longer valid. An example is the answer to a lock request whose lease has ended.</summary>
     public bool HasEnded(ReadOnlyMemory<byte> packed, Outcome answer, long timeMs) =>
         factory.Level >= Levels.AnswersEnd && !answer.IsNegative && Read(packed, out _) is { } invocation && AnswerEnd.Find(invocation.Operation, answer) <= timeMs;

@@ -186,6 +186,7 @@ public sealed class ReplicatedMachine
             replies?.Add(_writer.ToArray());
         }
 
+        _sessions.EraseUpTo(_executor.TakeErased());
         Writes.EndEntry(slot, TimeMs);
     }
 
@@ -211,6 +212,9 @@ public sealed class ReplicatedMachine
 
     /// <inheritdoc cref="DueCalls.FindTime"/>
     public long FindDueTime() => _executor.Due.FindTime();
+
+    /// <inheritdoc cref="DueCalls.MeasureMigration"/>
+    public MigrationFigures? MeasureMigration() => _executor.Due.MeasureMigration();
 
     /// <inheritdoc cref="DueCalls.Pack(long, int, Predicate{byte[]})"/>
     public byte[][] PackDue(long nowMs, int countMax) => _executor.Due.Pack(nowMs, countMax, _multicast.IsBlocked);

@@ -28,6 +28,12 @@ internal readonly record struct KeptResult(ulong Fingerprint, CommandReply Reply
             return bytes > ShortBytesMax ? bytes : 0;
         }
     }
+
+    /// <summary>Returns it without its answer; null if that is behind a slot, or has only nulls and truth values.</summary>
+    public KeptResult? Erase(Slot last) => Reply.Outcome is { } outcome && Reply.Slot <= last
+        && !(outcome.IsDone && Array.TrueForAll(outcome.Fields.ToArray(), static value => value.Kind is ValueKind.Null or ValueKind.Bool))
+            ? this with { Reply = CommandReply.Of(CommandReplyKind.Superseded) }
+            : null;
 }
 
 /// <summary>One session of a <see cref="SessionTable"/>. Once a view holds it, it no longer changes: the table continues with a copy.</summary>

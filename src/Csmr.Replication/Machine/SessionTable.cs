@@ -165,6 +165,37 @@ internal sealed class SessionTable(SessionLimits limits)
         }
     }
 
+    /// <summary>ER1: replaces the answers up to a slot that may have data. Their requests stay known, so none is executed again.</summary>
+    public void EraseUpTo(Slot last)
+    {
+        if (last == Slot.None)
+        {
+            return;
+        }
+
+        foreach (var (id, single) in _singles.Capture().InOrder())
+        {
+            if (single.ToSession(_owner).Results.All().First().Value.Erase(last) is { } erased)
+            {
+                _singles.Remove(id, out _);
+                SingleResult.TryMake(new RequestId(id, 1, 0), acknowledgedBelow: 0, single.ExpiresAtMs, erased, _writer, out var shorter);
+                _singles.TryAdd(id, shorter);
+            }
+        }
+
+        foreach (var (id, session) in _sessions.Copy().All())
+        {
+            foreach (var (request, kept) in session.Results.Copy().All())
+            {
+                if (kept.Erase(last) is { } erased)
+                {
+                    GetWritable(id).Results.Set(request, erased);
+                    LongBytes -= kept.LongBytes;
+                }
+            }
+        }
+    }
+
     /// <summary>Captures the table without a copy. After that, a session is copied before its first change.</summary>
     public SessionsView Capture(int level)
     {

@@ -17,6 +17,9 @@ internal sealed class StateTransfer(MachineFactory factory)
     /// <summary>The ids of the verifications that were executed and not taken yet. Not part of the replicated state.</summary>
     public List<string> Verifications { get; } = [];
 
+    /// <summary>The slot up to which this entry erases the kept answers; none outside of such an entry.</summary>
+    public Slot ErasedUpTo { get; set; }
+
     /// <summary>The identity of the group's cluster; null before its first backup or its restore at the start. It never changes.</summary>
     public string? Identity { get; set; }
 
@@ -28,7 +31,7 @@ internal sealed class StateTransfer(MachineFactory factory)
 
         // G1: no step of an atomic operation is executed by one build and rolled back by another.
         BuildSwitch.Operation => Footprint.Everything,
-        TransferOperations.Verify => Footprint.None,
+        TransferOperations.Verify or TransferOperations.Erase => Footprint.None,
         _ => Staging,
     };
 
@@ -44,6 +47,12 @@ internal sealed class StateTransfer(MachineFactory factory)
         {
             Identify(invocation[0]);
             return Outcome.Done(Value.Of(Identity));
+        }
+
+        if (invocation.Operation.Name == TransferOperations.Erase)
+        {
+            ErasedUpTo = new Slot(Math.Max(ErasedUpTo.Number, invocation[0].AsLong()));
+            return Outcome.Done(Value.Of(slot.Number));
         }
 
         var id = invocation[0].AsString();

@@ -13,7 +13,7 @@ internal sealed class SteadyReads(Executor executor)
     public CommandReply Answer(SteadyRead read, AtomicMulticast multicast, in ApplyContext last)
     {
         IIndexedStateMachine[] machines = [.. executor.Machines.Select(static one => one.Machine).OfType<IIndexedStateMachine>()];
-        if (executor.Read(read.Query, out _) is not { Operation.Spread.UsesIndex: true } query
+        if (executor.Read(read.Query, out _) is not { Operation.Spread.UsesOnlyIndex: true } query
             || Array.Exists(machines, machine => machine.IsBuilding(query.Operation.Name))
             || multicast.MustBeOrdered(read.Query))
         {

@@ -22,6 +22,9 @@ public static class TransferOperations
     /// <summary>Has each replica capture its whole state at the end of the entry, to compare digests (K1). Answers the slot.</summary>
     public const string Verify = "$verify";
 
+    /// <summary>ER1: drops the content of the kept answers up to a slot, at the end of the entry. Answers the entry's slot.</summary>
+    public const string Erase = "$erase";
+
     /// <summary>Starts a restore. A restore that was in progress is dropped.</summary>
     public const string Stage = "$stage";
 
@@ -91,6 +94,7 @@ public static class TransferOperations
             new("misfit", ValueType.String, "Why stored data would not fit it.") { IsOptional = true, Since = Levels.ComparesStoredTypes })
             with { Since = Levels.NamesBuilds },
         Of(Verify, Id) with { Since = Levels.VerifiesReplicas },
+        Of(Erase, new ParameterDefinition("upTo", ValueType.Long, "The last slot.")) with { Since = Levels.ErasesData },
         Of(Note, new ParameterDefinition("stay", ValueType.Json, "Where they live; the bytes are no JSON.")),
         Of(Locate, Range),
         Of(Export, [.. Range, new ParameterDefinition("into", ValueType.String, "The other group.")]),

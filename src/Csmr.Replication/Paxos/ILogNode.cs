@@ -75,6 +75,9 @@ public interface ILogNode
 
     void Compact(Slot slot);
 
+    /// <inheritdoc cref="PaxosNode.TryDropUpTo"/>
+    bool TryDropUpTo(Slot slot);
+
     void RewriteIdentity();
 
     IReadOnlyList<JournalRecord> GetCompactedRecords();

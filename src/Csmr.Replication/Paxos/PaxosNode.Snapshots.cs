@@ -56,6 +56,17 @@ public sealed partial class PaxosNode
         Advance();
     }
 
+    /// <summary>Drops the entries up to a slot from memory, so that a peer gets the snapshot. False if none covers them yet.</summary>
+    public bool TryDropUpTo(Slot slot)
+    {
+        if (slot <= _acceptor.Base)
+        {
+            _acceptor.Log.DropUpTo(slot, retainedBytes: 0);
+        }
+
+        return slot <= _acceptor.Base;
+    }
+
     /// <summary>Frees the journal that is held for a replica without a group. Such a replica has no snapshot that could free it.</summary>
     public void RewriteIdentity() => _formation.RewriteIdentity();
 

@@ -95,6 +95,24 @@ public interface IJournal
     /// <param name="group">The group.</param>
     /// <returns>The bytes; 0 for a group that has no records.</returns>
     long HeldBytes(GroupId group);
+
+    /// <summary>The files of the journal; null if it has none.</summary>
+    IJournalFiles? Files => null;
+
+    /// <summary>Whether the group keeps a file that <see cref="IJournalFiles.RetireAsync"/> has named. A new base frees it.</summary>
+    bool HoldsRetired(GroupId group) => false;
+}
+
+/// <summary>ER2: gets rid of all files that have the records up to now. Thread-safe.</summary>
+public interface IJournalFiles
+{
+    /// <summary>Writes all later records into later files.</summary>
+    /// <returns>The number of the first such file.</returns>
+    Task<long> RetireAsync();
+
+    /// <summary>Retires the files below a number, also after a restart.</summary>
+    /// <returns>The names of the groups that still need one; null if all are deleted.</returns>
+    IReadOnlyList<string>? FindHolders(long below);
 }
 
 /// <summary>The disk failed. The last writes may or may not be durable. The replicas on the disk stop, because a failed flush must not be tried again.</summary>

@@ -86,6 +86,10 @@ public interface ISnapshotStore
     /// <param name="below">The slot of the snapshot whose <see cref="JournalRecordKind.Base"/> is durable.</param>
     void Forget(GroupId group, Slot below);
 
+    /// <summary>ER2: deletes a group's damaged and forgotten snapshots.</summary>
+    /// <returns>Whether a file with a state from before the slot is left.</returns>
+    bool EraseBefore(GroupId group, Slot slot) => false;
+
     /// <summary>Deletes all files of a group, durably. No snapshot of the group may be saved or received meanwhile.</summary>
     /// <param name="group">The group.</param>
     /// <exception cref="SnapshotException">The disk failed. Some files may be left.</exception>

@@ -1,16 +1,24 @@
 using System.Buffers;
 using Csmr.Changes;
+using Csmr.Rows;
 
 namespace Csmr.Services.KeyValue;
 
 /// <summary>The <c>kv</c> machine: a key-value store with versions and conditional writes.</summary>
-public sealed class KvMachineType : IStateMachineType
+public sealed class KvMachineType : IStateMachineType, IRowStore
 {
     /// <inheritdoc/>
     public MachineDefinition Definition => KvOperations.Machine;
 
     /// <inheritdoc/>
     public IStateMachine Create(MachineSettings settings) => new KvMachine(settings[KvOperations.ValueBytesMax].AsLong());
+
+    IEnumerable<RowColumn>? IRowStore.Columns => null;
+
+    IEnumerable<Row> IRowStore.ReadRows(IEnumerable<StateItem> items, long atMs) => KvRows.Read(items, atMs);
+
+    string? IRowStore.TryMakeUpdate(Row row, bool replaces, MachineSettings settings, out Invocation? update) =>
+        KvRows.TryMakeUpdate(row, replaces, settings, out update);
 }
 
 internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMachine, IFollowableStore

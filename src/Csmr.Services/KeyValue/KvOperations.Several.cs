@@ -8,7 +8,7 @@ internal static partial class KvOperations
     public const string AnswerTooLarge = "kv.answer-too-large";
 
     // Each key is compared with the keys of all pending atomic calls.
-    private const int ListedKeysMax = 256;
+    private const int ListedKeysMax = States.ManyReads.KeysMax;
 
     private static Operation<KvMachine>[] OnSeveralKeys => [GetMany, PutMany, DeleteMany];
 

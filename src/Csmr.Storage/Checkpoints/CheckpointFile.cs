@@ -6,6 +6,14 @@ namespace Csmr.Storage.Checkpoints;
 /// <summary>Reads a checkpoint's file outside of a store.</summary>
 public static class CheckpointFile
 {
+    /// <summary>Reads the head.</summary>
+    /// <exception cref="CheckpointException">The file is no checkpoint, or it is damaged.</exception>
+    public static CheckpointHead ReadHead(string path)
+    {
+        using var file = RealFileSystem.OfThisSystem.OpenToRead(path);
+        return new CheckpointReader(file, path).Summary(id: null).Head!;
+    }
+
     /// <summary>Lists the parts, and checks them on the way.</summary>
     /// <exception cref="CheckpointException">The file is no checkpoint, or it is damaged.</exception>
     public static IEnumerable<(CheckpointGroup Group, ReadOnlyMemory<byte> Part)> Read(string path)

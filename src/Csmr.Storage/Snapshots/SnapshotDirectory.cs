@@ -115,6 +115,23 @@ internal sealed class SnapshotDirectory
         Files.SyncDirectory(_path);
     }
 
+    /// <summary>Deletes the damaged file of a group, durably. Returns whether any file from before a slot is left.</summary>
+    public bool EraseBefore(GroupId group, Slot slot)
+    {
+        string[] suffixes = [Published, Part, Published + Damaged];
+        foreach (var damaged in List(group, Published + Damaged).Where(one => one < slot))
+        {
+            Files.TryDelete(GetPath(group, damaged, Published + Damaged));
+        }
+
+        if (Array.Exists(suffixes, suffix => List(group, suffix).Count > 0))
+        {
+            Files.SyncDirectory(_path);
+        }
+
+        return Array.Exists(suffixes, suffix => List(group, suffix).Any(one => one < slot));
+    }
+
     /// <summary>Deletes the snapshots of a group and their received parts, durably. A damaged file stays for examination.</summary>
     public void DeleteAll(GroupId group)
     {

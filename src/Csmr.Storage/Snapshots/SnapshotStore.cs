@@ -230,10 +230,14 @@ public sealed class SnapshotStore : ISnapshotStore, IAsyncDisposable
         }
     }
 
+    /// <inheritdoc/>
+    public bool EraseBefore(GroupId group, Slot slot)
+    {
+        DeleteObsolete();
+        return Directory.EraseBefore(group, slot);
+    }
+
     /// <summary>The header of a snapshot's file.</summary>
-    /// <param name="group">The group.</param>
-    /// <param name="slot">The slot.</param>
-    /// <returns>The page.</returns>
     internal byte[] MakeHeader(GroupId group, Slot slot) => SnapshotHeader.Encode(_options.Cluster, group, slot);
 
     /// <summary>Adds a published snapshot.</summary>

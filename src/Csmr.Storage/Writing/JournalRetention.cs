@@ -84,6 +84,34 @@ internal sealed class JournalRetention
         }
     }
 
+    public bool IsEmpty
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _groups.Count == 0;
+            }
+        }
+    }
+
+    /// <summary>Lists the groups that need a segment below a number.</summary>
+    public GroupId[] ListHolders(long below)
+    {
+        lock (_gate)
+        {
+            return [.. _groups.Where(group => group.Value[0].Start.Segment < below).Select(static group => group.Key)];
+        }
+    }
+
+    public bool Holds(GroupId group, long below)
+    {
+        lock (_gate)
+        {
+            return _groups.TryGetValue(group, out var spans) && spans[0].Start.Segment < below;
+        }
+    }
+
     private void Add(in RecordNote note, in JournalPosition at)
     {
         if (!_groups.TryGetValue(note.Group, out var spans))

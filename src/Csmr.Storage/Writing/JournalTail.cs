@@ -32,13 +32,18 @@ internal sealed class JournalTail : IDisposable
 
     /// <summary>Writes and flushes a batch. After an exception, the batch may or may not be durable, and nothing more may be written.</summary>
     /// <param name="batch">The batch.</param>
+    /// <param name="segmentMin">If the current segment is below it, the batch begins the next one.</param>
     /// <returns>Its position.</returns>
-    public JournalPosition Write(BatchBuffer batch)
+    public JournalPosition Write(BatchBuffer batch, long segmentMin)
     {
         var frame = batch.Frame(out var bodyBytes);
 
         // The last sector of a segment is reserved for a mark.
         if (frame.Length > _segmentBytes - BatchFrame.MarkBytes - _end.Offset)
+        {
+            Roll(frame.Length);
+        }
+        else if (_end.Segment < segmentMin)
         {
             Roll(frame.Length);
         }

@@ -16,6 +16,7 @@ internal sealed class SegmentRemover
     private readonly Lock _gate = new();
     private long _first;
     private long _below;
+    private long _goneBelow;
     private Thread? _worker;
 
     /// <summary>Makes one.</summary>
@@ -24,7 +25,10 @@ internal sealed class SegmentRemover
     /// <param name="first">The oldest existing segment.</param>
     /// <param name="isThreaded">Whether to delete on another thread; otherwise at once.</param>
     public SegmentRemover(DataDirectory directory, JournalOptions options, long first, bool isThreaded) =>
-        (_directory, _options, _first, _isThreaded) = (directory, options, first, isThreaded);
+        (_directory, _options, _first, _goneBelow, _isThreaded) = (directory, options, first, first, isThreaded);
+
+    /// <summary>The segments below this one are deleted, durably.</summary>
+    public long GoneBelow => Volatile.Read(ref _goneBelow);
 
     /// <summary>
     /// Deletes segments. If a file cannot be deleted, it is only a warning: the next call and the next start try again.
@@ -71,6 +75,7 @@ internal sealed class SegmentRemover
             {
                 _directory.Files.Delete(_directory.GetPath(SegmentFile.GetName(number)));
                 _directory.Files.SyncDirectory(_directory.DirectoryPath);
+                Volatile.Write(ref _goneBelow, number + 1);
             }
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
             {

@@ -7,6 +7,7 @@ using Csmr.Entities;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Messages;
+using Csmr.UserCode.Migrations;
 using Csmr.UserCode.Operations;
 
 namespace Csmr.UserCode.Builds;
@@ -30,8 +31,9 @@ internal sealed class BuildComparison(EntityType earlier, EntityType next)
             return new BuildMisfit(ofSenders, IsOfOtherGroups: true);
         }
 
-        var flaw = FindInState() ?? First(own.Distinct().Select(FindInMessage)) ?? First(ListCalledLater().Select(FindInLaterCall))
-            ?? FindInPayloads() ?? (isCalledByWorkflows ? First(earlier.Offered.Select(FindInOperation)) : null);
+        var flaw = FindInState() ?? ComputedCode.FindChange(earlier, next) ?? First(own.Distinct().Select(FindInMessage))
+            ?? First(ListCalledLater().Select(FindInLaterCall)) ?? FindInPayloads()
+            ?? (isCalledByWorkflows ? First(earlier.Offered.Select(FindInOperation)) : null);
         return flaw is null ? null : new BuildMisfit(flaw);
     }
 
@@ -99,14 +101,36 @@ internal sealed class BuildComparison(EntityType earlier, EntityType next)
     private string? FindInState()
     {
         var before = earlier.Exact.Types.Of(earlier.Class).Json.Options;
-        var changes = new TypeChanges(before, next.Exact.Types.Of(next.Class).Json.Options, StoredForm.State) { FindDeclaration = FindField };
-        return changes.Compare(earlier.Class, next.Class, new StoredPlace("state", Class, next.Class));
+        var taken = next.Migrations.After(earlier.Migrations.Last).SelectMany(static one => one.Parameters)
+            .Where(static one => one.Member is not null).ToDictionary(static one => one.Member!, static one => one.Parameter);
+        var changes = new TypeChanges(before, next.Exact.Types.Of(next.Class).Json.Options, StoredForm.State)
+        {
+            FindDeclaration = FindField,
+            IsMigrated = (owner, name) => owner == earlier.Class && taken.ContainsKey(name),
+        };
+        return changes.Compare(earlier.Class, next.Class, new StoredPlace("state", Class, next.Class)) is { } change
+            ? BuildMisfit.NameMigration(change)
+            : First(taken.Select(one => FindInMigration(one.Key, one.Value, changes)));
 
         FieldInfo? FindField(JsonPropertyInfo member)
         {
             var owner = (member.Options == before ? earlier : next).Exact.Types.Of(member.DeclaringType);
             return Array.Find(owner.Members, one => one.Name == member.Name)?.Field;
         }
+    }
+
+    private string? FindInMigration(string member, ParameterInfo parameter, TypeChanges changes)
+    {
+        var title = $"the migration {Class}.{parameter.Member.Name}";
+        if (Array.Find(earlier.Exact.Types.Of(earlier.Class).Members, one => one.Name == member) is not { } was)
+        {
+            // An older build may have left it.
+            return IsRequired(parameter)
+                ? $"'{member}' of {title} is no stored member of the earlier build. Correct its name, or give it a default."
+                : null;
+        }
+
+        return was.HasConverter ? null : changes.Compare(was.Field.FieldType, parameter.ParameterType, new(member, title, next.Class));
     }
 
     private string? FindInLaterCall(EntityMethod was) => next.FindMethod(was.StoredName, Levels.Newest) is { } now

@@ -48,6 +48,18 @@ internal sealed record StoredNames(string Owner, IReadOnlyList<string> Removed, 
     public static string[] FindRemoved(Type type) =>
         [.. type.GetCustomAttributes<RemovedMembersAttribute>().SelectMany(static one => one.Names)];
 
+    /// <summary>Returns the same names, with some of them as removed.</summary>
+    public StoredNames Without(string[] removed)
+    {
+        foreach (var name in removed)
+        {
+            Members.Remove(name);
+            Tuples.Remove(name);
+        }
+
+        return removed.Length == 0 ? this : this with { Removed = [.. Removed, .. removed] };
+    }
+
     private static StoredNames? Describe(Type declared, StoredTypes types, Dictionary<Type, StoredNames> known)
     {
         var type = types.Of(declared);

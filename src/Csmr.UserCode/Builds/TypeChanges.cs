@@ -63,6 +63,9 @@ internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerO
     /// <summary>Finds the field or property of a member.</summary>
     public Func<JsonPropertyInfo, ICustomAttributeProvider?> FindDeclaration { get; init; } = static member => member.AttributeProvider;
 
+    /// <summary>Whether a migration takes the member of a class of the earlier build.</summary>
+    public Func<Type, string, bool> IsMigrated { get; init; } = static (_, _) => false;
+
     /// <summary>Returns sentences with the cure; null if each old value means the same.</summary>
     public string? Compare(Type was, Type now, StoredPlace place)
     {
@@ -154,7 +157,7 @@ internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerO
     private string? FindInObject(JsonTypeInfo was, JsonTypeInfo now, StoredPlace place)
     {
         var members = ListMembers(now);
-        var known = ListMembers(was);
+        var known = ListMembers(was).FindAll(member => !IsMigrated(was.Type, member.Name));
         var gained = members.FindAll(member => !known.Exists(one => one.Name == member.Name) && !IsComputed(member));
         _gained.AddRange(gained);
         var flaws = known.Select(member => members.Find(one => one.Name == member.Name) is { } kept

@@ -1,9 +1,11 @@
 using System.Reflection;
 using Csmr.Entities;
+using Csmr.States;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Json;
 using Csmr.UserCode.Operations;
+using Csmr.UserCode.Queries;
 
 namespace Csmr.UserCode.Checks;
 
@@ -32,7 +34,9 @@ internal sealed class CodeCheck
         _attribute = CodeRules.Of(type);
         _code = new ReachableCode(_attribute.TrustedAssemblies);
         _methods = [.. isEntity ? EntityMethod.ListMethods(type) : OperationClasses.ListMethods(type)];
-        _stored = [.. entities.SelectMany(SerializedTypes.OfState)];
+        MethodInfo[] migrations = [.. entities.SelectMany(MigrationMethods.List).Select(static one => one.Method)];
+        var migrated = migrations.SelectMany(static method => method.GetParameters()).Select(static one => one.ParameterType);
+        _stored = [.. entities.Concat(migrated).SelectMany(SerializedTypes.OfState)];
         var later = _code.From(_methods).SelectMany(static facts => facts.LaterCalls).ToHashSet();
         var called = Array.FindAll(_methods, method => method.IsPublic || later.Contains(method.Name));
         _results = new SerializedTypes(called.Select(static method => method.ReturnType));
@@ -40,7 +44,8 @@ internal sealed class CodeCheck
         var settings = entities.Select(static entity => CodeRules.Of(entity).Settings).OfType<Type>();
         var carried = new SerializedTypes([.. arguments.All, .. _results.All, .. _stored.Except(entities), .. settings]);
         var constructors = entities.Select(StateJson.FindConstructor).OfType<MethodBase>();
-        _roots = [.. constructors, .. _methods, .. entities.SelectMany(ImpliedCalls.ListVirtual), .. carried.ListMembers()];
+        var ofWrites = migrations.Concat(entities.SelectMany(IndexSource.ListGetters));
+        _roots = [.. constructors, .. _methods, .. ofWrites, .. entities.SelectMany(ImpliedCalls.ListVirtual), .. carried.ListMembers()];
         var attributes = entities.Union([type]).SelectMany(SerializedTypes.ListAttributes);
         _ofAttributes = [.. carried.ListCodeOfAttributes(), .. SerializedTypes.ListCode(attributes)];
         Initializers = ModuleInitializers.ListNeeded(type.Module, _code, _code.From([.. _roots, .. _ofAttributes]));
@@ -68,6 +73,9 @@ internal sealed class CodeCheck
 
     /// <summary>Lists the code that a public method can run.</summary>
     public List<MethodFacts> From(string method) => _code.From(_methods.Where(one => one.IsPublic && one.Name == method));
+
+    /// <summary>Lists the code that a method of the checked class can run.</summary>
+    public List<MethodFacts> From(MethodInfo method) => _code.From([method]);
 
     /// <summary>Whether calls may change the object of a static field: it looks like a cache, or the author trusts it.</summary>
     public bool MayChange(FieldInfo field) => CodeNames.Of(field) is var name

@@ -5,9 +5,12 @@ using Csmr.Changes;
 using Csmr.Composition.Methods;
 using Csmr.Messages;
 using Csmr.Services;
+using Csmr.States;
 using Csmr.UserCode.Counting;
+using Csmr.UserCode.Migrations;
 using Csmr.UserCode.Operations;
 using Csmr.UserCode.Queries;
+using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
 
@@ -17,7 +20,7 @@ namespace Csmr.UserCode.Entities;
 /// </summary>
 internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     : IDivisibleStateMachine, ITimedStateMachine, IFollowableStore, IHeirStateMachine, IParallelStateMachine,
-        IIndexedStateMachine, ILeveledStateMachine, IMessageSender, IMessageReceiver, IRetryingMachine, IMethodRunner
+        IIndexedStateMachine, ILeveledStateMachine, IMessageSender, IMessageReceiver, IRetryingMachine, IMethodRunner, IMigratingMachine
 {
     // A later call that throws is tried again after 1, 2, 4 … seconds, and then each 68 minutes. A new build may mend it.
     private const int RetryDoublingsMax = 12;
@@ -40,7 +43,9 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         set => _store.States.Changes = value;
     }
 
-    public long DueAtMs => _store.LaterCalls.FirstAtMs;
+    public long DueAtMs => Queries.Migration is { IsDue: true } ? 0 : _store.LaterCalls.FirstAtMs;
+
+    public MigrationFigures? Migration => Queries.Migration is { Left: > 0 } progress ? progress.Figures : null;
 
     public Outbox Outbox => _store.Outbox;
 
@@ -83,7 +88,12 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
             return RunLaterCall(invocation[0].AsString(), invocation[1].AsLong(), context);
         }
 
-        return Queries.Apply(invocation, context);
+        if (name == StateOperations.Migrate.Name)
+        {
+            return new MigrationStep(type, _store, Queries.Migration, _budget).Apply(invocation[0].AsString(), context);
+        }
+
+        return name == StateOperations.Import.Name ? type.Rows.Store(_store, invocation, context) : Queries.Apply(invocation, context);
     }
 
     public Outcome Run(Invocation step, Value home, in ApplyContext agreed, in ApplyContext own, out Value homeChange) =>
@@ -122,7 +132,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
             return Misfit(flaw);
         }
 
-        return outcome.IsDone ? null : MessageFailure.Of(outcome, Outbox.IsNoRoom(outcome));
+        return outcome.IsDone ? null : MessageFailure.Of(outcome, Outbox.IsNoRoom(outcome) || MigrationRun.HasFailed(outcome));
 
         // The sender's group may have gone over to a new build first.
         MessageFailure Misfit(string reason) =>
@@ -143,7 +153,8 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     public bool HasKeptAnswer(Invocation query, IndexMark since) => Queries.HasKeptAnswer(query, since);
 
     public IEnumerable<Invocation> FindDue(long nowMs) => _store.LaterCalls.FindDue(nowMs)
-        .Select(static due => new Invocation(StateOperations.RunLaterCall, [Value.Of(due.Key), Value.Of(due.Id)]));
+        .Select(static due => new Invocation(StateOperations.RunLaterCall, [Value.Of(due.Key), Value.Of(due.Id)]))
+        .Concat((Queries.Migration?.FindDue() ?? []).Select(static key => new Invocation(StateOperations.Migrate, [Value.Of(key)])));
 
     public void Snapshot(IBufferWriter<byte> output) => _store.Write(output);
 
@@ -235,6 +246,10 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public string? FindRename(IStateMachineType next) => ReadFrom("").Any() ? (next as EntityType)?.FindRename(type) : null;
 
+    // A class without migrations counts nothing, so its first entity stands for all. That is migrated only after a restore or a move.
+    public string? FindLostMigration(IStateMachineType next) => (next as EntityType)?.FindLostMigration(
+        Queries.Migration?.Passed ?? ReadFrom("").Take(1).Select(static state => StateMarks.ReadMigration(state.Value.Span)));
+
     private static IEnumerable<StateItem> ListItems(EntityStore store, string from, string? to) =>
         store.Outbox.MergeItems(store.ListItems(from, to), from, to);
 
@@ -306,11 +321,11 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     private MethodRun CreateRun(
         EntityMethod method, string key, LaterCall[] laterCalls, CallArguments given, ApplyContext context, long? sentAtMs = null)
     {
-        return new MethodRun(type, _store, method, Begin, given, context.Level);
+        return new MethodRun(type, _store, method, key, Begin, given, context.Level);
 
-        EntityCall Begin() => new(type, settings, key, context, _store.States.Revision)
+        EntityCall Begin(EntityBytes? stored) => new(type, settings, key, context, _store.States.Revision)
         {
-            Stored = _store.Find(key),
+            Stored = stored,
             IsRead = method.IsRead,
             LaterCalls = laterCalls,
             IsStrict = context.Level >= Levels.ExactValues && _store.RefusesLosses,

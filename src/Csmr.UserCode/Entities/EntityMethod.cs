@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.Json;
 using Csmr.Comparing;
 using Csmr.Entities;
+using Csmr.States;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Json;
@@ -79,7 +80,7 @@ internal sealed class EntityMethod
     public static IEnumerable<MethodInfo> ListMethods(Type entity) => entity
         .GetMethods(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
         .Where(static method => !method.IsSpecialName && method.Name[0] != '<'
-            && !Libraries.IsOfDotNet(method.GetBaseDefinition().Module.Assembly)
+            && !Libraries.IsOfDotNet(method.GetBaseDefinition().Module.Assembly) && !MigrationMethods.IsMigration(method)
             && !method.IsDefined(typeof(System.Runtime.CompilerServices.CompilerGeneratedAttribute)))
         .OrderBy(static method => method.MetadataToken);
 

@@ -6,19 +6,23 @@ using Csmr.Comparing;
 using Csmr.Composition.Methods;
 using Csmr.Entities;
 using Csmr.Messages;
+using Csmr.Rows;
+using Csmr.States;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Json;
 using Csmr.UserCode.Messages;
+using Csmr.UserCode.Migrations;
 using Csmr.UserCode.Operations;
 using Csmr.UserCode.Queries;
+using Csmr.UserCode.Rows;
 using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
 
 /// <summary>The state machine of a class with <see cref="EntityAttribute"/>.</summary>
-public sealed class EntityType : IStateMachineType, IComparedBuild
+public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
 {
     private readonly Dictionary<string, EntityMethod> _byOperation = [];
     private readonly Dictionary<string, EntityMethod> _byName = [];
@@ -44,12 +48,14 @@ public sealed class EntityType : IStateMachineType, IComparedBuild
         (Code, State, Limits) = (code, new StateJson(entity), CallLimits.Of(entity));
         Exact = new ExactState(entity, entity.GetCustomAttribute<EntityAttribute>()!.TrustedAssemblies);
         Calls = new CallJson(Exact);
+        Migrations = new MigrationMethods(entity);
         var (name, comments, flaws) = (GetName(entity), new XmlComments(), new List<string>());
         var operations = new List<OperationDefinition>();
         try
         {
             Settings = new EntitySettings(entity.GetCustomAttribute<EntityAttribute>()!.Settings, comments, flaws);
             operations.AddRange(ReadClass(comments, flaws));
+            flaws.AddRange(MigrationRules.ListFlaws(this));
         }
         catch (Exception cause) when (EntityCode.Explain(cause) is { } flaw)
         {
@@ -101,6 +107,12 @@ public sealed class EntityType : IStateMachineType, IComparedBuild
 
     internal EntityQueries Queries { get; }
 
+    internal MigrationMethods Migrations { get; }
+
+    internal EntityRows Rows => field ??= new EntityRows(this);
+
+    IEnumerable<RowColumn> IRowStore.Columns => Rows.Columns;
+
     internal byte[] MemberHashes => field ??= Operations.MemberHashes.Of(StoredNames.OfState(Class, Exact.Types));
 
     /// <summary>The methods that its own code or its operations call later.</summary>
@@ -111,7 +123,10 @@ public sealed class EntityType : IStateMachineType, IComparedBuild
 
     /// <summary>Names a part of the class that releases below level 10 refuse; null if it has none.</summary>
     public string? NeedOfLevel10 =>
-        HasTypedIds ? "a typed id as a key or in an index" : Queries.OfLists is [] ? null : "a list in an index";
+        HasTypedIds ? "a typed id as a key or in an index"
+        : Queries.OfLists.Length > 0 ? "a list in an index"
+        : Queries.Computed.Length > 0 ? "a computed member in an index"
+        : null;
 
     private bool HasTypedIds => SerializedTypes.OfState(Class).Any(TypedIds.IsDictionaryWithIds)
         || Queries.Indexes.Any(static index => Array.Exists(index.Index.Members, static member => member.Id is not null));
@@ -132,17 +147,25 @@ public sealed class EntityType : IStateMachineType, IComparedBuild
 
     /// <summary>Tells why the data of an earlier build would not reach the members of this one; null if they would.</summary>
     public string? FindRename(EntityType earlier) =>
-        Renames.Find(StoredNames.OfState(earlier.Class, earlier.Exact.Types), StoredNames.OfState(Class, Exact.Types))
+        Renames.Find(earlier.DescribeState(this), DescribeState(earlier))
         ?? Renames.Find(StoredNames.OfLaterCalls(earlier.Class, earlier._calledLater), StoredNames.OfLaterCalls(Class, _calledLater));
 
     /// <summary>Tells why any stored or waiting data of an earlier build would not fit this one; null if they would.</summary>
     /// <param name="earlier">The same entity in the earlier build.</param>
     /// <param name="isCalledByWorkflows">Whether the histories of workflows may have its operations and their results.</param>
     public string? FindMisfit(EntityType earlier, bool isCalledByWorkflows) =>
-        FindRename(earlier) ?? new BuildComparison(earlier, this).Find(isCalledByWorkflows)?.Text;
+        FindLostMigration([earlier.Migrations.Last])
+        ?? (FindRename(earlier) is { } rename
+                ? BuildMisfit.NameMigration(rename)
+                : new BuildComparison(earlier, this).Find(isCalledByWorkflows)?.Text);
 
     BuildMisfit? IComparedBuild.FindMisfit(IStateMachineType earlier, bool isCalledByWorkflows) =>
         earlier is EntityType entity ? new BuildComparison(entity, this).Find(isCalledByWorkflows) : null;
+
+    IEnumerable<Row> IRowStore.ReadRows(IEnumerable<StateItem> items, long atMs) => EntityRows.Read(items);
+
+    string? IRowStore.TryMakeUpdate(Row row, bool replaces, MachineSettings settings, out Invocation? update) =>
+        Rows.TryMakeUpdate(row, replaces, out update);
 
     /// <summary>Tells for each stored entity why this build cannot read it or run its later calls; null if it can.</summary>
     public IEnumerable<(string Key, string? Flaw)> CheckItems(IEnumerable<StateItem> items)
@@ -154,7 +177,8 @@ public sealed class EntityType : IStateMachineType, IComparedBuild
             var lost = Array.Find(store.LaterCalls.Find(item.Key!), call =>
                 FindMethod(call.Method, Levels.ExactValues) is not { } method
                 || method.TryBind(parameter => call.Find(parameter.Name), out _) is not null);
-            var flaw = FindFlaw(store.Find(item.Key!)!.Value) ?? (lost is null ? null : $"its later call of {lost.Method} fits no method");
+            var flaw = FindFlaw(item.Key!, store.Find(item.Key!)!.Value) ?? (
+                lost is null ? null : $"its later call of {lost.Method} fits no method");
             store.Forget(item.Key!);
             yield return (item.Key!, flaw);
         }
@@ -164,8 +188,18 @@ public sealed class EntityType : IStateMachineType, IComparedBuild
     internal string Explain(JsonException flaw) => $"class {Class.Name} cannot read the stored member '{flaw.Path?.TrimStart('$', '.')}'";
 
     /// <summary>Returns null if the entity fits after a call.</summary>
-    internal Outcome? RefuseSize(EntityCall call, EntityBytes state) =>
-        EntityOutcomes.RefuseSize(state, call.LaterCalls) ?? Queries.RefuseSize(call.Key, call.Stored, state);
+    internal Outcome? RefuseSize(EntityCall call, EntityBytes state) => RefuseSize(call.Key, call.Stored, state, call.LaterCalls);
+
+    internal Outcome? RefuseSize(string key, EntityBytes? before, EntityBytes after, LaterCall[] laterCalls) =>
+        EntityOutcomes.RefuseSize(after, laterCalls) ?? Queries.RefuseSize(key, before, after);
+
+    /// <summary>
+    /// MG4: tells why this build cannot take entities that stand at some migrations; null if it can. It is replicated state.
+    /// </summary>
+    internal string? FindLostMigration(IEnumerable<int> passed) =>
+        passed.Select(Migrations.FindGap).FirstOrDefault(static gap => gap is not null) is { } gap
+            ? $"A stored entity {gap}. Keep that method. To undo a migration, add another one."
+            : null;
 
     internal void WarnOnce(ValueLoss loss)
     {
@@ -197,16 +231,34 @@ public sealed class EntityType : IStateMachineType, IComparedBuild
     private EntityMethod? At(int level, EntityMethod? method) =>
         level >= Levels.ExactValues ? method : method?.ForEarlierLevels(EarlierCalls);
 
-    private string? FindFlaw(EntityBytes stored)
+    /// <summary>
+    /// A member that a migration takes from the other build counts as removed, also if the class has a new one of that name.
+    /// </summary>
+    private StoredNames DescribeState(EntityType other)
+    {
+        var taken = Migrations.After(other.Migrations.Last).SelectMany(static one => one.Taken);
+        return StoredNames.OfState(Class, Exact.Types).Without([.. taken]);
+    }
+
+    private string? FindFlaw(string key, EntityBytes? stored)
     {
         try
         {
-            Exact.Read(stored, out _);
-            return Renames.Find(JsonElement.Parse(stored.Json.Span), Class, Exact.Types);
+            if (MigrationRun.TryMigrate(this, key, ref stored, isStrict: true, Levels.Newest) is { } fault)
+            {
+                return fault.Message;
+            }
+
+            Exact.Read(stored!.Value, out _);
+            return Renames.Find(JsonElement.Parse(StateMarks.Remove(stored.Value.Json.Span)), Class, Exact.Types);
         }
         catch (JsonException flaw)
         {
             return Explain(flaw);
+        }
+        catch (Exception cause) when (Migrations.Last > 0 && cause is not OutOfMemoryException)
+        {
+            return $"its migration throws {cause.GetType().Name}: {cause.Message}";
         }
     }
 

@@ -1,4 +1,7 @@
+using System.Reflection;
 using Csmr.Comparing;
+using Csmr.States;
+using Csmr.UserCode.Queries;
 using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
@@ -8,6 +11,20 @@ internal static class ExactWrite
 {
     /// <summary>Returns null if the call must fail.</summary>
     public static EntityBytes? Write(EntityType type, object entity, bool isStrict, out ValueLoss? loss)
+    {
+        var written = WriteFields(type, entity, isStrict, out loss);
+        if (written is not { } state || (type.Migrations.Last == 0 && type.Queries.Computed.Length == 0))
+        {
+            return written;
+        }
+
+        var computed = type.Queries.Computed.Select(member => (member.StoredUtf8, type.Exact.WriteJson(Compute(member)!, member.Type)));
+        return state with { Json = StateMarks.Add(state.Json.Span, type.Migrations.Last, computed) };
+
+        object? Compute(IndexSource member) => member.Getter!.Invoke(entity, BindingFlags.DoNotWrapExceptions, null, null, null);
+    }
+
+    private static EntityBytes? WriteFields(EntityType type, object entity, bool isStrict, out ValueLoss? loss)
     {
         var state = type.Exact.Write(entity, mayLend: isStrict, out loss);
         if (state is null || loss is null)

@@ -1,7 +1,9 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Csmr.Comparing;
+using Csmr.States;
 using Csmr.UserCode.Counting;
+using Csmr.UserCode.Migrations;
 using Csmr.UserCode.States;
 
 namespace Csmr.UserCode.Entities;
@@ -10,14 +12,16 @@ namespace Csmr.UserCode.Entities;
 /// <param name="type">The entity's type.</param>
 /// <param name="store">The stored entities.</param>
 /// <param name="method">The method.</param>
-/// <param name="begin">Makes the call's context.</param>
+/// <param name="key">The entity's key.</param>
+/// <param name="begin">Makes the call's context for a migrated state.</param>
 /// <param name="given">Its arguments.</param>
 /// <param name="level">The group's level.</param>
 internal sealed class MethodRun(
-    EntityType type, EntityStore store, EntityMethod method, Func<EntityCall> begin, CallArguments given, int level)
+    EntityType type, EntityStore store, EntityMethod method, string key, Func<EntityBytes?, EntityCall> begin, CallArguments given, int level)
     : UserCall(type.Limits, level)
 {
     private readonly bool _isExact = level >= Levels.ExactValues;
+    private EntityBytes? _stored;
     private EntityCall _call = null!;
     private object?[] _arguments = [];
     private object _entity = null!;
@@ -35,12 +39,20 @@ internal sealed class MethodRun(
 
     protected override ReaderWriterLockSlim? LockOfStatics => type.LockOfStatics;
 
-    public IPreparedCall Compute(StrongBox<long>? steps = null) =>
-        Run(steps) is { } failure ? new FailedCall(failure, HasMetLimit ? method.NeedsEntry : _call.HasRandom) : _computed!;
+    public IPreparedCall Compute(StrongBox<long>? steps = null)
+    {
+        _stored = store.Find(key);
+        if (_isExact && MigrationRun.TryMigrate(type, key, ref _stored, store.RefusesLosses, Level, steps) is { } fault)
+        {
+            return new FailedCall(fault);
+        }
+
+        return Run(steps) is { } failure ? new FailedCall(failure, HasMetLimit ? method.NeedsEntry : _call.HasRandom) : _computed!;
+    }
 
     protected override Outcome? Begin()
     {
-        _call = begin();
+        _call = begin(_stored);
         Misfit = given.TryBind(method, out _arguments, out var loss);
         if (Misfit is not null)
         {
@@ -110,7 +122,8 @@ internal sealed class MethodRun(
     private bool IsOther(EntityBytes state)
     {
         var stored = _call.Stored.GetValueOrDefault();
-        if (stored.Json.Span.SequenceEqual(state.Json.Span) && stored.Notes.Span.SequenceEqual(state.Notes.Span))
+        var json = method.IsRead ? StateMarks.Remove(stored.Json.Span) : stored.Json.Span;
+        if (json.SequenceEqual(state.Json.Span) && stored.Notes.Span.SequenceEqual(state.Notes.Span))
         {
             return false;
         }

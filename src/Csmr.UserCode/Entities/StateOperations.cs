@@ -30,7 +30,33 @@ internal static class StateOperations
         KeyParameters = [EntityMethod.Key],
     });
 
-    public static IEnumerable<OperationDefinition> All => [RunLaterCall, ListLaterCalls];
+    /// <summary>The leader sends it for each entity that has not passed the last migration.</summary>
+    public static OperationDefinition Migrate { get; } = Named(RunLaterCall with
+    {
+        Name = "entity--migrate",
+        Summary = "Stores the migrated state of an entity.",
+        Level = Levels.MigratesEntities,
+        Parameters = [Key],
+    });
+
+    /// <summary>A gateway sends it for each row of an import.</summary>
+    public static OperationDefinition Import { get; } = Named(RunLaterCall with
+    {
+        Name = "entity--import",
+        Summary = "Stores a state that a gateway has made of a row.",
+        Level = Levels.ImportsEntities,
+        Parameters =
+        [
+            Key,
+            new("state", ValueType.Json, "The JSON of the entity."),
+            new("stamp", ValueType.String, "Tells whether the gateway's build stores the same members."),
+            new("replaces", ValueType.Bool, "Whether it replaces an entity that exists."),
+            new("notes", ValueType.Json, "What the JSON cannot say.") { IsOptional = true },
+        ],
+        Fields = [new FieldDefinition("isStored", ValueType.Bool, "Whether it was stored.")],
+    });
+
+    public static IEnumerable<OperationDefinition> All => [RunLaterCall, ListLaterCalls, Migrate, Import];
 
     public static OperationDefinition Named(OperationDefinition operation) =>
         operation with { Signature = NamedCalls.MakeSignature(operation, hasResult: true) };

@@ -18,6 +18,8 @@ internal abstract class UserCall(CallLimits limits, int level)
     /// <summary>Whether a limit has ended the call.</summary>
     protected bool HasMetLimit { get; private set; }
 
+    protected int Level => level;
+
     /// <summary>The method's name for people.</summary>
     protected abstract string Title { get; }
 
@@ -31,7 +33,7 @@ internal abstract class UserCall(CallLimits limits, int level)
     private SharedObjects? Shared { get; set; }
 
     /// <summary>Runs the steps.</summary>
-    /// <param name="steps">Gets the count of the user's steps, even if the code throws.</param>
+    /// <param name="steps">Grows by the count of the user's steps, even if the code throws.</param>
     protected Outcome? Run(StrongBox<long>? steps)
     {
         if (level < Levels.CountsSteps)
@@ -39,7 +41,7 @@ internal abstract class UserCall(CallLimits limits, int level)
             return Attempt();
         }
 
-        var limit = limits.Run(Attempt, steps, out var failure);
+        var limit = Count(steps, out var failure);
         HasMetLimit = limit != Limit.None;
         return limit switch
         {
@@ -63,6 +65,20 @@ internal abstract class UserCall(CallLimits limits, int level)
 
     /// <summary>Undoes what the method has done to static objects of the states. Returns null if it has changed none.</summary>
     protected abstract ValueLoss? Repair(List<StaticInstance> lent);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private Limit Count(StrongBox<long>? steps, out Outcome? failure)
+    {
+        var before = steps?.Value ?? 0;
+        try
+        {
+            return limits.Run(Attempt, steps, out failure);
+        }
+        finally
+        {
+            steps?.Value += before;
+        }
+    }
 
     // If the JIT of .NET 10.0.12 inlines these methods into the nested handlers of their callers, it never ends, and takes all memory.
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Composition.Json;
+using Csmr.States;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.States;
 

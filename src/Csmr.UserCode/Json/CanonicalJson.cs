@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
 using Csmr.Composition.Json;
+using Csmr.States;
 
 namespace Csmr.UserCode.Json;
 

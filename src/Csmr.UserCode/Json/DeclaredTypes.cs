@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.Json.Nodes;
 using System.Text.Json.Schema;
 using System.Text.Json.Serialization.Metadata;
+using Csmr.States;
 
 namespace Csmr.UserCode.Json;
 
@@ -36,9 +37,7 @@ internal sealed class DeclaredTypes(CallJson json, XmlComments comments)
     public static Type Plain(Type type) => Nullable.GetUnderlyingType(type) ?? type;
 
     // Reflection gives the default of a nullable enum as a number.
-    public static object? GetDefault(ParameterInfo parameter) => parameter is { HasDefaultValue: true, DefaultValue: { } given }
-        ? Plain(parameter.ParameterType) is { IsEnum: true } choice ? Enum.ToObject(choice, given) : given
-        : null;
+    public static object? GetDefault(ParameterInfo parameter) => NewFields.GetDefault(parameter);
 
     public static (long? Least, long? Most) GetBounds(Type type) => Integers.GetValueOrDefault(Plain(type));
 

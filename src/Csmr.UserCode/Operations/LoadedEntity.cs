@@ -1,4 +1,5 @@
 using Csmr.Messages;
+using Csmr.States;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.States;
 
@@ -85,7 +86,7 @@ internal sealed class LoadedEntity
 
     private bool IsOther(EntityBytes state)
     {
-        if (!state.Json.Span.SequenceEqual(_jsonBefore))
+        if (!StateMarks.Remove(state.Json.Span).SequenceEqual(_jsonBefore))
         {
             return true;
         }

@@ -2,6 +2,7 @@ using Csmr.Composition.Json;
 using Csmr.Composition.Methods;
 using Csmr.Messages;
 using Csmr.UserCode.Entities;
+using Csmr.UserCode.Migrations;
 
 namespace Csmr.UserCode.Operations;
 
@@ -67,10 +68,40 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
             taken[i + 1] = others[i].IsNull ? null : TakenEntity.Read(others[i]);
         }
 
+        if (TryMigrate(method, taken, entry.Level) is { } failure)
+        {
+            return failure;
+        }
+
         var run = new OperationRun(method, step, taken, entry, revision);
         var outcome = run.Compute();
         changing = outcome.IsDone && step.Operation.Access == OperationAccess.Update ? run : null;
         return outcome;
+    }
+
+    /// <summary>MG1, MG4: the group that runs the method migrates its entities, so it must have the migrations of their groups.</summary>
+    private static Outcome? TryMigrate(OperationMethod method, TakenEntity?[] taken, int level)
+    {
+        for (var place = 0; place < taken.Length; place++)
+        {
+            if (taken[place] is not { Stored: var state } entity)
+            {
+                continue;
+            }
+
+            var own = method.Code.Entities[method.Places[place].Entity];
+            var failure = entity.Migration == own.Migrations.Last
+                ? MigrationRun.TryMigrate(own, entity.Key, ref state, entity.IsStrict, level)
+                : NamedCalls.Refuse(own.Definition.Name);
+            if (failure is not null)
+            {
+                return failure;
+            }
+
+            taken[place] = state.Equals(entity.Stored) ? entity : entity with { Stored = state };
+        }
+
+        return null;
     }
 
     /// <summary>Adds the changes of the other entities to the result, with which they travel to their groups.</summary>
@@ -104,6 +135,7 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
             OutboxRoom = store.Outbox.FindRoom(key, entry.Level),
             Members = type.MemberHashes,
             Settings = given,
+            Migration = type.Migrations.Last,
         };
     }
 

@@ -28,6 +28,9 @@ internal sealed record TakenEntity
 
     public required Dictionary<string, Value> Settings { get; init; }
 
+    /// <summary>The last migration of its group's build. It is written only if there is one.</summary>
+    public int Migration { get; init; }
+
     public static TakenEntity Read(Value packed)
     {
         var reader = new WireReader(packed.AsJson());
@@ -41,6 +44,7 @@ internal sealed record TakenEntity
             OutboxRoom = OutboxRoom.Read(ref reader),
             Members = reader.Bytes(),
             Settings = ReadSettings(ref reader),
+            Migration = reader.Remaining > 0 ? int.CreateSaturating(reader.Number()) : 0,
         };
     }
 
@@ -71,6 +75,11 @@ internal sealed record TakenEntity
         {
             writer.String(name);
             writer.Value(value);
+        }
+
+        if (Migration > 0)
+        {
+            writer.VarUInt((uint)Migration);
         }
 
         return Value.OfJson(writer.Finish());

@@ -18,6 +18,14 @@ internal sealed class DeclaredIndex(string name, IndexedMember[] members)
     /// <summary>The position of the member that is a list; -1 for none.</summary>
     public int ListAt { get; } = Array.FindIndex(members, static member => member.IsList);
 
+    public bool HasComputed { get; } = Array.Exists(members, static member => member.Source.Getter is not null);
+
+    /// <summary>The last migration that may change its members; 0 for none. It is incomplete until all entities have passed that.</summary>
+    public int Migration { get; init; }
+
+    /// <summary>Whether its entries may lack an entity that fits a query.</summary>
+    public bool MayLeaveOut => ListAt >= 0 || HasComputed;
+
     /// <summary>IX4: equal in two builds if their pages can be merged, and their cursors fit each other.</summary>
     public string Stamp { get; } = Hash($"{string.Join(' ', members.Select(Describe))} {members[^1].Order}");
 

@@ -1,4 +1,5 @@
 using Csmr.Services.KeyValue;
+using Csmr.States;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.States;
 
@@ -16,14 +17,23 @@ internal sealed class EntityQueries
         _entity = EntityType.GetName(type.Class);
         Indexes = Array.ConvertAll(IndexDeclarations.Read(type, _flaws), index => new IndexOperations(_entity, index, type.Calls));
         OfLists = [.. Indexes.Select(static one => one.Index).Where(static index => index.ListAt >= 0)];
+        LastMigration = type.Migrations.Last;
+        Computed =
+        [
+            .. Indexes.SelectMany(static one => one.Index.Members).Select(static member => member.Source)
+                .Where(static source => source.Getter is not null).DistinctBy(static source => source.StoredName),
+        ];
         foreach (var (at, index) in Indexes.Index())
         {
             _indexByOperation[index.Find.Name] = at;
             _indexByOperation[index.Count.Name] = at;
+            _indexByOperation[index.Read.Name] = at;
         }
     }
 
     public static OperationDefinition Get { get; } = KvOperations.Machine.Find("get")!;
+
+    public static OperationDefinition GetMany { get; } = KvOperations.Machine.Find("get-many")!;
 
     public static OperationDefinition Range { get; } = KvOperations.Machine.Find("range")!;
 
@@ -34,6 +44,12 @@ internal sealed class EntityQueries
 
     /// <summary>The indexes that have a list.</summary>
     public DeclaredIndex[] OfLists { get; }
+
+    /// <summary>The computed members of all indexes.</summary>
+    public IndexSource[] Computed { get; }
+
+    /// <inheritdoc cref="MigrationMethods.Last"/>
+    public int LastMigration { get; }
 
     /// <summary>Builds the indexes of stored entities.</summary>
     public TaskScheduler Scheduler { get; set; } = TaskScheduler.Default;
@@ -56,7 +72,16 @@ internal sealed class EntityQueries
             Parameters = [.. Range.Parameters.Select(static parameter => parameter with { Since = MachineDefinition.FirstVersion })],
             Example = null,
         }),
-        .. Indexes.SelectMany(static index => new[] { index.Find, index.Count }),
+        StateOperations.Named(GetMany with
+        {
+            Name = ManyReads.NameByKeys(_entity),
+            Summary = $"Reads the stored states of several keys of {_entity} at one moment.",
+            Since = MachineDefinition.FirstVersion,
+            IsInternal = true,
+            Level = Levels.ReadsManyEntities,
+            Example = null,
+        }),
+        .. Indexes.SelectMany(static index => new[] { index.Find, index.Count, index.Read }),
     ];
 
     /// <summary>Returns null if the state fits into each index. An entity that a new index has left out can still be changed.</summary>

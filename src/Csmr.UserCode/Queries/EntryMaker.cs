@@ -46,7 +46,7 @@ internal sealed class EntryMaker(DeclaredIndex index)
     {
         try
         {
-            return _isFound ? Make(key, state, item: []) : [];
+            return !_isFound ? [] : LacksComputed() ? MakeLeftOut(key) : Make(key, state, item: []);
         }
         catch (Exception cause) when (IsUnreadable(cause))
         {
@@ -65,7 +65,7 @@ internal sealed class EntryMaker(DeclaredIndex index)
         try
         {
             var items = ListItems(state);
-            if (AreTooMany(key, items))
+            if (LacksComputed() || AreTooMany(key, items))
             {
                 return [MakeLeftOut(key)];
             }
@@ -111,6 +111,10 @@ internal sealed class EntryMaker(DeclaredIndex index)
         return items.Count > ItemsMax || bytes > EntityOutcomes.BytesMax;
     }
 
+    // A build without the index has written the state.
+    private bool LacksComputed() => _isFound && index.HasComputed
+        && _members.Zip(_places).Any(static pair => pair.First.Source.Getter is not null && pair.Second.Equals(default));
+
     private byte[] MakeLeftOut(string key)
     {
         _entry.Clear();
@@ -120,7 +124,7 @@ internal sealed class EntryMaker(DeclaredIndex index)
     }
 
     private List<byte[]> ListItems(ReadOnlySpan<byte> state) =>
-        _isFound ? _members[index.ListAt].ListItems(state[_places[index.ListAt]]) : [];
+        _isFound && !LacksComputed() ? _members[index.ListAt].ListItems(state[_places[index.ListAt]]) : [];
 
     private ReadOnlySpan<byte> Make(string key, ReadOnlySpan<byte> state, ReadOnlySpan<byte> item)
     {
@@ -146,7 +150,7 @@ internal sealed class EntryMaker(DeclaredIndex index)
         for (var left = _members.Length; left > 0 && reader.Read() && reader.TokenType == JsonTokenType.PropertyName;)
         {
             var at = _members.Length - 1;
-            while (at >= 0 && !reader.ValueTextEquals(_members[at].StoredName))
+            while (at >= 0 && !reader.ValueTextEquals(_members[at].Source.StoredUtf8))
             {
                 at--;
             }

@@ -31,6 +31,14 @@ internal sealed class IndexChanges
         _bytes += entry.Length + BytesOfAnItem;
         if (_bytes > BytesMax)
         {
+            EndMarks();
+        }
+    }
+
+    public void EndMarks()
+    {
+        if (_notes is not null)
+        {
             (_notes, _name, _bytes) = (null, new object(), 0);
         }
     }

@@ -2,9 +2,11 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Csmr.Entities.Indexes;
+using Csmr.States;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Json;
+using Csmr.UserCode.Migrations;
 
 namespace Csmr.UserCode.Queries;
 
@@ -30,8 +32,8 @@ internal static class IndexDeclarations
 
     private static string? TryAdd(EntityType type, IndexAttribute attribute, SortedDictionary<string, DeclaredIndex> indexes)
     {
-        StoredField[] fields = [.. attribute.Members.Select(member => FindField(type.Class, member)!)];
-        var naming = fields.Take(Math.Max(1, fields.Length - 1)).Select(static field => IndexedMember.GetName(field).Replace('_', '-'));
+        IndexSource[] fields = [.. attribute.Members.Select(member => IndexSource.Find(type.Class, member)!)];
+        var naming = fields.Take(Math.Max(1, fields.Length - 1)).Select(static field => field.Name.Replace('_', '-'));
         var name = attribute.Name ?? string.Join("-and-", naming.Select(JsonNamingPolicy.KebabCaseLower.ConvertName));
         if (!name.Split('-').All(static word => word.Length > 0 && word.All(IsInName)))
         {
@@ -54,7 +56,11 @@ internal static class IndexDeclarations
                 return "has IgnoreCase, but no text. Remove that option.";
             }
 
-            var index = new DeclaredIndex(name, members) { NullIsValue = attribute.NullIsValue };
+            var index = new DeclaredIndex(name, members)
+            {
+                NullIsValue = attribute.NullIsValue,
+                Migration = MigrationRules.FindLastChange(type.Code, fields),
+            };
             return indexes.TryAdd(name, index) ? null : $"is named '{name}', as another index is. Add Name = \"…\" to one of them.";
         }
         catch (Exception cause) when (EntityCode.Explain(cause) is { } reason)
@@ -77,26 +83,26 @@ internal static class IndexDeclarations
 
     private static string? FindFlaw(EntityType entity, string member)
     {
-        if (FindField(entity.Class, member) is not { } field)
+        if (IndexSource.Find(entity.Class, member) is not { } field)
         {
             var stored = string.Join(", ", StateJson.ListFields(entity.Class).Select(static one => one.WrittenName));
-            return $"names '{member}', which is not stored. Keep the value in a field, or name one of these: {stored}.";
+            return $"names '{member}', which is not stored. Name a computed property, or one of these: {stored}.";
         }
 
         var item = FindItemType(entity, field);
-        var type = DeclaredTypes.Plain(item ?? field.Field.FieldType);
+        var type = DeclaredTypes.Plain(item ?? field.Type);
         if (SortKeys.FindKind(type) is null && IndexedId.Find(type) is null)
         {
             return $"cannot sort '{member}', which is a {(item is null ? "" : "list of ")}{type.Name.Split('`')[0]}. "
-                + "Keep a text, number, bool, enum, time or Guid, or a list of these, in a field of its own, and name that.";
+                + "Keep a text, number, bool, enum, time or Guid, or a list of these, in a member of its own, and name that.";
         }
 
-        return field.Find<JsonConverterAttribute>() is null ? null
+        return field.Field is null || new StoredField(field.Field).Find<JsonConverterAttribute>() is null ? null
             : $"cannot read '{member}', which has a [JsonConverter]. Remove it, or keep the value in a second field without one.";
     }
 
     // The check of the state explains a type that cannot be stored.
-    private static Type? FindItemType(EntityType entity, StoredField field)
+    private static Type? FindItemType(EntityType entity, IndexSource field)
     {
         try
         {
@@ -109,7 +115,4 @@ internal static class IndexDeclarations
     }
 
     private static bool IsInName(char one) => char.IsAsciiLetterLower(one) || char.IsAsciiDigit(one);
-
-    private static StoredField? FindField(Type entity, string member) =>
-        StateJson.ListFields(entity).LastOrDefault(field => field.WrittenName == member);
 }

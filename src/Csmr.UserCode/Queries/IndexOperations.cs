@@ -1,10 +1,11 @@
 using System.Buffers;
+using Csmr.States;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Json;
 
 namespace Csmr.UserCode.Queries;
 
-/// <summary>Defines the two operations of an index.</summary>
+/// <summary>Defines the operations of an index.</summary>
 internal sealed class IndexOperations
 {
     public const long LimitMax = 1000;
@@ -21,7 +22,7 @@ internal sealed class IndexOperations
         var members = string.Join(" and ", index.Members.Select(static member => member.Name));
         var ofCase = Array.Exists(index.Members, static member => member.IgnoresCase) ? " Case does not count." : "";
         var remarks = DescribeList(index) + ofCase;
-        RefusalDefinition[] ofList = index.ListAt < 0 ? [] : [Incomplete];
+        RefusalDefinition[] ofGaps = index.MayLeaveOut || index.Migration > 0 ? [Incomplete] : [];
         var count = new OperationDefinition
         {
             Name = $"count-{entity}-by-{index.Name}",
@@ -31,7 +32,7 @@ internal sealed class IndexOperations
             Spread = new(SpreadKind.IndexCount),
             Parameters = [.. DefineFilter().OrderBy(static parameter => parameter.IsOptional)],
             Fields = [new FieldDefinition("count", ValueType.Long, "The number of entities.")],
-            Refusals = [.. EntityOutcomes.ListRefusals(isRead: true), .. ofList],
+            Refusals = [.. EntityOutcomes.ListRefusals(isRead: true), .. ofGaps],
         };
         Count = Sign(count);
         Find = Sign(count with
@@ -40,8 +41,17 @@ internal sealed class IndexOperations
             Summary = $"Finds each {entity} that has the given {members}, sorted by {index.Members[^1].Name} and then by key.{remarks}",
             Spread = new(SpreadKind.IndexPage),
             Parameters = [.. count.Parameters, .. DefinePaging()],
-            Fields = DefinePage(),
+            Fields = DefinePage(new("value", ValueType.Record([.. Arguments.Select(static one => one.Field)]), "Its indexed members.")),
             Refusals = [.. count.Refusals, OtherCursor],
+        });
+        Read = Sign(Find with
+        {
+            Name = ManyReads.NameByIndex(entity, index.Name),
+            Summary = $"Reads the stored state of each {entity} that '{Find.Name}' finds.",
+            IsInternal = true,
+            Level = Levels.ReadsManyEntities,
+            Spread = new(SpreadKind.IndexPage, Find),
+            Fields = DefinePage(new FieldDefinition("value", ValueType.Json, "Its stored state.")),
         });
     }
 
@@ -49,7 +59,7 @@ internal sealed class IndexOperations
         "entity.other-cursor", "Argument 'after' belongs to another index, or a new build has changed this one. Begin again without it.");
 
     public static RefusalDefinition Incomplete { get; } = new(
-        "entity.index-incomplete", "An entity that is older than the index has too many items for it.");
+        "entity.index-incomplete", "The index lacks an entity: it is not migrated yet, or it has too many items.");
 
     public static string ItemLimit { get; } = FormattableString.Invariant(
         $"A list may have {EntryMaker.ItemsMax} items, and 1 MiB if each counts with the key and the other members of the index.");
@@ -62,6 +72,9 @@ internal sealed class IndexOperations
     public OperationDefinition Find { get; }
 
     public OperationDefinition Count { get; }
+
+    /// <summary>Like <see cref="Find"/>, with whole states.</summary>
+    public OperationDefinition Read { get; }
 
     public static bool IsCursor(string text) => text.Length > 0 && text.Length % 2 == 0 && !text.AsSpan().ContainsAnyExcept(HexDigits);
 
@@ -115,11 +128,11 @@ internal sealed class IndexOperations
             last.Define(name, summary, isOptional: true) with { Null = meaning };
     }
 
-    private FieldDefinition[] DefinePage()
+    private static FieldDefinition[] DefinePage(FieldDefinition value)
     {
         var item = ValueType.Record(
             new FieldDefinition("key", ValueType.String, "The key of the entity."),
-            new FieldDefinition("value", ValueType.Record([.. Arguments.Select(static one => one.Field)]), "Its indexed members."),
+            value,
             new FieldDefinition(IndexPages.Cursor, ValueType.String, "The value of 'after' for the items behind this one."));
         return
         [

@@ -1,10 +1,11 @@
 using Csmr.Services;
+using Csmr.Services.KeyValue;
 using Csmr.UserCode.Entities;
 
 namespace Csmr.UserCode.Queries;
 
 /// <summary>One call of <see cref="IndexOperations"/>. Each argument narrows a range of the entries' ranks.</summary>
-internal sealed class IndexQuery(IndexOperations operations, EntryTree entries, Invocation call)
+internal sealed class IndexQuery(IndexOperations operations, EntryTree entries, KvMachine states, Invocation call)
 {
     // The sort keys of all members but the last one.
     private byte[] _prefix = [];
@@ -16,7 +17,7 @@ internal sealed class IndexQuery(IndexOperations operations, EntryTree entries, 
     private byte[]? _end;
     private Outcome? _refusal;
 
-    private bool IsPage => call.Operation.Name == operations.Find.Name;
+    private bool IsPage => call.Operation.Name != operations.Count.Name;
 
     private bool IsDescending => call["descending"] == Value.Of(true);
 
@@ -40,7 +41,7 @@ internal sealed class IndexQuery(IndexOperations operations, EntryTree entries, 
     /// <summary>An entity that the index has left out might fit the query.</summary>
     private Outcome? RefuseIncomplete()
     {
-        if (operations.Index.ListAt < 0)
+        if (!operations.Index.MayLeaveOut)
         {
             return null;
         }
@@ -52,11 +53,16 @@ internal sealed class IndexQuery(IndexOperations operations, EntryTree entries, 
         }
 
         var (page, at) = entries.List(from, to, isDescending: false).First();
-        return Outcome.Refused(
-            IndexOperations.Incomplete.Code,
-            $"The entity '{new IndexEntry(page[at]).ReadKey()}' has too many items for this index, so the answer could lack it. "
-            + $"{IndexOperations.ItemLimit} Shorten its list, or delete it.");
+        var key = new IndexEntry(page[at]).ReadKey();
+        var maker = new EntryMaker(operations.Index);
+        maker.Scan(ReadState(key));
+        var reason = operations.Index.ListAt >= 0 && maker.HasTooManyItems(key, ReadState(key))
+            ? $"has too many items for this index, so the answer could lack it. {IndexOperations.ItemLimit} Shorten its list, or delete it."
+            : "was written by a build without this index, so the answer could lack it. Add a migration, which may be empty.";
+        return Outcome.Refused(IndexOperations.Incomplete.Code, $"The entity '{key}' {reason}");
     }
+
+    private ReadOnlySpan<byte> ReadState(string key) => states.TryGet(key, nowMs: 0, out var stored) ? stored.Value.Span : [];
 
     private bool IsInRange(ReadOnlySpan<byte> entry) =>
         entry.SequenceCompareTo(_first) >= 0 && (_end is null || entry.SequenceCompareTo(_end) < 0);
@@ -126,22 +132,24 @@ internal sealed class IndexQuery(IndexOperations operations, EntryTree entries, 
         foreach (var (page, at) in entries.List(_from, _to, IsDescending))
         {
             var entry = new IndexEntry(page[at]);
-            if (KeyLists.IsFull(count, limit, items.Length + entry.Values.Length))
+            var state = call.Operation.Name == operations.Read.Name ? ReadState(entry.ReadKey()) : [];
+            if (KeyLists.IsFull(count, limit, items.Length + (state.IsEmpty ? entry.Values.Length : state.Length)))
             {
                 return Outcome.Done(items.EndList().ToValue(), Value.Of(cursor));
             }
 
             cursor = operations.Index.Stamp + Convert.ToHexStringLower(entry.Position[_prefix.Length..]);
-            Write(entry, cursor, items);
+            items.BeginObject().Member("key").Text(entry.ReadKey()).Member("value");
+            (state.IsEmpty ? WriteMembers(entry, items) : items.Raw(state)).Member(IndexPages.Cursor).Text(cursor).EndObject();
             count++;
         }
 
         return Outcome.Done(items.EndList().ToValue(), Value.Null);
     }
 
-    private void Write(IndexEntry entry, string cursor, JsonBuilder items)
+    private JsonBuilder WriteMembers(IndexEntry entry, JsonBuilder items)
     {
-        items.BeginObject().Member("key").Text(entry.ReadKey()).Member("value").BeginObject();
+        items.BeginObject();
         var values = entry.Values.Split(IndexEntry.End);
         foreach (var member in operations.Index.Members)
         {
@@ -149,7 +157,7 @@ internal sealed class IndexQuery(IndexOperations operations, EntryTree entries, 
             items.Member(member.Name).Raw(entry.Values[values.Current]);
         }
 
-        items.EndObject().Member(IndexPages.Cursor).Text(cursor).EndObject();
+        return items.EndObject();
     }
 
     private byte[]? ReadSortKey(IndexArgument argument, string name)

@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -16,30 +15,30 @@ internal sealed class IndexedMember
     // The members of an enum. Else empty.
     private readonly (object Value, byte[] Json)[] _choices;
 
-    /// <summary>Describes a field.</summary>
+    /// <summary>Describes a member.</summary>
     /// <param name="type">The entity's type.</param>
-    /// <param name="stored">The field.</param>
+    /// <param name="source">The field or property.</param>
     /// <param name="fresh">An entity as its constructor has made it.</param>
     /// <param name="ignoresCase">Whether the index does.</param>
-    public IndexedMember(EntityType type, StoredField stored, object fresh, bool ignoresCase)
+    public IndexedMember(EntityType type, IndexSource source, object fresh, bool ignoresCase)
     {
-        var item = FindItemType(type, stored);
-        var declared = item ?? stored.Field.FieldType;
+        var item = FindItemType(type, source);
+        var declared = item ?? source.Type;
+        Source = source;
         IsList = item is not null;
         Type = DeclaredTypes.Plain(declared);
         Id = IndexedId.Find(Type);
-        Name = GetName(stored);
-        StoredName = Encoding.UTF8.GetBytes(stored.Name);
+        Name = source.Name;
         IgnoresCase = ignoresCase && (Id is null ? Type == typeof(string) : Id.MayBeText);
-        IsNullable = !IsList && new NullabilityInfoContext().Create(stored.Field).ReadState != NullabilityState.NotNull;
+        IsNullable = !IsList && source.IsNullable;
         _reading = type.Exact.Reading.GetTypeInfo(declared);
-        _initial = type.Exact.WriteJson(stored.Field.GetValue(fresh)!, stored.Field.FieldType);
+        _initial = source.Field is { } field ? type.Exact.WriteJson(field.GetValue(fresh)!, source.Type) : [];
         _choices = Type.IsEnum ? [.. Enum.GetValues(Type).Cast<object>().Select(one => (one, type.Exact.WriteJson(one)))] : [];
         var kind = Id?.Order ?? SortKeys.FindKind(Type);
         Order = $"{kind}{string.Concat(_choices.Select(static one => $" {ToText(one.Json)}={one.Value:D}"))}";
 
         var names = Type.IsEnum ? string.Join(' ', Enum.GetNames(Type).Select(name => $"{name}={Enum.Parse(Type, name):D}")) : "";
-        Identity = $"{stored.Name} {stored.Field.FieldType} {IgnoresCase} {Type.GetTypeCode(Type)} {Order} {names} {ToText(_initial)}";
+        Identity = $"{source.StoredName} {source.Type} {IgnoresCase} {Type.GetTypeCode(Type)} {Order} {names} {ToText(_initial)}";
 
         static string ToText(byte[] json) => Encoding.UTF8.GetString(json);
     }
@@ -47,7 +46,7 @@ internal sealed class IndexedMember
     /// <summary>Its name for callers.</summary>
     public string Name { get; }
 
-    public byte[] StoredName { get; }
+    public IndexSource Source { get; }
 
     /// <summary>Its type, without <see cref="Nullable{T}"/>.</summary>
     public Type Type { get; }
@@ -68,11 +67,9 @@ internal sealed class IndexedMember
     /// <summary>Equal in two builds if they make the same entry of each stored state.</summary>
     public string Identity { get; }
 
-    public static string GetName(StoredField stored) => JsonNamingPolicy.CamelCase.ConvertName(stored.WrittenName.TrimStart('_'));
-
     /// <summary>Returns the type of a list's items; null if the field is stored as no list.</summary>
-    public static Type? FindItemType(EntityType type, StoredField stored) =>
-        type.Exact.Reading.GetTypeInfo(DeclaredTypes.Plain(stored.Field.FieldType)) is { Kind: JsonTypeInfoKind.Enumerable } list
+    public static Type? FindItemType(EntityType type, IndexSource source) =>
+        type.Exact.Reading.GetTypeInfo(DeclaredTypes.Plain(source.Type)) is { Kind: JsonTypeInfoKind.Enumerable } list
             ? list.ElementType
             : null;
 

@@ -1,9 +1,11 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Reflection;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
+using Csmr.States;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Json;
 
@@ -32,7 +34,7 @@ internal sealed class ExactState
     {
         _entity = entity;
         _trusted = trusted;
-        _writing = CreateOptions(static info => StateJson.UseFields(info, StateJson.CreateProperty));
+        _writing = CreateOptions(static info => StateJson.UseFields(info, StoredField.CreateProperty));
         _first = new Lazy<EntityBytes?>(WriteFirst, LazyThreadSafetyMode.PublicationOnly);
         Types = new StoredTypes(_writing);
         Reading = CreateOptions(info => StateJson.UseFields(info, CreateProperty, NewFields.FillWithIgnored));
@@ -71,10 +73,14 @@ internal sealed class ExactState
     public object Read(EntityBytes stored, out List<StaticInstance>? lent)
     {
         var reader = new StateReader(this, StateNotes.Read(stored.Notes.Span));
-        var entity = reader.Read(stored.Json.Span, _entity);
+        var entity = reader.Read(StateMarks.Remove(stored.Json.Span), _entity);
         lent = reader.Lent;
         return entity;
     }
+
+    /// <summary>Reads a stored member as another type than the class has.</summary>
+    /// <exception cref="JsonException">It does not fit.</exception>
+    public object ReadPart(JsonElement json, Type type) => new StateReader(this, notes: null).Read(JsonMarshal.GetRawUtf8Value(json), type);
 
     /// <summary>Undoes what a method has done to static objects of its state. Returns null if it has changed none.</summary>
     public ValueLoss? Repair(List<StaticInstance> lent) =>
@@ -127,7 +133,7 @@ internal sealed class ExactState
         Array.Find(Types.Of(owner.Type).Members, member => member.Field == stored.Field) is { HasConverter: false } found
         && !Types.Of(stored.Field.FieldType).IsPlain
             ? StateReader.CreateProperty(owner, found, Types)
-            : StateJson.CreateProperty(owner, stored);
+            : StoredField.CreateProperty(owner, stored);
 
     private EntityBytes? WriteFirst()
     {

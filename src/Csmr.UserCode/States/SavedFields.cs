@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using Csmr.States;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Json;
@@ -46,7 +47,7 @@ internal sealed class SavedFields
 
     private object?[] SaveFields(object owner)
     {
-        var all = StateJson.ListAllFields(owner.GetType()).ToArray();
+        var all = StoredField.ListAll(owner.GetType()).ToArray();
 
         // A struct is put back with the field or the array that holds it.
         if (!owner.GetType().IsValueType)

@@ -2,6 +2,7 @@ using System.Collections;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
+using Csmr.States;
 using Csmr.UserCode.Json;
 
 namespace Csmr.UserCode.States;

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Csmr.Comparing;
+using Csmr.States;
 using Csmr.UserCode.Json;
 
 namespace Csmr.UserCode.States;
@@ -89,7 +90,7 @@ internal sealed class StaticObjects
             _ when type.IsGenericType && type.GetGenericTypeDefinition() == typeof(Lazy<>) =>
                 [(".Value", TryRead(() => type.GetProperty(nameof(Lazy<>.Value))!.GetValue(owner.Value)))],
             _ when ValueComparison.IsOfDotNet(type) && !type.IsAssignableTo(typeof(ITuple)) => [],
-            _ => StateJson.ListAllFields(type).Where(static one => !one.Field.FieldType.IsPointer)
+            _ => StoredField.ListAll(type).Where(static one => !one.Field.FieldType.IsPointer)
                 .Select(field => ($".{field.WrittenName}", field.Field.GetValue(owner.Value))),
         };
         return parts.Where(static part => part.Value is not (null or IConvertible))

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Reflection;
+using Csmr.States;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Json;
 
@@ -42,7 +43,7 @@ internal static class StaticValues
             return ((IEnumerable)value).Cast<object?>();
         }
 
-        return StateJson.ListAllFields(type).Select(static stored => stored.Field)
+        return StoredField.ListAll(type).Select(static stored => stored.Field)
             .Where(field => (type.IsValueType || !Libraries.IsOfDotNet(field.Module.Assembly)) && !field.FieldType.IsPointer)
             .Select(field => field.GetValue(value));
     }

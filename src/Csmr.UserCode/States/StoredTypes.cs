@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
+using Csmr.States;
 using Csmr.UserCode.Checks;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Json;
@@ -113,7 +114,7 @@ internal sealed class StoredTypes(JsonSerializerOptions json)
     private static bool IsUnchanging(StoredMember member) => member.Field.DeclaringType!.IsValueType || FieldUses.IsSetOnce(member.Field);
 
     private static bool IsPlainObject(Type type) =>
-        (type.IsValueType || (type.IsSealed && ComparesByValue(type))) && StateJson.ListAllFields(type).All(static field => field.IsStored);
+        (type.IsValueType || (type.IsSealed && ComparesByValue(type))) && StoredField.ListAll(type).All(static field => field.IsStored);
 
     private bool IsSafe(Type type) => IsAll(type, [], ComesBack, IsPlainObject, static field => IsUnchanging(field) && !field.HasConverter);
 

@@ -62,7 +62,7 @@ public sealed class OperationReachTests(OperationReachTests.Served served) : ICl
         var document = await served.Rest.Http.GetFromJsonAsync<JsonElement>("/openapi/v1.json", Token);
         var paths = document.GetProperty("paths").EnumerateObject().Select(static path => path.Name).ToArray();
         Assert.Contains("/v1/pump", paths);
-        Assert.DoesNotContain(paths, static path => path.Contains("--", StringComparison.Ordinal));
+        Assert.Equal(["/v1/read-tank--many"], paths.Where(static path => path.Contains("--", StringComparison.Ordinal)));
 
         var schemas = document.GetProperty("components").GetProperty("schemas");
         var arguments = schemas.GetProperty("PumpArguments").GetProperty("properties");

@@ -43,6 +43,8 @@ public sealed partial class NamedRouteTests(RestHost host) : IClassFixture<RestH
         UpgradeRoutes.Map(upgrade, null!, null!);
         BackupRoutes.Map(upgrade, null!);
         UpkeepRoutes.Map(upgrade, null!, null!);
+        RowRoutes.Map(upgrade, null!);
+        EraseRoute.Map(upgrade, null!);
         MessageRoutes.Map(upgrade, host.Plan, null!);
         new WorkflowRoutes(null!).Map(upgrade);
         ConsoleRoutes.Map(upgrade, host.Plan, null!, null!, null!, null!, new RestOptions(), TimeProvider.System);

@@ -84,6 +84,8 @@ public sealed class RestHost : IAsyncLifetime
         {
             builder.Services.AddSingleton(Cluster.ServicesOf(Silo).GetRequiredService<IClusterUpkeep>());
             builder.Services.AddSingleton(Cluster.ServicesOf(Silo).GetRequiredService<IClusterMessages>());
+            builder.Services.AddSingleton(Cluster.ServicesOf(Silo).GetRequiredService<IClusterRows>());
+            builder.Services.AddSingleton(Cluster.ServicesOf(Silo).GetRequiredService<IClusterErasure>());
         }
 
         AddServices?.Invoke(builder.Services);

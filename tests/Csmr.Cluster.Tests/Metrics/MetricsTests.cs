@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Composition.Plans;
+using Csmr.Grains.Calls;
 using Csmr.Grains.Upkeep;
 using Csmr.Harness;
 using Csmr.Hosting.Backups;
@@ -11,6 +12,7 @@ using Csmr.TestKit.Checking;
 using Csmr.TestKit.Documents;
 using Csmr.TestKit.Security;
 using Csmr.UserCode;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Csmr.Cluster.Tests.Metrics;
 
@@ -23,8 +25,8 @@ public sealed partial class MetricsTests
 
     private static readonly string[] Documented = [.. File.ReadLines(Page).Select(static line => Row().Match(line)).Where(static row => row.Success).Select(static row => row.Groups["metric"].Value)];
 
-    // A member of tokens, in an example.
-    private static readonly string[] Claims = ["csmr_roles"];
+    // A member of tokens, and a column and a table of projections.
+    private static readonly string[] OtherNames = ["csmr_roles", "csmr_round", "csmr_projections"];
 
     [Fact]
     public async Task Metrics_OfACluster_AreThoseOfTheDocument()
@@ -54,6 +56,7 @@ public sealed partial class MetricsTests
         var backups = new BackupFlags { Target = cluster.DirectoryOf("backups") }.ToOptions("store", doesTheWork: true);
         await using var gateway = SiloNode.Open(cluster.SettingsOf("metrics") with { Urls = url.OriginalString, Backups = backups });
         await gateway.StartAsync(TestContext.Current.CancellationToken);
+        gateway.Host.Services.GetRequiredService<CallRunner>().Projections.Note(new ProjectionReport("rows", 0, 0, Problem: null));
         using var http = new HttpClient { BaseAddress = url };
         using var answer = await http.PostAsync("/v1/put", Bodies.Json("""{"key": "a", "value": 1}"""), TestContext.Current.CancellationToken);
         var text = "";
@@ -96,7 +99,7 @@ public sealed partial class MetricsTests
     [Fact]
     public void Pages_EveryOne_NamesMetricsThatThereAre() => Offenders.None(DocumentPage.All
         .SelectMany(static page => page.Code)
-        .SelectMany(static code => AskedIn(code.Text).Except(Documented).Except(Claims).Select(name => $"{code.Place}: {name}")));
+        .SelectMany(static code => AskedIn(code.Text).Except(Documented).Except(OtherNames).Select(name => $"{code.Place}: {name}")));
 
     private static IEnumerable<string> AskedIn(string text) => Asked().Matches(text).Select(static match => Suffix().Replace(match.Value, ""));
 

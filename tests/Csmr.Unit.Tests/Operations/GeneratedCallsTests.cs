@@ -65,7 +65,8 @@ public sealed class GeneratedCallsTests
             var calls = assembly.GetType($"{entity.Namespace}.I{entity.Name}Calls", throwOnError: true)!;
             var machine = MachineAssemblies.GetEntity(entity).Definition;
             var offered = machine.Offered.Select(static one => one.OfferedName).Except([$"read-{machine.Name}", $"list-{machine.Name}"]);
-            Assert.Equal(offered.ToHashSet(), calls.GetMethods().Select(static one => OperationMethod.Of(one).Operation).ToHashSet());
+            var methods = calls.GetMethods().Where(static one => one.Name != "get_States");
+            Assert.Equal(offered.ToHashSet(), methods.Select(static one => OperationMethod.Of(one).Operation).ToHashSet());
             await (Task)check.MakeGenericMethod(calls).Invoke(null, [cluster, null, null, Token])!;
         }
     }

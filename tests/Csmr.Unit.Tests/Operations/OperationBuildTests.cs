@@ -7,6 +7,7 @@ using Csmr.Unit.Tests.Changes;
 using Csmr.Unit.Tests.Entities;
 using Csmr.UserCode;
 using Csmr.UserCode.Builds;
+using Csmr.UserCode.Entities;
 
 namespace Csmr.Unit.Tests.Operations;
 
@@ -23,6 +24,7 @@ public sealed class OperationBuildTests
         """;
 
     private const string Jar = "public long N; public long Add(long n) => N += n;";
+    private const string DoubledJar = Jar + " [Csmr.Entities.Migration(1)] void Double() => N *= 2;";
     private const string Parameters = "[InService(\"tills\")] Till till, Jar from, Jar to";
 
     [Fact]
@@ -47,6 +49,32 @@ public sealed class OperationBuildTests
         var store = Start(ofJars: Compile(Jar, "[InService(\"tills\")] Till till, Jar to, Jar from"));
         Assert.Equal("not-enabled", Move(store).Code);
         Assert.Equal("""{"n":5}""", Read(store).GetRawText());
+    }
+
+    [Fact]
+    public void Entity_ThatIsNotMigrated_IsMigratedOnceBeforeTheOperation()
+    {
+        var plan = Compile(DoubledJar);
+        var store = new MovingStore(new Random(1), plan);
+        var stamp = ((EntityType)plan.Group(new GroupId("other"))!.Machine).Rows.Stamp;
+        var old = new WireWriter();
+        new Invocation(StateOperations.Import, [Value.Of("a"), Value.OfJson([.. """{"n":5}"""u8]), stamp, Value.Of(false), Value.Null])
+            .Write(old);
+        store.Submit(store.Groups.Single(static group => group.Id.Name == "other"), old.ToArray());
+        Assert.Equal("""{"n":5}""", Read(store).GetRawText());
+
+        Assert.True(Move(store).IsDone);
+        Assert.True(Move(store).IsDone);
+
+        Assert.Equal("""{"$migration":1,"n":8}""", Read(store).GetRawText());
+    }
+
+    [Fact]
+    public void Migration_ThatTheRunningBuildLacks_RefusesTheCall()
+    {
+        var store = Start(ofJars: Compile(DoubledJar));
+        Assert.Equal("not-enabled", Move(store).Code);
+        Assert.Equal("""{"$migration":1,"n":5}""", Read(store).GetRawText());
     }
 
     private static Outcome Move(MovingStore store) => store.Execute("move", new { till = "t", from = "a", to = "b" });

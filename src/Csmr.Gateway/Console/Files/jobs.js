@@ -16,11 +16,12 @@ export function size(bytes) {
 
 /** The state of a job in a sentence. A caller without the area checkpoints gets no names. @param {{ kind: string, state: string, checkpoint?: string, keys?: string }} job */
 export function describeJob({ kind, state, checkpoint, keys }) {
-  const is = kind === 'move' ? 'are' : 'is';
-  const verb = { running: `${is} being`, done: is, failed: kind === 'move' ? 'could not all be' : 'could not be' }[state] ?? 'may or may not be';
+  const plural = { move: 'Keys', erase: 'Deleted data', export: 'Rows' }[kind];
+  const is = plural ? 'are' : 'is';
+  const verb = { running: `${is} being`, done: is, failed: plural ? 'could not all be' : 'could not be' }[state] ?? 'may or may not be';
   const noun = kind === 'backup' ? 'Backup' : 'Checkpoint';
   const done = { create: 'made', backup: 'made', verify: 'checked', restore: 'restored' }[kind] ?? kind;
-  return kind === 'move' ? `Keys ${verb} moved${keys ? `: ${visible(keys)}` : ''}`
+  return plural ? `${plural} ${verb} ${{ move: 'moved', erase: 'erased', export: 'exported' }[kind]}${keys ? `: ${visible(keys)}` : ''}`
     : `${checkpoint ? `${noun} ${checkpoint}` : `A ${noun.toLowerCase()}`} ${verb} ${done}`;
 }
 

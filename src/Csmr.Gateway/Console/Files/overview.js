@@ -7,6 +7,7 @@ import { nameMessageTrouble, showMessages } from './messages.js';
 import { Part, count, head, list, listSome, mark, measure, moment, setTitle, size, some } from './parts.js';
 import { tell } from './question.js';
 import { showCalls, showServers } from './servers.js';
+import { nameProjectionTrouble, showProjections } from './projections.js';
 import { nameTrouble, showTrouble } from './trouble.js';
 import { nameWorkflowTrouble, showWorkflowTrouble } from './workflows.js';
 import './chart.js';
@@ -63,6 +64,11 @@ function diagnose({ state, nodes, groupCount }) {
       return [`${node} is catching up in ${state.group}`, `It lacks ${some(state.lag, 'entry').replace('entrys', 'entries')}. Calls are not affected. Do not stop other nodes until it has caught up.`, 'warn'];
     case 'starting':
       return [`The replica of ${state.group} on ${node} is starting`, `All groups serve.${risk}`, 'warn'];
+    case 'migration-fails':
+      return [`A migration fails in ${state.group}`, `In ${state.group}, ${state.detail}. Calls on these entities fail until then.`, 'warn'];
+    case 'migrating':
+      return [`${state.count === 1 ? `${state.group} migrates its` : `${some(state.count, 'group')} migrate their`} entities`,
+        `In ${state.group}, ${state.detail}. Calls go on. Queries of an index that it changes wait.`, 'warn'];
     default:
       return ['Everything works', `${groupCount === 1 ? 'The group serves' : `All ${some(groupCount, 'group')} serve`} on ${some(nodes.length, 'node')}. ${safety}`, ''];
   }
@@ -168,6 +174,7 @@ class Overview extends Part {
               : html`<p class="quiet">Nothing has happened since this gateway started. New leaders, servers that join or leave, checkpoints, restores and moves appear here.</p>`}
           </div>
         </section>
+        ${showProjections(this.servers?.projections)}
         ${this.servers ? html`<div class="columns">${showServers(this.servers)}
           ${showCalls(this.servers, this.showsAllCalls, () => { this.showsAllCalls = true; })}</div>` : nothing}
       </div>`;
@@ -184,8 +191,9 @@ class Overview extends Part {
       return ['The cluster serves', this.hasAskedServers ? `${text} The state of the jobs cannot be read.` : text, ''];
     }
 
-    const { messages, jobs, workflows } = this.servers;
-    const trouble = [nameMessageTrouble(messages), nameTrouble(jobs), nameWorkflowTrouble(workflows)].filter(Boolean).join(', and ');
+    const { messages, jobs, workflows, projections } = this.servers;
+    const trouble = [nameMessageTrouble(messages), nameTrouble(jobs), nameWorkflowTrouble(workflows), nameProjectionTrouble(projections)]
+      .filter(Boolean).join(', and ');
     return trouble ? [trouble, text, 'warn'] : [title, text, ''];
   }
 

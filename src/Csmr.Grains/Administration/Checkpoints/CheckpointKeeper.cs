@@ -1,12 +1,14 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Csmr.Grains.Administration.Backups;
+using Csmr.Grains.Administration.Erasing;
 using Csmr.Grains.Calls;
 using Csmr.Grains.Checkpoints;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Replicas;
 using Csmr.Grains.Routing;
 using Csmr.Replication.Ports;
+using Microsoft.Extensions.Options;
 using Orleans.Runtime;
 
 namespace Csmr.Grains.Administration.Checkpoints;
@@ -66,6 +68,14 @@ internal enum KeeperSubject
 
     /// <summary>The workers that have asked the silo for jobs. The question's id is the group, and its key is the queue.</summary>
     QueueWorkers = 32,
+
+    /// <summary>
+    /// Its part of an erasure. <c>Into</c> has the slots of the groups, and <c>Offset</c> the segment of its first answer.
+    /// </summary>
+    Erase = 40,
+
+    /// <summary>Whether it erases by schedule.</summary>
+    EraseDuty = 41,
 }
 
 /// <summary>A silo's answer.</summary>
@@ -106,8 +116,8 @@ internal sealed record KeeperAnswer(
 /// <param name="replicas">The storage of its replicas; null if it has none.</param>
 /// <param name="local">Its replicas; null if it has none.</param>
 internal sealed class CheckpointKeeper(
-    CheckpointService own, CallRunner calls, BackupMaker backups, ILocalSiloDetails self, ReplicaPorts? replicas = null,
-    LocalReplicas? local = null)
+    CheckpointService own, CallRunner calls, BackupMaker backups, ILocalSiloDetails self, IOptions<CheckpointOptions> options,
+    ReplicaPorts? replicas = null, LocalReplicas? local = null)
 {
     private const int PieceBytes = 1 << 20;
 
@@ -118,7 +128,12 @@ internal sealed class CheckpointKeeper(
     {
         try
         {
-            var content = question.About == KeeperSubject.Backups ? KeeperAnswer.Pack([await backups.ListAsync()]) : Do(question);
+            var content = question.About switch
+            {
+                KeeperSubject.Backups => KeeperAnswer.Pack([await backups.ListAsync()]),
+                KeeperSubject.Erase => KeeperAnswer.Pack([await LocalErasure.RunAsync(local, question.Into ?? [], question.Offset)]),
+                _ => Do(question),
+            };
             return new KeeperAnswer(own.Store is not null, content);
         }
         catch (JobRefusedException cause)
@@ -143,6 +158,7 @@ internal sealed class CheckpointKeeper(
         KeeperSubject.SaveAndRestore => KeeperAnswer.Pack([own.Restore(question.Id!, question.Into, question.Key, savesFirst: true)]),
         KeeperSubject.Delete => own.Delete(question.Id!) ? [] : throw NotThere(question.Id!),
         KeeperSubject.BackupDuty => KeeperAnswer.Pack([backups.Duty]),
+        KeeperSubject.EraseDuty => KeeperAnswer.Pack([options.Value.EraseWithin is not null]),
         KeeperSubject.CreateBackup => KeeperAnswer.Pack([backups.Create()]),
         KeeperSubject.Calls => CallHistory.OfProcess.Pack(),
         KeeperSubject.Waiters => KeeperAnswer.Pack(calls.FindWaiters(new GroupId(question.Id!), question.Key!)),
@@ -163,6 +179,7 @@ internal sealed class CheckpointKeeper(
         Queues = [.. local?.Queues.Values ?? []],
         Outboxes = [.. local?.Outboxes.Values ?? []],
         Workflows = [.. local?.Workflows.Values ?? []],
+        Projections = calls.Projections.List(),
     };
 
     private byte[] Read(string id, string? sha256, long offset)

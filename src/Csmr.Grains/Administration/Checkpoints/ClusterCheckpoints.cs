@@ -151,7 +151,7 @@ internal sealed class ClusterCheckpoints(CheckpointKeeper own, ILocalSiloDetails
         .Append(self.Name)
         .Distinct(StringComparer.Ordinal);
 
-    private async Task<(string Silo, KeeperAnswer? Answer)> TryAskAsync(string silo, KeeperQuestion question)
+    public async Task<(string Silo, KeeperAnswer? Answer)> TryAskAsync(string silo, KeeperQuestion question)
     {
         try
         {

@@ -11,6 +11,9 @@ public sealed class CheckpointOptions
     /// <summary>For how many days they are kept; 0 for ever.</summary>
     public int KeptDays { get; set; }
 
+    /// <summary>For how long a deleted value may stay in the files of replicas; null for no limit.</summary>
+    public TimeSpan? EraseWithin { get; set; }
+
     /// <summary>Lists the checkpoints that are not kept. The newest one is always kept.</summary>
     /// <param name="store">The store.</param>
     /// <param name="now">The time.</param>

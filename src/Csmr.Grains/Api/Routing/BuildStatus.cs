@@ -25,4 +25,8 @@ public sealed record BuildStatus([property: Id(0)] string Running, [property: Id
     /// <summary>At a leader: whether <see cref="Running"/> does not fit the group's data.</summary>
     [Id(6)]
     public bool IsRefused { get; init; }
+
+    /// <summary>Null if no entity of the group waits for a migration. That needs level 10, so no older server gets one.</summary>
+    [Id(7)]
+    public MigrationStatus? Migration { get; init; }
 }

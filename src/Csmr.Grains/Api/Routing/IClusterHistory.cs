@@ -66,6 +66,9 @@ public sealed record SiloReport(string Silo, Space Memory, Space? Disk, IReadOnl
 
     /// <summary>The groups with workflows that it leads. Silos of older releases name none.</summary>
     public IReadOnlyList<WorkflowReport> Workflows { get; init; } = [];
+
+    /// <summary>The projections that have reported to it. Silos of older releases name none.</summary>
+    public IReadOnlyList<ProjectionStatus> Projections { get; init; } = [];
 }
 
 /// <summary>The number of a group's dead messages, and the age of its oldest waiting one, at a time of the group.</summary>

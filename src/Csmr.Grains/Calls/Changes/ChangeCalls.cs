@@ -26,6 +26,8 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
 
     private readonly VerdictWait _verdicts = new(groups, clock);
 
+    public KnownProjections Projections { get; } = new(clock);
+
     public async Task<InvocationReply> RunAsync(byte[] arguments, TimeSpan timeout, CancellationToken cancellationToken)
     {
         if (!ChangeRequest.TryRead(plan, arguments, out var request, out var problem)
@@ -33,6 +35,12 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
         {
             problem ??= ChangeRequest.NoId;
             return CallReplies.InvalidArgument(problem.Code, problem.Argument, problem.Message).ToInvocationReply();
+        }
+
+        if (request.Projection is { } report)
+        {
+            Projections.Note(report);
+            return new CallReply(CallStatus.Done, Certainty.Done) { Body = [.. """{"result":[],"next":""}"""u8] }.ToInvocationReply();
         }
 
         var (store, deadline) = (request.Store, Deadline.After(timeout, clock));

@@ -74,6 +74,7 @@ internal sealed class BuildSwitcher(
         IsSwitching = IsWanted && Obstacle is null,
         Obstacle = IsWanted ? Obstacle : null,
         IsRefused = IsWanted && _wasRefused,
+        Migration = execution.Migration,
         Signatures = execution.Build is ({ } code, true)
             ? [.. code.Type.Definition.Operations.Select(static operation => operation.Signature).OfType<string>()]
             : [],
@@ -128,7 +129,8 @@ internal sealed class BuildSwitcher(
         _delay = result.Reason == NotExecutedReason.Blocked ? $"an atomic call waits for group {result.WaitsFor}" : null;
         if (result.Outcome is { IsDone: false } failure)
         {
-            Refuse(from, to, failure.Kind == OutcomeKind.Fault ? "It cannot read the group's snapshot." : failure.Message);
+            var reason = failure.Code == BuildSwitch.Renames ? BuildMisfit.NameMigration(failure.Message) : failure.Message;
+            Refuse(from, to, failure.Kind == OutcomeKind.Fault ? "It cannot read the group's snapshot." : reason);
         }
         else if (result.Outcome is { IsNegative: false } && from != to)
         {

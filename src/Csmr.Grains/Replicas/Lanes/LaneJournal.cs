@@ -9,6 +9,8 @@ internal sealed class LaneJournal(IJournal journal, GroupId id, int lanes) : IJo
     private readonly LaneRecords _lanes = new(id, lanes);
     private readonly Task[] _lastAppends = [.. Enumerable.Repeat(Task.CompletedTask, lanes)];
 
+    public IJournalFiles? Files => journal.Files;
+
     public IReadOnlyList<JournalRecord> Recover(GroupId group) => _lanes.Recover(journal.Recover);
 
     public Task AppendAsync(GroupId group, IReadOnlyList<JournalRecord> records)
@@ -22,4 +24,6 @@ internal sealed class LaneJournal(IJournal journal, GroupId id, int lanes) : IJo
     }
 
     public long HeldBytes(GroupId group) => _lanes.Names.Max(journal.HeldBytes);
+
+    public bool HoldsRetired(GroupId group) => _lanes.Names.Any(journal.HoldsRetired);
 }

@@ -33,7 +33,8 @@ internal sealed class ReplicaRemoval(
 
     /// <summary>Writes the record again from time to time, so that the journal can delete its old segments.</summary>
     public Task RenewAsync() =>
-        IsDue() && local.GetJournal(group).HeldBytes(group.Id) >= local.Snapshots.ComputeDueBytes(local.Options)
+        IsDue() && local.GetJournal(group) is var journal
+        && (journal.HeldBytes(group.Id) >= local.Snapshots.ComputeDueBytes(local.Options) || journal.HoldsRetired(group.Id))
             ? WriteRecordAsync()
             : Task.CompletedTask;
 

@@ -9,6 +9,7 @@ internal sealed class SiloSnapshots
 {
     private readonly Dictionary<GroupId, long> _bytes = [];
     private readonly ConcurrentDictionary<GroupId, long> _growth = new();
+    private readonly ConcurrentDictionary<GroupId, Slot> _erased = new();
     private long _allBytes;
     private int _isBusy;
 
@@ -37,6 +38,11 @@ internal sealed class SiloSnapshots
         SetBytes(group, 0);
         NoteGrowth(group, 0);
     }
+
+    /// <summary>The log of a group may have erased data up to this slot.</summary>
+    public void NoteErased(GroupId group, Slot slot) => _erased[group] = slot;
+
+    public Slot FindErased(GroupId group) => _erased.GetValueOrDefault(group);
 
     public void NoteGrowth(GroupId group, long bytes) => _growth[group] = bytes;
 

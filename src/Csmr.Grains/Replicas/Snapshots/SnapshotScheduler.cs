@@ -54,6 +54,7 @@ internal sealed class SnapshotScheduler(
     private long _liveBytesAtSnapshot = long.MaxValue;
     private Shortage? _ofState;
     private Slot _requested;
+    private Slot _dropped;
     private TaskCompletionSource? _captureHangs;
 
     /// <summary>Tells whether the replica hangs in a call. It can capture no state then.</summary>
@@ -103,6 +104,7 @@ internal sealed class SnapshotScheduler(
         }
 
         var stored = _store.Find(group.Id);
+        DropErased(stored);
         var size = MeasureState(stored);
         _ofState = size.FindShortage(group.Id);
         local.Snapshots.NoteGrowth(group.Id, Disk is null ? 0 : size.Growth);
@@ -119,7 +121,7 @@ internal sealed class SnapshotScheduler(
 
         var newest = stored?.Slot ?? Slot.None;
         var entries = executor is null ? 0 : node.Status.ChosenUpTo.Number - newest.Number;
-        var isDue = Math.Max(_journal.HeldBytes(group.Id), entries * EntryBytes) >= ComputeDueBytes();
+        var isDue = Math.Max(_journal.HeldBytes(group.Id), entries * EntryBytes) >= ComputeDueBytes() || _journal.HoldsRetired(group.Id);
 
         // A snapshot frees the room of the log, and shows what deletions have freed.
         var hasGrown = size.NeedsSnapshot || size.Growth >= Disk?.GrowthBytesMax;
@@ -129,6 +131,15 @@ internal sealed class SnapshotScheduler(
         if (_isWanted)
         {
             Begin(isDue, newest, isHanging);
+        }
+    }
+
+    // ER3: a new replica would get these entries, and write them to its disk.
+    private void DropErased(StoredSnapshot? stored)
+    {
+        if (local.Snapshots.FindErased(group.Id) is var erased && erased > _dropped && stored?.Slot >= erased)
+        {
+            step(node => _dropped = node.TryDropUpTo(erased) ? erased : _dropped);
         }
     }
 

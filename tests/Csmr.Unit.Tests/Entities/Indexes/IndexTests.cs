@@ -101,7 +101,7 @@ public sealed class IndexTests
         [
             ("Index", "", "needs 1 to 8 different members"),
             ("Index(nameof(A), nameof(A))", "", "needs 1 to 8 different members"),
-            ("Index(nameof(B))", "int B => A;", "'B', which is not stored. Keep the value in a field, or name one of these: A."),
+            ("Index(nameof(B))", "int B() => A;", "'B', which is not stored. Name a computed property, or one of these: A."),
             ("Index(nameof(B))", "[JsonIgnore] int B;", "'B', which is not stored"),
             ("Index(nameof(B))", "int[][] B = [];", "cannot sort 'B', which is a list of Int32[]"),
             ("Index(nameof(B))", "byte[] B = [];", "cannot sort 'B', which is a Byte[]"),

@@ -2,7 +2,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Csmr.UserCode.Json;
+namespace Csmr.States;
 
 /// <summary>
 /// Gives the fields that a stored object lacks their first values, if its class has no constructor without parameters. Only a constructor
@@ -17,6 +17,14 @@ internal static class NewFields
     /// <summary>Forgets the objects of a read that has failed.</summary>
     public static void Reset() => _read?.Clear();
 
+    public static object? GetDefault(ParameterInfo parameter)
+    {
+        var type = Nullable.GetUnderlyingType(parameter.ParameterType) ?? parameter.ParameterType;
+        return parameter is not { HasDefaultValue: true, DefaultValue: { } given } ? null
+            : type.IsEnum ? Enum.ToObject(type, given)
+            : given;
+    }
+
     /// <summary>Changes a contract whose first properties are these fields.</summary>
     public static void Fill(JsonTypeInfo info, StoredField[] fields) => Fill(info, fields, ignored: []);
 
@@ -26,7 +34,7 @@ internal static class NewFields
     /// </summary>
     public static void FillWithIgnored(JsonTypeInfo info, StoredField[] fields) => Fill(info, fields,
     [
-        .. StateJson.ListAllFields(info.Type)
+        .. StoredField.ListAll(info.Type)
             .Where(static one => !one.IsStored && (one.Field.FieldType.IsValueType || one.Field.FieldType == typeof(string))),
     ]);
 
@@ -85,6 +93,6 @@ internal static class NewFields
             .Where(stored => stored.WrittenName.TrimStart('_').Equals(parameter.Name, StringComparison.OrdinalIgnoreCase))
             .Select(stored => stored.Field.GetValue(owner))
             .Where(value => value is null || parameter.ParameterType.IsInstanceOfType(value))
-            .FirstOrDefault(DeclaredTypes.GetDefault(parameter));
+            .FirstOrDefault(GetDefault(parameter));
     }
 }

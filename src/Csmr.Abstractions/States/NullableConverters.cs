@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Csmr.UserCode.Json;
+namespace Csmr.States;
 
 /// <summary>Lets the converter of a struct or an enum serve a field that may be null, as the serializer does for a property.</summary>
 internal static class NullableConverters

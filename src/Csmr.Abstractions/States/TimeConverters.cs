@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Csmr.UserCode.Json;
+namespace Csmr.States;
 
 /// <summary>The serializer would convert a time with an offset to the server's time zone. This one converts it to UTC.</summary>
 internal class UtcDateTimeConverter : JsonConverter<DateTime>

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
 
-namespace Csmr.UserCode.Json;
+namespace Csmr.States;
 
 /// <summary>
 /// JSON has no comparers. Below <see cref="Levels.ExactValues"/>, a collection gets its comparer back from its owner's constructor, or it

@@ -1,0 +1,28 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Csmr.Administration.Status;
+
+/// <summary>The members of a service's entities; null for a store, whose values are any JSON.</summary>
+public sealed record ColumnsAnswer([property: JsonRequired] string Service, IReadOnlyList<ListedColumn>? Columns);
+
+/// <summary><c>Before</c> is the number of the migration that takes it; null for a member of the class.</summary>
+public sealed record ListedColumn(string Name, string Kind, bool IsNullable, int? Before);
+
+/// <summary>A line of an export.</summary>
+public sealed record ImportedRow(string? Key, JsonElement Value, int? Migration, long? TtlSeconds);
+
+public sealed record ImportRequest([property: JsonRequired] IReadOnlyList<ImportedRow?> Rows, bool Replace)
+{
+    /// <summary>The most rows of one request.</summary>
+    public const int RowsMax = 1000;
+
+    /// <summary>The most bytes of a request.</summary>
+    public const int BytesMax = 4 << 20;
+}
+
+/// <summary>The rows that were not stored. All others were.</summary>
+public sealed record ImportAnswer([property: JsonRequired] IReadOnlyList<BadRow> Bad);
+
+/// <summary><c>Row</c> is the position in the request, from 0.</summary>
+public sealed record BadRow(int Row, string Reason);

@@ -1,0 +1,42 @@
+using System.CommandLine;
+
+namespace Csmr.Cli.Commands;
+
+/// <summary><c>csmr erase</c>: removes deleted values from the files of all replicas, and names the copies that it leaves.</summary>
+internal static class EraseCommand
+{
+    public static Command Create(Screen screen)
+    {
+        var url = GatewayAddress.Option();
+        var grace = new Option<int?>(
+            "--grace-seconds") { Description = "For how long callers may still repeat earlier calls; 60 by default." };
+        var deletedAt = new Option<string?>("--deleted-at") { Description = "The time of the deletion, in UTC; now by default." };
+        var command = new Command("erase", "Removes deleted values from the files of all replicas, and names the older copies that are left.")
+        {
+            deletedAt, grace, url,
+        };
+        command.SetAction(async (result, cancellation) =>
+        {
+            var given = result.GetValue(deletedAt);
+            if ((given is null ? DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() : WorkflowPurgeCommand.ParseTime(given)) is not { } beforeMs)
+            {
+                return screen.Refuse("--deleted-at must be like 2030-01-31 or 2030-01-31T12:00:00Z");
+            }
+
+            // A day counts to its end. The copies are listed first, so that those from the time of the job are not among them.
+            beforeMs += given?.Contains('T', StringComparison.Ordinal) == false ? TimeSpan.MillisecondsPerDay : 0;
+            var gateway = result.GetRequiredValue(url);
+            var copies = await new OlderCopies(screen, gateway, beforeMs, cancellation).ListAsync();
+            var request = GatewayRequest.Post("/v1/cluster/erase", new { graceSeconds = result.GetValue(grace) });
+            return await JobFollower.FollowAsync(screen, gateway, request, cancellation, _ =>
+            {
+                screen.Print(copies.Count == 0
+                    ? "The cluster has no older copy."
+                    : "These are older than the deletion, and may still have the data:");
+                copies.ForEach(copy => screen.Print($"  {copy}"));
+                return Task.CompletedTask;
+            });
+        });
+        return command;
+    }
+}

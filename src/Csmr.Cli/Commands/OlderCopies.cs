@@ -1,0 +1,127 @@
+using System.Globalization;
+using System.Net;
+using Csmr.Administration.Status;
+
+namespace Csmr.Cli.Commands;
+
+/// <summary>
+/// Lists what an erasure leaves alone, because only a person knows whether it is still needed. A gap in the list is a line too.
+/// </summary>
+internal sealed class OlderCopies(Screen screen, string url, long beforeMs, CancellationToken cancellation)
+{
+    private const int NamedMax = 20;
+
+    private readonly List<string> _lines = [];
+
+    public async Task<List<string>> ListAsync()
+    {
+        await ListCheckpointsAsync();
+        await ListBackupsAsync();
+        var services = (
+            await AskAsync<CompositionAnswer>("queues, workflows and messages", GatewayRequest.Get("/v1/composition")))?.Services ?? [];
+        foreach (var service in services.Where(static one => one is { Machine: "queue", IsEntity: null }))
+        {
+            await ListQueuesAsync(service);
+        }
+
+        await (services.Any(static one => one is { Machine: "workflow", IsEntity: null }) ? ListWorkflowsAsync() : Task.CompletedTask);
+        await (services.Any(static one => one.IsEntity == true) ? ListMessagesAsync() : Task.CompletedTask);
+        return _lines;
+    }
+
+    private static string Name(IReadOnlyCollection<string> first, long count) =>
+        string.Join(", ", first.Take(NamedMax)) + (count > NamedMax ? $" and {count - NamedMax} more" : "");
+
+    private bool IsOlder(string? time) =>
+        !DateTimeOffset.TryParse(time, CultureInfo.InvariantCulture, out var at) || at.ToUnixTimeMilliseconds() <= beforeMs;
+
+    private async Task<T?> AskAsync<T>(string what, GatewayRequest request, HttpStatusCode? absent = null)
+        where T : class
+    {
+        var (answer, body) = await Gateway.AskAsync<T>(screen, url, request with { IsRead = true }, cancellation);
+        if (body is null && (absent is null || answer.Status != absent))
+        {
+            _lines.Add($"{what} could not be listed: {answer.Problem}");
+        }
+
+        return body;
+    }
+
+    private async Task ListCheckpointsAsync()
+    {
+        var all = await AskAsync<CheckpointsAnswer>("checkpoints", GatewayRequest.Get("/v1/checkpoints"));
+        _lines.AddRange((all?.Checkpoints ?? []).Where(one => IsOlder(one.CreatedAt))
+            .Select(static one => $"checkpoint {one.Checkpoint} of {one.CreatedAt}: csmr checkpoint delete {one.Checkpoint}"));
+        _lines.AddRange((all?.Unreachable ?? []).Select(static server => $"the checkpoints of {server}, which does not answer"));
+    }
+
+    // A cluster without backups refuses the question.
+    private async Task ListBackupsAsync()
+    {
+        var all = await AskAsync<BackupsAnswer>("backups", GatewayRequest.Get("/v1/cluster/backups"), absent: HttpStatusCode.Conflict);
+        string[] older = [.. (all?.Backups ?? []).Where(one => IsOlder(one.DueAt)).Select(static one => one.Backup)];
+        _lines.AddRange(older.Length == 0 ? [] : [$"backups in {all!.Place}: {Name(older, older.Length)}"]);
+    }
+
+    // A queue does not know when its jobs were added, so each one with jobs or results counts.
+    private async Task ListQueuesAsync(ReplicatedService service)
+    {
+        var names = new SortedSet<string>(StringComparer.Ordinal);
+        foreach (var group in service.Groups)
+        {
+            var whole = await ListQueuesAsync(group, at: null, names);
+            foreach (var holder in whole.Code == "keys-moved" ? service.Groups : [])
+            {
+                await ListQueuesAsync(group, holder, names);
+            }
+
+            if (whole is { ExitCode: not ExitCode.Good, Code: not "keys-moved" })
+            {
+                _lines.Add($"the queues of {group} could not be listed: {whole.Problem}");
+            }
+        }
+
+        _lines.AddRange(names.Count == 0 ? [] : [$"jobs or results in these queues of {service.Name}: {Name(names, names.Count)}"]);
+    }
+
+    private async Task<GatewayAnswer> ListQueuesAsync(string group, string? at, SortedSet<string> names)
+    {
+        for (string? after = null; ;)
+        {
+            var request = GatewayRequest.Post(
+                $"/v1/groups/{group}/data/queues{(at is null ? "" : $"?at={at}")}", new { after }) with { IsRead = true };
+            var answer = await Gateway.CallAsync(screen, url, request, cancellation);
+            if (answer.ExitCode != ExitCode.Good)
+            {
+                return answer;
+            }
+
+            names.UnionWith(answer.Json.GetProperty("result").EnumerateArray().Select(static queue => Gateway.Text(queue, "queue")));
+            if ((after = Gateway.Text(answer.Json, "next")).Length == 0)
+            {
+                return answer;
+            }
+        }
+    }
+
+    private async Task ListWorkflowsAsync()
+    {
+        var (first, count) = (new List<string>(), 0L);
+        for (var from = ""; from is not null;)
+        {
+            var path = $"{WorkflowCommands.Route}?limit=1000{(from.Length > 0 ? $"&from={Uri.EscapeDataString(from)}" : "")}";
+            var page = await AskAsync<WorkflowsAnswer>("workflows", GatewayRequest.Get(path));
+            string[] older = [.. (page?.Instances ?? []).Where(one => one.CreatedAtMs <= beforeMs).Select(static one => one.Key)];
+            first.AddRange(older.Take(NamedMax - first.Count));
+            (count, from) = (count + older.Length, page?.Next);
+        }
+
+        _lines.AddRange(count == 0 ? [] : [$"workflows {Name(first, count)}: csmr workflows purge"]);
+    }
+
+    private async Task ListMessagesAsync()
+    {
+        var all = await AskAsync<MessagesAnswer>("messages", GatewayRequest.Get("/v1/cluster/messages?limit=1"));
+        _lines.AddRange(all?.Failed.Count > 0 ? ["messages that have failed: csmr messages list"] : []);
+    }
+}

@@ -1,0 +1,196 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using Csmr.Administration.Status;
+
+namespace Csmr.Cli.Rows;
+
+/// <summary>Makes rows of a CSV file. The members of the class say what each cell is.</summary>
+internal sealed class CsvImport
+{
+    // A title may stand above the header.
+    private const int HeaderLineMax = 10;
+
+    private static readonly string[] Delimiters = [",", ";", "\t", "|"];
+    private static readonly JsonWriterOptions Unescaped = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    private readonly RowFile _file;
+    private readonly string _delimiter;
+    private readonly CsvRecord _header;
+    private readonly CellValues _values;
+    private readonly bool _isPadded;
+    private readonly int _key;
+    private readonly int _migration;
+    private readonly int _ttl;
+    private readonly int _value;
+
+    // For each cell, the members that it may be, the earliest migration first. Empty if it is none.
+    private readonly ListedColumn[][] _members;
+
+    /// <summary>Finds the header, and its columns in the class.</summary>
+    /// <param name="file">The file.</param>
+    /// <param name="columns">Null for a store.</param>
+    /// <param name="options">The user's options.</param>
+    /// <exception cref="RowFileException">The header does not fit.</exception>
+    public CsvImport(RowFile file, IReadOnlyList<ListedColumn>? columns, ImportOptions options)
+    {
+        var keyName = options.KeyColumn ?? RowFormat.KeyColumn;
+        (_delimiter, _header) = FindHeader(_file = file, keyName);
+        _values = new CellValues(options.DecimalMark, options.DateFormat, _delimiter);
+        _isPadded = Array.Exists(_header.Cells, static cell => cell is [' ', _, ..] or [_, .., ' ']);
+        string[] names = [.. _header.Cells.Select(static cell => RowFormat.Unprotect(cell?.Trim() ?? ""))];
+        var skipped = options.SkippedColumns?.Split(',') ?? [];
+        _key = Array.FindIndex(names, name => AreAlike(name, keyName));
+        _migration = columns is null ? -1 : Array.IndexOf(names, RowFormat.MigrationColumn);
+        _ttl = columns is null ? Array.FindIndex(names, static name => AreAlike(name, RowFormat.TtlColumn)) : -1;
+        int[] others =
+        [
+            .. Enumerable.Range(0, names.Length).Except([_key, _migration, _ttl])
+                .Where(at => names[at].Length > 0 && !Array.Exists(skipped, name => AreAlike(name, names[at]))),
+        ];
+        _value = columns is null && others is [var only] && AreAlike(names[only], RowFormat.ValueColumn) ? only : -1;
+        _members = [.. names.Select((name, at) => others.Contains(at) ? RequireMembers(name, columns) : [])];
+        _members[_key] = options.KeyColumn is null ? [] : FindMembers(names[_key], columns ?? []);
+        var all = _members.Where(static one => one.Length > 0).Select(static one => one[0].Name);
+        if (all.CountBy(static name => name).FirstOrDefault(static name => name.Value > 1).Key is { } twice)
+        {
+            throw new RowFileException($"{file.Path}:{_header.Line}: two columns are named '{twice}'. Delete one");
+        }
+    }
+
+    public IEnumerable<FileRow> Read() => CsvRecords.Read(_file, _delimiter).Where(record => record.Line > _header.Line).Select(ToRow);
+
+    // "Placed At" and "placed_at" both mean placedAt.
+    private static bool AreAlike(string? one, string other) =>
+        Simplify(one ?? "").Equals(Simplify(other), StringComparison.OrdinalIgnoreCase);
+
+    private static string Simplify(string name) =>
+        string.Concat(name.Where(static one => !char.IsWhiteSpace(one) && one is not ('_' or '-' or '\ufeff')));
+
+    private static (string Delimiter, CsvRecord Header) FindHeader(RowFile file, string keyName)
+    {
+        var headers = (
+            from delimiter in Delimiters
+            from record in CsvRecords.Read(file, delimiter).Take(HeaderLineMax)
+            where Array.Exists(record.Cells, cell => AreAlike(cell, keyName))
+            orderby record.Line, record.Cells.Length descending
+            select (delimiter, record)).ToArray();
+        return headers is [var first, ..] ? first
+            : throw new RowFileException(
+                $"{file.Path} has no header with the column '{keyName}'. Add it, or name another one with --key-column");
+    }
+
+    private static ListedColumn[] FindMembers(string name, IReadOnlyList<ListedColumn> columns)
+    {
+        var found = columns.Any(one => one.Name == name) ? name : columns.FirstOrDefault(one => AreAlike(one.Name, name))?.Name;
+        return [.. columns.Where(one => one.Name == found).OrderBy(static one => one.Before ?? int.MaxValue)];
+    }
+
+    // A store takes any member, and an export may have those that its class has removed.
+    private ListedColumn[] RequireMembers(string column, IReadOnlyList<ListedColumn>? columns)
+    {
+        var name = column.StartsWith(RowFormat.MemberPrefix, StringComparison.Ordinal) ? column[RowFormat.MemberPrefix.Length..] : column;
+        ListedColumn[] own = [.. (columns ?? []).Where(one => _migration >= 0 || one.Before is null)];
+        var found = FindMembers(name, own);
+        if (columns is null || _migration >= 0)
+        {
+            return [.. found, new ListedColumn(found.FirstOrDefault()?.Name ?? name, "json", IsNullable: false, Before: null)];
+        }
+
+        return found.Length > 0 ? found : throw new RowFileException(
+            $"{_file.Path}:{_header.Line}: the entities have no member '{name}'. Rename this column, or give it to --skip-columns. "
+            + $"They have: {string.Join(", ", own.Select(static one => one.Name))}");
+    }
+
+    private FileRow ToRow(CsvRecord record)
+    {
+        // Only an export tells an empty text from null.
+        var cells = Array.ConvertAll(
+            record.Cells, cell => (_isPadded ? cell?.Trim() : cell) is var text && (text != "" || _migration >= 0) ? text : null);
+        var bytes = new ArrayBufferWriter<byte>();
+        using var json = new Utf8JsonWriter(bytes, Unescaped);
+        var problem = record.Problem ?? FindShift(cells) ?? TryWrite(cells, json);
+        json.Flush();
+        return new FileRow(record.Line, problem is null ? bytes.WrittenSpan.ToArray() : null, problem);
+    }
+
+    private string? FindShift(string?[] cells)
+    {
+        var named = Array.FindLastIndex(_header.Cells, static name => !string.IsNullOrWhiteSpace(name)) + 1;
+        var hasStray = cells.Where((_, at) => at >= named || string.IsNullOrWhiteSpace(_header.Cells[at]))
+            .Any(static cell => !string.IsNullOrWhiteSpace(cell));
+        return cells.Length < named ? $"The row has {cells.Length} cells, and the header has {named}."
+            : hasStray ? $"The row has a cell without a name in the header. Put quotes around a text that has '{_delimiter}'."
+            : null;
+    }
+
+    private string? TryWrite(string?[] cells, Utf8JsonWriter json)
+    {
+        json.WriteStartObject();
+        json.WriteString(RowFormat.KeyColumn, RowFormat.Unprotect(cells[_key] ?? ""));
+        var flaw = TryWriteCount(cells, _migration, "migration", json, out var passed)
+            ?? TryWriteCount(cells, _ttl, RowFormat.TtlColumn, json, out _);
+        if (flaw is not null)
+        {
+            return flaw;
+        }
+
+        json.WritePropertyName(RowFormat.ValueColumn);
+        var problem = _value < 0
+            ? TryWriteMembers(cells, passed ?? int.MaxValue, json)
+            : _values.TryWrite(cells[_value] ?? "", "json", json);
+        if (problem is null)
+        {
+            json.WriteEndObject();
+        }
+
+        return problem;
+    }
+
+    private string? TryWriteCount(string?[] cells, int at, string name, Utf8JsonWriter json, out int? count)
+    {
+        count = null;
+        if (at < 0 || string.IsNullOrWhiteSpace(cells[at]))
+        {
+            return null;
+        }
+
+        if (!int.TryParse(cells[at], CultureInfo.InvariantCulture, out var number))
+        {
+            return $"'{cells[at]}' in column '{_header.Cells[at]}' is no integer.";
+        }
+
+        json.WriteNumber(name, number);
+        count = number;
+        return null;
+    }
+
+    private string? TryWriteMembers(string?[] cells, int passed, Utf8JsonWriter json)
+    {
+        json.WriteStartObject();
+        foreach (var (cell, members) in cells.Zip(_members))
+        {
+            if (Array.Find(members, one => one.Before is null || one.Before > passed) is not { } member)
+            {
+                continue;
+            }
+
+            if (cell is not null && (member.Kind == "text" || !string.IsNullOrWhiteSpace(cell)))
+            {
+                json.WritePropertyName(member.Name);
+                if (_values.TryWrite(cell, member.Kind, json) is { } flaw)
+                {
+                    return $"'{(cell.Length > 40 ? $"{cell[..40]}…" : cell)}' in column '{member.Name}' {flaw}";
+                }
+            }
+            else if (member.IsNullable)
+            {
+                json.WriteNull(member.Name);
+            }
+        }
+
+        json.WriteEndObject();
+        return null;
+    }
+}

@@ -1,0 +1,60 @@
+using System.Text.Json;
+
+namespace Csmr.Cli.Rows;
+
+/// <summary>What the user has said about a file. All of it decides what is stored, so a resumed import needs the same.</summary>
+internal sealed record ImportOptions(string Url, string Service, bool IsCsv, bool Replaces)
+{
+    public string? KeyColumn { get; init; }
+
+    /// <summary>Names with commas between them.</summary>
+    public string? SkippedColumns { get; init; }
+
+    public char? DecimalMark { get; init; }
+
+    public string? DateFormat { get; init; }
+
+    public string? Encoding { get; init; }
+}
+
+/// <summary>How far an import is. It is saved beside its file before the first request and after each answer.</summary>
+/// <param name="Hash">The SHA-256 of the file.</param>
+/// <param name="Options">The options.</param>
+internal sealed record ImportProgress(string Hash, ImportOptions Options)
+{
+    /// <summary>The idempotency key of the next request. So a request whose answer was lost is not executed again.</summary>
+    public string NextKey { get; init; } = NewKey();
+
+    public long Stored { get; init; }
+
+    public long Bad { get; init; }
+
+    public static string NewKey() => $"import-{Guid.NewGuid():N}";
+
+    /// <summary>Returns null if no import of the file was begun.</summary>
+    /// <exception cref="RowFileException">The file is damaged.</exception>
+    public static ImportProgress? Load(string path)
+    {
+        try
+        {
+            return !File.Exists(path)
+                ? null
+                : JsonSerializer.Deserialize<ImportProgress>(File.ReadAllBytes(path)) ?? throw new JsonException();
+        }
+        catch (JsonException)
+        {
+            throw new RowFileException($"'{path}' is not the progress of an import. Delete it to begin with the first row");
+        }
+    }
+
+    public void Save(string path)
+    {
+        using (var next = File.Create($"{path}.part"))
+        {
+            JsonSerializer.Serialize(next, this);
+            next.Flush(flushToDisk: true);
+        }
+
+        File.Move($"{path}.part", path, overwrite: true);
+    }
+}

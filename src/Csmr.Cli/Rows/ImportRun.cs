@@ -1,0 +1,136 @@
+using System.Diagnostics;
+using System.Net;
+using Csmr.Administration.Status;
+using Csmr.Cli.Commands;
+
+namespace Csmr.Cli.Rows;
+
+/// <summary>
+/// Sends the rows of a file, one request at a time. The file alone decides the rows of each request, so a resumed import repeats the open
+/// request exactly.
+/// </summary>
+internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress progress, string progressPath)
+{
+    private const int RequestBytes = 512 << 10;
+    private const int RowBytesMax = ImportRequest.BytesMax - RequestBytes - 4096;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+
+    private ImportProgress _progress = progress;
+
+    public async Task<int> RunAsync(IEnumerable<FileRow> rows, CancellationToken cancellation)
+    {
+        using var bar = new ProgressBar(screen);
+        _progress.Save(progressPath);
+        using var batches = Batch(rows, done: _progress.Stored + _progress.Bad).GetEnumerator();
+        for (var hasNext = batches.MoveNext(); hasNext;)
+        {
+            // The next rows are read while the cluster stores these.
+            var (batch, part) = (batches.Current, file.Part);
+            var reading = Task.Run(batches.MoveNext, CancellationToken.None);
+            var failure = await StoreAsync(batch, bar, cancellation);
+            hasNext = await reading;
+            if (failure is not null)
+            {
+                bar.Clear();
+                failure.Tell(screen);
+                screen.Tell($"csmr: the import has stopped at line {batch[0].Line}. Run the command again to go on there.");
+                return ExitCode.Unknown;
+            }
+
+            bar.Show(_progress.Stored + _progress.Bad, part);
+        }
+
+        bar.Clear();
+        screen.Print(
+            $"{_progress.Stored} {(_progress.Stored == 1 ? "row" : "rows")} imported{(_progress.Bad > 0 ? $", {_progress.Bad} not" : "")}");
+        File.Delete(progressPath);
+        return _progress.Bad == 0 ? ExitCode.Good : ExitCode.Bad;
+    }
+
+    private static IEnumerable<List<FileRow>> Batch(IEnumerable<FileRow> rows, long done)
+    {
+        var (batch, bytes) = (new List<FileRow>(), 0);
+        foreach (var row in rows.Where(_ => done-- <= 0))
+        {
+            batch.Add(row.Json?.Length > RowBytesMax ? new FileRow(row.Line, null, $"The row has more than {RowBytesMax} bytes.") : row);
+            bytes += batch[^1].Json?.Length ?? 0;
+            if (batch.Count == ImportRequest.RowsMax || bytes >= RequestBytes)
+            {
+                yield return batch;
+                (batch, bytes) = ([], 0);
+            }
+        }
+
+        if (batch.Count > 0)
+        {
+            yield return batch;
+        }
+    }
+
+    /// <summary>Returns null, or the failure that stops the import.</summary>
+    private async Task<GatewayAnswer?> StoreAsync(List<FileRow> batch, ProgressBar bar, CancellationToken cancellation)
+    {
+        var good = batch.FindAll(static row => row.Json is not null);
+        var (answer, result) = await SendAsync(good, cancellation);
+        if (result is null)
+        {
+            return answer;
+        }
+
+        var refused = result.Bad.Select(one => good[one.Row] with { Problem = one.Reason });
+        FileRow[] bad = [.. batch.Except(good).Concat(refused).OrderBy(static row => row.Line)];
+        foreach (var row in bad)
+        {
+            bar.Clear();
+            screen.Tell($"{file.Path}:{row.Line}: {row.Problem}");
+        }
+
+        Advance(_progress with { Stored = _progress.Stored + batch.Count - bad.Length, Bad = _progress.Bad + bad.Length });
+        return null;
+    }
+
+    private void Advance(ImportProgress next)
+    {
+        _progress = next with { NextKey = ImportProgress.NewKey() };
+        _progress.Save(progressPath);
+    }
+
+    private byte[] Pack(List<FileRow> rows)
+    {
+        using var body = new MemoryStream();
+        body.Write(_progress.Options.Replaces ? """{"replace":true,"rows":["""u8 : """{"rows":["""u8);
+        foreach (var (at, row) in rows.Index())
+        {
+            body.Write(at == 0 ? [] : ","u8);
+            body.Write(row.Json);
+        }
+
+        body.Write("]}"u8);
+        return body.ToArray();
+    }
+
+    private async Task<(GatewayAnswer Answer, ImportAnswer? Result)> SendAsync(List<FileRow> rows, CancellationToken cancellation)
+    {
+        var (options, body, begun) = (_progress.Options, Pack(rows), Stopwatch.StartNew());
+        while (true)
+        {
+            var request = GatewayRequest.Post(RowFormat.GetRoute(options.Service, "rows"), null, _progress.NextKey) with { Json = body };
+            var (answer, result) = await Gateway.AskAsync<ImportAnswer>(screen, options.Url, request, cancellation);
+
+            // A group keeps its refusal for the key: after a restore, or for another build. Then only a new key can go on.
+            if (answer.Status is HttpStatusCode.Conflict or HttpStatusCode.NotFound or HttpStatusCode.UnprocessableEntity)
+            {
+                Advance(_progress);
+            }
+
+            if (result is not null || !answer.IsTemporary || begun.Elapsed > Patience || cancellation.IsCancellationRequested)
+            {
+                return (answer, result);
+            }
+
+            await Task.Delay(Pause, CancellationToken.None);
+        }
+    }
+}

@@ -1,0 +1,92 @@
+using System.Buffers;
+using System.Text.Json;
+using Csmr.Administration.Status;
+using Csmr.Calls;
+using Csmr.Client;
+using Csmr.Composition.Plans;
+using Csmr.Grains.Calls;
+using Csmr.Grains.Checkpoints;
+using Csmr.Replication.Machine;
+using Csmr.Replication.Ports;
+using Csmr.Rows;
+
+namespace Csmr.Grains.Administration.Checkpoints;
+
+/// <inheritdoc cref="IClusterRows"/>
+internal sealed class ClusterRows(Plan plan, CheckpointService checkpoints, JobList jobs, CallRunner calls) : IClusterRows
+{
+    private const string Exists = "The key exists, and stays as it is. To overwrite it, import with --replace.";
+
+    public ColumnsAnswer Describe(string service) => new(
+        service, Find(service).Store.Columns?.Select(static one => new ListedColumn(one.Name, one.Kind, one.IsNullable, one.Before))
+            .ToArray());
+
+    // It is a checkpoint that no disk keeps.
+    public async Task ExportAsync(string service, Func<ReadOnlyMemory<byte>, Task> write)
+    {
+        var (groups, store) = Find(service);
+        try
+        {
+            await jobs.RunAsync(new JobStatus { Kind = "export" }, job => checkpoints.Maker.MakeAsync(job, "export", groups, WriteAsync));
+        }
+        catch (Exception cause) when (cause is NotDoneException or OutcomeUnknownException)
+        {
+            throw new JobRefusedException(JobRefusal.Unreachable, $"the service cannot be read at one moment: {cause.Message}");
+        }
+
+        async Task WriteAsync(CheckpointContent content)
+        {
+            var lines = new ArrayBufferWriter<byte>();
+            await foreach (var part in content.Parts)
+            {
+                lines.ResetWrittenCount();
+                foreach (var row in store.ReadRows(StateCut.ReadItems(part.Bytes), content.Head.CreatedAtMs))
+                {
+                    lines.Write(row.ToLine());
+                }
+
+                await write(lines.WrittenMemory);
+            }
+        }
+    }
+
+    public async Task<(ImportAnswer? Answer, InvocationReply? Failure)> ImportAsync(
+        string service, ImportRequest rows, InvocationRequest request, string? caller)
+    {
+        var import = new RowImport(plan, Find(service).Groups, rows.Replace);
+        var (bad, good) = (new List<BadRow>(), new List<int>());
+        foreach (var (at, row) in rows.Rows.Index())
+        {
+            if (import.TryAdd(row?.Key, row?.Value ?? default, row?.Migration, row?.TtlSeconds) is { } reason)
+            {
+                bad.Add(new BadRow(at, reason));
+            }
+            else
+            {
+                good.Add(at);
+            }
+        }
+
+        if (good.Count > 0)
+        {
+            var reply = await calls.InvokeAsync(import.ToPlan(), request, caller);
+            if (reply.Status != CallStatus.Done)
+            {
+                return (null, reply);
+            }
+
+            var stored = JsonElement.Parse(reply.Body).EnumerateObject().Select(static field => field.Value.GetBoolean());
+            bad.AddRange(good.Zip(stored).Where(static row => !row.Second).Select(static row => new BadRow(row.First, Exists)));
+        }
+
+        return (new ImportAnswer([.. bad.OrderBy(static row => row.Row)]), null);
+    }
+
+    private (GroupPlan[] Groups, IRowStore Store) Find(string service)
+    {
+        var groups = checkpoints.FindGroups([service]);
+        return groups[0].Machine is IRowStore store ? (groups, store) : throw new JobRefusedException(
+            JobRefusal.Invalid,
+            $"'{service}' has the machine {groups[0].Definition.Name}. Only entities and kv have rows. For other services, make a checkpoint");
+    }
+}

@@ -1,0 +1,127 @@
+using Csmr.Calls;
+using Csmr.Composition.Plans;
+using Csmr.Grains.Administration.Checkpoints;
+using Csmr.Grains.Checkpoints;
+using Csmr.Grains.Groups;
+using Csmr.Grains.Routing;
+using Csmr.Replication.Machine;
+using Csmr.Replication.Ports;
+
+namespace Csmr.Grains.Administration.Erasing;
+
+/// <summary>
+/// Erases in three steps. Each group drops its kept answers. Each replica executes that entry. Then each server begins a new segment, and
+/// its replicas take snapshots until the older files are deleted. A group or a server that is down holds no other one back.
+/// </summary>
+internal sealed class ClusterErasure(
+    Plan plan, GroupClient groups, ClusterCheckpoints silos, IClusterView view, ISiloLevel level, JobList jobs, TimeProvider clock)
+    : IClusterErasure
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan CallLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan CatchUpLimit = TimeSpan.FromSeconds(15);
+    private static readonly ResultRetention Retention = new(30_000, 30_000);
+
+    // A snapshot that a peer has read stays for a minute.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(75);
+
+    // A snapshot may take minutes. But a busy server always takes some, whether they free the old files or not.
+    private static readonly TimeSpan TimeMax = TimeSpan.FromMinutes(30);
+
+    public JobStatus Begin(TimeSpan grace) => level.Current.Level >= Levels.ErasesData
+        ? jobs.Start(new JobStatus { Kind = "erase" }, job => EraseAsync(job, grace))
+        : throw new JobRefusedException(JobRefusal.Conflict, $"erasing needs level {Levels.ErasesData}. Run 'csmr upgrade finish'");
+
+    /// <summary>Erases, and throws if anything is left.</summary>
+    public Task RunAsync(TimeSpan grace) => jobs.RunAsync(new JobStatus { Kind = "erase" }, job => EraseAsync(job, grace));
+
+    private async Task EraseAsync(Job job, TimeSpan grace)
+    {
+        GroupId[] durable = [.. plan.Groups.Where(static group => group.Durability != Durability.Memory).Select(static group => group.Id)];
+        job.Begin("grace");
+        var marks = await SendAsync(durable.ToDictionary(static group => group, static _ => Slot.None));
+        await Task.Delay(grace, clock, groups.Stopping);
+        job.Begin("answers");
+        var slots = await SendAsync(marks);
+        List<string> problems = [.. durable.Except(slots.Keys).Select(static group => $"group {group} does not answer")];
+        problems.AddRange(await AwaitReplicasAsync(slots));
+        job.Begin("files");
+        problems.AddRange(await AwaitServersAsync(LocalErasure.Pack(slots)));
+        job.Settle(slots.Select(static one => (one.Key, one.Value)));
+        if (problems.Count > 0)
+        {
+            throw new NotDoneException(string.Join("; ", problems.Distinct()));
+        }
+    }
+
+    /// <summary>Has groups erase their answers up to a slot. Returns the entries of those that have done so.</summary>
+    private async Task<Dictionary<GroupId, Slot>> SendAsync(Dictionary<GroupId, Slot> upTo)
+    {
+        var answers = await Task.WhenAll(upTo.Select(async one => (Group: one.Key, Answer: await SendAsync(one.Key, one.Value))));
+        return answers.Where(static one => one.Answer is { IsDone: true })
+            .ToDictionary(static one => one.Group, static one => new Slot(one.Answer!.Fields[0].AsLong()));
+    }
+
+    // It may be executed twice, so a try whose outcome is unknown is followed by a new one.
+    private async Task<Outcome?> SendAsync(GroupId group, Slot upTo)
+    {
+        var (deadline, erase) = (
+            Deadline.After(CallLimit, clock), TransferOperations.Pack(TransferOperations.Erase, Value.Of(upTo.Number)));
+        while (true)
+        {
+            var result = await groups.SendOnceAsync(group, new GatewaySession().Begin(default).ToCommand(0, erase), Retention, CallLimit);
+            if (result.Outcome is not null || deadline.IsOver)
+            {
+                return result.Outcome;
+            }
+
+            await Task.Delay(Pause, clock, groups.Stopping);
+        }
+    }
+
+    // A replica that lags would write the old entries into its new segment.
+    private async Task<string[]> AwaitReplicasAsync(Dictionary<GroupId, Slot> slots)
+    {
+        for (var deadline = Deadline.After(CatchUpLimit, clock); ; await Task.Delay(Pause, clock, groups.Stopping))
+        {
+            string[] behind =
+            [
+                .. from one in (await view.GetStatusAsync(groups.Stopping)).Groups
+                   from replica in one.Replicas
+                   let reached = replica.IsWitness ? replica.Status?.ChosenUpTo : replica.Status?.AppliedUpTo
+                   where slots.ContainsKey(one.Id) && !(reached >= slots[one.Id].Number)
+                   select replica.Status is null ? $"server {replica.Node} does not answer" : $"{replica.Node} lags in group {one.Id}",
+            ];
+            if (behind.Length == 0 || deadline.IsOver)
+            {
+                return behind;
+            }
+        }
+    }
+
+    private async Task<IEnumerable<string>> AwaitServersAsync(Dictionary<string, string> slots)
+    {
+        var question = new KeeperQuestion(KeeperSubject.Erase, Into: slots);
+        var (answers, silent) = await silos.AskAllAsync(question);
+        var left = await Task.WhenAll(answers.Select(one => AwaitServerAsync(one.Silo, question, one.Answer.Read<ErasureState>()[0])));
+        return silent.Select(static silo => $"server {silo} does not answer").Concat(left.OfType<string>());
+    }
+
+    /// <summary>Returns null, or what the server still has when it makes no more progress.</summary>
+    private async Task<string?> AwaitServerAsync(string silo, KeeperQuestion question, ErasureState state)
+    {
+        var end = Deadline.After(TimeMax, clock);
+        for (var deadline = Deadline.After(Patience, clock); state.Left is not null && !deadline.IsOver && !end.IsOver;)
+        {
+            await Task.Delay(Pause, clock, groups.Stopping);
+            if (await silos.TryAskAsync(silo, question with { Offset = state.Segment }) is (_, { } answer))
+            {
+                var next = answer.Read<ErasureState>()[0];
+                deadline = next.IsBusy || next.Left != state.Left ? Deadline.After(Patience, clock) : deadline;
+                state = next;
+            }
+        }
+
+        return state.Left is null ? null : $"server {silo} still has {state.Left}";
+    }
+}

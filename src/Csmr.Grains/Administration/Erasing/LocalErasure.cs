@@ -1,0 +1,48 @@
+using System.Globalization;
+using Csmr.Grains.Replicas;
+
+namespace Csmr.Grains.Administration.Erasing;
+
+/// <summary>How far a server is. It is sent between silos as JSON, so its members keep their names.</summary>
+/// <param name="Segment">The first segment of its journal that may stay.</param>
+/// <param name="Left">What it still has; null for nothing.</param>
+/// <param name="IsBusy">Whether it writes a snapshot.</param>
+internal sealed record ErasureState(long Segment, string? Left, bool IsBusy);
+
+/// <summary>
+/// ER2: one server's part of an erasure. The asking job keeps all its state, so it goes on after a restart of this server.
+/// </summary>
+internal static class LocalErasure
+{
+    public static Dictionary<string, string> Pack(IReadOnlyDictionary<GroupId, Slot> slots) =>
+        slots.ToDictionary(static one => one.Key.Name, static one => one.Value.Number.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>Begins it, or looks at it.</summary>
+    /// <param name="local">Null at a server without replicas.</param>
+    /// <param name="slots">For each group, the entry that has erased its answers.</param>
+    /// <param name="segment">That of the first answer; 0 for the first question.</param>
+    public static async Task<ErasureState> RunAsync(LocalReplicas? local, Dictionary<string, string> slots, long segment)
+    {
+        if (local?.Groups.Select(group => local.GetJournal(group).Files).FirstOrDefault(static one => one is not null) is not { } files)
+        {
+            return new ErasureState(segment, Left: null, IsBusy: false);
+        }
+
+        var withSnapshots = new List<string>();
+        foreach (var group in local.Groups.Where(group => slots.ContainsKey(group.Id.Name)))
+        {
+            var slot = new Slot(long.Parse(slots[group.Id.Name], CultureInfo.InvariantCulture));
+            local.Snapshots.NoteErased(group.Id, slot);
+            withSnapshots.AddRange(local.GetSnapshots(group).EraseBefore(group.Id, slot) ? [group.Id.Name] : []);
+        }
+
+        segment = segment > 0 ? segment : await files.RetireAsync();
+        var left = files.FindHolders(segment) switch
+        {
+            null => withSnapshots.Count == 0 ? null : $"old snapshots of {string.Join(", ", withSnapshots)}",
+            [] => "old segments that it cannot delete",
+            var holders => $"an old log of {string.Join(", ", holders.Order(StringComparer.Ordinal))}",
+        };
+        return new ErasureState(segment, left, local.Snapshots.IsBusy);
+    }
+}

@@ -1,0 +1,16 @@
+namespace Csmr.Grains.Routing;
+
+/// <summary>What a gateway knows of a projection. It is sent between silos as JSON, so its members keep their names.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="LagMs">The time since its table had all changes.</param>
+/// <param name="FailedRows">The rows that it cannot write.</param>
+/// <param name="Problem">Why it cannot go on; null if it can, or is silent.</param>
+/// <param name="IsSilent">Whether no program has reported for a minute.</param>
+public sealed record ProjectionStatus(string Name, long LagMs, long FailedRows, string? Problem, bool IsSilent)
+{
+    /// <summary>Takes the best knowledge of several gateways, sorted by name.</summary>
+    public static IEnumerable<ProjectionStatus> Join(IEnumerable<ProjectionStatus> all) => all
+        .GroupBy(static one => one.Name, StringComparer.Ordinal)
+        .Select(static same => same.MinBy(static one => (one.IsSilent, one.LagMs))!)
+        .OrderBy(static one => one.Name, StringComparer.Ordinal);
+}

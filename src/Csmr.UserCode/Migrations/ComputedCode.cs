@@ -1,0 +1,41 @@
+using System.Reflection;
+using System.Text.RegularExpressions;
+using Csmr.UserCode.Checks;
+using Csmr.UserCode.Entities;
+using Csmr.UserCode.Queries;
+
+namespace Csmr.UserCode.Migrations;
+
+/// <summary>G7: the values of a computed member are stored, so a build that computes them otherwise needs a migration.</summary>
+internal static partial class ComputedCode
+{
+    /// <summary>Returns a sentence with the cure; null if the stored values stay right, or a new migration computes them again.</summary>
+    public static string? FindChange(EntityType earlier, EntityType next)
+    {
+        var changed = Array.Find(next.Queries.Computed, now =>
+            Array.Find(earlier.Queries.Computed, was => was.StoredName == now.StoredName) is not { } was
+            || !Describe(earlier, was).SequenceEqual(Describe(next, now)));
+        return changed is null || next.Migrations.Last > earlier.Migrations.Last ? null
+            : $"'{changed.WrittenName}' of {next.Class.Name} is new in an index or has other code, so stored entities lack its right value. "
+                + $"Add a migration, which may be empty: [Migration({earlier.Migrations.Last + 1})] private void Recompute() {{ }}";
+    }
+
+    private static IEnumerable<string> Describe(EntityType type, IndexSource member) =>
+        type.Code.Check.From(IndexSource.Find(type.Code.Written, member.WrittenName)!.Getter!).SelectMany(Describe);
+
+    // Each build numbers its members anew, so they count by their names. So does the compiler with the lambdas of a class.
+    private static IEnumerable<string> Describe(MethodFacts facts)
+    {
+        var bytes = facts.Method.GetMethodBody()?.GetILAsByteArray() ?? [];
+        var ends = facts.Code.Skip(1).Select(static one => one.Offset).Append(bytes.Length);
+        return facts.Code.Zip(ends, (one, end) => one.Operand switch
+        {
+            null => Convert.ToHexString(bytes.AsSpan(one.Offset..end)),
+            MemberInfo member => $"{one.Code} {LambdaNumbers().Replace($"{member.DeclaringType?.Name} {member.Name}", "")}",
+            var text => $"{one.Code} {text}",
+        });
+    }
+
+    [GeneratedRegex(@"(?<=__[A-Za-z]*|\|)[0-9_]+", RegexOptions.CultureInvariant, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex LambdaNumbers();
+}

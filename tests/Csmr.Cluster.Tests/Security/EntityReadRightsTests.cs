@@ -1,0 +1,61 @@
+using System.Net.Http.Headers;
+using System.Text;
+using Csmr.Cluster.Tests.Calls;
+using Csmr.Cluster.Tests.Gateway;
+using Csmr.Composition.Plans;
+using Csmr.Gateway.Access;
+using Csmr.Gateway.Hosting;
+using Csmr.UserCode.Entities;
+
+namespace Csmr.Cluster.Tests.Security;
+
+/// <summary>Who may read, replace or erase many entities at once.</summary>
+public sealed class EntityReadRightsTests
+{
+    private static readonly Plan Plan = SamplePlan.OfText(
+        "apiVersion: csmr/v3\nkind: Composition\nmetadata: {name: race}\nservices: {api: {machine: runner}}\nexpose: [api]",
+        new EntityType(typeof(IndexTests.Runner)));
+
+    /// <summary>A user of an application comes through the routes of <c>MapCsmr</c>.</summary>
+    [Theory]
+    [InlineData("api.find-runner-by-seconds, api.list-runner", null, "")]
+    [InlineData("api.read-runner--many, api.read-runner--by-seconds", null, "")]
+    [InlineData("api.read-runner", null, "read-runner--many")]
+    [InlineData("api.read-runner, api.find-runner-by-seconds", null, "read-runner--by-seconds read-runner--many")]
+    [InlineData("api.read-runner, api.find-runner-by-seconds", "anna", "")]
+    [InlineData("api.read-runner, api.read-runner--many", "anna", "read-runner--many")]
+    public void Read_OfManyEntities_NeedsTheRightsOfTheSameData(string grants, string? user, string expected)
+    {
+        var file = Encoding.UTF8.GetBytes($"apiVersion: csmr/v1\nkind: Access\nroles: {{a: {{call: [{grants}]}}}}");
+        var rules = AccessFile.Read("access.yaml", file, Plan, static cause => throw cause, static one => Assert.Fail(one.ToString()));
+
+        var caller = rules.GetBearer("somebody", ["a"]) with { User = user };
+
+        var allowed = Plan.Operations.Where(one => one.Needs.Count > 0 && caller.MayCall(one));
+        Assert.Equal(expected, string.Join(' ', allowed.Select(static one => one.Name)));
+    }
+
+    [Fact]
+    public async Task Routes_OfRowsAndErasing_NeedTheRightToCheckpoints()
+    {
+        using var files = new AccessFiles();
+        await using var cluster = await SiloCluster.StartAsync(Plan);
+        var options = new RestOptions { AccessFile = files.Path };
+        await using var host = new RestHost { Plan = Plan, Cluster = cluster, Silo = "gateway", Options = options };
+        await host.InitializeAsync();
+        host.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", files.Operator);
+        (HttpMethod Method, string Path)[] routes =
+        [
+            (HttpMethod.Get, "services/api/rows"), (HttpMethod.Post, "services/api/rows"), (HttpMethod.Get, "services/api/columns"),
+            (HttpMethod.Post, "erase"),
+        ];
+
+        foreach (var (method, path) in routes)
+        {
+            using var request = new HttpRequestMessage(method, $"/v1/cluster/{path}");
+            using var answer = await host.Http.SendAsync(request, TestContext.Current.CancellationToken);
+            var problem = await RestHost.ProblemAsync(answer, 403, "forbidden");
+            Assert.Contains("administer checkpoints", problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
+        }
+    }
+}

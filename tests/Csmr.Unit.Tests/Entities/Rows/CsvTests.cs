@@ -1,0 +1,120 @@
+using System.Text;
+using System.Text.Json;
+using Csmr.Administration.Status;
+using Csmr.Cli.Rows;
+using Csmr.Harness;
+using Csmr.TestKit;
+
+namespace Csmr.Unit.Tests.Entities.Rows;
+
+/// <summary>CSV as spreadsheets save it, and as an export writes it.</summary>
+public sealed class CsvTests : IDisposable
+{
+    private const string Clean = """{"key":"o1","value":{"name":"Zoë","price":1234.5,"isPaid":true,"placedAt":"2030-01-31T12:00:00"}}""";
+
+    private static readonly ListedColumn[] Columns =
+    [
+        new("name", "text", false, null), new("note", "text", true, null), new("price", "number", false, null),
+        new("isPaid", "bool", false, null), new("placedAt", "time", false, null), new("tags", "json", false, null),
+        new("key", "text", true, null), new("count", "integer", false, null), new("price", "text", false, Before: 1),
+    ];
+
+    private static readonly string[] Texts =
+    [
+        "", " ", "007", "12", "true", "null", "=1+1", "+49 30", "-x", "@a", "'=1", "''", "'", "a,b;c", "two\r\nlines", "5\" disk", "\"x\"",
+        "\tx", " =1", "[1]", "Zoë 😀", "a|b", "x ",
+    ];
+
+    private readonly TemporaryDirectory _place = new();
+
+    public void Dispose() => _place.Dispose();
+
+    [Theory]
+    [InlineData("key,name,price,isPaid,placedAt\no1,Zoë,1234.5,true,2030-01-31T12:00:00", "utf-8")]
+    [InlineData("\ufeffKey,Name,Price,Is Paid,placed_at\r\no1,Zoë,\"1,234.5\",TRUE,2030/1/31 12:00\r\n\r\n,,,,\r\n", "utf-8")]
+    [InlineData("sep=;\r\nkey;name;price;isPaid;placedAt;;\r\no1;Zoë;1.234,5;WAHR;31.01.2030 12:00;;\r\n", "windows-1252")]
+    [InlineData("\ufeffOrders of January\r\n\r\nkey\tname\tprice\tisPaid\tplacedAt\r\no1\tZoë\t1 234,5\t1\t31 Jan 2030 12:00 PM", "utf-16")]
+    [InlineData("key, name, price, isPaid, placedAt\ro1, Zoë, +01234.5, yes, 2030-01-31T12:00:00\r", "utf-8")]
+    public void File_AsPeopleSaveIt_GivesTheSameRow(string text, string encoding)
+    {
+        Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
+
+        Assert.Equal([Clean], Import(Encoding.GetEncoding(encoding).GetBytes(text), Columns));
+    }
+
+    [Theory]
+    [InlineData("count", "1200.0", "1200")]
+    [InlineData("count", "1.200E+03", "1200")]
+    [InlineData("count", "18446744073709551615", "18446744073709551615")]
+    [InlineData("placedAt", "2030-01-31T12:00:00.5-0130", "\"2030-01-31T12:00:00.5-01:30\"")]
+    public void Cell_InAnotherForm_HasItsValue(string column, string cell, string json) =>
+        Assert.Equal(
+            [$"{{\"key\":\"a\",\"value\":{{\"{column}\":{json}}}}}"], Import(Encoding.UTF8.GetBytes($"key,{column}\na,{cell}"), Columns));
+
+    [Theory]
+    [InlineData("key,price\n\na,\"1,234\"", "3: '1,234' in column 'price' could be 1234 or 1.234. Say --decimal point or --decimal comma.")]
+    [InlineData("key;price\na;1.234", "2: '1.234' in column 'price' could be 1234 or 1.234. Say --decimal point or --decimal comma.")]
+    [InlineData("key,price\na,12 €", "2: '12 €' in column 'price' is no number.")]
+    [InlineData("key,count\na,1.5", "2: '1.5' in column 'count' is no integer.")]
+    [InlineData("key,count\na,1.23457E+11", "2: '1.23457E+11' in column 'count' may have lost digits.")]
+    [InlineData("key,placedAt\na,01/02/2030", "2: '01/02/2030' in column 'placedAt' is no time such as 2030-01-31 12:00.")]
+    [InlineData("key,name\n\"a\nb\",x\nc,Smith, Anna", "4: The row has a cell without a name in the header.")]
+    [InlineData("key,name,price\na,cut", "2: The row has 2 cells, and the header has 3.")]
+    [InlineData("key,name\na,\"open\nb,x\n", "2: A cell begins with a quote, but does not end with one. The row goes on to line 3.")]
+    public void Row_ThatIsBadOrAmbiguous_IsNamedWithItsLine(string text, string problem) =>
+        Assert.StartsWith(problem, Import(Encoding.UTF8.GetBytes(text), Columns)[^1], StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("key,nmae\na,x", "rows.csv:1: the entities have no member 'nmae'")]
+    [InlineData("id,name\na,x", "has no header with the column 'key'")]
+    [InlineData("key,name,Name\na,x,y", "rows.csv:1: two columns are named 'name'")]
+    public void Header_ThatDoesNotFit_StopsTheImportBeforeItsFirstRow(string text, string problem) => Assert.Contains(
+        problem, Assert.Throws<RowFileException>(() => Import(Encoding.UTF8.GetBytes(text), Columns)).Message, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Export_OfAnyText_HasNoFormula_AndComesBackAsItWas(bool isOfEntities)
+    {
+        object[] rows = [.. Texts.Select((text, at) => isOfEntities
+            ? new
+            {
+                key = $"{text}k",
+                migration = 1,
+                value = new { name = text, note = at % 3 == 0 ? null : text, price = -1.234m, tags = new[] { text }, key = text },
+            }
+            : (object)new { key = $"{text}k", value = text })];
+        var lines = rows.Select(static row => JsonSerializer.SerializeToElement(row)).ToArray();
+        var ordered = lines.Select(
+            static row => $"{{{string.Join(',', row.EnumerateObject().OrderBy(static one => one.Name == "migration"))}}}\n");
+        using var input = new MemoryStream(Encoding.UTF8.GetBytes(string.Concat(ordered)));
+        using var csv = new MemoryStream();
+
+        CsvExport.Write(input, csv, static _ => { });
+
+        var imported = Import(csv.ToArray(), isOfEntities ? Columns : null);
+        Assert.Equal(lines, imported.Select(static row => JsonElement.Parse(row)), JsonElement.DeepEquals);
+        using var file = new RowFile(_place.Sub("rows.csv"), encoding: null);
+        var cells = CsvRecords.Read(file, ",").SelectMany(static record => record.Cells);
+        Assert.DoesNotContain(cells, static cell => cell?.TrimStart(' ') is ['=' or '+' or '-' or '@' or '\t', ..] and not "-1.234");
+    }
+
+    [Fact]
+    public void Row_FromBeforeAMigration_HasTheTypesOfItsParameters() => Assert.Equal(
+        ["""{"key":"a","migration":0,"value":{"price":"12.50"}}""", """{"key":"b","migration":1,"value":{"price":12.50}}"""],
+        Import([.. "key,price,$migration\na,12.50,0\nb,12.50,1"u8], Columns));
+
+    [Fact]
+    public void Columns_ThatAreSkipped_NeedNoMember() => Assert.Equal(
+        ["""{"key":"a","value":{"name":"x"}}"""],
+        Import([.. "key,Remarks,name,price\na,late,x,ten"u8], Columns, skipped: "Remarks,price"));
+
+    private string[] Import(byte[] bytes, ListedColumn[]? columns, string? skipped = null)
+    {
+        File.WriteAllBytes(_place.Sub("rows.csv"), bytes);
+        using var file = new RowFile(_place.Sub("rows.csv"), encoding: null);
+        var options = new ImportOptions("", "", IsCsv: true, Replaces: false) { SkippedColumns = skipped };
+        var rows = new CsvImport(file, columns, options).Read();
+        return [.. rows.Select(static row => row.Json is null ? $"{row.Line}: {row.Problem}" : Encoding.UTF8.GetString(row.Json))];
+    }
+}

@@ -1,0 +1,78 @@
+using System.Text;
+using Csmr.Replication.Machine;
+using Csmr.Replication.Paxos;
+using Csmr.Services;
+
+namespace Csmr.Unit.Tests.Replication;
+
+/// <summary>ER1: a kept answer is erased, and its call is not executed again.</summary>
+public sealed class ErasedAnswerTests
+{
+    private static readonly Value Secret = Value.OfJson([.. "\"anna@example.com\""u8]);
+
+    private readonly ReplicatedMachine _store = MakeStore();
+
+    [Fact]
+    public void Answer_OfACallWithAnIdempotencyKey_IsErased() => RequireErased(isCallerSession: false);
+
+    [Fact]
+    public void Answer_InTheSessionOfACaller_IsErased() => RequireErased(isCallerSession: true);
+
+    [Fact]
+    public void Answer_BehindTheSlotOfTheErasure_Stays()
+    {
+        Call(1, "put", Value.Of("k"), Secret);
+        var before = _store.AppliedUpTo;
+        Call(2, "get", Value.Of("k"));
+
+        Call(3, TransferOperations.Erase, Value.Of(before.Number));
+
+        Assert.Equal(CommandReplyKind.Replayed, Call(2, "get", Value.Of("k")));
+    }
+
+    private static ReplicatedMachine MakeStore()
+    {
+        var type = ShippedMachines.Catalog.Find("kv")!;
+        var store = new ReplicatedMachine(type, MachineSettings.Defaults(type.Definition));
+        var raised = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(Levels.ErasesData, MachineDefinition.FirstVersion);
+        store.Apply(store.AppliedUpTo.Next, Entry.Read(Entry.Pack(1_000, raised)), null);
+        return store;
+    }
+
+    private void RequireErased(bool isCallerSession)
+    {
+        Call(1, "put", Value.Of("k"), Secret);
+        Assert.Equal(CommandReplyKind.Executed, Call(2, isCallerSession, "get", Value.Of("k")));
+        Call(3, "delete", Value.Of("k"));
+        Assert.Contains("anna@", ReadSnapshot(), StringComparison.Ordinal);
+
+        Call(4, TransferOperations.Erase, Value.Of(_store.AppliedUpTo.Number));
+
+        Assert.DoesNotContain("anna@", ReadSnapshot(), StringComparison.Ordinal);
+        Assert.Equal(CommandReplyKind.Superseded, Call(2, isCallerSession, "get", Value.Of("k")));
+        Assert.NotEqual(CommandReplyKind.Executed, Call(1, "put", Value.Of("k"), Secret));
+        Assert.DoesNotContain("anna@", ReadSnapshot(), StringComparison.Ordinal);
+    }
+
+    private string ReadSnapshot()
+    {
+        var snapshot = new WireWriter();
+        _store.Capture().Write(snapshot);
+        return Encoding.Latin1.GetString(snapshot.ToArray());
+    }
+
+    private CommandReplyKind Call(ulong id, string operation, params Value[] arguments) =>
+        Call(id, isCallerSession: false, operation, arguments);
+
+    private CommandReplyKind Call(ulong id, bool isCallerSession, string operation, params Value[] arguments)
+    {
+        var writer = new WireWriter();
+        Invocation.Pack(writer, operation, arguments);
+        var command = new Command(new RequestId(new SessionId(5, id), 1), 100_000, 0, isCallerSession, writer.ToArray());
+        writer.Clear();
+        CommandBatch.Write([command], writer);
+        var replies = new List<byte[]>();
+        _store.Apply(_store.AppliedUpTo.Next, new Entry(_store.TimeMs, [writer.ToArray()]), replies);
+        return CommandBatch.ReadReplies(replies.Single(), 1).Single().Kind;
+    }
+}
