@@ -8,4 +8,4 @@ services:
   jobs: {machine: queue}
   workflows: {machine: workflow, calls: [shop.ship-or-cancel, orders.mark-charged]}
 expose: [shop, accounts, stock, orders, jobs, workflows]      # shop is the class Checkout
-changes: [stock]
+changes: [stock, orders]

@@ -53,6 +53,7 @@ public sealed class FolderTests
         where !folder.StartsWith("Csmr.Client", StringComparison.Ordinal)
             && !folder.StartsWith("Csmr.Abstractions", StringComparison.Ordinal)
             && !folder.StartsWith("Csmr.Aspire", StringComparison.Ordinal)
+            && !folder.StartsWith("Csmr.EntityFrameworkCore", StringComparison.Ordinal)
             && !folder.StartsWith("Csmr.Extensions", StringComparison.Ordinal)
             && !folder.StartsWith("Csmr.Orleans", StringComparison.Ordinal)
         where path != Forwarded && !OfApplications.Contains(path)

@@ -30,6 +30,7 @@ public sealed partial class ReferenceTableTests
             "Csmr.Replication", "Csmr.Services", "Csmr.UserCode", "Csmr.Workflows",
         ],
         ["Csmr.Orleans"] = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core"],
+        ["Csmr.EntityFrameworkCore"] = ["Csmr.Abstractions", "Csmr.Client.Core"],
         ["Csmr.Extensions"] = ["Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core"],
         ["Csmr.Grains"] =
         [
@@ -131,7 +132,8 @@ public sealed partial class ReferenceTableTests
         Assert.All(
             ProjectFiles.Projects("samples"),
             sample => Assert.Equal(
-                [sample == "Shop" ? "Csmr.DurableTask" : "Csmr.Abstractions"], ProjectFiles.DeclaredProjects("samples", sample)));
+                sample == "Shop" ? ["Csmr.DurableTask", "Csmr.EntityFrameworkCore"] : ["Csmr.Abstractions"],
+                ProjectFiles.DeclaredProjects("samples", sample)));
 
     [Fact]
     public void Solution_EveryProject_IsListed()

@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using Csmr.Client;
 using Csmr.Client.Rest;
+using Csmr.EndToEnd.Tests.Shops;
 using Csmr.Harness;
 using Csmr.Harness.Clusters;
 using Csmr.TestKit.Released;
@@ -15,7 +16,6 @@ public sealed class ShopTests(ITestOutputHelper output)
     private const int Pieces = 10_000, Price = 3, Money = 7;
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
-    private static readonly Place Shop = new() { Build = Repository.OutputOf("Shop"), Program = "Shop.dll" };
     private static readonly string Manifest = Repository.At("samples", "shop", "csmr.yaml");
 
     private long _bought;
@@ -49,8 +49,9 @@ public sealed class ShopTests(ITestOutputHelper output)
     {
         using var place = new TemporaryDirectory();
         var url = new Uri($"http://127.0.0.1:{PortAllocator.Next()}");
+        var shopPlace = ShopProgram.Keeping(place);
         await using var server =
-            ServerProcess.Start(url, Shop, null, "--data", place.Path, "--urls", url.OriginalString, "--gateway-port", "0");
+            ServerProcess.Start(url, shopPlace, null, "--data", place.Sub("data"), "--urls", url.OriginalString, "--gateway-port", "0");
         await server.WaitReadyAsync(Cancellation);
         await using var client = new CsmrRestClient(new CsmrRestClientOptions { Address = url.OriginalString });
         var shop = client.Service<IShop>();
@@ -66,7 +67,7 @@ public sealed class ShopTests(ITestOutputHelper output)
         var until = schemas.GetProperty("schemas").GetProperty("ReserveAnswer").GetProperty("properties").GetProperty("result");
         Assert.Equal("date-time", until.GetProperty("format").GetString());
 
-        var (assembly, saved) = (Path.Combine(Shop.Build!, Shop.Program), place.Sub("saved"));
+        var (assembly, saved) = (ShopProgram.Assembly, place.Sub("saved"));
         var generated = await CsmrAsync("generate", "csharp", Manifest, "--assembly", assembly);
         Assert.Contains("Task<global::System.DateTimeOffset> ReserveAsync(", generated);
         await CsmrAsync("checkpoint", "create", "one", "--url", url.OriginalString);
@@ -93,7 +94,8 @@ public sealed class ShopTests(ITestOutputHelper output)
         Assert.SkipWhen(PostgresServer.WhyNot is not null, PostgresServer.WhyNot ?? "");
         var options =
             new ServerClusterOptions { Manifest = static _ => File.ReadAllText(Manifest), IsArchived = false, Log = output.WriteLine };
-        options.ReplicaNames.Concat(options.GatewayNames).ToList().ForEach(name => options.Places[name] = Shop);
+        using var reports = new TemporaryDirectory();
+        options.ReplicaNames.Concat(options.GatewayNames).ToList().ForEach(name => options.Places[name] = ShopProgram.Keeping(reports));
         await using var cluster = await ServerCluster.StartAsync(options, Cancellation);
         var gateways = string.Join(',', cluster.Gateways.Select(static gateway => gateway.Url));
         await using var client = new CsmrRestClient(new CsmrRestClientOptions { Address = gateways, Timeout = Limit });

@@ -20,7 +20,7 @@ public sealed partial class PackageTests(PackageFeed feed) : IClassFixture<Packa
         [
             "Csmr.Abstractions", "Csmr.Client", "Csmr.Client.Core", "Csmr.Client.InMemory", "Csmr.Client.Rest", "Csmr.Entities",
             "Csmr.Aspire", "Csmr.Check", "Csmr.DurableTask", "Csmr.Extensions", "Csmr.Generator", "Csmr.Hosting", "Csmr.Orleans",
-            "Csmr.Server", "Csmr.Templates",
+            "Csmr.EntityFrameworkCore", "Csmr.Server", "Csmr.Templates",
             "Csmr.TestKit.Machines", "csmr",
         ];
         var files = Directory.GetFiles(feed.Folder);

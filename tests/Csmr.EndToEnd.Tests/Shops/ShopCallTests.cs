@@ -19,9 +19,9 @@ public sealed class ShopCallTests
     {
         using var place = new TemporaryDirectory();
         var (url, port) = (new Uri($"http://127.0.0.1:{PortAllocator.Next()}"), PortAllocator.Next());
-        var program = new Place { Build = Repository.OutputOf("Shop"), Program = "Shop.dll" };
+        var program = ShopProgram.Keeping(place);
         await using var server =
-            ServerProcess.Start(url, program, null, "--data", place.Path, "--urls", url.OriginalString, "--gateway-port", $"{port}");
+            ServerProcess.Start(url, program, null, "--data", place.Sub("data"), "--urls", url.OriginalString, "--gateway-port", $"{port}");
         await server.WaitReadyAsync(Token);
         await using var rest = new CsmrRestClient(new CsmrRestClientOptions { Address = url.OriginalString });
         await using var orleans =

@@ -10,7 +10,6 @@ namespace Csmr.EndToEnd.Tests.Shops;
 public sealed class ShopPageTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
-    private static readonly Place Shop = new() { Build = Repository.OutputOf("Shop"), Program = "Shop.dll" };
 
     private readonly TemporaryDirectory _data = new();
     private readonly Uri _url = new($"http://127.0.0.1:{PortAllocator.Next()}");
@@ -37,6 +36,10 @@ public sealed class ShopPageTests : IDisposable
     {
         await using var server = await StartAsync();
         await CheckAsync(server, ReadCalls("samples/shop/README.md"));
+
+        // The two orders are of two months if one has ended meanwhile.
+        await Wait.SparinglyAsync(Limit, async () => await SumReportAsync() == (2, 900), Cancellation);
+        Assert.Equal((2, 900), await SumReportAsync());
     }
 
     public void Dispose() => _data.Dispose();
@@ -48,10 +51,21 @@ public sealed class ShopPageTests : IDisposable
             .SelectMany(static block => ShownCall.ReadAll(block.Text)),
     ];
 
+    private async Task<(int Orders, int Cents)> SumReportAsync()
+    {
+        await using var report = ServerProcess.Start(null, ShopProgram.Keeping(_data), null, "report");
+        Assert.True(await report.WaitForExitAsync(Limit) == 0, report.Output);
+        var months = report.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(1)
+            .Select(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            .ToArray();
+        return (months.Sum(static month => int.Parse(month[1], provider: null)), months.Sum(static month => int.Parse(month[2], provider: null)));
+    }
+
     private async Task<ServerProcess> StartAsync()
     {
         Assert.SkipWhen(Tool.WhyNot("curl") is not null, Tool.WhyNot("curl") ?? "");
-        var server = ServerProcess.Start(_url, Shop, null, "--data", _data.Path, "--urls", _url.OriginalString, "--gateway-port", "0");
+        var server = ServerProcess.Start(
+            _url, ShopProgram.Keeping(_data), null, "--data", _data.Sub("data"), "--urls", _url.OriginalString, "--gateway-port", "0");
         await server.WaitReadyAsync(Cancellation);
         return server;
     }

@@ -1,0 +1,71 @@
+using Csmr.Client.Rest;
+using Csmr.Harness;
+using Csmr.Harness.Clusters;
+using Csmr.Mutation;
+
+namespace Csmr.EndToEnd.Tests.Data;
+
+/// <summary>Three replicas and a gateway as real processes, with entities that are compiled from a text.</summary>
+internal sealed class DataCluster(TemporaryDirectory place, ServerCluster servers) : IAsyncDisposable
+{
+    private const string Head = "#nullable enable\nusing System; using Csmr.Entities; using Csmr.Entities.Indexes;\n";
+
+    public static TimeSpan Limit { get; } = TimeSpan.FromMinutes(2);
+
+    public ServerCluster Servers => servers;
+
+    public CsmrRestClient Client { get; } = new(new CsmrRestClientOptions { Address = $"{servers["gw1"].Url}", Timeout = Limit });
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public static async Task<DataCluster> StartAsync(string manifest, string source)
+    {
+        var place = new TemporaryDirectory();
+        SourceAssembly.Write(place.Sub("Entities.dll"), Head + source);
+        var options = new ServerClusterOptions
+        {
+            Manifest = _ => $"{manifest}\nassemblies: [Entities.dll]\n",
+            Directory = place.Path,
+            Gateways = 1,
+            IsArchived = false,
+            UsesSeeds = true,
+            KeepsCheckpoints = true,
+        };
+        return new DataCluster(place, await ServerCluster.StartAsync(options, Cancellation));
+    }
+
+    public string Sub(string name) => place.Sub(name);
+
+    public ServerProcess StartCsmr(params string[] arguments) => ServerProcess.StartCli([.. arguments, "--url", $"{servers["gw1"].Url}"]);
+
+    /// <summary>Runs a command that must succeed, and returns what it has printed.</summary>
+    public async Task<string> CsmrAsync(params string[] arguments)
+    {
+        await using var csmr = StartCsmr(arguments);
+        Assert.True(await csmr.WaitForExitAsync(Limit) == 0, csmr.Output);
+        return csmr.Output;
+    }
+
+    public async Task KillAndStartAsync(params string[] names)
+    {
+        await Task.WhenAll(names.Select(name => servers[name].KillAsync()));
+        await Task.WhenAll(names.Select(name => servers[name].StartAsync()));
+        await servers.WaitWholeAsync(Limit, Cancellation);
+    }
+
+    /// <summary>Gives one server after the other a new build, by kills.</summary>
+    public async Task RollOutAsync(string source)
+    {
+        SourceAssembly.Write(place.Sub("Entities.dll"), Head + source);
+        await KillAndStartAsync("n1", "gw1");
+        await KillAndStartAsync("n2");
+        await KillAndStartAsync("n3");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Client.DisposeAsync();
+        await servers.DisposeAsync();
+        place.Dispose();
+    }
+}
