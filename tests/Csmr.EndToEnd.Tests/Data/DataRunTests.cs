@@ -9,7 +9,7 @@ namespace Csmr.EndToEnd.Tests.Data;
 
 /// <summary>A migration, an import and a projection together, on real servers and a real PostgreSQL.</summary>
 [Collection(AloneCollection.Name)]
-[Trait("Long", "chaos")]
+[Trait("Long", "surroundings")]
 public sealed class DataRunTests
 {
     private const int Rows = 40_000;
