@@ -30,7 +30,7 @@ internal sealed class RowImport(Plan plan, GroupPlan[] groups, bool replaces)
     ];
 
     /// <summary>Returns null, or why the row cannot be stored.</summary>
-    public string? TryAdd(string? key, JsonElement value, int? migration, long? ttlSeconds)
+    public string? TryAdd(string? key, JsonElement value, int? migration, long? ttlSeconds, JsonElement? notes)
     {
         if (string.IsNullOrEmpty(key) || Encoding.UTF8.GetByteCount(key) > Key.BytesMax)
         {
@@ -48,7 +48,8 @@ internal sealed class RowImport(Plan plan, GroupPlan[] groups, bool replaces)
             return "The manifest leads this key to another service. Import it there.";
         }
 
-        var row = new Row(key, json) { Migration = migration, TtlSeconds = ttlSeconds };
+        var noted = notes is { ValueKind: JsonValueKind.Object } given ? JsonMarshal.GetRawUtf8Value(given).ToArray() : [];
+        var row = new Row(key, json) { Migration = migration, TtlSeconds = ttlSeconds, Notes = noted };
         var flaw = ((IRowStore)groups[0].Machine).TryMakeUpdate(row, replaces, groups[0].Settings, out var update);
         if (update is not null)
         {

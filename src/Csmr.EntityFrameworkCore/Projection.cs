@@ -23,6 +23,7 @@ internal sealed partial class Projection(
     private bool _isWriter;
     private long _knownSince;
     private long? _retriedAt;
+    private long? _copiedAt;
 
     private long NowMs => clock.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -90,7 +91,8 @@ internal sealed partial class Projection(
     {
         var changes = new RowChanges(_known!);
         var askedAtMs = NowMs;
-        var page = await source.ReadChangesAsync(_known!.Shape == _shape ? _known.Position : null, stopping).ConfigureAwait(false);
+        var position = _known!.Shape != _shape || IsCopyDue(_known) ? null : _known.Position;
+        var page = await source.ReadChangesAsync(position, stopping).ConfigureAwait(false);
         Array.ForEach(page.Changes, change => changes.Add(change, source.Format));
         await RetryFailuresAsync(changes, stopping).ConfigureAwait(false);
         changes.After = changes.After with
@@ -109,6 +111,14 @@ internal sealed partial class Projection(
         }
     }
 
+    // Without the pause, each entity that is mended would begin a copy.
+    private bool IsCopyDue(ProjectionState state)
+    {
+        var isDue = RowChanges.NeedsCopy(state) && (_copiedAt is not { } last || clock.GetElapsedTime(last) > RetryPause);
+        _copiedAt = isDue ? clock.GetTimestamp() : _copiedAt;
+        return isDue;
+    }
+
     // A person may have mended the table or the code. The state may be newer than the next events, which then lead to it again.
     private async Task RetryFailuresAsync(RowChanges changes, CancellationToken stopping)
     {
@@ -118,7 +128,7 @@ internal sealed partial class Projection(
         }
 
         _retriedAt = clock.GetTimestamp();
-        foreach (var key in changes.Failures.Keys)
+        foreach (var key in changes.Failures.Keys.Except([RowChanges.FurtherKeys]))
         {
             changes.Entities[key] = await source.ReadEntityAsync(key, stopping).ConfigureAwait(false);
         }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
@@ -26,8 +27,7 @@ internal sealed class ProjectionTable<TRow>(
     IServiceScopeFactory scopes, Type context, ProjectionOptions options, Func<string, object, TRow?> toRow) : IProjectionTable
     where TRow : class
 {
-    // With more, the fault is rather in the code or in the table than in some entities.
-    private const int FailuresMax = 100;
+    private const string PostgreSql = "Npgsql.EntityFrameworkCore.PostgreSQL";
 
     private string _key = "";
 
@@ -77,9 +77,12 @@ internal sealed class ProjectionTable<TRow>(
         await using var end = scope.ConfigureAwait(false);
         var db = GetContext(scope);
 
+        // The user's code runs before the transaction, so it holds no lock.
+        var (rows, unmade) = MakeRows(changes);
+
         // A context with EnableRetryOnFailure allows a transaction only here. The stamp keeps a retry from writing twice.
-        return await db.Database.CreateExecutionStrategy().ExecuteAsync(token => WriteAsync(db, changes, token), cancellationToken)
-            .ConfigureAwait(false);
+        return await db.Database.CreateExecutionStrategy()
+            .ExecuteAsync(token => WriteAsync(db, changes, rows, unmade, token), cancellationToken).ConfigureAwait(false);
     }
 
     private static async Task<bool> TryReplaceAsync(DbContext db, ProjectionState before, ProjectionState after, CancellationToken token)
@@ -100,28 +103,61 @@ internal sealed class ProjectionTable<TRow>(
 
     private DbContext GetContext(IServiceScope scope) => (DbContext)scope.ServiceProvider.GetRequiredService(context);
 
-    private async Task<ProjectionState?> WriteAsync(DbContext db, RowChanges changes, CancellationToken token)
+    private (Dictionary<string, TRow?> Rows, Dictionary<string, string> Failures) MakeRows(RowChanges changes)
+    {
+        var rows = new Dictionary<string, TRow?>(StringComparer.Ordinal);
+        var failures = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (key, read) in changes.Entities)
+        {
+            try
+            {
+                rows[key] = read is null ? null : toRow(key, read());
+            }
+            catch (Exception cause)
+            {
+                failures[key] = cause.GetBaseException().Message;
+            }
+        }
+
+        return (rows, failures);
+    }
+
+    // A program that falls silent in its transaction would keep the next one from the lease, until its connection ends.
+    private async Task LimitSilenceAsync(DbContext db, CancellationToken token)
+    {
+        if (db.Database.ProviderName == PostgreSql)
+        {
+            var limitMs = ((long)options.Lease.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
+            await db.Database.ExecuteSqlAsync($"SELECT set_config('idle_in_transaction_session_timeout', {limitMs}, true)", token)
+                .ConfigureAwait(false);
+        }
+    }
+
+    private async Task<ProjectionState?> WriteAsync(
+        DbContext db, RowChanges changes, Dictionary<string, TRow?> rows, Dictionary<string, string> unmade, CancellationToken token)
     {
         var transaction = await db.Database.BeginTransactionAsync(token).ConfigureAwait(false);
         await using var end = transaction.ConfigureAwait(false);
+        await LimitSilenceAsync(db, token).ConfigureAwait(false);
         var locked = changes.After with { Stamp = Stamps.Draw() };
         if (!await TryReplaceAsync(db, changes.Before, locked, token).ConfigureAwait(false))
         {
             return null;
         }
 
-        var rows = new RowWriter<TRow>(db, _key, locked.Round, toRow);
+        var writer = new RowWriter<TRow>(db, _key, locked.Round);
         var failures = changes.Failures.Where(one => !changes.Entities.ContainsKey(one.Key)).ToDictionary(StringComparer.Ordinal);
-        await foreach (var (key, reason) in rows.WriteAsync(changes.Entities, token).ConfigureAwait(false))
+        foreach (var (key, reason) in unmade.Concat(await writer.WriteAsync(rows, token).ConfigureAwait(false)))
         {
-            failures[key] = failures.Count < FailuresMax
-                ? reason
-                : throw new InvalidOperationException($"More than {FailuresMax} rows cannot be written. One reason: {reason}");
+            if (await writer.KeepAsync(key, token).ConfigureAwait(false) || changes.Entities[key] is not null)
+            {
+                RowChanges.AddFailure(failures, key, reason);
+            }
         }
 
         if (changes.EndsRound)
         {
-            await rows.DeleteOtherRoundsAsync(token).ConfigureAwait(false);
+            await writer.DeleteOtherRoundsAsync(token).ConfigureAwait(false);
         }
 
         var after = locked with { Failures = JsonSerializer.Serialize(failures) };

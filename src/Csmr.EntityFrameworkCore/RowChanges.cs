@@ -7,6 +7,12 @@ namespace Csmr.EntityFrameworkCore;
 /// <param name="before">The stored state.</param>
 internal sealed class RowChanges(ProjectionState before)
 {
+    /// <summary>The most keys of failed rows that are stored.</summary>
+    public const int FailuresMax = 100;
+
+    /// <summary>No entity has this key. Among the failures, it stands for those that have found no room.</summary>
+    public const string FurtherKeys = "";
+
     /// <summary>The stored state. The transaction fails if another program has changed it.</summary>
     public ProjectionState Before { get; } = before;
 
@@ -24,6 +30,16 @@ internal sealed class RowChanges(ProjectionState before)
 
     public static Dictionary<string, string> ReadFailures(ProjectionState state) =>
         JsonSerializer.Deserialize<Dictionary<string, string>>(state.Failures)!;
+
+    public static void AddFailure(Dictionary<string, string> failures, string key, string reason)
+    {
+        var hasRoom = failures.Count < FailuresMax + (failures.ContainsKey(FurtherKeys) ? 1 : 0);
+        failures.TryAdd(hasRoom ? key : FurtherKeys, hasRoom ? reason : "Further rows cannot be written either.");
+    }
+
+    /// <summary>Whether some failed keys are not known, and fewer rows fail now. Only a copy of all entities finds them.</summary>
+    public static bool NeedsCopy(ProjectionState state) =>
+        state.IsSynced && ReadFailures(state) is { Count: <= FailuresMax } failures && failures.ContainsKey(FurtherKeys);
 
     public void Add(StoreChange change, EntityFormat format)
     {

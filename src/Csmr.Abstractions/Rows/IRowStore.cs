@@ -31,6 +31,9 @@ internal sealed record Row(string Key, ReadOnlyMemory<byte> Json)
     /// <summary>For an entity: the last migration that it has passed; null if it has the members of the present class.</summary>
     public int? Migration { get; init; }
 
+    /// <summary>For an entity: what its JSON cannot say, such as shared objects and comparers. It is JSON too, or empty.</summary>
+    public ReadOnlyMemory<byte> Notes { get; init; }
+
     /// <summary>For a value that expires: its remaining time.</summary>
     public long? TtlSeconds { get; init; }
 
@@ -43,6 +46,11 @@ internal sealed record Row(string Key, ReadOnlyMemory<byte> Json)
         if (Migration is { } migration)
         {
             line.Member("migration").Number(migration);
+        }
+
+        if (!Notes.IsEmpty)
+        {
+            line.Member("notes").Raw(Notes.Span);
         }
 
         if (TtlSeconds is { } seconds)

@@ -10,7 +10,7 @@ public sealed record ColumnsAnswer([property: JsonRequired] string Service, IRea
 public sealed record ListedColumn(string Name, string Kind, bool IsNullable, int? Before);
 
 /// <summary>A line of an export.</summary>
-public sealed record ImportedRow(string? Key, JsonElement Value, int? Migration, long? TtlSeconds);
+public sealed record ImportedRow(string? Key, JsonElement Value, int? Migration, long? TtlSeconds, JsonElement? Notes);
 
 public sealed record ImportRequest([property: JsonRequired] IReadOnlyList<ImportedRow?> Rows, bool Replace)
 {
@@ -25,4 +25,8 @@ public sealed record ImportRequest([property: JsonRequired] IReadOnlyList<Import
 public sealed record ImportAnswer([property: JsonRequired] IReadOnlyList<BadRow> Bad);
 
 /// <summary><c>Row</c> is the position in the request, from 0.</summary>
-public sealed record BadRow(int Row, string Reason);
+public sealed record BadRow(int Row, string Reason)
+{
+    /// <summary>The reason of a row that would replace another one.</summary>
+    public const string Exists = "The key exists, and stays as it is. To overwrite it, import with --replace.";
+}

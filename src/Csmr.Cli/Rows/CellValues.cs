@@ -7,8 +7,8 @@ namespace Csmr.Cli.Rows;
 /// <summary>Reads numbers, truth values and times as spreadsheets save them. It does not guess at one that could mean two things.</summary>
 /// <param name="decimalMark">Null if the user has not said it.</param>
 /// <param name="dateFormat">Null if the user has not said it.</param>
-/// <param name="delimiter">A file with semicolons mostly has decimal commas.</param>
-internal sealed partial class CellValues(char? decimalMark, string? dateFormat, string delimiter)
+/// <param name="hasPoints">Whether the form of the file says that it has decimal points.</param>
+internal sealed partial class CellValues(char? decimalMark, string? dateFormat, bool hasPoints)
 {
     private static readonly string[] Clocks = ["", " H:mm", " H:mm:ss", " h:mm tt", " h:mm:ss tt"];
     private static readonly string[] PlainDates = ["yyyy-M-d", "yyyy/M/d", "d.M.yyyy", "d MMM yyyy", "d-MMM-yyyy", "MMM d, yyyy"];
@@ -112,7 +112,7 @@ internal sealed partial class CellValues(char? decimalMark, string? dateFormat, 
         var parts = Number().Match(cell).Groups;
         var (whole, mark, fraction) = (parts["whole"].Value, parts["mark"].Value, parts["fraction"].Value);
         var mayBeGrouped = whole is [not '0', ..] and { Length: <= 3 } && fraction.Length == 3 && !parts["exponent"].Success;
-        if (mayBeGrouped && decimalMark is null && (mark == "," || delimiter == ";"))
+        if (mayBeGrouped && decimalMark is null && (mark == "," || !hasPoints || isInteger))
         {
             return $"could be {whole}{fraction} or {whole}.{fraction}. Say --decimal point or --decimal comma.";
         }

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using CsvHelper;
+using CsvHelper.Configuration;
 
 namespace Csmr.Cli.Rows;
 
@@ -16,16 +17,17 @@ internal static class CsvExport
     /// <summary>Reads the lines twice.</summary>
     /// <param name="lines">The lines.</param>
     /// <param name="output">Gets the CSV.</param>
+    /// <param name="delimiter">What stands between two cells.</param>
     /// <param name="written">Is told the number of rows so far.</param>
-    public static void Write(Stream lines, Stream output, Action<long> written)
+    public static void Write(Stream lines, Stream output, string delimiter, Action<long> written)
     {
-        var (members, own) = ListColumns(lines);
+        var (members, own, lacksMembers) = ListColumns(lines);
 
         // Excel needs the mark to take the file for UTF-8.
         using var text = new StreamWriter(output, new UTF8Encoding(encoderShouldEmitUTF8Identifier: true), leaveOpen: true);
-        using var csv = new CsvWriter(text, CultureInfo.InvariantCulture);
+        using var csv = new CsvWriter(text, new CsvConfiguration(CultureInfo.InvariantCulture) { Delimiter = delimiter });
         string[] header = [RowFormat.KeyColumn, .. members?.Select(NameMember) ?? [RowFormat.ValueColumn], .. own.Select(NameOwn)];
-        Array.ForEach(header, name => WriteText(csv, name));
+        Array.ForEach(lacksMembers ? [.. header, RowFormat.MissingColumn] : header, name => WriteText(csv, name));
         csv.NextRecord();
         var rows = 0L;
         foreach (var row in Read(lines))
@@ -38,12 +40,17 @@ internal static class CsvExport
 
             members?.ForEach(member => Write(csv, row.GetProperty("value"), member));
             own.ForEach(name => Write(csv, row, name));
+            if (lacksMembers)
+            {
+                WriteText(csv, string.Join(',', members!.Where(member => !row.GetProperty("value").TryGetProperty(member, out _))));
+            }
+
             csv.NextRecord();
             written(++rows);
         }
     }
 
-    private static string NameOwn(string name) => name == "migration" ? RowFormat.MigrationColumn : name;
+    private static string NameOwn(string name) => name is "migration" or "notes" ? $"${name}" : name;
 
     private static string NameMember(string name) =>
         name.Equals(RowFormat.KeyColumn, StringComparison.OrdinalIgnoreCase)
@@ -62,10 +69,13 @@ internal static class CsvExport
         }
     }
 
-    /// <summary>Returns the members of the entities, or null for a store, and the further members of the lines.</summary>
-    private static (List<string>? Members, List<string> Own) ListColumns(Stream lines)
+    /// <summary>
+    /// Returns the members of the entities, or null for a store, the further members of the lines, and whether an entity lacks a member.
+    /// </summary>
+    private static (List<string>? Members, List<string> Own, bool LacksMembers) ListColumns(Stream lines)
     {
         var (members, own) = (new OrderedDictionary<string, bool>(StringComparer.Ordinal), new SortedSet<string>(StringComparer.Ordinal));
+        var fewest = int.MaxValue;
         foreach (var row in Read(lines))
         {
             own.UnionWith(row.EnumerateObject().Skip(2).Select(static member => member.Name));
@@ -79,13 +89,15 @@ internal static class CsvExport
                 throw new RowFileException($"the entities are no objects, or have more than {ColumnsMax} members. Export them as jsonl");
             }
 
+            fewest = Math.Min(fewest, state.GetPropertyCount());
             foreach (var member in state.EnumerateObject())
             {
                 members.TryAdd(member.Name, true);
             }
         }
 
-        return (own.Contains("migration") ? [.. members.Keys] : null, [.. own]);
+        // Without a row, only the key is known to be a column.
+        return (own.Contains("migration") || lines.Length == 0 ? [.. members.Keys] : null, [.. own], fewest < members.Count);
     }
 
     private static void Write(CsvWriter csv, JsonElement owner, string name)

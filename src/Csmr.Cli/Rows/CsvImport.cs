@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Csmr.Administration.Status;
+using static Csmr.Cli.Rows.RowFormat;
 
 namespace Csmr.Cli.Rows;
 
@@ -23,6 +24,8 @@ internal sealed class CsvImport
     private readonly int _key;
     private readonly int _migration;
     private readonly int _ttl;
+    private readonly int _notes;
+    private readonly int _missing;
     private readonly int _value;
 
     // For each cell, the members that it may be, the earliest migration first. Empty if it is none.
@@ -35,21 +38,24 @@ internal sealed class CsvImport
     /// <exception cref="RowFileException">The header does not fit.</exception>
     public CsvImport(RowFile file, IReadOnlyList<ListedColumn>? columns, ImportOptions options)
     {
-        var keyName = options.KeyColumn ?? RowFormat.KeyColumn;
+        var keyName = options.KeyColumn ?? KeyColumn;
         (_delimiter, _header) = FindHeader(_file = file, keyName);
-        _values = new CellValues(options.DecimalMark, options.DateFormat, _delimiter);
         _isPadded = Array.Exists(_header.Cells, static cell => cell is [' ', _, ..] or [_, .., ' ']);
-        string[] names = [.. _header.Cells.Select(static cell => RowFormat.Unprotect(cell?.Trim() ?? ""))];
-        var skipped = options.SkippedColumns?.Split(',') ?? [];
+        string[] names = [.. _header.Cells.Select(static cell => Unprotect(cell?.Trim() ?? ""))];
         _key = Array.FindIndex(names, name => AreAlike(name, keyName));
-        _migration = columns is null ? -1 : Array.IndexOf(names, RowFormat.MigrationColumn);
-        _ttl = columns is null ? Array.FindIndex(names, static name => AreAlike(name, RowFormat.TtlColumn)) : -1;
+        _migration = columns is null ? -1 : Array.IndexOf(names, MigrationColumn);
+        _ttl = columns is null ? Array.FindIndex(names, static name => AreAlike(name, TtlColumn)) : -1;
+        (_notes, _missing) = columns is null ? (-1, -1) : (Array.IndexOf(names, NotesColumn), Array.IndexOf(names, MissingColumn));
+
+        // A spreadsheet with decimal commas separates by other marks than the comma. An export with tabs has decimal points.
+        var hasPoints = _delimiter == "," || (_delimiter == "\t" && _migration >= 0);
+        _values = new CellValues(options.DecimalMark, options.DateFormat, hasPoints);
         int[] others =
         [
-            .. Enumerable.Range(0, names.Length).Except([_key, _migration, _ttl])
-                .Where(at => names[at].Length > 0 && !Array.Exists(skipped, name => AreAlike(name, names[at]))),
+            .. Enumerable.Range(0, names.Length).Except([_key, _migration, _ttl, _notes, _missing])
+                .Where(at => names[at].Length > 0 && !IsSkipped(names[at], options.SkippedColumns)),
         ];
-        _value = columns is null && others is [var only] && AreAlike(names[only], RowFormat.ValueColumn) ? only : -1;
+        _value = columns is null && others is [var only] && AreAlike(names[only], ValueColumn) ? only : -1;
         _members = [.. names.Select((name, at) => others.Contains(at) ? RequireMembers(name, columns) : [])];
         _members[_key] = options.KeyColumn is null ? [] : FindMembers(names[_key], columns ?? []);
         var all = _members.Where(static one => one.Length > 0).Select(static one => one[0].Name);
@@ -60,13 +66,6 @@ internal sealed class CsvImport
     }
 
     public IEnumerable<FileRow> Read() => CsvRecords.Read(_file, _delimiter).Where(record => record.Line > _header.Line).Select(ToRow);
-
-    // "Placed At" and "placed_at" both mean placedAt.
-    private static bool AreAlike(string? one, string other) =>
-        Simplify(one ?? "").Equals(Simplify(other), StringComparison.OrdinalIgnoreCase);
-
-    private static string Simplify(string name) =>
-        string.Concat(name.Where(static one => !char.IsWhiteSpace(one) && one is not ('_' or '-' or '\ufeff')));
 
     private static (string Delimiter, CsvRecord Header) FindHeader(RowFile file, string keyName)
     {
@@ -87,13 +86,13 @@ internal sealed class CsvImport
         return [.. columns.Where(one => one.Name == found).OrderBy(static one => one.Before ?? int.MaxValue)];
     }
 
-    // A store takes any member, and an export may have those that its class has removed.
+    // A store takes any member. A row that has passed a migration has no cell for its parameters.
     private ListedColumn[] RequireMembers(string column, IReadOnlyList<ListedColumn>? columns)
     {
-        var name = column.StartsWith(RowFormat.MemberPrefix, StringComparison.Ordinal) ? column[RowFormat.MemberPrefix.Length..] : column;
+        var name = column.StartsWith(MemberPrefix, StringComparison.Ordinal) ? column[MemberPrefix.Length..] : column;
         ListedColumn[] own = [.. (columns ?? []).Where(one => _migration >= 0 || one.Before is null)];
         var found = FindMembers(name, own);
-        if (columns is null || _migration >= 0)
+        if (columns is null || (_migration >= 0 && found.Length > 0))
         {
             return [.. found, new ListedColumn(found.FirstOrDefault()?.Name ?? name, "json", IsNullable: false, Before: null)];
         }
@@ -128,15 +127,21 @@ internal sealed class CsvImport
     private string? TryWrite(string?[] cells, Utf8JsonWriter json)
     {
         json.WriteStartObject();
-        json.WriteString(RowFormat.KeyColumn, RowFormat.Unprotect(cells[_key] ?? ""));
+        json.WriteString(KeyColumn, Unprotect(cells[_key] ?? ""));
         var flaw = TryWriteCount(cells, _migration, "migration", json, out var passed)
-            ?? TryWriteCount(cells, _ttl, RowFormat.TtlColumn, json, out _);
+            ?? TryWriteCount(cells, _ttl, TtlColumn, json, out _);
         if (flaw is not null)
         {
             return flaw;
         }
 
-        json.WritePropertyName(RowFormat.ValueColumn);
+        if (_notes >= 0 && cells[_notes] is { } notes && CellValues.IsJson(notes))
+        {
+            json.WritePropertyName("notes");
+            json.WriteRawValue(notes);
+        }
+
+        json.WritePropertyName(ValueColumn);
         var problem = _value < 0
             ? TryWriteMembers(cells, passed ?? int.MaxValue, json)
             : _values.TryWrite(cells[_value] ?? "", "json", json);
@@ -168,6 +173,7 @@ internal sealed class CsvImport
 
     private string? TryWriteMembers(string?[] cells, int passed, Utf8JsonWriter json)
     {
+        var missing = _missing < 0 ? [] : Unprotect(cells[_missing] ?? "").Split(',');
         json.WriteStartObject();
         foreach (var (cell, members) in cells.Zip(_members))
         {
@@ -184,7 +190,7 @@ internal sealed class CsvImport
                     return $"'{(cell.Length > 40 ? $"{cell[..40]}…" : cell)}' in column '{member.Name}' {flaw}";
                 }
             }
-            else if (member.IsNullable)
+            else if (member.IsNullable && !missing.Contains(member.Name))
             {
                 json.WriteNull(member.Name);
             }

@@ -34,7 +34,8 @@ internal static class CsvRecords
         {
             var cells = ReadCells(parser.Record!, parser.RawRecord, delimiter);
             var next = line + Math.Max(1, CountLineEnds(parser.RawRecord));
-            if (!Array.TrueForAll(cells, string.IsNullOrWhiteSpace))
+            var isBlank = Array.TrueForAll(cells, parser.RawRecord.Contains('"') ? string.IsNullOrEmpty : string.IsNullOrWhiteSpace);
+            if (!isBlank)
             {
                 var problem = $"A cell begins with a quote, but does not end with one. The row goes on to line {Math.Max(line, next - 1)}.";
                 yield return new CsvRecord(line, cells, hasBadQuotes ? problem : null);

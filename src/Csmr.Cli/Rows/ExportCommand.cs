@@ -30,8 +30,17 @@ internal sealed class ExportCommand(Screen screen)
         return command;
     }
 
-    private static FileStream Create(string path, FileOptions options) =>
-        new(path, FileMode.Create, FileAccess.ReadWrite, FileShare.None, 1 << 16, options);
+    // Whoever could not read the replaced file cannot read this one.
+    private static FileStream Create(string path, string replaced, FileOptions options)
+    {
+        var stream = new FileStream(path, FileMode.Create, FileAccess.ReadWrite, FileShare.None, 1 << 16, options);
+        if (!OperatingSystem.IsWindows() && File.Exists(replaced))
+        {
+            File.SetUnixFileMode(stream.SafeFileHandle, File.GetUnixFileMode(replaced));
+        }
+
+        return stream;
+    }
 
     private async Task<int> RunAsync(ParseResult result, CancellationToken cancellation)
     {
@@ -75,15 +84,16 @@ internal sealed class ExportCommand(Screen screen)
     private async Task<int> WriteAsync(ParseResult result, string part, bool isCsv, CancellationToken cancellation)
     {
         using var progress = new ProgressBar(screen);
-        await using var output = Create(part, FileOptions.None);
-        await using var waiting = isCsv ? Create($"{part}.jsonl", FileOptions.DeleteOnClose) : null;
+        var file = result.GetRequiredValue(_file);
+        await using var output = Create(part, file, FileOptions.None);
+        await using var waiting = isCsv ? Create($"{part}.jsonl", file, FileOptions.DeleteOnClose) : null;
         var (service, lines) = (result.GetRequiredValue(_service), waiting ?? output);
         var answer = result.GetValue(_from) is { } checkpoint
             ? ReadCheckpoint(checkpoint, service, lines, progress, cancellation)
             : await DownloadAsync(result.GetRequiredValue(_url), service, lines, progress, cancellation);
         if (answer.ExitCode == ExitCode.Good && waiting is not null)
         {
-            CsvExport.Write(waiting, output, rows => progress.Show(rows, (double)rows / _rows));
+            CsvExport.Write(waiting, output, RowFormat.GetDelimiter(file), rows => progress.Show(rows, (double)rows / _rows));
         }
 
         output.Flush(flushToDisk: true);

@@ -15,7 +15,7 @@ internal sealed class ImportCommand(Screen screen)
     private readonly Option<string?> _keyColumn = new(
         "--key-column") { Description = "The column or member with the key; by default 'key'." };
     private readonly Option<string?> _skipped = new(
-        "--skip-columns") { Description = "For CSV: columns to leave out, such as Remarks,Total." };
+        "--skip-columns") { Description = "Columns or members to leave out, such as Remarks,Total." };
     private readonly Option<string?> _dateFormat = new("--date-format") { Description = "For CSV: the form of dates, such as M/d/yyyy." };
     private readonly Option<string?> _encoding = new(
         "--encoding") { Description = "By default UTF-8, UTF-16 with its mark, or windows-1252." };
@@ -50,6 +50,11 @@ internal sealed class ImportCommand(Screen screen)
             DateFormat = result.GetValue(_dateFormat),
             Encoding = result.GetValue(_encoding),
         };
+        if (options.DateFormat is { } format && !"dMy".All(format.Contains))
+        {
+            return screen.Refuse($"--date-format '{format}' needs d for the day, M for the month and y for the year, as in d/M/yyyy");
+        }
+
         var progressPath = result.GetValue(_progress) ?? $"{path}.progress";
         try
         {
@@ -76,7 +81,7 @@ internal sealed class ImportCommand(Screen screen)
             return answer.Tell(screen);
         }
 
-        var rows = options.IsCsv ? new CsvImport(file, described.Columns, options).Read() : JsonLines.Read(file, options.KeyColumn);
+        var rows = options.IsCsv ? new CsvImport(file, described.Columns, options).Read() : JsonLines.Read(file, options);
         var progress = ImportProgress.Load(progressPath) ?? new ImportProgress(file.Hash, options);
         var done = progress.Stored + progress.Bad;
         if (progress.Hash != file.Hash || progress.Options != options)

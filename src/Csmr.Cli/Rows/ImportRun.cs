@@ -12,6 +12,7 @@ namespace Csmr.Cli.Rows;
 internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress progress, string progressPath)
 {
     private const int RequestBytes = 512 << 10;
+    private const int BuildsMax = 10;
     private const int RowBytesMax = ImportRequest.BytesMax - RequestBytes - 4096;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
@@ -73,7 +74,18 @@ internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress prog
     private async Task<GatewayAnswer?> StoreAsync(List<FileRow> batch, ProgressBar bar, CancellationToken cancellation)
     {
         var good = batch.FindAll(static row => row.Json is not null);
-        var (answer, result) = await SendAsync(good, cancellation);
+        var (answer, result) = await SendAsync(good, _progress.NextKey, _progress.Options.Replaces, cancellation);
+
+        // The cluster has executed this request, but a new build makes other states of its rows. So it cannot give that answer again.
+        for (var again = 1; answer.Status == HttpStatusCode.UnprocessableEntity && good.Count > 0 && again <= BuildsMax; again++)
+        {
+            bar.Clear();
+            screen.Tell($"{file.Path}:{good[0].Line}: the rows up to line {good[^1].Line} were sent before the class has changed. "
+                + "Those whose keys exist stay as they are, and count as imported.");
+            (answer, result) = await SendAsync(good, $"{_progress.NextKey}-{again}", replaces: false, cancellation);
+            result = result is null ? null : new ImportAnswer([.. result.Bad.Where(static one => one.Reason != BadRow.Exists)]);
+        }
+
         if (result is null)
         {
             return answer;
@@ -97,10 +109,10 @@ internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress prog
         _progress.Save(progressPath);
     }
 
-    private byte[] Pack(List<FileRow> rows)
+    private static byte[] Pack(List<FileRow> rows, bool replaces)
     {
         using var body = new MemoryStream();
-        body.Write(_progress.Options.Replaces ? """{"replace":true,"rows":["""u8 : """{"rows":["""u8);
+        body.Write(replaces ? """{"replace":true,"rows":["""u8 : """{"rows":["""u8);
         foreach (var (at, row) in rows.Index())
         {
             body.Write(at == 0 ? [] : ","u8);
@@ -111,16 +123,17 @@ internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress prog
         return body.ToArray();
     }
 
-    private async Task<(GatewayAnswer Answer, ImportAnswer? Result)> SendAsync(List<FileRow> rows, CancellationToken cancellation)
+    private async Task<(GatewayAnswer Answer, ImportAnswer? Result)> SendAsync(
+        List<FileRow> rows, string key, bool replaces, CancellationToken cancellation)
     {
-        var (options, body, begun) = (_progress.Options, Pack(rows), Stopwatch.StartNew());
+        var (options, body, begun) = (_progress.Options, Pack(rows, replaces), Stopwatch.StartNew());
         while (true)
         {
-            var request = GatewayRequest.Post(RowFormat.GetRoute(options.Service, "rows"), null, _progress.NextKey) with { Json = body };
+            var request = GatewayRequest.Post(RowFormat.GetRoute(options.Service, "rows"), null, key) with { Json = body };
             var (answer, result) = await Gateway.AskAsync<ImportAnswer>(screen, options.Url, request, cancellation);
 
             // A group keeps its refusal for the key: after a restore, or for another build. Then only a new key can go on.
-            if (answer.Status is HttpStatusCode.Conflict or HttpStatusCode.NotFound or HttpStatusCode.UnprocessableEntity)
+            if (answer.Status is HttpStatusCode.Conflict or HttpStatusCode.NotFound)
             {
                 Advance(_progress);
             }

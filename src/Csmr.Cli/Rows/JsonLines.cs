@@ -9,19 +9,19 @@ internal static class JsonLines
 {
     private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false, MaxDepth = 48 };
 
-    public static IEnumerable<FileRow> Read(RowFile file, string? keyMember)
+    public static IEnumerable<FileRow> Read(RowFile file, ImportOptions options)
     {
         using var text = file.Open();
         for (var number = 1L; text.ReadLine() is { } line; number++)
         {
             if (!string.IsNullOrWhiteSpace(line))
             {
-                yield return Read(number, line.TrimStart('\ufeff'), keyMember ?? RowFormat.KeyColumn);
+                yield return Read(number, line.TrimStart('\ufeff'), options.KeyColumn ?? RowFormat.KeyColumn, options.SkippedColumns);
             }
         }
     }
 
-    private static FileRow Read(long number, string line, string keyMember)
+    private static FileRow Read(long number, string line, string keyMember, string? skipped)
     {
         try
         {
@@ -29,7 +29,7 @@ internal static class JsonLines
             var row = document.RootElement;
             return row.ValueKind == JsonValueKind.Object && row.TryGetProperty(keyMember, out var key)
                 && key.ValueKind is JsonValueKind.String or JsonValueKind.Number
-                ? new FileRow(number, Write(row, keyMember, key.ToString()))
+                ? new FileRow(number, Write(row, keyMember, key.ToString(), skipped))
                 : new FileRow(number, null, $"The line must be an object with a text in '{keyMember}'. --key-column names another member.");
         }
         catch (Exception cause) when (cause is JsonException or InvalidOperationException or FormatException)
@@ -40,15 +40,17 @@ internal static class JsonLines
         }
     }
 
-    private static bool IsOfExport(JsonProperty member) => member.NameEquals(RowFormat.KeyColumn)
+    private static bool IsOfExport(JsonElement row, JsonProperty member) => member.NameEquals(RowFormat.KeyColumn)
         || member.NameEquals(RowFormat.ValueColumn)
+        || (member.NameEquals("notes") && row.TryGetProperty("migration", out _))
         || ((member.NameEquals("migration") || member.NameEquals(RowFormat.TtlColumn))
             && member.Value.ValueKind == JsonValueKind.Number && member.Value.TryGetInt32(out _));
 
-    private static byte[] Write(JsonElement row, string keyMember, string key)
+    private static byte[] Write(JsonElement row, string keyMember, string key, string? skipped)
     {
-        var isWrapped = keyMember == RowFormat.KeyColumn && row.TryGetProperty(RowFormat.ValueColumn, out _) && row.EnumerateObject()
-            .All(IsOfExport);
+        var isWrapped = keyMember == RowFormat.KeyColumn && row.TryGetProperty(RowFormat.ValueColumn, out _)
+            && row.EnumerateObject().All(member => IsOfExport(row, member));
+        var others = row.EnumerateObject().Where(member => !member.NameEquals(keyMember));
         var bytes = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(bytes))
         {
@@ -56,23 +58,41 @@ internal static class JsonLines
             json.WriteString(RowFormat.KeyColumn, key);
             if (!isWrapped)
             {
-                json.WriteStartObject(RowFormat.ValueColumn);
+                WriteValue(json, others, skipped);
             }
 
-            foreach (var member in row.EnumerateObject().Where(member => !member.NameEquals(keyMember)))
+            foreach (var member in isWrapped ? others : [])
             {
-                json.WritePropertyName(member.Name);
-                json.WriteRawValue(JsonMarshal.GetRawUtf8Value(member.Value), skipInputValidation: true);
-            }
-
-            if (!isWrapped)
-            {
-                json.WriteEndObject();
+                if (member.NameEquals(RowFormat.ValueColumn) && member.Value.ValueKind == JsonValueKind.Object)
+                {
+                    WriteValue(json, member.Value.EnumerateObject(), skipped);
+                }
+                else
+                {
+                    Write(json, member);
+                }
             }
 
             json.WriteEndObject();
         }
 
         return bytes.WrittenSpan.ToArray();
+    }
+
+    private static void WriteValue(Utf8JsonWriter json, IEnumerable<JsonProperty> members, string? skipped)
+    {
+        json.WriteStartObject(RowFormat.ValueColumn);
+        foreach (var member in members.Where(member => !RowFormat.IsSkipped(member.Name, skipped)))
+        {
+            Write(json, member);
+        }
+
+        json.WriteEndObject();
+    }
+
+    private static void Write(Utf8JsonWriter json, JsonProperty member)
+    {
+        json.WritePropertyName(member.Name);
+        json.WriteRawValue(JsonMarshal.GetRawUtf8Value(member.Value), skipInputValidation: true);
     }
 }

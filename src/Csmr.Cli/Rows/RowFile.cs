@@ -71,19 +71,27 @@ internal sealed class RowFile : IDisposable
         return new StreamReader(_stream, encoding, detectEncodingFromByteOrderMarks: true, 1 << 16, leaveOpen: true);
     }
 
-    // U+FFFF is no character, so only a byte that is no UTF-8 gives it.
-    private Encoding Detect()
+    /// <summary>Counts the characters of the file as UTF-8, and says whether any is not ASCII.</summary>
+    /// <param name="replacement">What stands for a byte that is no UTF-8.</param>
+    private (long Chars, bool HasWide) Measure(string replacement)
     {
-        var marking = Encoding.GetEncoding("utf-8", EncoderFallback.ReplacementFallback, new DecoderReplacementFallback("\uffff"));
+        var utf8 = Encoding.GetEncoding("utf-8", EncoderFallback.ReplacementFallback, new DecoderReplacementFallback(replacement));
         _stream.Position = 0;
-        using var reader = new StreamReader(_stream, marking, detectEncodingFromByteOrderMarks: false, 1 << 16, leaveOpen: true);
-        var (buffer, hasGood, hasBad) = (new char[1 << 16], false, false);
+        using var reader = new StreamReader(_stream, utf8, detectEncodingFromByteOrderMarks: false, 1 << 16, leaveOpen: true);
+        var (buffer, chars, hasWide) = (new char[1 << 16], 0L, false);
         while (reader.Read(buffer) is > 0 and var count)
         {
-            hasBad |= buffer.AsSpan(0, count).Contains('\uffff');
-            hasGood |= buffer.AsSpan(0, count).ContainsAnyInRange('\u0080', '\ufffe');
+            chars += count;
+            hasWide |= !Ascii.IsValid(buffer.AsSpan(0, count));
         }
 
+        return (chars, hasWide);
+    }
+
+    private Encoding Detect()
+    {
+        var (good, hasGood) = Measure(replacement: "");
+        var hasBad = Measure(replacement: "?").Chars > good;
         _stream.Position = 0;
         if (!hasBad || (_stream.ReadByte(), _stream.ReadByte()) is (0xff, 0xfe) or (0xfe, 0xff))
         {

@@ -9,6 +9,10 @@ internal static class RowFormat
     public const string ValueColumn = "value";
     public const string MigrationColumn = "$migration";
     public const string TtlColumn = "ttlSeconds";
+    public const string NotesColumn = "$notes";
+
+    /// <summary>It names the empty cells of a row that are no nulls: the stored state lacks these members.</summary>
+    public const string MissingColumn = "$missing";
 
     /// <summary>It stands before the name of a member that one of the other columns has.</summary>
     public const string MemberPrefix = "value.";
@@ -22,12 +26,23 @@ internal static class RowFormat
     public static bool IsCsv(string? format, string file) =>
         format is null ? Path.GetExtension(file).ToUpperInvariant() is ".CSV" or ".TSV" : format == "csv";
 
+    public static string GetDelimiter(string file) => Path.GetExtension(file).ToUpperInvariant() is ".TSV" ? "\t" : ",";
+
+    // "Placed At" and "placed_at" both mean placedAt.
+    public static bool AreAlike(string? one, string other) =>
+        Simplify(one ?? "").Equals(Simplify(other), StringComparison.OrdinalIgnoreCase);
+
+    public static bool IsSkipped(string name, string? skipped) => skipped?.Split(',').Any(one => AreAlike(one, name)) == true;
+
     public static string GetRoute(string service, string end) => $"/v1/cluster/services/{Uri.EscapeDataString(service)}/{end}";
 
     /// <summary>A spreadsheet would run a text such as <c>=1+1</c>. It shows one with an apostrophe in front.</summary>
     public static string Protect(string text) => IsFormula(text) ? $"'{text}" : text;
 
     public static string Unprotect(string cell) => cell is ['\'', ..] && IsFormula(cell) ? cell[1..] : cell;
+
+    private static string Simplify(string name) =>
+        string.Concat(name.Where(static one => !char.IsWhiteSpace(one) && one is not ('_' or '-' or '\ufeff')));
 
     // Apostrophes in front count too, so each text comes back as it was.
     private static bool IsFormula(string text) => text.AsSpan().TrimStart('\'').TrimStart(' ') is

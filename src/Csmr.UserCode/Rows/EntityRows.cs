@@ -1,12 +1,9 @@
 using System.Reflection;
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using Csmr.Messages;
 using Csmr.Rows;
 using Csmr.States;
-using Csmr.UserCode.Builds;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Json;
 using Csmr.UserCode.Migrations;
@@ -43,9 +40,13 @@ internal sealed class EntityRows(EntityType type)
         foreach (var item in items.Where(static item => item.Key is not null && !OutboxCodec.IsMessage(item)))
         {
             store.Take(item);
-            var json = store.Find(item.Key!)!.Value.Json.ToArray();
+            var (json, notes) = store.Find(item.Key!)!.Value;
             store.Forget(item.Key!);
-            yield return new Row(item.Key!, StateMarks.Remove(json).ToArray()) { Migration = StateMarks.ReadMigration(json) };
+            yield return new Row(item.Key!, StateMarks.Remove(json.Span).ToArray())
+            {
+                Migration = StateMarks.ReadMigration(json.Span),
+                Notes = notes,
+            };
         }
     }
 
@@ -55,11 +56,13 @@ internal sealed class EntityRows(EntityType type)
         update = null;
         var passed = row.Migration ?? type.Migrations.Last;
         var json = StateMarks.Remove(row.Json.Span).ToArray();
-        var stored = new EntityBytes(passed > 0 && json is [(byte)'{', ..] ? StateMarks.Add(json, passed) : json, default);
+        var stored = new EntityBytes(passed > 0 && json is [(byte)'{', ..] ? StateMarks.Add(json, passed) : json, row.Notes);
         var run = new MigrationRun(type, row.Key, stored, isStrict: true, Levels.Newest);
         try
         {
-            if ((FindFlaw(row, passed) ?? (run.Compute(steps: null) ?? type.RefuseSize(row.Key, null, run.Result, []))?.Message) is { } flaw)
+            var flaw = RowRules.FindFlaw(type, row, passed)
+                ?? (run.Compute(steps: null) ?? type.RefuseSize(row.Key, null, run.Result, []))?.Message;
+            if (flaw is not null)
             {
                 return flaw;
             }
@@ -119,38 +122,5 @@ internal sealed class EntityRows(EntityType type)
             TypeCode.Single or TypeCode.Double or TypeCode.Decimal => "number",
             _ => type == typeof(byte[]) || type == typeof(Uri) || type == typeof(Version) ? "text" : "json",
         };
-    }
-
-    // An exported row may have members that its class has removed. In a row that a person has written, they are mistakes.
-    private string? FindFlaw(Row row, int passed)
-    {
-        var value = row.Value;
-        if (type.Exact.Types.Of(type.Class).Json.Kind != JsonTypeInfoKind.Object || passed != type.Migrations.Last)
-        {
-            return value.ValueKind == JsonValueKind.Object || passed == type.Migrations.Last ? null : "The value must be an object.";
-        }
-
-        if (value.ValueKind != JsonValueKind.Object || row.TtlSeconds is not null)
-        {
-            return "The value must be an object with the members of the class, and an entity has no 'ttlSeconds'.";
-        }
-
-        foreach (var member in row.Migration is null ? value.EnumerateObject() : Enumerable.Empty<JsonProperty>())
-        {
-            if (Array.Find(Columns, one => one.Before is null && member.NameEquals(one.Name)) is not { } column)
-            {
-                var names = string.Join(", ", Columns.Where(static one => one.Before is null).Select(static one => one.Name));
-                return $"{type.Class.Name} has no member '{member.Name}'. It has: {names}.";
-            }
-
-            if (member.Value.ValueKind == JsonValueKind.Null && !column.IsNullable)
-            {
-                return $"'{member.Name}' of {type.Class.Name} cannot be null. Leave it out for the value of its initializer.";
-            }
-        }
-
-        return Renames.Find(value, type.Class, type.Exact.Types) is { } rename
-            ? $"A member seems misspelt or renamed. {rename}"
-            : null;
     }
 }

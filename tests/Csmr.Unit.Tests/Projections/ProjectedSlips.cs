@@ -10,12 +10,13 @@ using Microsoft.Extensions.Hosting;
 
 namespace Csmr.Unit.Tests.Projections;
 
-internal sealed record SlipRow(string Id, string Owner, int Length);
+internal sealed record SlipRow(string Id, string Owner, int Length, string? Mail = null);
 
 internal sealed class SlipTables(DbContextOptions<SlipTables> options) : DbContext(options)
 {
-    protected override void OnModelCreating(ModelBuilder modelBuilder) =>
-        modelBuilder.AddCsmrProjection<SlipRow>().ToTable(static table => table.HasCheckConstraint("lucky", "Length <> 13"));
+    protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddCsmrProjection<SlipRow>()
+        .ToTable(static table => table.HasCheckConstraint("lucky", "Length <> 13"))
+        .HasIndex(static row => row.Mail).IsUnique();
 }
 
 /// <summary>Programs that project the slips of a cluster in memory into one SQLite file.</summary>

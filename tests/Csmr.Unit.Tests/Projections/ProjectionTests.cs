@@ -77,7 +77,7 @@ public sealed class ProjectionTests : IAsyncLifetime
         await OpenAsync("a", 1);
         await OpenAsync("throws", 1);
         var first = await _place.StartAsync(toRow: static (key, slip) =>
-            key == "throws" ? throw new FormatException("no luck") : new SlipRow(key, slip.Owner, slip.Length));
+            key == "throws" ? throw new TimeoutException("no luck") : new SlipRow(key, slip.Owner, slip.Length));
         await _place.WaitForAsync("a=1");
 
         await OpenAsync("a", 13);
@@ -110,17 +110,71 @@ public sealed class ProjectionTests : IAsyncLifetime
     [Fact]
     public async Task Writer_ThatHasMissedAWriteOfAnotherOne_ChangesNothing()
     {
-        var scopes = _place.Create().GetRequiredService<IServiceScopeFactory>();
-        var table = new ProjectionTable<SlipRow>(
-            scopes, typeof(SlipTables), new ProjectionOptions { Name = "slips" }, static (key, length) =>
-                new SlipRow(key, "", (int)length));
-        table.DescribeColumns();
+        var table = CreateTable(static (key, length) => new SlipRow(key, "", (int)length));
         var state = await table.ReadStateAsync(Cancellation);
 
         Assert.NotNull(await table.WriteAsync(new RowChanges(state) { Entities = { ["a"] = static () => 2 } }, Cancellation));
         Assert.Null(await table.WriteAsync(new RowChanges(state) { Entities = { ["a"] = static () => 1 } }, Cancellation));
 
         Assert.Equal("a=2", await _place.ReadAsync());
+    }
+
+    [Fact]
+    public async Task Rows_ThatSwapAUniqueValue_AreWritten_AlsoBesideABadOne()
+    {
+        var table = CreateTable(static (key, length) => new SlipRow(key, "", (int)length, Mail: $"{length}"));
+        var state = await table.ReadStateAsync(Cancellation);
+        state = await table.WriteAsync(
+            new RowChanges(state) { Entities = { ["a"] = static () => 1, ["b"] = static () => 2 } }, Cancellation);
+
+        var swap = new RowChanges(state!) { Entities = { ["a"] = static () => 2, ["bad"] = static () => 13, ["b"] = static () => 1 } };
+        state = await table.WriteAsync(swap, Cancellation);
+
+        Assert.Equal("a=2 b=1", await _place.ReadAsync());
+        Assert.Equal(["bad"], RowChanges.ReadFailures(state!).Keys);
+    }
+
+    [Fact]
+    public async Task Row_OfACopy_TakesThePlaceOfAnOlderOneWithItsUniqueValue()
+    {
+        var table = CreateTable(static (key, length) => new SlipRow(key, "", (int)length, Mail: $"{length}"));
+        var state = await table.ReadStateAsync(Cancellation);
+        state = await table.WriteAsync(
+            new RowChanges(state) { Entities = { ["x"] = static () => 1, ["y"] = static () => 2 } }, Cancellation);
+
+        var copy = new RowChanges(state!) { After = state! with { Round = 7 }, Entities = { ["restored"] = static () => 1 } };
+        await table.WriteAsync(copy, Cancellation);
+
+        Assert.Equal("restored=1 y=2", await _place.ReadAsync());
+    }
+
+    [Fact]
+    public async Task Rows_ThatFailInGreatNumber_HoldNoOtherBack_AndAMendedProgramWritesThemAll()
+    {
+        string[] keys = [.. Enumerable.Range(100, RowChanges.FailuresMax + 50).Select(static number => $"k{number}")];
+        foreach (var key in keys)
+        {
+            await OpenAsync(key, 1);
+        }
+
+        var first = await _place.StartAsync(toRow: static (key, slip) =>
+            slip.Length == 1 ? throw new FormatException("no luck") : new SlipRow(key, slip.Owner, slip.Length));
+        await OpenAsync("z", 2);
+        await _place.WaitForAsync("z=2");
+
+        await first.StopAsync(Cancellation);
+        await _place.StartAsync();
+
+        await _place.WaitForAsync($"{string.Join(' ', keys.Select(static key => $"{key}=1"))} z=2");
+        await WaitForFailuresAsync("");
+    }
+
+    private ProjectionTable<SlipRow> CreateTable(Func<string, object, SlipRow> toRow)
+    {
+        var scopes = _place.Create().GetRequiredService<IServiceScopeFactory>();
+        var table = new ProjectionTable<SlipRow>(scopes, typeof(SlipTables), new ProjectionOptions { Name = "slips" }, toRow);
+        table.DescribeColumns();
+        return table;
     }
 
     private Task OpenAsync(string key, int length) => _place.Slips.OpenAsync(key, "anna", length, cancellationToken: Cancellation);
@@ -134,7 +188,8 @@ public sealed class ProjectionTests : IAsyncLifetime
         {
             await using var db = _place.Open();
             var state = await db.Set<ProjectionState>().SingleAsync(Cancellation);
-            return string.Join(' ', RowChanges.ReadFailures(state).Keys.Order(StringComparer.Ordinal));
+            var failed = RowChanges.ReadFailures(state).Keys.Select(static key => key == RowChanges.FurtherKeys ? "…" : key);
+            return string.Join(' ', failed.Order(StringComparer.Ordinal));
         }
     }
 }

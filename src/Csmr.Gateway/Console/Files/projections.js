@@ -5,6 +5,9 @@ import { some } from './parts.js';
 
 const lateMs = 60_000;
 
+// A projection that waits for changes reports up to this lag.
+const idleMs = 15_000;
+
 function describeLag(lagMs) {
   const [seconds, minutes] = [Math.round(lagMs / 1000), Math.round(lagMs / 60_000)];
   return seconds < 120 ? `${seconds} s` : minutes < 120 ? `${minutes} min` : `${Math.round(minutes / 60)} h`;
@@ -20,10 +23,11 @@ export function nameProjectionTrouble(projections = []) {
 
 function showProjection({ name, lagMs, failedRows, problem, isSilent }) {
   const state = isSilent ? 'No program runs it.' : problem ?? '';
+  const lag = lagMs < idleMs ? 'It follows the changes.' : `${describeLag(lagMs)} behind.`;
   const failures = failedRows ? `${some(failedRows, 'row')} cannot be written. The table csmr_projections has the reasons.` : '';
-  return html`<li><span class="code">${showName(name)}</span> <span>${describeLag(lagMs)} behind. ${state} ${failures}</span></li>`;
+  return html`<li><span class="code">${showName(name)}</span> <span>${lag} ${state} ${failures}</span></li>`;
 }
 
 /** @param {any[]} [projections] from /v1/servers */
 export const showProjections = projections => !projections ? nothing : html`<section class="part"><header><h2>Projections</h2></header>
-  <ul class="panel troubled" aria-label="Projections">${projections.map(showProjection)}</ul></section>`;
+  <ul class="panel troubled ready" aria-label="Projections">${projections.map(showProjection)}</ul></section>`;

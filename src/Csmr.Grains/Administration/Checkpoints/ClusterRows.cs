@@ -15,8 +15,6 @@ namespace Csmr.Grains.Administration.Checkpoints;
 /// <inheritdoc cref="IClusterRows"/>
 internal sealed class ClusterRows(Plan plan, CheckpointService checkpoints, JobList jobs, CallRunner calls) : IClusterRows
 {
-    private const string Exists = "The key exists, and stays as it is. To overwrite it, import with --replace.";
-
     public ColumnsAnswer Describe(string service) => new(
         service, Find(service).Store.Columns?.Select(static one => new ListedColumn(one.Name, one.Kind, one.IsNullable, one.Before))
             .ToArray());
@@ -57,7 +55,7 @@ internal sealed class ClusterRows(Plan plan, CheckpointService checkpoints, JobL
         var (bad, good) = (new List<BadRow>(), new List<int>());
         foreach (var (at, row) in rows.Rows.Index())
         {
-            if (import.TryAdd(row?.Key, row?.Value ?? default, row?.Migration, row?.TtlSeconds) is { } reason)
+            if (import.TryAdd(row?.Key, row?.Value ?? default, row?.Migration, row?.TtlSeconds, row?.Notes) is { } reason)
             {
                 bad.Add(new BadRow(at, reason));
             }
@@ -76,7 +74,7 @@ internal sealed class ClusterRows(Plan plan, CheckpointService checkpoints, JobL
             }
 
             var stored = JsonElement.Parse(reply.Body).EnumerateObject().Select(static field => field.Value.GetBoolean());
-            bad.AddRange(good.Zip(stored).Where(static row => !row.Second).Select(static row => new BadRow(row.First, Exists)));
+            bad.AddRange(good.Zip(stored).Where(static row => !row.Second).Select(static row => new BadRow(row.First, BadRow.Exists)));
         }
 
         return (new ImportAnswer([.. bad.OrderBy(static row => row.Row)]), null);

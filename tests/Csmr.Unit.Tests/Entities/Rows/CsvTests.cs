@@ -22,7 +22,7 @@ public sealed class CsvTests : IDisposable
     private static readonly string[] Texts =
     [
         "", " ", "007", "12", "true", "null", "=1+1", "+49 30", "-x", "@a", "'=1", "''", "'", "a,b;c", "two\r\nlines", "5\" disk", "\"x\"",
-        "\tx", " =1", "[1]", "Zoë 😀", "a|b", "x ",
+        "\tx", " =1", "[1]", "Zoë 😀", "a|b", "x ", "a\uffffb",
     ];
 
     private readonly TemporaryDirectory _place = new();
@@ -54,6 +54,8 @@ public sealed class CsvTests : IDisposable
     [Theory]
     [InlineData("key,price\n\na,\"1,234\"", "3: '1,234' in column 'price' could be 1234 or 1.234. Say --decimal point or --decimal comma.")]
     [InlineData("key;price\na;1.234", "2: '1.234' in column 'price' could be 1234 or 1.234. Say --decimal point or --decimal comma.")]
+    [InlineData("key\tprice\na\t1.234", "2: '1.234' in column 'price' could be 1234 or 1.234.")]
+    [InlineData("key,count\na,12.000", "2: '12.000' in column 'count' could be 12000 or 12.000.")]
     [InlineData("key,price\na,12 €", "2: '12 €' in column 'price' is no number.")]
     [InlineData("key,count\na,1.5", "2: '1.5' in column 'count' is no integer.")]
     [InlineData("key,count\na,1.23457E+11", "2: '1.23457E+11' in column 'count' may have lost digits.")]
@@ -66,15 +68,17 @@ public sealed class CsvTests : IDisposable
 
     [Theory]
     [InlineData("key,nmae\na,x", "rows.csv:1: the entities have no member 'nmae'")]
+    [InlineData("key,nmae,$migration\na,x,1", "rows.csv:1: the entities have no member 'nmae'")]
     [InlineData("id,name\na,x", "has no header with the column 'key'")]
     [InlineData("key,name,Name\na,x,y", "rows.csv:1: two columns are named 'name'")]
     public void Header_ThatDoesNotFit_StopsTheImportBeforeItsFirstRow(string text, string problem) => Assert.Contains(
         problem, Assert.Throws<RowFileException>(() => Import(Encoding.UTF8.GetBytes(text), Columns)).Message, StringComparison.Ordinal);
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Export_OfAnyText_HasNoFormula_AndComesBackAsItWas(bool isOfEntities)
+    [InlineData(true, ",")]
+    [InlineData(true, "\t")]
+    [InlineData(false, ",")]
+    public void Export_OfAnyText_HasNoFormula_AndComesBackAsItWas(bool isOfEntities, string delimiter)
     {
         object[] rows = [.. Texts.Select((text, at) => isOfEntities
             ? new
@@ -90,13 +94,32 @@ public sealed class CsvTests : IDisposable
         using var input = new MemoryStream(Encoding.UTF8.GetBytes(string.Concat(ordered)));
         using var csv = new MemoryStream();
 
-        CsvExport.Write(input, csv, static _ => { });
+        CsvExport.Write(input, csv, delimiter, static _ => { });
 
         var imported = Import(csv.ToArray(), isOfEntities ? Columns : null);
         Assert.Equal(lines, imported.Select(static row => JsonElement.Parse(row)), JsonElement.DeepEquals);
         using var file = new RowFile(_place.Sub("rows.csv"), encoding: null);
-        var cells = CsvRecords.Read(file, ",").SelectMany(static record => record.Cells);
+        var cells = CsvRecords.Read(file, delimiter).SelectMany(static record => record.Cells);
         Assert.DoesNotContain(cells, static cell => cell?.TrimStart(' ') is ['=' or '+' or '-' or '@' or '\t', ..] and not "-1.234");
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("""{"key":" ","value":" "}""", false)]
+    [InlineData("""{"key":"a","value":{"name":"x"},"migration":1}|{"key":"b","value":{"name":"y","note":null},"migration":1}""", true)]
+    [InlineData("""{"key":"a","value":{"tags":[1]},"migration":1,"notes":{"tags":{"id":1}}}""", true)]
+    public void Export_WithWhatNoCellShows_ComesBackAsItWas(string rows, bool isOfEntities)
+    {
+        var lines = rows.Split('|', StringSplitOptions.RemoveEmptyEntries);
+        using var input = new MemoryStream(Encoding.UTF8.GetBytes(string.Concat(lines.Select(static line => $"{line}\n"))));
+        using var csv = new MemoryStream();
+
+        CsvExport.Write(input, csv, ",", static _ => { });
+
+        var imported = Import(csv.ToArray(), isOfEntities ? Columns : null);
+        Assert.Equal(lines.Select(Parse), imported.Select(Parse), JsonElement.DeepEquals);
+
+        static JsonElement Parse(string row) => JsonElement.Parse(row);
     }
 
     [Fact]

@@ -1,0 +1,66 @@
+using System.Text;
+using Csmr.Entities;
+using Csmr.Rows;
+using Csmr.UserCode.Entities;
+using Csmr.UserCode.States;
+
+namespace Csmr.Unit.Tests.Entities.Rows;
+
+/// <summary>What a class makes of an imported row.</summary>
+public sealed class EntityRowTests
+{
+    private static readonly EntityType Type = new(typeof(Kite));
+
+    internal enum Hue
+    {
+        Red,
+        DarkBlue,
+    }
+
+    [Theory]
+    [InlineData("""{"hue":"DarkBlue","span":1e30}""", null, null)]
+    [InlineData("""{"hue":77}""", 0, null)]
+    [InlineData("""{"hue":"77"}""", null, "'hue' of Kite must be one of these: Red, DarkBlue.")]
+    [InlineData("""{"hue":"red, darkBlue"}""", 0, "'hue' of Kite must be one of these: Red, DarkBlue.")]
+    [InlineData("""{"span":1e50}""", null, "'span' of Kite is too large.")]
+    [InlineData("""{"tail":null}""", null, "'tail' of Kite cannot be null. Leave it out for the value of its initializer.")]
+    [InlineData("""{"spann":1}""", 0,
+        "Kite has no member 'spann'. Rename it, or give it to --skip-columns. It has: hue, span, tail, spare.")]
+    public void Row_WithAValueThatTheClassWouldChange_IsRefused(string json, int? migration, string? expected)
+    {
+        var row = new Row("k", Encoding.UTF8.GetBytes(json)) { Migration = migration };
+
+        Assert.Equal(expected, Type.Rows.TryMakeUpdate(row, replaces: false, out _));
+    }
+
+    [Fact]
+    public void Row_OfAnExport_KeepsItsSharedObjects()
+    {
+        var (kite, states) = (new Kite(), new ExactState(typeof(Kite), trusted: []));
+        kite.Share();
+        var (json, notes) = states.Write(kite, mayLend: false, out _)!.Value;
+
+        Assert.Null(Type.Rows.TryMakeUpdate(new Row("k", json) { Migration = 0, Notes = notes }, replaces: false, out var update));
+
+        var copy = (Kite)states.Read(new(update!["state"].AsJson(), update["notes"].AsJson()), out _);
+        Assert.Same(copy.Tail, copy.Spare);
+    }
+
+    [Entity]
+    internal sealed class Kite
+    {
+        public Hue Hue { get; private set; }
+
+        public float Span { get; private set; }
+
+        public List<int> Tail { get; private set; } = [];
+
+        public List<int> Spare { get; private set; } = [];
+
+        public void Share()
+        {
+            (Hue, Span, Tail) = (Hue.Red, 1, [1]);
+            Spare = Tail;
+        }
+    }
+}
