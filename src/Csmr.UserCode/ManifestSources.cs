@@ -25,6 +25,14 @@ public static class ManifestSources
     public static ManifestSource FromFile(string path, Func<IEnumerable<Assembly>> program, Excuse? excuses = null) =>
         Create(path, ReadText, program, excuses);
 
+    /// <summary>Reads from the disk, with further assemblies. Each takes the place of one with its name that the manifest lists.</summary>
+    public static ManifestSource FromFile(string path, IReadOnlyList<string> assemblies) => Create(
+        path,
+        ReadText,
+        () => assemblies.Select(MachineAssemblies.Load),
+        excuses: null,
+        listed => assemblies.FirstOrDefault(given => Path.GetFileName(given) == Path.GetFileName(listed)) ?? listed);
+
     public static ManifestSource FromText(string name, string yaml, Func<IEnumerable<Assembly>> program, Excuse? excuses = null) =>
         Create(name, path => path == name ? yaml : null, program, excuses);
 
@@ -60,11 +68,13 @@ public static class ManifestSources
 
     private static bool IsNameOfWorkflows(string name) => name is WorkflowService or Receiver.Workflow;
 
-    private static ManifestSource Create(string path, Func<string, string?> read, Func<IEnumerable<Assembly>> program, Excuse? excuses) =>
+    private static ManifestSource Create(
+        string path, Func<string, string?> read, Func<IEnumerable<Assembly>> program, Excuse? excuses, Func<string, string>? find = null) =>
         new(path, read)
         {
-            AddAssembly = (catalog, assembly) => MachineAssemblies.Add(catalog, assembly, excuses),
-            FindMissing = static assembly => [.. AssemblyFiles.FindMissing(assembly, Open).Except(Libraries.ListOfAspNetCore())],
+            AddAssembly = (catalog, assembly) => MachineAssemblies.Add(catalog, find?.Invoke(assembly) ?? assembly, excuses),
+            FindMissing = assembly =>
+                [.. AssemblyFiles.FindMissing(find?.Invoke(assembly) ?? assembly, Open).Except(Libraries.ListOfAspNetCore())],
             FindMachine = name => MachineAssemblies.Find(program(), name, excuses) ?? (name == Receiver.Workflow ? LoadWorkflows() : null),
             ListClasses = catalog => ListClasses(catalog, program),
             FindDoubts = static machine => (machine as EntityType)?.Code.DescribeFindings() ?? [],

@@ -6,6 +6,9 @@ using System.Text.Json;
 
 namespace Csmr.States;
 
+/// <summary>Reads a stored member as the type of a migration's parameter.</summary>
+internal delegate object? MemberReader(string name, JsonElement value, Type type);
+
 /// <summary>A method with <c>[Migration]</c>.</summary>
 internal sealed record MigrationMethod(int Number, MethodInfo Method)
 {
@@ -79,7 +82,7 @@ internal sealed class MigrationMethods
     /// <param name="read">Reads a member that is not null.</param>
     /// <returns>The members that no migration takes, and the code that runs the migrations on their object.</returns>
     /// <exception cref="JsonException">The message says which parameter does not fit.</exception>
-    public (byte[] Others, Action<object> Run) Prepare(string key, ReadOnlySpan<byte> json, Func<JsonElement, Type, object?> read)
+    public (byte[] Others, Action<object> Run) Prepare(string key, ReadOnlySpan<byte> json, MemberReader read)
     {
         var open = After(StateMarks.ReadMigration(json));
         var state = JsonElement.Parse(StateMarks.Remove(json));
@@ -98,7 +101,7 @@ internal sealed class MigrationMethods
     private static int? FindNumber(MethodInfo method) =>
         MigrationMethod.FindArgument(method.CustomAttributes, "MigrationAttribute") as int?;
 
-    private static object?[] Bind(MigrationMethod migration, string key, JsonElement state, Func<JsonElement, Type, object?> read)
+    private static object?[] Bind(MigrationMethod migration, string key, JsonElement state, MemberReader read)
     {
         return Array.ConvertAll(migration.Parameters, one => one.Member is null ? key : Read(one.Parameter, one.Member, one.IsOptional));
 
@@ -113,7 +116,7 @@ internal sealed class MigrationMethods
 
             try
             {
-                return read(value, parameter.ParameterType);
+                return read(member, value, parameter.ParameterType);
             }
             catch (JsonException)
             {

@@ -31,9 +31,10 @@ internal static class EraseCommand
             return await JobFollower.FollowAsync(screen, gateway, request, cancellation, _ =>
             {
                 screen.Print(copies.Count == 0
-                    ? "The cluster has no older copy."
+                    ? "The cluster has no older checkpoint, backup, job, workflow or failed message."
                     : "These are older than the deletion, and may still have the data:");
                 copies.ForEach(copy => screen.Print($"  {copy}"));
+                screen.Print("Later calls and messages that still wait keep their arguments.");
                 return Task.CompletedTask;
             });
         });

@@ -16,12 +16,12 @@ internal static class ManifestFiles
     /// <param name="program">The files of a program that runs the server, whose machines need no entry under <c>assemblies</c>.</param>
     /// <returns>The plan and the findings.</returns>
     public static CompilationResult Compile(string path, string[]? program = null) => ManifestCompiler.Compile(
-        ManifestSources.FromFile(path.Replace('\\', '/'), () => program?.Select(MachineAssemblies.Load) ?? []), ShippedMachines.Catalog);
+        ManifestSources.FromFile(path.Replace('\\', '/'), program ?? []), ShippedMachines.Catalog);
 
     /// <summary>Creates the option for the assemblies of a program.</summary>
     public static Option<string[]> AssemblyOption() => new("--assembly")
     {
-        Description = "An assembly with entities that the manifest does not list, such as your own server. You can repeat it.",
+        Description = "An assembly with entities that the manifest does not list, or another build of one. You can repeat it.",
         HelpName = "FILE",
     };
 

@@ -77,7 +77,7 @@ internal sealed class EntityFormat
     private object Migrate(string key, byte[] json)
     {
         NewFields.Reset();
-        var (others, run) = _migrations.Prepare(key, json, (member, type) => member.Deserialize(type, _reading));
+        var (others, run) = _migrations.Prepare(key, json, (_, member, type) => member.Deserialize(type, _reading));
         var entity = ReadFields(others);
         run(entity);
         return entity;

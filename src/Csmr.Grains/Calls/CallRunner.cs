@@ -75,6 +75,9 @@ internal sealed class CallRunner : IInvoker, IServiceReader
 
     public KnownProjections Projections => _changes.Projections;
 
+    /// <inheritdoc cref="GroupFeed.Erase"/>
+    public void EraseChanges() => _changes.EraseCopies();
+
     public ValueTask<InvocationReply> InvokeAsync(
         InvocationRequest request, string? caller = null, CancellationToken cancellationToken = default) =>
         request.Operation == ChangeRequest.OperationName

@@ -28,6 +28,34 @@ public sealed class ChangeHistory(int bytesMax = 16 << 20)
         (_bytes, _start, End) = (0, position, position);
     }
 
+    /// <summary>Forgets the changes up to a slot. A follower that lacks one of them begins again.</summary>
+    public void EraseUpTo(long slot)
+    {
+        while (_blocks is [var first, ..] && ReadFirst(first).Slot <= slot)
+        {
+            var reader = new WireReader(first.Bytes.AsMemory(0, first.Length));
+            var rest = reader.Remaining;
+            while (reader.Remaining > 0 && ChangePosition.Read(ref reader) is var position && position.Slot <= slot)
+            {
+                ChangeCodec.Read(ref reader);
+                (_start, rest) = (position, reader.Remaining);
+            }
+
+            _blocks.RemoveAt(0);
+            _bytes += rest - first.Bytes.Length;
+            if (rest > 0)
+            {
+                _blocks.Insert(0, new Block(first.Bytes[(first.Length - rest)..first.Length]) { Length = rest, Last = first.Last });
+            }
+        }
+
+        static ChangePosition ReadFirst(Block block)
+        {
+            var reader = new WireReader(block.Bytes);
+            return ChangePosition.Read(ref reader);
+        }
+    }
+
     /// <summary>Takes the changes among the writes that have become final in an entry.</summary>
     public void AddEntry(long slot, long timeMs, List<StateWrite> writes)
     {

@@ -325,11 +325,11 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     }
 
     public bool IsAtEveryReplica(Exception exception) =>
-        exception is not (InvariantBrokenException or OutOfMemoryException or MissingBuildException) && !IsMissingAssembly(exception);
+        !LocalFailures.IsOfProcess(exception) && exception is not MissingBuildException && !IsMissingAssembly(exception);
 
     /// <summary>Whether an exception may occur at this replica alone, because it lacks an assembly that others have.</summary>
     private bool IsMissingAssembly(Exception exception) =>
-        factory.Level >= Levels.StopsWithoutAssembly && exception is FileNotFoundException { FileName: not null } or FileLoadException or TypeLoadException or BadImageFormatException or MissingMemberException;
+        factory.Level >= Levels.StopsWithoutAssembly && LocalFailures.IsOfAssembly(exception);
 
     private static bool IsGroupOperation(Invocation invocation) => invocation.Operation.Name[0] == '$';
 

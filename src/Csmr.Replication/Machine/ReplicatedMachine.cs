@@ -186,7 +186,12 @@ public sealed class ReplicatedMachine
             replies?.Add(_writer.ToArray());
         }
 
-        _sessions.EraseUpTo(_executor.TakeErased());
+        if (_executor.TakeErased() is var erased && erased != Slot.None)
+        {
+            _sessions.EraseUpTo(erased);
+            Writes.Changes?.EraseUpTo(erased.Number);
+        }
+
         Writes.EndEntry(slot, TimeMs);
     }
 

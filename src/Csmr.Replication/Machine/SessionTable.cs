@@ -168,11 +168,6 @@ internal sealed class SessionTable(SessionLimits limits)
     /// <summary>ER1: replaces the answers up to a slot that may have data. Their requests stay known, so none is executed again.</summary>
     public void EraseUpTo(Slot last)
     {
-        if (last == Slot.None)
-        {
-            return;
-        }
-
         foreach (var (id, single) in _singles.Capture().InOrder())
         {
             if (single.ToSession(_owner).Results.All().First().Value.Erase(last) is { } erased)

@@ -23,7 +23,7 @@ internal static partial class ComputedCode
     private static IEnumerable<string> Describe(EntityType type, IndexSource member) =>
         type.Code.Check.From(IndexSource.Find(type.Code.Written, member.WrittenName)!.Getter!).SelectMany(Describe);
 
-    // Each build numbers its members anew, so they count by their names. So does the compiler with the lambdas of a class.
+    // Each build numbers its members anew, so they count by their signatures. So does the compiler with the lambdas of a class.
     private static IEnumerable<string> Describe(MethodFacts facts)
     {
         var bytes = facts.Method.GetMethodBody()?.GetILAsByteArray() ?? [];
@@ -31,7 +31,7 @@ internal static partial class ComputedCode
         return facts.Code.Zip(ends, (one, end) => one.Operand switch
         {
             null => Convert.ToHexString(bytes.AsSpan(one.Offset..end)),
-            MemberInfo member => $"{one.Code} {LambdaNumbers().Replace($"{member.DeclaringType?.Name} {member.Name}", "")}",
+            MemberInfo member => $"{one.Code} {LambdaNumbers().Replace($"{member.DeclaringType} {member}", "")}",
             var text => $"{one.Code} {text}",
         });
     }

@@ -18,7 +18,8 @@ internal static class MigrationRules
             $"{pair.Second.Title} follows migration {pair.First.Number}, so give it the number {pair.First.Number + 1}.");
         var ofMembers = all.SelectMany(static one => one.Taken).CountBy(static name => name).Where(static name => name.Value > 1)
             .Select(name => $"Two migrations of {type.Class.Name} take '{name.Key}'. When all entities have passed the first, delete it.");
-        return [.. ofMethods.OfType<string>(), .. ofNumbers, .. ofMembers];
+        string[] ofForms = [.. ofMethods.OfType<string>(), .. ofNumbers, .. ofMembers];
+        return ofForms.Length > 0 || all.Length == 0 ? ofForms : new MigrationLosses(type).List();
     }
 
     /// <summary>
@@ -30,18 +31,16 @@ internal static class MigrationRules
         .Select(static migration => migration.Number)
         .DefaultIfEmpty().Max();
 
-    private static bool MayChange(MigrationMethod migration, List<MethodFacts> reached, IndexSource member)
+    /// <summary>Whether some code may change a field. If it gets a list or an object, it may change its content.</summary>
+    public static bool MayChange(List<MethodFacts> reached, FieldInfo stored)
     {
-        if (member.Field is not { } indexed || migration.Taken.Contains(member.StoredName) || reached.Exists(static one => one.Reflects))
-        {
-            return true;
-        }
-
-        // Code that gets a list or an object may change its content.
-        var isValue = indexed.FieldType == typeof(string) || (indexed.FieldType.IsValueType && !indexed.FieldType.IsGenericType);
-        return reached.SelectMany(static facts => facts.Code)
-            .Any(one => one.Operand is FieldInfo field && field.Name == indexed.Name && (!isValue || one.Is("stfld", "ldflda")));
+        var isValue = stored.FieldType == typeof(string) || (stored.FieldType.IsValueType && !stored.FieldType.IsGenericType);
+        return reached.Exists(static one => one.Reflects) || reached.SelectMany(static facts => facts.Code)
+            .Any(one => one.Operand is FieldInfo field && field.Name == stored.Name && (!isValue || one.Is("stfld", "ldflda")));
     }
+
+    private static bool MayChange(MigrationMethod migration, List<MethodFacts> reached, IndexSource member) =>
+        member.Field is not { } indexed || migration.Taken.Contains(member.StoredName) || MayChange(reached, indexed);
 
     private static string? FindFlaw(MigrationMethod migration, EntityType type)
     {

@@ -39,10 +39,22 @@ internal sealed class MigrationRun(EntityType type, string key, EntityBytes stor
         }
 
         var run = new MigrationRun(type, key, stored, isStrict, level);
-        var failure = run.Compute(steps);
-        state = failure is null ? run.Result : state;
-        return failure is null ? null : Outcome.Fault(Code, $"The entity cannot be migrated. {failure.Message}");
+        string? reason;
+        try
+        {
+            reason = run.Compute(steps)?.Message;
+        }
+        catch (Exception cause) when (!LocalFailures.IsOfProcess(cause) && !LocalFailures.IsOfAssembly(cause))
+        {
+            reason = Describe(cause);
+        }
+
+        state = reason is null ? run.Result : state;
+        return reason is null ? null : Outcome.Fault(Code, $"The entity cannot be migrated. {reason}");
     }
+
+    /// <summary>The step in the background logs the exception, once for each key.</summary>
+    public static string Describe(Exception thrown) => $"It throws {thrown.GetType().Name}. The server's log has the line.";
 
     /// <summary>Reads the state, runs the migrations that it needs, and writes it. Returns null, or why that has failed.</summary>
     public Outcome? Compute(StrongBox<long>? steps) => Run(steps) ?? type.RefuseSize(key, stored, Result, laterCalls: []);
@@ -55,8 +67,11 @@ internal sealed class MigrationRun(EntityType type, string key, EntityBytes stor
         lent = null;
         try
         {
-            (var others, _migrate) = type.Migrations.Prepare(key, stored.Json.Span, type.Exact.ReadPart);
+            var ofParameters = new List<StaticInstance>();
+            (var others, _migrate) = type.Migrations.Prepare(
+                key, stored.Json.Span, (name, json, wanted) => type.Exact.ReadMember(stored.Notes.Span, name, json, wanted, ofParameters));
             _entity = type.Exact.Read(stored with { Json = others }, out lent);
+            lent = ofParameters.Count == 0 ? lent : [.. lent ?? [], .. ofParameters];
             return null;
         }
         catch (JsonException flaw)

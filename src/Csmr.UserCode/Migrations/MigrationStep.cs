@@ -34,7 +34,7 @@ internal readonly struct MigrationStep(EntityType type, EntityStore store, Migra
         }
         catch (Exception cause)
         {
-            progress.NoteFailure(key, $"It throws {cause.GetType().Name}. The server's log has the line.");
+            progress.NoteFailure(key, MigrationRun.Describe(cause));
             throw;
         }
         finally

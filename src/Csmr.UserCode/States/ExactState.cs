@@ -1,7 +1,6 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Reflection;
-using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
@@ -78,9 +77,20 @@ internal sealed class ExactState
         return entity;
     }
 
-    /// <summary>Reads a stored member as another type than the class has.</summary>
+    /// <summary>Reads a stored member that the class may lack, or have with another type.</summary>
+    /// <param name="notes">Those of the whole state.</param>
+    /// <param name="name">The member's stored name.</param>
+    /// <param name="json">Its value.</param>
+    /// <param name="type">The type to read.</param>
+    /// <param name="lent">Gets its static objects that a method could change.</param>
     /// <exception cref="JsonException">It does not fit.</exception>
-    public object ReadPart(JsonElement json, Type type) => new StateReader(this, notes: null).Read(JsonMarshal.GetRawUtf8Value(json), type);
+    public object? ReadMember(ReadOnlySpan<byte> notes, string name, JsonElement json, Type type, List<StaticInstance> lent)
+    {
+        var reader = new StateReader(this, StateNotes.Read(notes));
+        var value = reader.ReadMember(name, json, type);
+        lent.AddRange(reader.Lent ?? []);
+        return value;
+    }
 
     /// <summary>Undoes what a method has done to static objects of its state. Returns null if it has changed none.</summary>
     public ValueLoss? Repair(List<StaticInstance> lent) =>

@@ -23,13 +23,20 @@ internal sealed class Place
     public int Depth { get; }
 
     /// <summary>The stored names and the positions of items, such as <c>.lines[3].tags</c>. Other builds find the place by it.</summary>
-    public string Path => field ??= _owner is null ? ""
-        : _member is null ? string.Create(CultureInfo.InvariantCulture, $"{_owner.Path}[{_position}]")
-        : $"{_owner.Path}.{_member.Name}";
+    public string Path
+    {
+        get => field ??= _owner is null ? ""
+            : _member is null ? string.Create(CultureInfo.InvariantCulture, $"{_owner.Path}[{_position}]")
+            : $"{_owner.Path}.{_member.Name}";
+        private init;
+    }
 
     /// <summary>The nearest member of the user's classes, as its author wrote it; null for the entity itself.</summary>
     public string? Name =>
         _member is { Field: var own } && !ValueComparison.IsOfDotNet(own.DeclaringType!) ? ValueLoss.Name(own) : _owner?.Name;
+
+    /// <summary>A member of the entity that has no field in this build.</summary>
+    public static Place OfFormerMember(string name) => new(Root, null, 0) { Path = $".{name}" };
 
     public Place Member(StoredMember member) => new(this, member, 0);
 

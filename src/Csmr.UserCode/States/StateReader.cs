@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
@@ -41,13 +42,30 @@ internal sealed class StateReader(ExactState state, Dictionary<string, Note>? no
         try
         {
             var value = JsonSerializer.Deserialize(json, state.Reading.GetTypeInfo(type)) ?? throw new JsonException("It is null.");
+            FillLate();
+            return value;
+        }
+        finally
+        {
+            _current = null;
+        }
+    }
 
-            // The comparer of a set may look into a dictionary.
-            foreach (var filling in _late?.OrderBy(static one => one.Items.KeyType is null) ?? Enumerable.Empty<Filling>())
-            {
-                Require(filling.Items.Fill(filling.Collection, filling.Values), filling.Place);
-            }
+    /// <summary>Makes a new object of one member of the state, with the notes of its place.</summary>
+    /// <exception cref="JsonException">The type cannot take it.</exception>
+    public object? ReadMember(string name, JsonElement json, Type type)
+    {
+        if (state.Types.Of(type).IsPlain)
+        {
+            return Read(JsonMarshal.GetRawUtf8Value(json), type);
+        }
 
+        NewFields.Reset();
+        _current = this;
+        try
+        {
+            var value = ReadValue(type, json, Place.OfFormerMember(name), first: null, isOwn: false);
+            FillLate();
             return value;
         }
         finally
@@ -63,6 +81,15 @@ internal sealed class StateReader(ExactState state, Dictionary<string, Note>? no
         if (!hasAllItems)
         {
             throw new UnreadableException(place, "", LossKind.Items);
+        }
+    }
+
+    // The comparer of a set may look into a dictionary.
+    private void FillLate()
+    {
+        foreach (var filling in _late?.OrderBy(static one => one.Items.KeyType is null) ?? Enumerable.Empty<Filling>())
+        {
+            Require(filling.Items.Fill(filling.Collection, filling.Values), filling.Place);
         }
     }
 

@@ -1,4 +1,6 @@
 using System.Text;
+using Csmr.Changes;
+using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Services;
@@ -30,10 +32,30 @@ public sealed class ErasedAnswerTests
         Assert.Equal(CommandReplyKind.Replayed, Call(2, "get", Value.Of("k")));
     }
 
+    [Fact]
+    public void Changes_UpToTheErasure_AreGone_AndAFollowerBehindThemGoesOn()
+    {
+        var changes = _store.Writes.Changes!;
+        var start = changes.End;
+        Call(1, "put", Value.Of("k"), Secret);
+        Call(2, "delete", Value.Of("k"));
+        var deleted = changes.End;
+        Call(3, "put", Value.Of("later"), Value.OfJson([.. "1"u8]));
+
+        Call(4, TransferOperations.Erase, Value.Of(deleted.Slot));
+
+        var (early, late) = (Follow(start), Follow(deleted));
+        Assert.Equal((ChangeKind.Lost, 0), (early.Reset, early.Changes.Count));
+        Assert.Equal(["later"], late.Changes.Select(static one => one.Change.Key));
+
+        ChangePage Follow(ChangePosition after) => changes.Read(new ChangeQuery(after, "", MissingFrom: null, Limit: 10), static _ => []);
+    }
+
     private static ReplicatedMachine MakeStore()
     {
         var type = ShippedMachines.Catalog.Find("kv")!;
         var store = new ReplicatedMachine(type, MachineSettings.Defaults(type.Definition));
+        store.Writes.Changes = new ChangeHistory();
         var raised = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(Levels.ErasesData, MachineDefinition.FirstVersion);
         store.Apply(store.AppliedUpTo.Next, Entry.Read(Entry.Pack(1_000, raised)), null);
         return store;

@@ -131,7 +131,7 @@ internal sealed class CheckpointKeeper(
             var content = question.About switch
             {
                 KeeperSubject.Backups => KeeperAnswer.Pack([await backups.ListAsync()]),
-                KeeperSubject.Erase => KeeperAnswer.Pack([await LocalErasure.RunAsync(local, question.Into ?? [], question.Offset)]),
+                KeeperSubject.Erase => KeeperAnswer.Pack([await LocalErasure.RunAsync(calls, local, question.Into ?? [], question.Offset)]),
                 _ => Do(question),
             };
             return new KeeperAnswer(own.Store is not null, content);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Csmr.Grains.Calls;
 using Csmr.Grains.Replicas;
 
 namespace Csmr.Grains.Administration.Erasing;
@@ -18,11 +19,17 @@ internal static class LocalErasure
         slots.ToDictionary(static one => one.Key.Name, static one => one.Value.Number.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Begins it, or looks at it.</summary>
+    /// <param name="calls">Has the server's copies of streams of changes.</param>
     /// <param name="local">Null at a server without replicas.</param>
     /// <param name="slots">For each group, the entry that has erased its answers.</param>
     /// <param name="segment">That of the first answer; 0 for the first question.</param>
-    public static async Task<ErasureState> RunAsync(LocalReplicas? local, Dictionary<string, string> slots, long segment)
+    public static async Task<ErasureState> RunAsync(CallRunner calls, LocalReplicas? local, Dictionary<string, string> slots, long segment)
     {
+        if (segment == 0)
+        {
+            calls.EraseChanges();
+        }
+
         if (local?.Groups.Select(group => local.GetJournal(group).Files).FirstOrDefault(static one => one is not null) is not { } files)
         {
             return new ErasureState(segment, Left: null, IsBusy: false);

@@ -28,6 +28,15 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
 
     public KnownProjections Projections { get; } = new(clock);
 
+    /// <inheritdoc cref="GroupFeed.Erase"/>
+    public void EraseCopies()
+    {
+        foreach (var feed in _feeds.Values)
+        {
+            feed.Erase();
+        }
+    }
+
     public async Task<InvocationReply> RunAsync(byte[] arguments, TimeSpan timeout, CancellationToken cancellationToken)
     {
         if (!ChangeRequest.TryRead(plan, arguments, out var request, out var problem)

@@ -38,6 +38,15 @@ internal sealed class GroupFeed(GroupId group, bool followsMoves, GroupClient gr
         }
     }
 
+    /// <summary>Forgets the copied changes. A client that lacks one of them asks the leader.</summary>
+    public void Erase()
+    {
+        lock (_lock)
+        {
+            _history?.Restart(_history.End);
+        }
+    }
+
     /// <summary>Begins to wait for a change under a prefix. Call it before reading, so that no change comes between.</summary>
     public PrefixWait BeginWait(string prefix)
     {

@@ -43,7 +43,8 @@ public sealed class MigrationTests
         var figures = Assert.Single(Store.Groups.Select(static group => group.Leader.MeasureMigration()).OfType<MigrationFigures>());
         Assert.Equal(new MigrationFigures(1, 1, 1, "bad", "It throws FormatException. The server's log has the line."), figures);
         Assert.Equal(1, Store.Execute("get", new { key = "good" }).Fields[0].AsLong());
-        Assert.Equal(OutcomeKind.Fault, Store.Execute("add", new { key = "bad", amount = 1 }).Kind);
+        var call = Store.Execute("add", new { key = "bad", amount = 1 });
+        Assert.Equal((OutcomeKind.Fault, "entity.not-migrated"), (call.Kind, call.Code));
         Assert.Equal("""{"owner":"d","money":"2"}""", Read("bad"));
         Assert.Equal("entity.index-incomplete", Store.Execute("count-wallet-by-money", new { }).Code);
 
