@@ -27,6 +27,7 @@ internal static class ChangePath
 
         var (entry, schemas) = (ChangeRequest.Entry, document.Components!.Schemas!);
         (schemas[Request], schemas[Answer]) = (Schemas.ForArguments("changes", entry.Parameters), Schemas.ForAnswer("changes", entry.Fields));
+        schemas[Answer].Required!.Remove("more");
 
         var stream = Create(document, "followChanges", "Sends the changes of a store as server-sent events.", new()
         {
