@@ -12,11 +12,14 @@ internal sealed class PaxosLog
     private readonly List<(Ballot Ballot, ReadOnlyMemory<byte> Entry)> _slots = [];
     private long _bytes;
 
+    // The places at the start of the list whose entries are dropped. Each tick drops some, so the rest moves up only now and then.
+    private int _dropped;
+
     /// <summary>S4: every slot up to here is chosen, and its entry is dropped. It never decreases.</summary>
     public Slot Base { get; private set; }
 
     /// <summary>The highest slot with an entry; <see cref="Base"/> if there is none.</summary>
-    public Slot Last => new(Base.Number + _slots.Count);
+    public Slot Last => new(Base.Number + _slots.Count - _dropped);
 
     /// <summary>Finds the ballot in which the slot's entry was accepted; none for a gap and for a dropped entry.</summary>
     public Ballot GetBallot(Slot slot) => HasEntry(slot) ? _slots[Index(slot)].Ballot : Ballot.None;
@@ -46,22 +49,27 @@ internal sealed class PaxosLog
     /// <param name="retainedBytes">The bytes of entries that may stay.</param>
     public void DropUpTo(Slot slot, long retainedBytes)
     {
-        var count = 0;
-        while (count < _slots.Count && Base.Number + count < slot.Number && _bytes > retainedBytes)
+        while (_dropped < _slots.Count && Base < slot && _bytes > retainedBytes)
         {
-            _bytes -= _slots[count].Entry.Length;
-            count++;
+            _bytes -= _slots[_dropped].Entry.Length;
+            _slots[_dropped++] = default;
+            Base = new Slot(Base.Number + 1);
         }
 
-        _slots.RemoveRange(0, count);
-        Base = new Slot(Base.Number + count);
         if (Last < slot)
         {
             // A snapshot from another replica is ahead of the log and covers all its entries.
-            _slots.Clear();
-            (_bytes, Base) = (0, slot);
+            _dropped = _slots.Count;
+            _bytes = 0;
+            Base = slot;
+        }
+
+        if (_dropped > _slots.Count / 2)
+        {
+            _slots.RemoveRange(0, _dropped);
+            _dropped = 0;
         }
     }
 
-    private int Index(Slot slot) => (int)(slot.Number - Base.Number - 1);
+    private int Index(Slot slot) => (int)(slot.Number - Base.Number - 1) + _dropped;
 }
