@@ -7,6 +7,9 @@ internal interface IComparedBuild
     /// <param name="earlier">The same machine in the earlier build.</param>
     /// <param name="isCalledByWorkflows">Whether the histories of workflows may have its operations and their results.</param>
     BuildMisfit? FindMisfit(IStateMachineType earlier, bool isCalledByWorkflows);
+
+    /// <summary>Whether it has a new migration, and fits all data of the earlier build. Then a group takes it, and cannot go back.</summary>
+    bool MigratesFrom(IStateMachineType earlier, bool isCalledByWorkflows);
 }
 
 /// <summary>A change that would spoil stored or waiting data.</summary>

@@ -162,6 +162,9 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
     BuildMisfit? IComparedBuild.FindMisfit(IStateMachineType earlier, bool isCalledByWorkflows) =>
         earlier is EntityType entity ? new BuildComparison(entity, this).Find(isCalledByWorkflows) : null;
 
+    bool IComparedBuild.MigratesFrom(IStateMachineType earlier, bool isCalledByWorkflows) =>
+        earlier is EntityType entity && Migrations.Last > entity.Migrations.Last && FindMisfit(entity, isCalledByWorkflows) is null;
+
     IEnumerable<Row> IRowStore.ReadRows(IEnumerable<StateItem> items, long atMs) => EntityRows.Read(items);
 
     string? IRowStore.TryMakeUpdate(Row row, bool replaces, MachineSettings settings, out Invocation? update) =>

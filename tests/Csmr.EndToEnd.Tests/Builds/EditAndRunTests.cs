@@ -49,6 +49,29 @@ public sealed class EditAndRunTests : IDisposable
 
     [Fact]
     [Trait("Long", "system")]
+    public async Task Migration_WaitsWhileAnotherClassIsRefused_SoTheOldBuildStarts()
+    {
+        var manifest = LedgerSource.Manifest.Replace("services:", "services:\n  tags: {machine: tag}", StringComparison.Ordinal);
+        File.WriteAllText(_place.Sub("manifest.yaml"), manifest.Replace("[ledgers,", "[tags, ledgers,", StringComparison.Ordinal));
+        const string Migrates = "[Migration(1)] private void Bump() => _count += 1000;";
+        static string Tag(string type) => $"[Entity] public sealed class Tag {{ private {type} _size; public long Grow() => ++_size; }}";
+        await RunAsync(LedgerSource.With(1) + Tag("long"), ("book", "[1,1,1]"), ("grow", "1"));
+
+        SourceAssembly.Write(_place.Sub("Ledger.dll"), LedgerSource.With(1, Migrates) + Tag("int"));
+        var url = new Uri($"http://127.0.0.1:{PortAllocator.Next()}");
+        await using (var refused = ServerProcess.Start(url, new Place(), null, [.. Flags, "--urls", url.OriginalString]))
+        {
+            Assert.Equal(2, await refused.WaitForExitAsync(Limit));
+            Assert.Contains("csmr: group tags stays with build", refused.Output);
+            Assert.DoesNotMatch(@"Group ledgers .* has gone over", refused.Output);
+        }
+
+        await RunAsync(LedgerSource.With(1) + Tag("long"), ("book", "[2,1,2]"), ("grow", "2"));
+        await RunAsync(LedgerSource.With(1, Migrates) + Tag("long"), ("book", "[1003,1,3]"), ("grow", "3"));
+    }
+
+    [Fact]
+    [Trait("Long", "system")]
     public async Task Defect_InAMethod_GivesOneEntry_WithTheKeyAndTheStack()
     {
         await using var server = await StartAsync(LedgerSource.With(1, "public long Share() => 1 / _count;"));

@@ -29,4 +29,8 @@ public sealed record BuildStatus([property: Id(0)] string Running, [property: Id
     /// <summary>Null if no entity of the group waits for a migration. That needs level 10, so no older server gets one.</summary>
     [Id(7)]
     public MigrationStatus? Migration { get; init; }
+
+    /// <summary>At a leader: whether the switch will migrate entities, and so waits for the other groups of its process.</summary>
+    [Id(8)]
+    internal bool GoesLast { get; init; }
 }

@@ -23,6 +23,7 @@ internal sealed class BuildSwitcher(
     private static readonly ResultRetention Retention = new(30_000, 30_000);
 
     private readonly GatewaySession _session = new();
+    private readonly SwitchOrder _order = new(group, local, groups, clock);
     private Deadline _nextTry;
     private string? _obstacle;
     private (string From, BuildMisfit? Misfit)? _compared;
@@ -75,6 +76,7 @@ internal sealed class BuildSwitcher(
         Obstacle = IsWanted ? Obstacle : null,
         IsRefused = IsWanted && _wasRefused,
         Migration = execution.Migration,
+        GoesLast = _order.GoesLast,
         Signatures = execution.Build is ({ } code, true)
             ? [.. code.Type.Definition.Operations.Select(static operation => operation.Signature).OfType<string>()]
             : [],
@@ -119,6 +121,11 @@ internal sealed class BuildSwitcher(
         if (misfit is { IsOfOtherGroups: true } && !local.HasAllNodes)
         {
             Refuse(from, to, misfit.Text);
+            return;
+        }
+
+        if (execution.Build is ({ } code, true) && !await _order.HasTurnAsync(code.Type))
+        {
             return;
         }
 
