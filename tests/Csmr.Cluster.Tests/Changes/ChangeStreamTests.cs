@@ -74,6 +74,29 @@ public sealed class ChangeStreamTests
     }
 
     [Fact]
+    [Trait("Long", "silos")]
+    public async Task ErasedValue_IsNotSentFromTheCopyOfAGateway()
+    {
+        await using var sample = await StartAsync();
+
+        // While this stream is open, the gateway copies each change.
+        await using var stream = await EventStream.OpenAsync(sample.Rest.Http);
+        await stream.ExpectAsync("reset start", "synced");
+        await PutAsync(sample, "a", "1");
+        await stream.ExpectAsync("put a 1");
+        var old = stream.LastId;
+        await PutAsync(sample, "anna", "4711");
+        await stream.ExpectAsync("put anna 4711");
+        await PutAsync(sample, "anna", "0");
+        await stream.ExpectAsync("put anna 0");
+
+        await sample.RunJobAsync("cluster/erase", """{"graceSeconds": 0}""");
+
+        await using var late = await EventStream.OpenAsync(sample.Rest.Http, "", old);
+        await late.ExpectAsync("reset history-lost", "put a 1", "put anna 0", "synced");
+    }
+
+    [Fact]
     public async Task Stream_NeedsTheRightToGet_AndEndsWhenThatIsWithdrawn()
     {
         using var files = new AccessFiles();
