@@ -52,7 +52,8 @@ internal sealed partial class Projection(
                 await (wasWriter ? WriteNextAsync(stopping) : AwaitLeaseAsync(stopping)).ConfigureAwait(false);
                 if (wasWriter || !_isWriter)
                 {
-                    (failures, _problem) = (0, null);
+                    failures = 0;
+                    _problem = null;
                 }
             }
             catch (Exception cause)
@@ -107,7 +108,8 @@ internal sealed partial class Projection(
         if (written is not null)
         {
             LogNewFailures(changes.Before, written);
-            (_known, _knownSince) = (written, clock.GetTimestamp());
+            _known = written;
+            _knownSince = clock.GetTimestamp();
         }
     }
 

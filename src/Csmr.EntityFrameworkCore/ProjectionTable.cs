@@ -54,7 +54,8 @@ internal sealed class ProjectionTable<TRow>(
     {
         var scope = scopes.CreateAsyncScope();
         await using var end = scope.ConfigureAwait(false);
-        var (db, name) = (GetContext(scope), options.Name!);
+        var db = GetContext(scope);
+        var name = options.Name!;
         if (options.CreatesDatabase)
         {
             await db.Database.EnsureCreatedAsync(cancellationToken).ConfigureAwait(false);

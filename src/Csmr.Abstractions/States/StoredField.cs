@@ -65,7 +65,8 @@ internal sealed record StoredField(FieldInfo Field)
     {
         var field = stored.Field;
         var property = owner.CreateJsonPropertyInfo(field.FieldType, stored.Name);
-        (property.Get, property.Set) = (field.GetValue, field.SetValue);
+        property.Get = field.GetValue;
+        property.Set = field.SetValue;
         if (stored.Find<JsonConverterAttribute>() is { } attribute)
         {
             var converter = attribute.ConverterType is { } type

@@ -106,14 +106,16 @@ internal sealed class OlderCopies(Screen screen, string url, long beforeMs, Canc
 
     private async Task ListWorkflowsAsync()
     {
-        var (first, count) = (new List<string>(), 0L);
+        var first = new List<string>();
+        var count = 0L;
         for (var from = ""; from is not null;)
         {
             var path = $"{WorkflowCommands.Route}?limit=1000{(from.Length > 0 ? $"&from={Uri.EscapeDataString(from)}" : "")}";
             var page = await AskAsync<WorkflowsAnswer>("workflows", GatewayRequest.Get(path));
             string[] older = [.. (page?.Instances ?? []).Where(one => one.CreatedAtMs <= beforeMs).Select(static one => one.Key)];
             first.AddRange(older.Take(NamedMax - first.Count));
-            (count, from) = (count + older.Length, page?.Next);
+            count += older.Length;
+            from = page?.Next;
         }
 
         _lines.AddRange(count == 0 ? [] : [$"workflows {Name(first, count)}: csmr workflows purge"]);

@@ -110,7 +110,9 @@ internal sealed partial class CellValues(char? decimalMark, string? dateFormat, 
         }
 
         var parts = Number().Match(cell).Groups;
-        var (whole, mark, fraction) = (parts["whole"].Value, parts["mark"].Value, parts["fraction"].Value);
+        var whole = parts["whole"].Value;
+        var mark = parts["mark"].Value;
+        var fraction = parts["fraction"].Value;
         var mayBeGrouped = whole is [not '0', ..] and { Length: <= 3 } && fraction.Length == 3 && !parts["exponent"].Success;
         if (mayBeGrouped && decimalMark is null && (mark == "," || !hasPoints || isInteger))
         {
@@ -119,7 +121,9 @@ internal sealed partial class CellValues(char? decimalMark, string? dateFormat, 
 
         if (mayBeGrouped && decimalMark is not null && mark[0] != decimalMark)
         {
-            (whole, mark, fraction) = (whole + fraction, "", "");
+            whole += fraction;
+            mark = "";
+            fraction = "";
         }
 
         var group = parts["group"].Value;

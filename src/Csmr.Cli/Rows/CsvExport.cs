@@ -74,7 +74,8 @@ internal static class CsvExport
     /// </summary>
     private static (List<string>? Members, List<string> Own, bool LacksMembers) ListColumns(Stream lines)
     {
-        var (members, own) = (new OrderedDictionary<string, bool>(StringComparer.Ordinal), new SortedSet<string>(StringComparer.Ordinal));
+        var members = new OrderedDictionary<string, bool>(StringComparer.Ordinal);
+        var own = new SortedSet<string>(StringComparer.Ordinal);
         var fewest = int.MaxValue;
         foreach (var row in Read(lines))
         {

@@ -63,7 +63,8 @@ internal static class CsvRecords
     // The parser does not tell whether a cell had quotes.
     private static string?[] ReadCells(string[] texts, string raw, string delimiter)
     {
-        var (cells, at) = (new string?[texts.Length], 0);
+        var cells = new string?[texts.Length];
+        var at = 0;
         for (var i = 0; i < texts.Length; i++)
         {
             var isQuoted = at < raw.Length && raw[at] == '"';

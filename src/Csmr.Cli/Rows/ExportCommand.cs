@@ -44,7 +44,8 @@ internal sealed class ExportCommand(Screen screen)
 
     private async Task<int> RunAsync(ParseResult result, CancellationToken cancellation)
     {
-        var (file, from) = (result.GetRequiredValue(_file), result.GetValue(_from));
+        var file = result.GetRequiredValue(_file);
+        var from = result.GetValue(_from);
         if (file is "" or "-" || Directory.Exists(file) || file.StartsWith("/dev/", StringComparison.Ordinal)
             || (from is { Length: > 0 } && Path.GetFullPath(from) == Path.GetFullPath(file)))
         {
@@ -87,7 +88,8 @@ internal sealed class ExportCommand(Screen screen)
         var file = result.GetRequiredValue(_file);
         await using var output = Create(part, file, FileOptions.None);
         await using var waiting = isCsv ? Create($"{part}.jsonl", file, FileOptions.DeleteOnClose) : null;
-        var (service, lines) = (result.GetRequiredValue(_service), waiting ?? output);
+        var service = result.GetRequiredValue(_service);
+        var lines = waiting ?? output;
         var answer = result.GetValue(_from) is { } checkpoint
             ? ReadCheckpoint(checkpoint, service, lines, progress, cancellation)
             : await DownloadAsync(result.GetRequiredValue(_url), service, lines, progress, cancellation);
@@ -111,7 +113,8 @@ internal sealed class ExportCommand(Screen screen)
             throw new RowFileException($"{path} has no entities or kv named '{service}'. It has: {string.Join(", ", services)}");
         }
 
-        var (read, total) = (0.0, new FileInfo(path).Length);
+        var read = 0.0;
+        var total = new FileInfo(path).Length;
         try
         {
             foreach (var (group, part) in CheckpointFile.Read(path))

@@ -28,7 +28,8 @@ internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress prog
         for (var hasNext = batches.MoveNext(); hasNext;)
         {
             // The next rows are read while the cluster stores these.
-            var (batch, part) = (batches.Current, file.Part);
+            var batch = batches.Current;
+            var part = file.Part;
             var reading = Task.Run(batches.MoveNext, CancellationToken.None);
             var failure = await StoreAsync(batch, bar, cancellation);
             hasNext = await reading;
@@ -52,7 +53,8 @@ internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress prog
 
     private static IEnumerable<List<FileRow>> Batch(IEnumerable<FileRow> rows, long done)
     {
-        var (batch, bytes) = (new List<FileRow>(), 0);
+        var batch = new List<FileRow>();
+        var bytes = 0;
         foreach (var row in rows.Where(_ => done-- <= 0))
         {
             batch.Add(row.Json?.Length > RowBytesMax ? new FileRow(row.Line, null, $"The row has more than {RowBytesMax} bytes.") : row);
@@ -60,7 +62,8 @@ internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress prog
             if (batch.Count == ImportRequest.RowsMax || bytes >= RequestBytes)
             {
                 yield return batch;
-                (batch, bytes) = ([], 0);
+                batch = [];
+                bytes = 0;
             }
         }
 
@@ -126,7 +129,9 @@ internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress prog
     private async Task<(GatewayAnswer Answer, ImportAnswer? Result)> SendAsync(
         List<FileRow> rows, string key, bool replaces, CancellationToken cancellation)
     {
-        var (options, body, begun) = (_progress.Options, Pack(rows, replaces), Stopwatch.StartNew());
+        var options = _progress.Options;
+        var body = Pack(rows, replaces);
+        var begun = Stopwatch.StartNew();
         while (true)
         {
             var request = GatewayRequest.Post(RowFormat.GetRoute(options.Service, "rows"), null, key) with { Json = body };

@@ -78,7 +78,9 @@ internal sealed class RowFile : IDisposable
         var utf8 = Encoding.GetEncoding("utf-8", EncoderFallback.ReplacementFallback, new DecoderReplacementFallback(replacement));
         _stream.Position = 0;
         using var reader = new StreamReader(_stream, utf8, detectEncodingFromByteOrderMarks: false, 1 << 16, leaveOpen: true);
-        var (buffer, chars, hasWide) = (new char[1 << 16], 0L, false);
+        var buffer = new char[1 << 16];
+        var chars = 0L;
+        var hasWide = false;
         while (reader.Read(buffer) is > 0 and var count)
         {
             chars += count;

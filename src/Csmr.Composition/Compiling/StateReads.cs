@@ -32,7 +32,8 @@ internal static class StateReads
         }
 
         // The manifest may have removed the list. The service below it still knows where the keys are.
-        var (entity, groups) = (group.Definition, read.Steps[0].Router.Groups.ToHashSet());
+        var entity = group.Definition;
+        var groups = read.Steps[0].Router.Groups.ToHashSet();
         var list = context.Built(read.Steps[0].Service)?.Find($"list-{entity.Name}");
         if (list is null || Spread(list, entity.Find(ManyReads.NameByKeys(entity.Name))!, read) is not { } byKeys)
         {

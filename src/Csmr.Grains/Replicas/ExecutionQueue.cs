@@ -226,7 +226,9 @@ internal sealed class ExecutionQueue(
             using var span = CallTrace.StartExecution(FindTrace(work), pending.Group, work.Deliveries.Count > 0 ? work.Deliveries[0].Slot.Number : 0);
             var result = await replica.ExecuteAsync(work);
             span?.Stop();
-            (Build, MissingBuild, Migration) = (result.Build, result.MissingBuild, result.Migration);
+            Build = result.Build;
+            MissingBuild = result.MissingBuild;
+            Migration = result.Migration;
             TimeMs = result.TimeMs;
             MessagesAtMs = result.MessagesAtMs;
             Oldest = result.Oldest;

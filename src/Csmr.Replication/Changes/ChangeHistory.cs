@@ -38,7 +38,8 @@ public sealed class ChangeHistory(int bytesMax = 16 << 20)
             while (reader.Remaining > 0 && ChangePosition.Read(ref reader) is var position && position.Slot <= slot)
             {
                 ChangeCodec.Read(ref reader);
-                (_start, rest) = (position, reader.Remaining);
+                _start = position;
+                rest = reader.Remaining;
             }
 
             _blocks.RemoveAt(0);

@@ -66,12 +66,8 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         return isReplaced;
     }
 
-    /// <summary>Returns <see cref="StateTransfer.ErasedUpTo"/>, and clears it.</summary>
-    public Slot TakeErased()
-    {
-        (var upTo, _transfer.ErasedUpTo) = (_transfer.ErasedUpTo, Slot.None);
-        return upTo;
-    }
+    /// <inheritdoc cref="StateTransfer.TakeErased"/>
+    public Slot TakeErased() => _transfer.TakeErased();
 
     /// <summary>Whether an earlier answer is no longer valid. An example is the answer to a lock request whose lease has ended.</summary>
     public bool HasEnded(ReadOnlyMemory<byte> packed, Outcome answer, long timeMs) =>

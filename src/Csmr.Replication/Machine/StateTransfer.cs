@@ -10,6 +10,7 @@ internal sealed class StateTransfer(MachineFactory factory)
     private static readonly Footprint Staging = Footprint.Write("$staged");
 
     private StagedState? _staged;
+    private Slot _erasedUpTo;
 
     /// <summary>The state cuts that were made and not taken yet. Not part of the replicated state.</summary>
     public List<StateCut> Cuts { get; } = [];
@@ -17,8 +18,13 @@ internal sealed class StateTransfer(MachineFactory factory)
     /// <summary>The ids of the verifications that were executed and not taken yet. Not part of the replicated state.</summary>
     public List<string> Verifications { get; } = [];
 
-    /// <summary>The slot up to which this entry erases the kept answers; none outside of such an entry.</summary>
-    public Slot ErasedUpTo { get; set; }
+    /// <summary>Returns the slot up to which this entry erases the kept answers, once; none outside of such an entry.</summary>
+    public Slot TakeErased()
+    {
+        var upTo = _erasedUpTo;
+        _erasedUpTo = Slot.None;
+        return upTo;
+    }
 
     /// <summary>The identity of the group's cluster; null before its first backup or its restore at the start. It never changes.</summary>
     public string? Identity { get; set; }
@@ -51,7 +57,7 @@ internal sealed class StateTransfer(MachineFactory factory)
 
         if (invocation.Operation.Name == TransferOperations.Erase)
         {
-            ErasedUpTo = new Slot(Math.Max(ErasedUpTo.Number, invocation[0].AsLong()));
+            _erasedUpTo = new Slot(Math.Max(_erasedUpTo.Number, invocation[0].AsLong()));
             return Outcome.Done(Value.Of(slot.Number));
         }
 

@@ -35,7 +35,8 @@ internal static class KvRows
             arguments[operation.IndexOf("expectedVersion")] = Value.Of(0);
         }
 
-        var (bytesMax, secondsMax) = (settings[KvOperations.ValueBytesMax].AsLong(), operation.Parameters[ttl].Maximum);
+        var bytesMax = settings[KvOperations.ValueBytesMax].AsLong();
+        var secondsMax = operation.Parameters[ttl].Maximum;
         var flaw = row.Json.Span.SequenceEqual("null"u8) ? "The value is missing or null, which a store cannot have."
             : row.Json.Length > bytesMax ? $"The value has {row.Json.Length} bytes, and the setting valueBytesMax allows {bytesMax}."
             : row.TtlSeconds < 1 || row.TtlSeconds > secondsMax ? $"'ttlSeconds' must be 1 to {secondsMax}."

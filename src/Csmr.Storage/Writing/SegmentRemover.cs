@@ -24,8 +24,14 @@ internal sealed class SegmentRemover
     /// <param name="options">The options of the journal.</param>
     /// <param name="first">The oldest existing segment.</param>
     /// <param name="isThreaded">Whether to delete on another thread; otherwise at once.</param>
-    public SegmentRemover(DataDirectory directory, JournalOptions options, long first, bool isThreaded) =>
-        (_directory, _options, _first, _goneBelow, _isThreaded) = (directory, options, first, first, isThreaded);
+    public SegmentRemover(DataDirectory directory, JournalOptions options, long first, bool isThreaded)
+    {
+        _directory = directory;
+        _options = options;
+        _first = first;
+        _goneBelow = first;
+        _isThreaded = isThreaded;
+    }
 
     /// <summary>The segments below this one are deleted, durably.</summary>
     public long GoneBelow => Volatile.Read(ref _goneBelow);

@@ -26,7 +26,8 @@ internal sealed class MigrationLosses(EntityType type)
 
     private static string? Find(Use later, Use[] earlier, StoredField field)
     {
-        var (title, member) = (later.Migration.Title, field.WrittenName);
+        var title = later.Migration.Title;
+        var member = field.WrittenName;
         if (later.Migration.Taken.Contains(field.Name))
         {
             return Array.Find(earlier, one => one.Touches(field)) is { } first

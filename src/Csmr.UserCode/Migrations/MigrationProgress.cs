@@ -22,7 +22,8 @@ internal sealed class MigrationProgress
 
     public MigrationProgress(KvMachine states, int last)
     {
-        (_states, _last) = (states, last);
+        _states = states;
+        _last = last;
         foreach (var state in states.CopyEntries().From(""))
         {
             Count(state.Value.Span, 1);

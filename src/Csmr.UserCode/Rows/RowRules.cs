@@ -18,7 +18,8 @@ internal static class RowRules
     /// <param name="passed">The last migration that it has passed.</param>
     public static string? FindFlaw(EntityType type, Row row, int passed)
     {
-        var (value, isCurrent) = (row.Value, passed == type.Migrations.Last);
+        var value = row.Value;
+        var isCurrent = passed == type.Migrations.Last;
         if (type.Exact.Types.Of(type.Class).Json.Kind != JsonTypeInfoKind.Object)
         {
             return null;

@@ -52,7 +52,8 @@ internal sealed class ClusterRows(Plan plan, CheckpointService checkpoints, JobL
         string service, ImportRequest rows, InvocationRequest request, string? caller)
     {
         var import = new RowImport(plan, Find(service).Groups, rows.Replace);
-        var (bad, good) = (new List<BadRow>(), new List<int>());
+        var bad = new List<BadRow>();
+        var good = new List<int>();
         foreach (var (at, row) in rows.Rows.Index())
         {
             if (import.TryAdd(row?.Key, row?.Value ?? default, row?.Migration, row?.TtlSeconds, row?.Notes) is { } reason)

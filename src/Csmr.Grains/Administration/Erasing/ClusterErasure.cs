@@ -65,8 +65,8 @@ internal sealed class ClusterErasure(
     // It may be executed twice, so a try whose outcome is unknown is followed by a new one.
     private async Task<Outcome?> SendAsync(GroupId group, Slot upTo)
     {
-        var (deadline, erase) = (
-            Deadline.After(CallLimit, clock), TransferOperations.Pack(TransferOperations.Erase, Value.Of(upTo.Number)));
+        var deadline = Deadline.After(CallLimit, clock);
+        var erase = TransferOperations.Pack(TransferOperations.Erase, Value.Of(upTo.Number));
         while (true)
         {
             var result = await groups.SendOnceAsync(group, new GatewaySession().Begin(default).ToCommand(0, erase), Retention, CallLimit);

@@ -56,14 +56,16 @@ internal sealed class EraseLoop(
 
     private async Task EraseAsync(TimeSpan age)
     {
-        (_next, _failure) = (Deadline.After(age / 2, Clock), null);
+        _next = Deadline.After(age / 2, Clock);
+        _failure = null;
         try
         {
             await erasure.RunAsync(age / 4 < GraceMax ? age / 4 : GraceMax);
         }
         catch (Exception cause)
         {
-            (_nextRetry, _failure) = (Deadline.After(age / 8, Clock), cause);
+            _nextRetry = Deadline.After(age / 8, Clock);
+            _failure = cause;
             throw;
         }
     }

@@ -75,7 +75,8 @@ internal sealed class KnownProjections(TimeProvider clock)
 
     private ProjectionStatus Describe(Heard heard)
     {
-        var (report, age) = (heard.Report, clock.GetElapsedTime(heard.At));
+        var report = heard.Report;
+        var age = clock.GetElapsedTime(heard.At);
         var lagMs = heard.LagMs + (long)age.TotalMilliseconds;
         return age > ReportLife
             ? new ProjectionStatus(report.Name, lagMs, FailedRows: 0, Problem: null, IsSilent: true)
