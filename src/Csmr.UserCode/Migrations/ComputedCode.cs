@@ -7,8 +7,13 @@ using Csmr.UserCode.Queries;
 namespace Csmr.UserCode.Migrations;
 
 /// <summary>G7: the values of a computed member are stored, so a build that computes them otherwise needs a migration.</summary>
-internal static partial class ComputedCode
+internal static class ComputedCode
 {
+#pragma warning disable SYSLIB1045, MA0110 // Planted defects compile this project without source generators.
+    private static readonly Regex LambdaNumbers =
+        new(@"(?<=__[A-Za-z]*|\|)[0-9_]+", RegexOptions.CultureInvariant, TimeSpan.FromSeconds(1));
+#pragma warning restore SYSLIB1045, MA0110
+
     /// <summary>Returns a sentence with the cure; null if the stored values stay right, or a new migration computes them again.</summary>
     public static string? FindChange(EntityType earlier, EntityType next)
     {
@@ -31,11 +36,8 @@ internal static partial class ComputedCode
         return facts.Code.Zip(ends, (one, end) => one.Operand switch
         {
             null => Convert.ToHexString(bytes.AsSpan(one.Offset..end)),
-            MemberInfo member => $"{one.Code} {LambdaNumbers().Replace($"{member.DeclaringType} {member}", "")}",
+            MemberInfo member => $"{one.Code} {LambdaNumbers.Replace($"{member.DeclaringType} {member}", "")}",
             var text => $"{one.Code} {text}",
         });
     }
-
-    [GeneratedRegex(@"(?<=__[A-Za-z]*|\|)[0-9_]+", RegexOptions.CultureInvariant, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex LambdaNumbers();
 }
