@@ -30,7 +30,7 @@ internal sealed class SteadyQueries(Func<Call, GroupId, byte[], Task<GroupResult
 
     /// <summary>Reads all parts.</summary>
     /// <returns>
-    /// The result of each step. If a group has not answered, one of them has no outcome. Null if the call must go through the logs: it
+    /// The result of each step, or only those of the groups that have not answered. Null if the call must go through the logs: it
     /// has met an undecided write, or its answer changes all the time.
     /// </returns>
     public async Task<GroupResult[]?> ReadAsync(Call call)
@@ -42,13 +42,20 @@ internal sealed class SteadyQueries(Func<Call, GroupId, byte[], Task<GroupResult
         for (var round = 0; round < RoundsMax; round++)
         {
             var results = await Task.WhenAll(groups.Select((group, i) => AskAsync(call, group, new SteadyRead(since[i], queries[i]))));
+
+            // A group that is down has used up the call's time, and often is why another one has an undecided write.
+            var failed = Array.FindAll(results, static result => result is { Outcome: null, Reason: not NotExecutedReason.NeedsOrder });
+            if (failed.Length > 0)
+            {
+                return failed;
+            }
+
             if (Array.Exists(results, static result => result.Reason == NotExecutedReason.NeedsOrder))
             {
                 return null;
             }
 
-            if (Array.Exists(results, static result => result.Outcome is null)
-                || !Array.Exists(results, static result => SteadyRead.HasChanged(result.Outcome!)))
+            if (!Array.Exists(results, static result => SteadyRead.HasChanged(result.Outcome!)))
             {
                 return results;
             }

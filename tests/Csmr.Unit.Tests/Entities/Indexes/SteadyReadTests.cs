@@ -45,6 +45,14 @@ public sealed class SteadyReadTests
     }
 
     [Fact]
+    public async Task Query_WhileAGroupIsDown_NamesThatGroup_AndNotOneThatWaitsForIt()
+    {
+        var (down, blamed) = await new SteadyWalk(new Random(1)).AskWithAGroupDownAsync();
+
+        Assert.Equal([down], blamed);
+    }
+
+    [Fact]
     public void Query_ThatMeetsAnUndecidedWrite_MustGoThroughTheLog_AndLeavesNoMark()
     {
         var query = Pack(new { stage = "open" });

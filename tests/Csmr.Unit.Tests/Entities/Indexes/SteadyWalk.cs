@@ -55,6 +55,15 @@ internal sealed class SteadyWalk
         Assert.NotNull(await ReadAsync(Bind("find-lot-by-stage", new { stage = "open" }), static () => { }));
     }
 
+    /// <summary>Returns the groups that a query blames if the last one is down, and the others have undecided writes.</summary>
+    public async Task<(GroupId Down, GroupId[] Blamed)> AskWithAGroupDownAsync()
+    {
+        var reading = _queries.ReadAsync(Bind("find-lot-by-stage", new { stage = "open" }));
+        _asked[^1].Answer.SetResult(GroupResult.NotExecuted(NotExecutedReason.Unavailable));
+        _asked[..^1].ForEach(static asked => asked.Answer.SetResult(GroupResult.NotExecuted(NotExecutedReason.NeedsOrder)));
+        return (_asked[^1].Group, Array.ConvertAll(await reading ?? [], static result => result.Location.Group));
+    }
+
     private static string Describe(IEnumerable<Outcome?> parts) =>
         string.Join(" | ", parts.Select(static part => $"{part?.Code} {string.Join(' ', part?.Fields.ToArray() ?? [])}"));
 
