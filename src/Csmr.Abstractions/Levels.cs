@@ -262,4 +262,7 @@ public static class Levels
 
     /// <summary>Groups have the operation <c>$erase</c>, and servers delete the files that are older than it.</summary>
     public const int ErasesData = 10;
+
+    /// <summary>The snapshot of a built-in machine or an entity can have more than 2 GiB.</summary>
+    public const int StreamsSnapshots = 10;
 }

@@ -51,6 +51,9 @@ public sealed class MachineDefinition
     /// <summary>Whether the machine is part of the platform. Its version then follows the group's level (<see cref="Levels"/>).</summary>
     public bool IsPartOfPlatform { get; init; }
 
+    /// <summary>Whether a start loads its snapshot as one array. Other machines are streamed, or their state is a few bytes.</summary>
+    internal bool IsLoadedWhole => !IsPartOfPlatform && !IsEntity;
+
     /// <summary>Whether the machine is made of a class with <c>[Entity]</c>. Its operations may differ from build to build.</summary>
     public bool IsEntity { get; internal init; }
 

@@ -35,7 +35,7 @@ public sealed class WorkflowMachineType : IStateMachineType
 }
 
 internal sealed class WorkflowMachine(WorkflowSettings settings)
-    : IDivisibleStateMachine, ITimedStateMachine, IMessageSender, IMessageReceiver
+    : IDivisibleStateMachine, ITimedStateMachine, IMessageSender, IMessageReceiver, IStreamedStateMachine
 {
     private WorkflowState _state = new();
     private int _level = Levels.RunsWorkflows;
@@ -76,7 +76,9 @@ internal sealed class WorkflowMachine(WorkflowSettings settings)
 
     public IStateView Capture() => new View(_state.Copy());
 
-    public void Restore(ReadOnlyMemory<byte> snapshot) => _state = WorkflowCodec.Read(snapshot, _level);
+    public void Restore(ReadOnlyMemory<byte> snapshot) => this.RestoreWhole(snapshot);
+
+    public void Restore(ref WireReader reader) => _state = WorkflowCodec.Read(ref reader, _level);
 
     public IEnumerable<StateItem> CaptureItems() => WorkflowCodec.ListItems(_state.Copy(), "", to: null);
 

@@ -167,7 +167,7 @@ tests:
         alertname: CsmrStateLarge
         exp_alerts:
           - exp_labels: {severity: warning, namespace: shop, job: csmr, group: audit}
-            exp_annotations: {summary: 'The state of group audit has 1GiB; at 1.75 GiB it refuses new data.'}
+            exp_annotations: {summary: 'The state of group audit has 1GiB. A state machine of your own refuses new data at 1.75 GiB.'}
 
   - name: the messages of one group are dead, and those of another one wait
     interval: 1m
@@ -348,6 +348,8 @@ tests:
     input_series:
       - {series: 'csmr_replica_journal_bytes{namespace="shop", group="store", silo="n1"}', values: '3e9 1e8 3e9 1e8 3e9 1e8 3e9 1e8 3e9 1e8 3e9 1e8 3e9 1e8 3e9 1e8 3e9'}
       - {series: 'csmr_replica_journal_bytes{namespace="shop", group="store", silo="n2"}', values: '3e9+1e8x20'}
+      - {series: 'csmr_replica_journal_bytes{namespace="shop", group="store", silo="n3"}', values: '3e9+1e8x20'}
+      - {series: 'csmr_replica_state_bytes{namespace="shop", group="store", silo="n3"}', values: '5e9x20'}
     alert_rule_test:
       - eval_time: 75m
         alertname: CsmrJournalGrows

@@ -56,6 +56,16 @@ public sealed class SnapshotStoreTests
     }
 
     [Fact]
+    public async Task Save_OfAStreamedState_HasNoLimit()
+    {
+        var store = Snapshots.OpenByHand(new MemoryFileSystem(), Snapshots.Small with { ContentBytesMax = 2_000 });
+
+        var saved = await store.SaveAsync(Group, new Slot(1), static output => output.Write(new byte[5_000]), isLoadedWhole: false);
+
+        Assert.Equal(5_000, store.Load(saved).Length);
+    }
+
+    [Fact]
     public void Find_IsTheNewest_AndNothingOfAnotherGroup()
     {
         var disk = new SimulatedDisk();

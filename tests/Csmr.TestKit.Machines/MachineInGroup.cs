@@ -76,7 +76,7 @@ public sealed class MachineInGroup
         byte[] snapshot = [0, .. Snapshot()];
         var reader = new WireReader(snapshot);
         _executor = Start();
-        _executor.Restore(snapshot, ref reader, hasLocations: false);
+        _executor.Restore(ref reader, hasLocations: false);
     }
 
     /// <summary>Executes a batch as a replica with several threads does.</summary>

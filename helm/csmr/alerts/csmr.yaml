@@ -63,7 +63,7 @@ groups:
         annotations:
           summary: 'Callers are refused again and again: {{ $labels.problem }}.'
       - alert: CsmrJournalGrows
-        expr: min_over_time(csmr_replica_journal_bytes[1h]) > 2e9
+        expr: min_over_time(csmr_replica_journal_bytes[1h]) > 2e9 unless csmr_replica_journal_bytes < on (namespace, silo) group_left 2 * sum by (namespace, silo) (csmr_replica_state_bytes)
         labels: {severity: warning}
         annotations:
           summary: 'The replica of group {{ $labels.group }} at {{ $labels.silo }} holds 2 GB of the journal for an hour: it takes no snapshots.'
@@ -143,7 +143,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'The state of group {{ $labels.group }} has {{ $value | humanize1024 }}B; at 1.75 GiB it refuses new data.'
+          summary: 'The state of group {{ $labels.group }} has {{ $value | humanize1024 }}B. A state machine of your own refuses new data at 1.75 GiB.'
       - alert: CsmrDeadJobs
         expr: max by (namespace, job, group) (csmr_queue_dead_jobs) > 0
         for: 5m

@@ -47,6 +47,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         {
             if (work.Restore > Slot.None)
             {
+                Forget(result);
                 Use(await LongWork.RunAsync(() => Load(work.Restore)));
                 local.Verifications.NoteRestore(_group.Id);
                 _waiters.Restore(_machine, result.Answers);
@@ -177,6 +178,14 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         (_waiters, _watches) = (new RequestWaiters(_machine, clock), new FootprintWatches(_machine, clock));
     }
 
+    // FS1: the old state and the one of the snapshot may not fit into memory together.
+    private void Forget(ExecutionResult result)
+    {
+        Use(NewMachine());
+        _waiters.Use(_machine);
+        _watches.Restore(_machine, result.Answers);
+    }
+
     private void Use(ReplicatedMachine machine) =>
         (_machine, _expected) = (machine, _group.Threads > 1 ? new ExpectedCalls(machine, new PreparingThreads(_group.Threads)) : null);
 
@@ -194,7 +203,8 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         var store = local.GetSnapshots(_group);
         var snapshot = store.Find(_group.Id, slot) ?? throw new SnapshotException($"the snapshot of group {_group.Id} at slot {slot} is missing: restart the process");
         var machine = NewMachine();
-        machine.Restore(store.Load(snapshot));
+        using var content = store.OpenContent(snapshot);
+        machine.Restore(content);
         return machine;
     }
 }

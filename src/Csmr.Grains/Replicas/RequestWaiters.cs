@@ -40,6 +40,9 @@ internal sealed class RequestWaiters(ReplicatedMachine machine, TimeProvider clo
         }
     }
 
+    /// <summary>Lets go of the old state, and answers nothing.</summary>
+    public void Use(ReplicatedMachine empty) => _machine = empty;
+
     /// <summary>Takes the state of a snapshot. Answers all questions about requests that have a reply there, or are unknown.</summary>
     public void Restore(ReplicatedMachine restored, List<(long Token, byte[] Replies)> answers)
     {

@@ -286,7 +286,7 @@ internal sealed class KeyLocations(GroupId self, Func<IStateMachine> create, lon
             if (reader.Bool())
             {
                 originalGroup.ReceivedMachine = create();
-                originalGroup.ReceivedMachine.Restore(SnapshotPieces.Read(ref reader));
+                SnapshotPieces.Restore(originalGroup.ReceivedMachine, ref reader);
             }
 
             SnapshotRules.Require(

@@ -303,7 +303,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     /// <summary>Replaces the machine's state, the staged state and the key locations.</summary>
     /// <param name="reader">The reader, positioned at the staged state. The machine's own state comes last.</param>
     /// <exception cref="WireFormatException">The machine does not take the bytes.</exception>
-    public void Restore(ReadOnlyMemory<byte> snapshot, ref WireReader reader, bool hasLocations)
+    public void Restore(ref WireReader reader, bool hasLocations)
     {
         try
         {
@@ -312,9 +312,9 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
             _machine = factory.Create();
             _transfer.Restore(ref reader);
             Locations.Restore(ref reader, hasLocations);
-            _machine.Restore(snapshot[reader.Position..]);
+            _machine.RestoreRest(ref reader);
         }
-        catch (Exception exception) when (exception is not WireFormatException)
+        catch (Exception exception) when (exception is not (WireFormatException or SnapshotException))
         {
             throw new WireFormatException($"machine '{factory.Definition.Name}' does not take its snapshot: {exception.GetType().Name}: {exception.Message}");
         }

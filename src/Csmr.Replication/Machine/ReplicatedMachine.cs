@@ -295,9 +295,17 @@ public sealed class ReplicatedMachine
     /// <summary>Replaces the whole state by a captured one.</summary>
     /// <param name="snapshot">The output of <see cref="MachineView.Write"/>.</param>
     /// <exception cref="WireFormatException">The bytes are no snapshot of such a machine. The instance must not be used again.</exception>
-    public void Restore(ReadOnlyMemory<byte> snapshot)
+    public void Restore(ReadOnlyMemory<byte> snapshot) => Restore(new WireReader(snapshot));
+
+    /// <summary>The same for a snapshot of any size, of which only a piece is in memory at a time.</summary>
+    public void Restore(Stream snapshot, int pieceBytes = WireSource.UsualPieceBytes) =>
+        Restore(new WireReader(new StreamSource(snapshot, pieceBytes)));
+
+    /// <summary>A digest of the whole replicated state: equal at equal applied slots on all replicas (A4).</summary>
+    public ulong Digest() => Capture().Digest();
+
+    private void Restore(WireReader reader)
     {
-        var reader = new WireReader(snapshot);
         var head = ViewHead.Read(ref reader);
         _configuration = AppliedConfiguration.Read(head.Configuration);
         _factory.Use(head.Build);
@@ -305,15 +313,12 @@ public sealed class ReplicatedMachine
         (_sessions, _multicast) = CreateState();
         _sessions.Restore(ref reader, Level);
         _multicast.Restore(ref reader, Level);
-        _executor.Restore(snapshot, ref reader, head.HasKeyLocations);
+        _executor.Restore(ref reader, head.HasKeyLocations);
         (AppliedUpTo, TimeMs, _executor.Identity) = (head.Slot, head.TimeMs, head.Identity);
         Suspicion = head.Suspicion;
         Writes.Restart(AppliedUpTo, TimeMs);
         Proof = new StateProof(isProven: false);
     }
-
-    /// <summary>A digest of the whole replicated state: equal at equal applied slots on all replicas (A4).</summary>
-    public ulong Digest() => Capture().Digest();
 
     private static T[] Take<T>(List<T> made)
     {

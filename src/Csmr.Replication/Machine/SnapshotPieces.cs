@@ -28,9 +28,15 @@ internal static class SnapshotPieces
         return pieces;
     }
 
-    /// <summary>Reads the pieces as one.</summary>
-    /// <exception cref="WireFormatException">The bytes end too early.</exception>
-    public static byte[] Read(ref WireReader reader) => Join(ReadEach(ref reader));
+    /// <summary>Loads the pieces into a machine.</summary>
+    /// <exception cref="WireFormatException">The bytes are no snapshot of it.</exception>
+    public static void Restore(IStateMachine machine, ref WireReader reader)
+    {
+        var source = new PieceSource(reader);
+        var pieces = new WireReader(source);
+        machine.RestoreRest(ref pieces);
+        reader = source.Outer;
+    }
 
     /// <summary>Puts pieces together.</summary>
     public static byte[] Join(List<ReadOnlyMemory<byte>> pieces)
@@ -44,6 +50,32 @@ internal static class SnapshotPieces
         }
 
         return joined;
+    }
+
+    /// <summary>Joins the pieces again.</summary>
+    private sealed class PieceSource(WireReader outer) : WireSource
+    {
+        private WireReader _outer = outer;
+        private ReadOnlyMemory<byte> _piece;
+        private bool _hasEnded;
+
+        public WireReader Outer => _outer;
+
+        public override long BytesMax => _hasEnded ? 0 : _piece.Length + _outer.RemainingMax;
+
+        protected override int Read(Span<byte> buffer)
+        {
+            if (_piece.IsEmpty && !_hasEnded)
+            {
+                _piece = _outer.Bytes();
+                _hasEnded = _piece.IsEmpty;
+            }
+
+            var count = Math.Min(buffer.Length, _piece.Length);
+            _piece.Span[..count].CopyTo(buffer);
+            _piece = _piece[count..];
+            return count;
+        }
     }
 
     /// <summary>Divides the written bytes into pieces.</summary>

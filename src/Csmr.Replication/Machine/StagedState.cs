@@ -78,7 +78,7 @@ internal sealed class StagedState(string id, int version, MachineFactory factory
         if (reader.Bool())
         {
             staged._machine = factory.Create(staged._version);
-            staged._machine.Restore(SnapshotPieces.Read(ref reader));
+            SnapshotPieces.Restore(staged._machine, ref reader);
         }
         else
         {

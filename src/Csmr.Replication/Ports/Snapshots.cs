@@ -39,25 +39,19 @@ public interface ISnapshotStore
     /// <param name="group">The group.</param>
     /// <param name="slot">The last slot that the state covers.</param>
     /// <param name="write">Writes the state. Called once, on a thread of the store.</param>
+    /// <param name="isLoadedWhole">Whether some program would load it as one array. Then it fails above 2 GiB.</param>
     /// <returns>
     /// The snapshot, when it is durable, published and verified. Faults with <see cref="SnapshotException"/> when the disk
     /// is full or fails, or with the exception of <paramref name="write"/>. Then nothing is changed, the journal continues, and the caller
     /// may try again later.
     /// </returns>
-    Task<StoredSnapshot> SaveAsync(GroupId group, Slot slot, Action<IBufferWriter<byte>> write);
+    Task<StoredSnapshot> SaveAsync(GroupId group, Slot slot, Action<IBufferWriter<byte>> write, bool isLoadedWhole = true);
 
-    /// <summary>Reads a snapshot and verifies it again.</summary>
+    /// <summary>Opens a snapshot. The stream gives only bytes that it has verified, and checks the whole file at its end.</summary>
     /// <param name="snapshot">The snapshot.</param>
-    /// <returns>The bytes that were written into it, without the file's framing.</returns>
-    /// <exception cref="SnapshotException">It was deleted, cannot be read or is damaged. It is not found again.</exception>
-    ReadOnlyMemory<byte> Load(StoredSnapshot snapshot);
-
-    /// <summary>Reads the first bytes of a snapshot, and verifies them.</summary>
-    /// <param name="snapshot">The snapshot.</param>
-    /// <param name="bytesMax">How many at most.</param>
-    /// <returns>The first of the bytes that were written into it, without the file's framing.</returns>
-    /// <exception cref="SnapshotException">It was deleted, cannot be read or is damaged. It is not found again.</exception>
-    ReadOnlyMemory<byte> LoadStart(StoredSnapshot snapshot, int bytesMax);
+    /// <returns>The bytes that were written into it, without the file's framing. The stream's length counts the framing too.</returns>
+    /// <exception cref="SnapshotException">It was deleted, cannot be read or is damaged; also from the stream. It is not found again.</exception>
+    Stream OpenContent(StoredSnapshot snapshot);
 
     /// <summary>
     /// Reads a part of a snapshot's file for a peer. The file is not deleted within the
@@ -94,6 +88,19 @@ public interface ISnapshotStore
     /// <param name="group">The group.</param>
     /// <exception cref="SnapshotException">The disk failed. Some files may be left.</exception>
     void Clear(GroupId group) => throw new NotSupportedException("This store cannot delete the snapshots of a removed replica.");
+}
+
+/// <summary>Reads small snapshots, and the start of any one.</summary>
+public static class SnapshotLoading
+{
+    /// <summary>Reads the first bytes that were written into a snapshot, or all.</summary>
+    /// <exception cref="SnapshotException">As <see cref="ISnapshotStore.OpenContent"/>.</exception>
+    public static ReadOnlyMemory<byte> Load(this ISnapshotStore store, StoredSnapshot snapshot, int bytesMax = int.MaxValue)
+    {
+        using var stream = store.OpenContent(snapshot);
+        var content = new byte[Math.Min(bytesMax, stream.Length)];
+        return content.AsMemory(0, stream.ReadAtLeast(content, content.Length, throwOnEndOfStream: false));
+    }
 }
 
 /// <summary>A snapshot's file that is being received in parts. Used by one caller at a time.</summary>

@@ -95,14 +95,13 @@ internal static class KvCodec
     }
 
     /// <summary>Reads a snapshot.</summary>
-    /// <param name="snapshot">The bytes from <see cref="Write(KvState, IBufferWriter{byte})"/>.</param>
+    /// <param name="reader">Has the bytes from <see cref="Write(KvState, IBufferWriter{byte})"/>.</param>
     /// <param name="machineVersion">The machine's version, which decides the formats that it knows.</param>
     /// <exception cref="WireFormatException">The bytes are not a snapshot.</exception>
-    public static KvState Read(ReadOnlyMemory<byte> snapshot, int machineVersion)
+    public static KvState Read(ref WireReader reader, int machineVersion)
     {
-        var reader = new WireReader(snapshot);
-        var isRestored = machineVersion >= Levels.RestoredKeysAreNew && snapshot.Span is [RestoredFormat, ..];
-        var expires = machineVersion >= Levels.ValuesExpire && snapshot.Span is [ExpiringFormat, ..];
+        var isRestored = machineVersion >= Levels.RestoredKeysAreNew && reader.Peek() is RestoredFormat;
+        var expires = machineVersion >= Levels.ValuesExpire && reader.Peek() is ExpiringFormat;
         SnapshotFormat.Require(ref reader, expires ? ExpiringFormat : isRestored ? RestoredFormat : Format);
         var restored = expires ? SnapshotFormat.NotNegative(ref reader) : isRestored ? SnapshotFormat.Positive(ref reader) : 0;
         var state = new KvState(SnapshotFormat.NotNegative(ref reader), restored);

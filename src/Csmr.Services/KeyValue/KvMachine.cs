@@ -21,7 +21,7 @@ public sealed class KvMachineType : IStateMachineType, IRowStore
         KvRows.TryMakeUpdate(row, replaces, settings, out update);
 }
 
-internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMachine, IFollowableStore
+internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMachine, IFollowableStore, IStreamedStateMachine
 {
     private KvState _state = new();
     private int _version = MachineDefinition.FirstVersion;
@@ -47,7 +47,9 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
 
     public IStateView Capture() => new StateView<KvState>(_state.Copy(), KvCodec.Write);
 
-    public void Restore(ReadOnlyMemory<byte> snapshot) => _state = KvCodec.Read(snapshot, _version);
+    public void Restore(ReadOnlyMemory<byte> snapshot) => this.RestoreWhole(snapshot);
+
+    public void Restore(ref WireReader reader) => _state = KvCodec.Read(ref reader, _version);
 
     public void Raise(int version) => _version = version;
 
@@ -64,7 +66,7 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
     /// <summary>Copies the keys and values in constant time. Any thread may read the copy.</summary>
     public KvPages CopyEntries() => _state.Entries.Copy();
 
-    /// <summary>Sets the observer of the values, until <see cref="Restore"/> replaces them all.</summary>
+    /// <summary>Sets the observer of the values, until <see cref="Restore(ref WireReader)"/> replaces them all.</summary>
     public void Observe(IKvObserver? observer) => _state.Entries.Observer = observer;
 
     public IEnumerable<Change> ReadFrom(string key) => _state.From(key).Select(static entry => new Change(ChangeKind.Put, entry.Key, entry.Version, entry.ValueToKeep));

@@ -68,12 +68,11 @@ internal sealed class LeaseCodec<TContent>(Action<WireWriter, TContent> write, L
     }
 
     /// <summary>Reads a snapshot.</summary>
-    /// <param name="snapshot">The bytes from <see cref="Write"/>.</param>
+    /// <param name="reader">Has the bytes from <see cref="Write"/>.</param>
     /// <param name="keepsSeconds">Whether the machine's version stores the length of leases. It then also reads the older formats.</param>
     /// <exception cref="WireFormatException">The bytes are not a snapshot.</exception>
-    public LeaseState<TContent> Read(ReadOnlyMemory<byte> snapshot, bool keepsSeconds)
+    public LeaseState<TContent> Read(ref WireReader reader, bool keepsSeconds)
     {
-        var reader = new WireReader(snapshot);
         var format = reader.Byte();
         SnapshotFormat.Require(
             format is TimelessFormat or TimedFormat || (format == Format && keepsSeconds),

@@ -13,7 +13,7 @@ public sealed class LockMachineType : IStateMachineType
     public IStateMachine Create(MachineSettings settings) => new LockMachine(settings[LockOperations.LeaseSecondsDefault].AsLong());
 }
 
-internal sealed class LockMachine(long leaseSecondsDefault) : IDivisibleStateMachine
+internal sealed class LockMachine(long leaseSecondsDefault) : IDivisibleStateMachine, IStreamedStateMachine
 {
     private LeaseCodec<LockContent> _codec = LockContent.FirstCodec;
     private bool _keepsOldEnds;
@@ -30,7 +30,9 @@ internal sealed class LockMachine(long leaseSecondsDefault) : IDivisibleStateMac
 
     public IStateView Capture() => new StateView<LeaseState<LockContent>>(State.Copy(), _codec.Write);
 
-    public void Restore(ReadOnlyMemory<byte> snapshot) => State = _codec.Read(snapshot, State.KeepsSeconds);
+    public void Restore(ReadOnlyMemory<byte> snapshot) => this.RestoreWhole(snapshot);
+
+    public void Restore(ref WireReader reader) => State = _codec.Read(ref reader, State.KeepsSeconds);
 
     public void Raise(int version)
     {

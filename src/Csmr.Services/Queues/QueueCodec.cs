@@ -56,16 +56,15 @@ internal static class QueueCodec
     }
 
     /// <summary>Reads a snapshot.</summary>
-    /// <param name="snapshot">The bytes from <see cref="Write(QueueState, IBufferWriter{byte})"/>.</param>
+    /// <param name="reader">Has the bytes from <see cref="Write(QueueState, IBufferWriter{byte})"/>.</param>
     /// <param name="newQueue">Creates an empty queue.</param>
     /// <param name="version">The machine's version.</param>
     /// <exception cref="WireFormatException">The bytes are not a snapshot.</exception>
-    public static QueueState Read(ReadOnlyMemory<byte> snapshot, Func<JobQueue> newQueue, int version)
+    public static QueueState Read(ref WireReader reader, Func<JobQueue> newQueue, int version)
     {
-        var reader = new WireReader(snapshot);
         var keepsMore = version >= Levels.QueuesCountDropped;
-        var hasMore = keepsMore && snapshot.Span is [FormatOfMore or FormatOfLimits, ..];
-        var format = hasMore ? snapshot.Span[0] : Format;
+        var hasMore = keepsMore && reader.Peek() is FormatOfMore or FormatOfLimits;
+        var format = hasMore ? reader.Peek()!.Value : Format;
         var ofJobs = hasMore ? version : MachineDefinition.FirstVersion;
         SnapshotFormat.Require(ref reader, format);
         var state = new QueueState(SnapshotFormat.NotNegative(ref reader), keepsMore);

@@ -15,7 +15,8 @@ public sealed class QueueMachineType : IStateMachineType
 }
 
 internal sealed class QueueMachine(MachineSettings settings)
-    : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IAgingStateMachine, IMeasuredStateMachine, IMessageReceiver
+    : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IAgingStateMachine, IMeasuredStateMachine, IMessageReceiver,
+        IStreamedStateMachine
 {
     // In the copy that Save makes: the queue whose changes are recorded.
     private JobQueue? _tried;
@@ -49,7 +50,9 @@ internal sealed class QueueMachine(MachineSettings settings)
 
     public IStateView Capture() => new StateView<QueueState>(State.Copy(), QueueCodec.Write);
 
-    public void Restore(ReadOnlyMemory<byte> snapshot) => State = QueueCodec.Read(snapshot, NewQueue, Version);
+    public void Restore(ReadOnlyMemory<byte> snapshot) => this.RestoreWhole(snapshot);
+
+    public void Restore(ref WireReader reader) => State = QueueCodec.Read(ref reader, NewQueue, Version);
 
     public void Raise(int version)
     {

@@ -88,13 +88,12 @@ internal static class RecordLogCodec
     }
 
     /// <summary>Reads a snapshot.</summary>
-    /// <param name="snapshot">The bytes from <see cref="Write"/>.</param>
+    /// <param name="reader">Has the bytes from <see cref="Write"/>.</param>
     /// <param name="mayHaveGaps">Whether the machine's version supports gaps.</param>
     /// <exception cref="WireFormatException">The bytes are not a snapshot.</exception>
-    public static RecordLogState Read(ReadOnlyMemory<byte> snapshot, bool mayHaveGaps)
+    public static RecordLogState Read(ref WireReader reader, bool mayHaveGaps)
     {
-        var reader = new WireReader(snapshot);
-        var hasGaps = mayHaveGaps && snapshot.Span is [GapFormat, ..];
+        var hasGaps = mayHaveGaps && reader.Peek() is GapFormat;
         SnapshotFormat.Require(ref reader, hasGaps ? GapFormat : Format);
         var state = new RecordLogState(SnapshotFormat.Positive(ref reader));
         var gaps = hasGaps ? ReadGaps(ref reader, state.Start) : [];

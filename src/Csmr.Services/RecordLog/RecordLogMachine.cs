@@ -12,7 +12,7 @@ public sealed class RecordLogMachineType : IStateMachineType
     public IStateMachine Create(MachineSettings settings) => new RecordLogMachine(settings[RecordLogOperations.EntryBytesMax].AsLong());
 }
 
-internal sealed class RecordLogMachine(long entryBytesMax) : IItemizedStateMachine, IUndoableStateMachine
+internal sealed class RecordLogMachine(long entryBytesMax) : IItemizedStateMachine, IUndoableStateMachine, IStreamedStateMachine
 {
     private static readonly Footprint Reading = Footprint.Read(RecordLogCodec.Key);
     private static readonly Footprint Writing = Footprint.Write(RecordLogCodec.Key);
@@ -33,7 +33,9 @@ internal sealed class RecordLogMachine(long entryBytesMax) : IItemizedStateMachi
 
     public IStateView Capture() => new StateView<RecordLogState>(_state.Copy(), RecordLogCodec.Write);
 
-    public void Restore(ReadOnlyMemory<byte> snapshot) => _state = RecordLogCodec.Read(snapshot, _mayHaveGaps);
+    public void Restore(ReadOnlyMemory<byte> snapshot) => this.RestoreWhole(snapshot);
+
+    public void Restore(ref WireReader reader) => _state = RecordLogCodec.Read(ref reader, _mayHaveGaps);
 
     public void Raise(int version) => _mayHaveGaps = version >= Levels.LogsGoOn;
 

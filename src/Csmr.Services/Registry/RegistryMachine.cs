@@ -14,7 +14,7 @@ public sealed class RegistryMachineType : IStateMachineType
         new RegistryMachine(settings[RegistryOperations.LeaseSecondsDefault].AsLong(), settings[RegistryOperations.ValueBytesMax].AsLong());
 }
 
-internal sealed class RegistryMachine(long leaseSecondsDefault, long valueBytesMax) : IDivisibleStateMachine
+internal sealed class RegistryMachine(long leaseSecondsDefault, long valueBytesMax) : IDivisibleStateMachine, IStreamedStateMachine
 {
     private static readonly LeaseCodec<byte[]> Codec = new(static (writer, value) => writer.Bytes(value), static (ref WireReader reader) => reader.Bytes().ToArray());
 
@@ -30,7 +30,9 @@ internal sealed class RegistryMachine(long leaseSecondsDefault, long valueBytesM
 
     public IStateView Capture() => new StateView<LeaseState<byte[]>>(_state.Copy(), Codec.Write);
 
-    public void Restore(ReadOnlyMemory<byte> snapshot) => _state = Codec.Read(snapshot, _state.KeepsSeconds);
+    public void Restore(ReadOnlyMemory<byte> snapshot) => this.RestoreWhole(snapshot);
+
+    public void Restore(ref WireReader reader) => _state = Codec.Read(ref reader, _state.KeepsSeconds);
 
     public void Raise(int version) => _state.Raise(version);
 

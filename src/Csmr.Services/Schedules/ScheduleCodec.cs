@@ -28,9 +28,9 @@ internal static class ScheduleCodec
 
     /// <summary>Reads a snapshot.</summary>
     /// <exception cref="WireFormatException">The bytes are not a snapshot.</exception>
-    public static ScheduleState Read(ReadOnlyMemory<byte> snapshot, int machineVersion)
+    public static ScheduleState Read(ref WireReader reader, int machineVersion)
     {
-        var (reader, state) = (new WireReader(snapshot), new ScheduleState());
+        var state = new ScheduleState();
         state.Raise(machineVersion);
         SnapshotFormat.Require(ref reader, Format);
         state.RaiseToken(SnapshotFormat.NotNegative(ref reader));

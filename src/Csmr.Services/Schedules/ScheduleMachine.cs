@@ -13,7 +13,8 @@ public sealed class ScheduleMachineType : IStateMachineType
 }
 
 /// <summary>The leader computes the time of each run in <see cref="FindDue"/>. Replicas only store it, because their time zone data may differ.</summary>
-internal sealed class ScheduleMachine : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IMeasuredStateMachine
+internal sealed class ScheduleMachine
+    : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IMeasuredStateMachine, IStreamedStateMachine
 {
     public ScheduleState State { get; private set; } = new();
 
@@ -50,7 +51,9 @@ internal sealed class ScheduleMachine : IDivisibleStateMachine, IUndoableStateMa
 
     public IStateView Capture() => new StateView<ScheduleState>(State.Copy(), ScheduleCodec.Write);
 
-    public void Restore(ReadOnlyMemory<byte> snapshot) => State = ScheduleCodec.Read(snapshot, Version);
+    public void Restore(ReadOnlyMemory<byte> snapshot) => this.RestoreWhole(snapshot);
+
+    public void Restore(ref WireReader reader) => State = ScheduleCodec.Read(ref reader, Version);
 
     public void Raise(int version)
     {

@@ -15,7 +15,7 @@ internal static class SnapshotFrame
     /// <summary>The size of the content of a full frame, at most.</summary>
     public const int ContentBytesMax = 1024 * 1024;
 
-    /// <summary>The largest size of all content, which is loaded as one array.</summary>
+    /// <summary>The largest size of all content that is loaded as one array.</summary>
     public const int AllContentBytesMax = 0x7FF00000;
 
     /// <summary>The size of the closing frame's body.</summary>

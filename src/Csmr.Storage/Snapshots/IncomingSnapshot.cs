@@ -84,7 +84,7 @@ internal sealed class IncomingSnapshot : IIncomingSnapshot
         try
         {
             _file.Sync();
-            var scan = SnapshotScan.Run(_file, _header, static (_, _) => true);
+            var scan = SnapshotScan.Run(_file, _header);
             if (scan.Damage is { } damage)
             {
                 throw Ended($"the received file {_path} is damaged at byte {scan.GoodBytes}: {damage}. It was deleted and will be received again");
@@ -124,11 +124,7 @@ internal sealed class IncomingSnapshot : IIncomingSnapshot
             return false;
         }
 
-        var scan = SnapshotScan.Run(_file, _header, (offset, bytes) =>
-        {
-            Write(offset, bytes.Span);
-            return true;
-        });
+        var scan = SnapshotScan.Run(_file, _header, (offset, bytes) => Write(offset, bytes.Span));
         Offset = scan.GoodBytes;
         if (Offset == 0 || (scan.Damage is null && Offset < TotalBytes))
         {

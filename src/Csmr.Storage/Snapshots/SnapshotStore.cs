@@ -80,7 +80,7 @@ public sealed class SnapshotStore : ISnapshotStore, IAsyncDisposable
 
         try
         {
-            return Add(group, slot, Read(group, slot, static (_, _) => true));
+            return Add(group, slot, Verify(group, slot));
         }
         catch (SnapshotException)
         {
@@ -89,8 +89,8 @@ public sealed class SnapshotStore : ISnapshotStore, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public Task<StoredSnapshot> SaveAsync(GroupId group, Slot slot, Action<IBufferWriter<byte>> write) =>
-        _saves.SaveAsync(() => Save(group, slot, write));
+    public Task<StoredSnapshot> SaveAsync(GroupId group, Slot slot, Action<IBufferWriter<byte>> write, bool isLoadedWhole = true) =>
+        _saves.SaveAsync(() => Save(group, slot, write, isLoadedWhole ? _options : _options with { ContentBytesMax = long.MaxValue }));
 
     /// <summary>Waits for the snapshot that is being written, cancels the waiting ones, and ends all transfers.</summary>
     /// <returns>A task that completes when all file operations have ended.</returns>
@@ -108,43 +108,7 @@ public sealed class SnapshotStore : ISnapshotStore, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public ReadOnlyMemory<byte> Load(StoredSnapshot snapshot)
-    {
-        var content = new byte[Math.Max(0, snapshot.FileBytes - SnapshotFrame.FileBytesMin)];
-        var filled = 0;
-        var fileBytes = Read(snapshot.Group, snapshot.Slot, (offset, frame) =>
-        {
-            if (offset > 0 && SnapshotFrame.ReadSize(frame.Span) > 0 && frame.Length - SnapshotFrame.HeaderBytes <= content.Length - filled)
-            {
-                frame.Span[SnapshotFrame.HeaderBytes..].CopyTo(content.AsSpan(filled));
-                filled += frame.Length - SnapshotFrame.HeaderBytes;
-            }
-
-            return true;
-        });
-        return fileBytes == snapshot.FileBytes
-            ? content.AsMemory(0, filled)
-            : throw new SnapshotException($"the snapshot of group {snapshot.Group} at slot {snapshot.Slot} has {fileBytes} bytes, not {snapshot.FileBytes}");
-    }
-
-    /// <inheritdoc/>
-    public ReadOnlyMemory<byte> LoadStart(StoredSnapshot snapshot, int bytesMax)
-    {
-        var content = new byte[Math.Min(bytesMax, snapshot.FileBytes)];
-        var filled = 0;
-        Read(snapshot.Group, snapshot.Slot, (offset, frame) =>
-        {
-            if (offset > 0 && SnapshotFrame.ReadSize(frame.Span) > 0)
-            {
-                var taken = Math.Min(frame.Length - SnapshotFrame.HeaderBytes, content.Length - filled);
-                frame.Span.Slice(SnapshotFrame.HeaderBytes, taken).CopyTo(content.AsSpan(filled));
-                filled += taken;
-            }
-
-            return filled < content.Length;
-        });
-        return content.AsMemory(0, filled);
-    }
+    public Stream OpenContent(StoredSnapshot snapshot) => new SnapshotContent(this, snapshot.Group, snapshot.Slot);
 
     /// <inheritdoc/>
     public ReadOnlyMemory<byte> ReadPart(GroupId group, Slot slot, long offset, int bytesMax)
@@ -253,6 +217,15 @@ public sealed class SnapshotStore : ISnapshotStore, IAsyncDisposable
         }
     }
 
+    /// <summary>Forgets a snapshot that cannot be used.</summary>
+    internal void Remove(GroupId group, Slot slot)
+    {
+        lock (_gate)
+        {
+            GetSnapshots(group).Remove(slot);
+        }
+    }
+
     /// <summary>Sends a warning, and makes an exception with the same message.</summary>
     /// <param name="message">The problem and the action to take.</param>
     /// <param name="cause">The cause.</param>
@@ -268,7 +241,7 @@ public sealed class SnapshotStore : ISnapshotStore, IAsyncDisposable
     /// <returns>Whether it does.</returns>
     internal static bool IsDiskError(Exception exception) => exception is IOException or UnauthorizedAccessException;
 
-    private StoredSnapshot Save(GroupId group, Slot slot, Action<IBufferWriter<byte>> write)
+    private StoredSnapshot Save(GroupId group, Slot slot, Action<IBufferWriter<byte>> write, SnapshotStoreOptions options)
     {
         // The group was idle since its last snapshot. The file is still verified again, because the journal will drop records that only it covers.
         if (Find(group, slot) is not null && TryRead(group, slot) is { } known)
@@ -279,7 +252,7 @@ public sealed class SnapshotStore : ISnapshotStore, IAsyncDisposable
         var unfinished = Directory.GetUnfinishedPath(group, slot);
         try
         {
-            var fileBytes = Write(unfinished, MakeHeader(group, slot), write);
+            var fileBytes = Write(unfinished, MakeHeader(group, slot), write, options);
             Directory.Publish(unfinished, group, slot);
             DeleteObsolete();
             return Add(group, slot, fileBytes);
@@ -301,13 +274,13 @@ public sealed class SnapshotStore : ISnapshotStore, IAsyncDisposable
         }
     }
 
-    private long Write(string path, byte[] header, Action<IBufferWriter<byte>> write)
+    private long Write(string path, byte[] header, Action<IBufferWriter<byte>> write, SnapshotStoreOptions options)
     {
         using var file = Directory.Files.Create(path);
-        var writer = new SnapshotWriter(file, header, _options);
+        var writer = new SnapshotWriter(file, header, options);
         write(writer);
         writer.Close();
-        var scan = SnapshotScan.Run(file, header, static (_, _) => true);
+        var scan = SnapshotScan.Run(file, header);
         return scan.Damage is null ? scan.GoodBytes : throw new IOException($"the written file is damaged at byte {scan.GoodBytes}: {scan.Damage}");
     }
 
@@ -315,7 +288,7 @@ public sealed class SnapshotStore : ISnapshotStore, IAsyncDisposable
     {
         try
         {
-            return new StoredSnapshot(group, slot, Read(group, slot, static (_, _) => true));
+            return new StoredSnapshot(group, slot, Verify(group, slot));
         }
         catch (SnapshotException)
         {
@@ -323,29 +296,12 @@ public sealed class SnapshotStore : ISnapshotStore, IAsyncDisposable
         }
     }
 
-    // Reads and verifies a whole file. A damaged file is not found again.
-    private long Read(GroupId group, Slot slot, Func<long, ReadOnlyMemory<byte>, bool> take)
+    // Returns the size of the file. A damaged file is not found again.
+    private long Verify(GroupId group, Slot slot)
     {
-        var path = Directory.GetPath(group, slot, SnapshotDirectory.Published);
-        try
-        {
-            using var file = Directory.Files.Open(path);
-            var scan = SnapshotScan.Run(file, MakeHeader(group, slot), take);
-            if (scan.Damage is null)
-            {
-                return scan.GoodBytes;
-            }
-
-            Remove(group, slot);
-            var warning = Warn($"snapshot damaged: {path} at byte {scan.GoodBytes}: {scan.Damage}. It was renamed for examination and is not used. If there is no valid older snapshot, the replica gets one from its peers");
-            Directory.MoveAside(group, slot);
-            throw warning;
-        }
-        catch (Exception exception) when (IsDiskError(exception))
-        {
-            Remove(group, slot);
-            throw Warn($"a snapshot cannot be read: {path}: {exception.Message}. It is not used until the next start. If there is no valid older snapshot, the replica gets one from its peers", exception);
-        }
+        using var content = new SnapshotContent(this, group, slot);
+        content.Verify();
+        return content.Length;
     }
 
     private Slot? Newest(GroupId group)
@@ -353,14 +309,6 @@ public sealed class SnapshotStore : ISnapshotStore, IAsyncDisposable
         lock (_gate)
         {
             return GetSnapshots(group).Newest;
-        }
-    }
-
-    private void Remove(GroupId group, Slot slot)
-    {
-        lock (_gate)
-        {
-            GetSnapshots(group).Remove(slot);
         }
     }
 

@@ -20,7 +20,7 @@ public sealed record SnapshotStoreOptions
     /// <summary>The content of a full frame; the same at all replicas.</summary>
     internal int FrameBytes { get; init; } = SnapshotFrame.ContentBytesMax;
 
-    /// <summary>The content of the largest snapshot.</summary>
+    /// <summary>The content of the largest snapshot that is loaded as one array.</summary>
     internal long ContentBytesMax { get; init; } = SnapshotFrame.AllContentBytesMax;
 
     /// <summary>How long a snapshot is kept after a peer has read from it.</summary>

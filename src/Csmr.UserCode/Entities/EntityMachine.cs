@@ -20,7 +20,8 @@ namespace Csmr.UserCode.Entities;
 /// </summary>
 internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     : IDivisibleStateMachine, ITimedStateMachine, IFollowableStore, IHeirStateMachine, IParallelStateMachine,
-        IIndexedStateMachine, ILeveledStateMachine, IMessageSender, IMessageReceiver, IRetryingMachine, IMethodRunner, IMigratingMachine
+        IIndexedStateMachine, ILeveledStateMachine, IMessageSender, IMessageReceiver, IRetryingMachine, IMethodRunner, IMigratingMachine,
+        IStreamedStateMachine
 {
     // A later call that throws is tried again after 1, 2, 4 … seconds, and then each 68 minutes. A new build may mend it.
     private const int RetryDoublingsMax = 12;
@@ -160,7 +161,9 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public IStateView Capture() => new StateView<EntityStore>(_store.Copy(), static (store, output) => store.Write(output));
 
-    public void Restore(ReadOnlyMemory<byte> snapshot) => Use(EntityStore.Read(snapshot), original: null);
+    public void Restore(ReadOnlyMemory<byte> snapshot) => this.RestoreWhole(snapshot);
+
+    public void Restore(ref WireReader reader) => Use(EntityStore.Read(ref reader), original: null);
 
     public IEnumerable<StateItem> CaptureItems() => ListItems(_store.Copy(), "", null);
 

@@ -45,17 +45,16 @@ internal sealed class EntityStore
     /// <summary>Whether it is strict, or becomes so with its first call.</summary>
     public bool RefusesLosses => IsStrict || States.Revision == 0;
 
-    public static EntityStore Read(ReadOnlyMemory<byte> snapshot)
+    public static EntityStore Read(ref WireReader reader)
     {
-        var reader = new WireReader(snapshot);
         var outbox = new Outbox();
-        if (snapshot.Span is [FormatWithOutbox, ..])
+        if (reader.Peek() is FormatWithOutbox)
         {
             reader.Byte();
             outbox = OutboxCodec.Read(ref reader);
         }
 
-        var hasNotes = snapshot.Span[reader.Position..] is [FormatWithNotes, ..];
+        var hasNotes = reader.Peek() is FormatWithNotes;
         SnapshotFormat.Require(ref reader, hasNotes ? FormatWithNotes : Format);
         var isStrict = hasNotes && reader.Bool();
         var notes = new OrderedMap<OrdinalKey, byte[]>();
@@ -66,7 +65,7 @@ internal sealed class EntityStore
 
         var store = new EntityStore(new EntityStore().States, LaterCalls.ReadAll(ref reader)) { IsStrict = isStrict, _notes = notes };
         store.Outbox = outbox;
-        store.States.Restore(snapshot[reader.Position..]);
+        store.States.Restore(ref reader);
         return store;
     }
 

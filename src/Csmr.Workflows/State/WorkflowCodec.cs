@@ -33,9 +33,8 @@ internal static class WorkflowCodec
         writer.MoveTo(output);
     }
 
-    public static WorkflowState Read(ReadOnlyMemory<byte> snapshot, int level)
+    public static WorkflowState Read(ref WireReader reader, int level)
     {
-        var reader = new WireReader(snapshot);
         var (lastNumber, chosen) = ReadHead(ref reader, level);
         var state = new WorkflowState { LastNumber = lastNumber, Chosen = chosen, Outbox = OutboxCodec.Read(ref reader) };
         var last = "";

@@ -160,15 +160,13 @@ public sealed class SnapshotTransferTests
 
         public StoredSnapshot? Find(GroupId group, Slot slot) => null;
 
-        public Task<StoredSnapshot> SaveAsync(GroupId group, Slot slot, Action<IBufferWriter<byte>> write)
+        public Task<StoredSnapshot> SaveAsync(GroupId group, Slot slot, Action<IBufferWriter<byte>> write, bool isLoadedWhole)
         {
             Saves++;
             throw new NotSupportedException();
         }
 
-        public ReadOnlyMemory<byte> Load(StoredSnapshot snapshot) => throw new NotSupportedException();
-
-        public ReadOnlyMemory<byte> LoadStart(StoredSnapshot snapshot, int bytesMax) => throw new NotSupportedException();
+        public Stream OpenContent(StoredSnapshot snapshot) => throw new NotSupportedException();
 
         public ReadOnlyMemory<byte> ReadPart(GroupId group, Slot slot, long offset, int bytesMax) => throw new NotSupportedException();
 

@@ -132,7 +132,8 @@ internal sealed class StoredReplica
         if (effects.Restore > Slot.None)
         {
             _machine = NewMachine();
-            _machine.Restore(_store.Load(_store.Find(Group, effects.Restore)!.Value));
+            using var content = _store.OpenContent(_store.Find(Group, effects.Restore)!.Value);
+            _machine.Restore(content);
         }
 
         foreach (var delivery in effects.Deliveries)

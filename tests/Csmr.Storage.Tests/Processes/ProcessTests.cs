@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Csmr.Harness;
+using Csmr.Replication.Ports;
 using Csmr.Storage.Snapshots;
 
 namespace Csmr.Storage.Tests.Processes;

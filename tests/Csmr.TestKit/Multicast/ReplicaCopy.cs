@@ -33,7 +33,8 @@ public sealed class ReplicaCopy(ReplicatedMachine original)
     /// <returns>The copy, which is as the original.</returns>
     public ReplicatedMachine Finish(ReplicatedMachine copy, ReplicatedMachine original)
     {
-        copy.Restore(Snapshot());
+        using var snapshot = new MemoryStream(Snapshot());
+        copy.Restore(snapshot, pieceBytes: 61);
         if (copy.Digest() != _digest || copy.AppliedUpTo != _view.Slot)
         {
             throw new ViolationException("S2", $"captured at slot {_view.Slot} and restored it is another state");

@@ -49,7 +49,9 @@ internal sealed partial class TimedGroup
     {
         try
         {
-            host.Machine!.Restore(_contents[slot.Number]);
+            // S7: the pieces end at any place.
+            using var content = new MemoryStream(_contents[slot.Number]);
+            host.Machine!.Restore(content, pieceBytes: 1 + (int)(slot.Number % 23));
         }
         catch (WireFormatException exception)
         {

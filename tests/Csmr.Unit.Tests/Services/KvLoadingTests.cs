@@ -19,7 +19,7 @@ public sealed class KvLoadingTests
             var (random, original) = (new Random(seed), new KvState());
             Change(random, seed * seed, original);
             var snapshot = Write(original);
-            var loaded = KvCodec.Read(snapshot, Levels.Newest);
+            var loaded = Read(snapshot);
             var copy = loaded.Copy();
             Assert.Equal(snapshot, Write(loaded));
             Assert.All(original.From(""), entry => Assert.True(loaded.TryGet(entry.Key, out var found) && found.Version == entry.Version));
@@ -36,7 +36,7 @@ public sealed class KvLoadingTests
         foreach (var (first, second) in from one in Characters.Append("") from other in Characters.Append("") select (one, other))
         {
             var snapshot = Pack(Encoding.UTF8.GetBytes(first), Encoding.UTF8.GetBytes(second));
-            var failure = Record.Exception(() => KvCodec.Read(snapshot, Levels.Newest));
+            var failure = Record.Exception(() => Read(snapshot));
             Assert.Equal(string.CompareOrdinal(first, second) < 0 ? null : "the keys are not in order", failure?.Message);
         }
     }
@@ -44,7 +44,7 @@ public sealed class KvLoadingTests
     [Fact]
     public void Read_KeyThatIsNoText_IsRefused() => Assert.All(
         (byte[][])[[0xff], [0xc0, 0x80], [0xed, 0xa0, 0x80], [0xe2, 0x82]],
-        static key => Assert.Throws<WireFormatException>(() => KvCodec.Read(Pack(key), Levels.Newest)));
+        static key => Assert.Throws<WireFormatException>(() => Read(Pack(key))));
 
     /// <summary>Else each change of a neighbour would copy it.</summary>
     [Fact]
@@ -52,7 +52,7 @@ public sealed class KvLoadingTests
     {
         var original = new KvState();
         original.Put("large", new byte[1025]);
-        Assert.True(KvCodec.Read(Write(original), Levels.Newest).TryGet("large", out var entry));
+        Assert.True(Read(Write(original)).TryGet("large", out var entry));
         Assert.True(MemoryMarshal.TryGetArray(entry.Value, out var place));
         Assert.Equal(1025, place.Array!.Length);
     }
@@ -66,6 +66,13 @@ public sealed class KvLoadingTests
             random.NextBytes(value);
             Array.ForEach(states, state => _ = isRemoved ? state.Remove(key, out _) : state.Put(key, value) > 0);
         }
+    }
+
+    private static KvState Read(byte[] snapshot)
+    {
+        using var stream = new MemoryStream(snapshot);
+        var reader = new WireReader(new StreamSource(stream, pieceBytes: 100));
+        return KvCodec.Read(ref reader, Levels.Newest);
     }
 
     private static byte[] Write(KvState state)

@@ -2,7 +2,10 @@ using Csmr.Grains.Routing;
 
 namespace Csmr.Grains.Replicas.Room;
 
-/// <summary>FS2: keeps a group's state below the largest snapshot. Only a snapshot tells the size, so they come closer near the limit.</summary>
+/// <summary>
+/// FS2: keeps a state that is loaded as one array below the largest such snapshot. Only a snapshot tells the size, so they come closer
+/// near the limit.
+/// </summary>
 /// <param name="Snapshot">The size of the newest snapshot.</param>
 /// <param name="Growth">The most that the state may have grown since.</param>
 internal readonly record struct StateSize(long Snapshot, long Growth)

@@ -74,6 +74,9 @@ internal sealed class SnapshotScheduler(
     /// <summary>Whether a snapshot is being taken, or waits for its turn.</summary>
     public bool HasWork => _isWanted || !Taking.IsCompleted;
 
+    // Until the upgrade is finished, the old release must be able to load each snapshot.
+    private bool IsLoadedWhole => group.Machine.Definition.IsLoadedWhole || node.InForce.Level < Levels.StreamsSnapshots;
+
     private ServerDisk? Disk => group.Durability == Durability.Memory ? null : local.Disk;
 
     /// <summary>
@@ -106,7 +109,7 @@ internal sealed class SnapshotScheduler(
         var stored = _store.Find(group.Id);
         DropErased(stored);
         var size = MeasureState(stored);
-        _ofState = size.FindShortage(group.Id);
+        _ofState = IsLoadedWhole ? size.FindShortage(group.Id) : null;
         local.Snapshots.NoteGrowth(group.Id, Disk is null ? 0 : size.Growth);
         if (!Taking.IsCompleted || !_nextTry.IsOver)
         {
@@ -124,7 +127,7 @@ internal sealed class SnapshotScheduler(
         var isDue = Math.Max(_journal.HeldBytes(group.Id), entries * EntryBytes) >= ComputeDueBytes() || _journal.HoldsRetired(group.Id);
 
         // A snapshot frees the room of the log, and shows what deletions have freed.
-        var hasGrown = size.NeedsSnapshot || size.Growth >= Disk?.GrowthBytesMax;
+        var hasGrown = (IsLoadedWhole && size.NeedsSnapshot) || size.Growth >= Disk?.GrowthBytesMax;
         var needsRoom = entries > 0 && (hasGrown || (!Room.HasRoom && _nextWhileFull.IsOver));
         var isAwaited = _requested > newest || Builds is { AwaitsSnapshot: true } || needsRoom;
         _isWanted = isDue || (isAwaited && !node.HasDroppedState);
@@ -215,7 +218,7 @@ internal sealed class SnapshotScheduler(
                 return;
             }
 
-            var saved = await _store.SaveAsync(group.Id, slot, view is null ? FailToWrite : view.Write);
+            var saved = await _store.SaveAsync(group.Id, slot, view is null ? FailToWrite : view.Write, IsLoadedWhole);
             local.Snapshots.Note(saved);
             local.Snapshots.NoteGrowth(group.Id, 0);
             _hasTaken = true;

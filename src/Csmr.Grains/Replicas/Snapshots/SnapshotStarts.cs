@@ -13,7 +13,7 @@ internal static class SnapshotStarts
     /// <returns>The start of the log behind the snapshot.</returns>
     public static SnapshotStart ReadStart(this ISnapshotStore store, StoredSnapshot snapshot)
     {
-        var head = ViewHead.Read(store.LoadStart(snapshot, ViewHead.BytesMax));
+        var head = ViewHead.Read(store.Load(snapshot, ViewHead.BytesMax));
         return new SnapshotStart(snapshot.Slot, head.Configuration, head.TimeMs);
     }
 }

@@ -54,7 +54,8 @@ internal sealed class PeerGroup
         var snapshot = new WireWriter();
         Leader.Capture().Write(snapshot);
         Leader = Create();
-        Leader.Restore(snapshot.ToArray());
+        using var stream = new MemoryStream(snapshot.ToArray());
+        Leader.Restore(stream, pieceBytes: 61);
         Assert.Equal(_follower.Digest(), Leader.Digest());
     }
 
