@@ -48,6 +48,10 @@ public static class GrainMeter
     internal static StandingCounter LeaderChanges { get; } =
         new(Meter, "csmr.group.leader_changes", "{change}", "Times that a replica of this process became the leader", "group");
 
+    /// <summary>Entries that leaders have read from the journal for replicas that lag.</summary>
+    internal static StandingCounter EntriesFromJournal { get; } =
+        new(Meter, "csmr.journal.read_entries", "{entry}", "Log entries that leaders have read from the journal for replicas that lag");
+
     /// <summary>Rounds of a <see cref="BackgroundLoop"/> that have thrown.</summary>
     internal static StandingCounter LoopFailures { get; } =
         new(Meter, "csmr.loop.failures", "{round}", "Rounds of a background loop that have failed", "loop");

@@ -1,3 +1,4 @@
+using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
 using Csmr.Storage.Writing;
 
@@ -14,6 +15,30 @@ public sealed partial class SegmentedJournal
 
     /// <inheritdoc/>
     public IJournalFiles Files => _retirement;
+
+    /// <inheritdoc/>
+    public void KeepEntries(GroupId group, long bytes)
+    {
+        if (!_entries.Keep(group, bytes))
+        {
+            return;
+        }
+
+        // No base may come for a long time, and the disk may need the room now.
+        RaiseStart(_retirement.Current);
+        bool isAsleep;
+        lock (_gate)
+        {
+            isAsleep = _isIdle;
+            _isIdle = false;
+        }
+
+        WakeIf(isAsleep);
+    }
+
+    /// <inheritdoc/>
+    public ChosenEntries ReadChosen(GroupId group, JournalRead read, long reachBytes) =>
+        _entryReader.Read(group, read.First, _entries.Find(group, read.First, reachBytes));
 
     private Task FlushAsync()
     {
@@ -34,11 +59,16 @@ public sealed partial class SegmentedJournal
 
         if (durable.Notes.Any(static note => note.Start is not null))
         {
-            var first = _retention.FirstSegment(current);
-            lock (_gate)
-            {
-                _start = Math.Max(_start, first);
-            }
+            RaiseStart(current);
+        }
+    }
+
+    private void RaiseStart(long current)
+    {
+        var first = Math.Min(_retention.FirstSegment(current), _entries.ForgetOld(_retirement.Below));
+        lock (_gate)
+        {
+            _start = Math.Max(_start, first);
         }
     }
 }

@@ -1,4 +1,5 @@
 using Csmr.Replication.Ports;
+using Csmr.Storage.Entries;
 using Csmr.Storage.Files;
 using Csmr.Storage.Format;
 using Csmr.Storage.Recovery;
@@ -25,6 +26,8 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
     private readonly JournalTail _tail;
     private readonly JournalRetention _retention;
     private readonly SegmentRetirement _retirement;
+    private readonly EntryIndex _entries;
+    private readonly EntryReader _entryReader;
     private readonly Dictionary<GroupId, List<JournalRecord>> _recovered;
 
     // Guards all fields below. Never held during disk operations.
@@ -56,6 +59,9 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
         (_options, _directory, _allocator, _remover, _tail) = (options, opened.Directory, opened.Allocator, opened.Remover, opened.Tail);
         (_retention, _recovered) = (opened.Content.Retention, opened.Content.Records);
         _retirement = new SegmentRetirement(_retention, _remover, FlushAsync) { Current = _tail.End.Segment };
+        _entries = opened.Content.Entries;
+        _entryReader = opened.Reader;
+        _entries.ForgetOld(segmentMin: long.MaxValue);
         _announcedStart = opened.Content.Start;
         _start = Math.Max(_announcedStart, _retention.FirstSegment(_tail.End.Segment));
         _remover.RemoveBelow(_announcedStart);
@@ -206,6 +212,7 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
             return false;
         }
 
+        _entries.Add(batch.Notes, at, _tail.End.Bytes);
         _retention.Add(batch.Notes, at, _tail.End.Bytes);
         _retirement.Current = at.Segment;
         batch.Complete();

@@ -10,6 +10,7 @@ public sealed class TimedTests(ITestOutputHelper output)
         Probe.TornTail, Probe.CrashAtSend, Probe.CrashBeforeFlush, Probe.AllDown, Probe.CatchUpFromFar, Probe.ReadAfterLeaderChange,
         Probe.ReadGivenUp, Probe.ProposalGivenUp, Probe.HandOver, Probe.LateFormation, Probe.Outcast, Probe.PromiseInChunks,
         Probe.Replayed, Probe.Expired, Probe.WitnessVoted, Probe.StartedFromSnapshot, Probe.Reconfigured, Probe.SnapshotLost, Probe.SnapshotInstalled, Probe.Truncated,
+        Probe.ReadFromJournal, Probe.GoneFromJournal,
         Probe.LevelRaised, Probe.StoppedBelowLevel, Probe.WentOnUpgraded, Probe.RolledBack,
     ];
 

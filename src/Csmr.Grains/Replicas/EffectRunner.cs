@@ -24,9 +24,11 @@ internal sealed class EffectRunner(
     PeerLinks peers,
     ExecutionQueue execution,
     SnapshotTransfer snapshots,
+    JournalCatchUp catchUp,
     PendingReplies pending,
     Action<Exception> fail)
 {
+    private readonly Action<JournalRead> _readJournal = catchUp.Read;
     private bool _isStopped;
 
     /// <summary>Performs the effects of the last step, and of the steps that follow from them.</summary>
@@ -45,6 +47,7 @@ internal sealed class EffectRunner(
 
             effects.SnapshotReads.ForEach(snapshots.Send);
             effects.SnapshotWrites.ForEach(snapshots.Receive);
+            effects.JournalReads.ForEach(_readJournal);
             if (effects.Restore > Slot.None)
             {
                 execution.Restore(effects.Restore);

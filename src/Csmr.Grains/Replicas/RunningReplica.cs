@@ -36,6 +36,7 @@ internal sealed partial class RunningReplica
     private readonly LeaderHandOver _handOver;
     private readonly SnapshotScheduler _snapshots;
     private readonly SnapshotTransfer _transfer;
+    private readonly JournalCatchUp _catchUp;
     private readonly EffectRunner _runner;
     private readonly LeaderCheck _leaderCheck;
     private readonly LeaderPlacement _placement;
@@ -81,7 +82,8 @@ internal sealed partial class RunningReplica
         Room = new ReplicaRoom(node, local.Silo, _peers, () => _snapshots.Room, clock);
         _execution.FindShortage = () => Room.Shortage;
         _transfer = new SnapshotTransfer(group, local, _peers, Step, _snapshots.Request) { MaySend = Trust.MaySend };
-        _runner = new EffectRunner(node, group.Id, local.GetJournal(group), _peers, _execution, _transfer, _pending, fail);
+        _catchUp = new JournalCatchUp(node, group, local, Step);
+        _runner = new EffectRunner(node, group.Id, local.GetJournal(group), _peers, _execution, _transfer, _catchUp, _pending, fail);
 
         // A heartbeat may be late by two ticks.
         var heartbeatLimit = TimeSpan.FromMilliseconds((local.Options.HeartbeatTicks + 2) * local.Options.TickMs);
@@ -255,6 +257,7 @@ internal sealed partial class RunningReplica
             Step(node =>
             {
                 node.Tick(Now());
+                _catchUp.Tick(isBusy: _execution.HasWork || !_snapshots.Taking.IsCompleted);
                 _snapshots.Tick(_pace.IsIdle);
             });
             Step(TickParts);

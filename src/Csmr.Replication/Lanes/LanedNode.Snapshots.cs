@@ -10,6 +10,22 @@ public sealed partial class LanedNode
 
     public bool HasDroppedState => _lanes.Exists(static lane => lane.Node.HasDroppedState);
 
+    public bool HasPeerFarBehind => _lanes.Exists(static lane => lane.Node.HasPeerFarBehind);
+
+    public void TakeFromJournal(JournalRead read, ChosenEntries found)
+    {
+        _lanes[read.Lane].Node.TakeFromJournal(read, found);
+        Advance();
+    }
+
+    public void PauseCatchUp(bool isPaused)
+    {
+        foreach (var lane in _lanes)
+        {
+            lane.Node.PauseCatchUp(isPaused);
+        }
+    }
+
     public void DropState()
     {
         _merger?.DropState();

@@ -278,6 +278,7 @@ public sealed partial class LanedNode : ILogNode
         effects.Messages.ForEach(envelope => Send(lane, envelope));
         Effects.SnapshotReads.AddRange(effects.SnapshotReads);
         Effects.SnapshotWrites.AddRange(effects.SnapshotWrites);
+        effects.JournalReads.ForEach(read => Effects.JournalReads.Add(read with { Lane = lane.Number }));
         _fetch.IsWriting |= effects.SnapshotWrites.Count > 0;
         effects.Deliveries.ForEach(delivery => _merger!.Add(lane.Number, delivery));
         foreach (var token in effects.ReadyReads.Where(static token => token != Lane.NoToken))

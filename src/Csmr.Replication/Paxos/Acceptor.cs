@@ -121,6 +121,12 @@ internal sealed class Acceptor
             return;
         }
 
+        if (_options.ReadsJournal && _hintedSlot < slot && slot <= ChosenUpTo)
+        {
+            // S8: without a hint, the entries before the base would not count as chosen.
+            SaveChosenHint();
+        }
+
         // Another replica's snapshot may cover slots for which this log holds other entries, which were never chosen.
         RaiseBase(slot, configuration, slot <= ChosenUpTo ? _options.RetainedBytesMax : 0);
         var record = _recorder.Emit(JournalRecordKind.Base, Promised, slot, formation);

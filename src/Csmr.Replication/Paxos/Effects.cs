@@ -39,6 +39,12 @@ public readonly record struct GivenUp(long Token, GivenUpReason Reason);
 /// <param name="Ask">The request.</param>
 public readonly record struct SnapshotRead(ReplicaId To, SnapshotAsk Ask);
 
+/// <summary>A peer lacks chosen entries that are no longer in the leader's memory.</summary>
+/// <param name="For">The peer.</param>
+/// <param name="First">The slot of the first one.</param>
+/// <param name="Lane">The lane, if the group has lanes.</param>
+public readonly record struct JournalRead(ReplicaId For, Slot First, byte Lane = 0);
+
 /// <summary>
 /// The work that the host must do after a step of <see cref="PaxosNode"/>. It contains a message only when the message may be sent: the node
 /// itself holds back every message that depends on records that are not durable yet. The host's contract is short: append
@@ -74,6 +80,12 @@ public sealed class Effects
     /// </summary>
     public List<SnapshotPart> SnapshotWrites { get; } = [];
 
+    /// <summary>
+    /// Entries to be read from the journal, when all records so far are durable. The host answers each with
+    /// <see cref="PaxosNode.TakeFromJournal"/>, also if it fails.
+    /// </summary>
+    public List<JournalRead> JournalReads { get; } = [];
+
     /// <summary>Chosen entries to execute.</summary>
     public List<Delivery> Deliveries { get; } = [];
 
@@ -85,7 +97,8 @@ public sealed class Effects
 
     /// <summary>Whether there is anything to do.</summary>
     public bool IsEmpty =>
-        Records.Count == 0 && Messages.Count == 0 && Restore == Slot.None && SnapshotReads.Count == 0 && SnapshotWrites.Count == 0 && Deliveries.Count == 0 && ReadyReads.Count == 0 && GivenUp.Count == 0;
+        Records.Count == 0 && Messages.Count == 0 && Restore == Slot.None && SnapshotReads.Count == 0
+        && SnapshotWrites.Count == 0 && JournalReads.Count == 0 && Deliveries.Count == 0 && ReadyReads.Count == 0 && GivenUp.Count == 0;
 
     /// <summary>Clears all. The host calls this when it has handled the effects.</summary>
     public void Clear()
@@ -96,6 +109,7 @@ public sealed class Effects
         Restore = Slot.None;
         SnapshotReads.Clear();
         SnapshotWrites.Clear();
+        JournalReads.Clear();
         Deliveries.Clear();
         ReadyReads.Clear();
         GivenUp.Clear();

@@ -28,6 +28,9 @@ internal sealed class Election
     private long _roundSeen;
     private Ballot _ballot;
 
+    /// <summary>S9: the start of a peer's log, if that is ahead. A leader may send what is missing, so a snapshot can wait one time-out.</summary>
+    private Slot _behind;
+
     /// <summary>Called if a peer's log starts after the last slot known as chosen here. A replica that lacks dropped entries cannot lead (S4).</summary>
     private readonly Action<Slot> _onBehind;
 
@@ -75,6 +78,7 @@ internal sealed class Election
     public void OnLeaderHeard(long bytes = 0)
     {
         _silenceTicks = Math.Min(_silenceTicks, 0);
+        _behind = Slot.None;
         BecomeFollower();
         _timeoutTicks -= _silenceTicks;
         ExtendTimeout(bytes);
@@ -173,9 +177,13 @@ internal sealed class Election
     public void OnPreVoteReply(ReplicaId from, PreVoteReply reply)
     {
         OnBallotSeen(reply.Promised);
-        if (reply.Base > _acceptor.ChosenUpTo)
+        if (!_options.ReadsJournal && reply.Base > _acceptor.ChosenUpTo)
         {
             _onBehind(reply.Base);
+        }
+        else if (Role == NodeRole.PreCandidate && reply.Base > _behind)
+        {
+            _behind = reply.Base;
         }
 
         if (Role != NodeRole.PreCandidate || reply.Ballot != _ballot || !reply.IsGranted)
@@ -286,6 +294,11 @@ internal sealed class Election
 
     private void StartPreVote()
     {
+        if (_behind > _acceptor.ChosenUpTo)
+        {
+            _onBehind(_behind);
+        }
+
         HasAskedForVotes = true;
         Role = NodeRole.PreCandidate;
         _timeoutTicks = ElectionTicks();

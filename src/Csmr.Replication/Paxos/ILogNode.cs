@@ -23,6 +23,8 @@ public interface ILogNode
 
     bool HasDroppedState { get; }
 
+    bool HasPeerFarBehind { get; }
+
     /// <summary>The state of each lane; empty if the log has no lanes.</summary>
     IReadOnlyList<NodeStatus> Lanes => [];
 
@@ -60,6 +62,10 @@ public interface ILogNode
     long? AgeMs(HostTime now);
 
     long GetTimeMs(HostTime now);
+
+    void TakeFromJournal(JournalRead read, ChosenEntries found);
+
+    void PauseCatchUp(bool isPaused);
 
     void DropState();
 

@@ -55,7 +55,7 @@ internal sealed partial class Leadership
         ];
         foreach (var id in others)
         {
-            _peers.TryAdd(id, new PeerProgress());
+            _peers.TryAdd(id, new PeerProgress(new PeerEntries(id, _options, _acceptor, _effects)));
         }
 
         return others;

@@ -344,19 +344,24 @@ internal sealed partial class Leadership
     private void Replicate(ReplicaId id, bool always)
     {
         var peer = _peers[id];
-        if (always && peer.Next <= _acceptor.Log.Base)
+        if (always && peer.Next is { } lacked && peer.Entries.FindNeededSnapshot(lacked) is { Number: > 0 } needed)
         {
-            _send(id, new Truncated(Ballot, _acceptor.Log.Base));
+            _send(id, new Truncated(Ballot, needed));
         }
 
         var window = peer.IsProbing ? 1 : _options.PeerMessagesInFlightMax;
         var sent = false;
-        while (peer.Next is { } next && next > _acceptor.Log.Base && next <= Last && peer.InFlight.Count < window)
+        while (peer.Next is { } next && peer.Entries.Has(next) && next <= Last && peer.InFlight.Count < window)
         {
-            var entries = Entries(next, out var bytes);
+            var entries = peer.Entries.List(next, Last, out var bytes);
             SendAccept(id, next, entries);
             peer.Sent(entries.Length, bytes, _sentMs);
             sent = true;
+        }
+
+        if (peer.Next is { } unsent)
+        {
+            peer.Entries.Prepare(unsent);
         }
 
         if (always && !sent)
@@ -371,24 +376,5 @@ internal sealed partial class Leadership
         peer.QuietTicks = 0;
         _sentMs = _clock.ReadMs();
         _send(id, new Accept(Ballot, first, entries, _acceptor.ChosenUpTo, _reads.Round, _sentMs, peer.ConfirmedStamp));
-    }
-
-    private ReadOnlyMemory<byte>[] Entries(Slot first, out long bytes)
-    {
-        bytes = 0L;
-        var count = 0;
-        for (var slot = first; slot <= Last && (count == 0 || bytes < _options.MessageBytesMax); slot = slot.Next)
-        {
-            bytes += _acceptor.Log.GetEntry(slot).Length;
-            count++;
-        }
-
-        var entries = new ReadOnlyMemory<byte>[count];
-        for (var i = 0; i < count; i++)
-        {
-            entries[i] = _acceptor.Log.GetEntry(new Slot(first.Number + i));
-        }
-
-        return entries;
     }
 }

@@ -111,6 +111,9 @@ public sealed record NodeOptions
     /// <summary>Bytes of entries kept in memory though this replica has executed them, at most: a peer that is behind needs no snapshot to get them.</summary>
     public long RetainedBytesMax { get; init; } = 8 << 20;
 
+    /// <summary>S9: whether the host reads older entries from its journal (<see cref="Effects.JournalReads"/>).</summary>
+    public bool ReadsJournal { get; init; }
+
     /// <summary>This replica's newest published snapshot; null for none.</summary>
     public SnapshotStart? Snapshot { get; init; }
 

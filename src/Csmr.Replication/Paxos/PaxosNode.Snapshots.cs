@@ -23,6 +23,15 @@ public sealed partial class PaxosNode
     /// <summary>S4: later entries stay in memory. A lane delivers entries that are in no state until their round is whole.</summary>
     internal Slot TrimLimit { get; set; } = new(long.MaxValue);
 
+    /// <summary>S9: whether this replica leads, and its journal should keep more than usual for a peer.</summary>
+    public bool HasPeerFarBehind => _leadership is { HasPeerFarBehind: true };
+
+    /// <summary>The host has done one of <see cref="Effects.JournalReads"/>.</summary>
+    public void TakeFromJournal(JournalRead read, ChosenEntries found) => _leadership?.TakeFromJournal(read, found);
+
+    /// <inheritdoc cref="CatchUpPause"/>
+    public void PauseCatchUp(bool isPaused) => _catchUp.IsPaused = isPaused;
+
     /// <summary>G4: the host cannot execute the delivered entries. The node goes on voting, but neither leads nor delivers.</summary>
     public void DropState()
     {
@@ -90,6 +99,7 @@ public sealed partial class PaxosNode
 
         StartFromSnapshot(snapshot);
         _snapshotFetcher.OnInstalled(snapshot.Slot);
+        _catchUp.OnInstalled();
         Advance();
     }
 

@@ -14,6 +14,7 @@ public sealed partial class PaxosNode : ILogNode
     private readonly Formation _formation;
     private readonly Election _election;
     private readonly SnapshotFetcher _snapshotFetcher;
+    private readonly CatchUpPause _catchUp = new();
     private Leadership? _leadership;
     private ReplicaId? _leader;
     private readonly GroupClock _clock = new();
@@ -304,7 +305,7 @@ public sealed partial class PaxosNode : ILogNode
             _clock.OnLeaderTime(accept.Ballot, accept.TimeMs);
         }
 
-        _acceptor.OnAccept(from, accept);
+        _acceptor.OnAccept(from, _catchUp.Filter(accept, _acceptor.ChosenUpTo));
     }
 
     private void OnReject(Reject reject)

@@ -1,12 +1,15 @@
 namespace Csmr.Replication.Paxos;
 
 /// <summary>A leader's view of one peer: the durable votes in this ballot, and the messages in flight.</summary>
-internal sealed class PeerProgress
+internal sealed class PeerProgress(PeerEntries entries)
 {
     private const int QueuedPatience = 8;
 
     // The ticks without an acknowledgment. A tick in which the entries count as lost weighs QueuedPatience.
     private int _stuck;
+
+    /// <inheritdoc cref="PeerEntries"/>
+    public PeerEntries Entries => entries;
 
     /// <summary>The peer's votes: every slot up to here is durable there in the leader's ballot, or chosen. It never decreases.</summary>
     public Slot Voted { get; private set; }

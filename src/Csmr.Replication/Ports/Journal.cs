@@ -96,6 +96,21 @@ public interface IJournal
     /// <returns>The bytes; 0 for a group that has no records.</returns>
     long HeldBytes(GroupId group);
 
+    /// <summary>
+    /// S9: keeps a group's obsolete entries while they are near the end of the journal. At first, and after a restart, it keeps none.
+    /// </summary>
+    /// <param name="group">The group.</param>
+    /// <param name="bytes">How near, in bytes of all groups.</param>
+    void KeepEntries(GroupId group, long bytes)
+    {
+    }
+
+    /// <summary>Reads some durable entries that are chosen (S8). It reads files, and any thread may call it.</summary>
+    /// <param name="group">The group.</param>
+    /// <param name="read">The first slot, and the lane.</param>
+    /// <param name="reachBytes">Entries that are further from the end of the journal count as gone.</param>
+    ChosenEntries ReadChosen(GroupId group, JournalRead read, long reachBytes) => ChosenEntries.None;
+
     /// <summary>The files of the journal; null if it has none.</summary>
     IJournalFiles? Files => null;
 

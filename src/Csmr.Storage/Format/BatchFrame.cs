@@ -84,10 +84,13 @@ internal static class BatchFrame
     /// <param name="place">The place.</param>
     /// <param name="header">The header, if there is one.</param>
     /// <returns>Whether a whole undamaged frame that was written for this place begins here.</returns>
-    public static bool TryRead(ReadOnlySpan<byte> segment, in BatchPlace place, out BatchHeader header)
+    public static bool TryRead(ReadOnlySpan<byte> segment, in BatchPlace place, out BatchHeader header) =>
+        TryReadFirst(segment[place.Offset..], place, out header);
+
+    /// <summary>The same, if only the bytes from that place on are at hand.</summary>
+    public static bool TryReadFirst(ReadOnlySpan<byte> rest, in BatchPlace place, out BatchHeader header)
     {
         header = default;
-        var rest = segment[place.Offset..];
         if (rest.Length < SectorBytes || BinaryPrimitives.ReadUInt32LittleEndian(rest) != Magic)
         {
             return false;

@@ -1,4 +1,5 @@
 using Csmr.Replication.Ports;
+using Csmr.Storage.Entries;
 using Csmr.Storage.Files;
 using Csmr.Storage.Format;
 using Csmr.Storage.Writing;
@@ -13,7 +14,8 @@ namespace Csmr.Storage.Recovery;
 /// <param name="Tail">Its end.</param>
 /// <param name="Content">The recovered content.</param>
 internal sealed record OpenedJournal(
-    DataDirectory Directory, DirectoryLevel Level, SegmentAllocator Allocator, SegmentRemover Remover, JournalTail Tail, JournalContent Content);
+    DataDirectory Directory, DirectoryLevel Level, SegmentAllocator Allocator, SegmentRemover Remover, JournalTail Tail, JournalContent Content,
+    EntryReader Reader);
 
 /// <summary>Opens a directory as a journal, in steps. A crash between two steps is harmless.</summary>
 internal static class JournalOpener
@@ -44,7 +46,8 @@ internal static class JournalOpener
             var allocator = new SegmentAllocator(directory, identity, options, isThreaded);
             var remover = new SegmentRemover(directory, options, content.Segments[0].Number, isThreaded);
             var tail = PrepareTail(directory, identity, content, allocator, options);
-            return new OpenedJournal(directory, new DirectoryLevel(directory, identity, isNew), allocator, remover, tail, content);
+            var reader = new EntryReader(directory, identity, options.OnWarning);
+            return new OpenedJournal(directory, new DirectoryLevel(directory, identity, isNew), allocator, remover, tail, content, reader);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

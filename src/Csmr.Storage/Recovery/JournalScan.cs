@@ -1,4 +1,5 @@
 using Csmr.Replication.Ports;
+using Csmr.Storage.Entries;
 using Csmr.Storage.Format;
 using Csmr.Storage.Writing;
 
@@ -16,7 +17,7 @@ internal readonly record struct JournalEnd(long Segment, int Offset, ulong Numbe
     public const ulong AnyNumber = 0;
 
     /// <summary>The position.</summary>
-    public JournalPosition Position => new(Segment, EarlierBytes + Offset);
+    public JournalPosition Position => new(Segment, EarlierBytes + Offset, Offset);
 }
 
 /// <summary>The content of a journal.</summary>
@@ -27,6 +28,9 @@ internal sealed class JournalContent
 
     /// <summary>The segments that are needed.</summary>
     public JournalRetention Retention { get; } = new();
+
+    /// <summary>The places of the entries.</summary>
+    public EntryIndex Entries { get; } = new();
 
     /// <summary>The first needed segment, as the journal announces it; 1 if it announces none.</summary>
     public long Start { get; set; } = 1;
@@ -210,8 +214,10 @@ internal sealed class JournalScan
                 throw new WireFormatException($"it says that the journal begins in segment {start}, behind it");
             }
 
-            var at = new JournalPosition(segment.Number, _earlierBytes + offset);
-            _content.Retention.Add(notes, at, at.Bytes + BatchFrame.FrameBytes(body.Length));
+            var at = new JournalPosition(segment.Number, _earlierBytes + offset, offset);
+            var endBytes = at.Bytes + BatchFrame.FrameBytes(body.Length);
+            _content.Retention.Add(notes, at, endBytes);
+            _content.Entries.Add(notes, at, endBytes);
             _content.Start = Math.Max(_content.Start, start);
         }
         catch (WireFormatException exception)

@@ -5,7 +5,8 @@ namespace Csmr.Storage.Writing;
 /// <summary>A position in the journal.</summary>
 /// <param name="Segment">The segment.</param>
 /// <param name="Bytes">The distance from the start of the first segment that existed when the journal was opened.</param>
-internal readonly record struct JournalPosition(long Segment, long Bytes);
+/// <param name="Offset">The distance from the start of its own segment.</param>
+internal readonly record struct JournalPosition(long Segment, long Bytes, int Offset = 0);
 
 /// <summary>The effect of consecutive records of one group on the segments that it needs.</summary>
 /// <param name="Group">The group.</param>
@@ -13,18 +14,35 @@ internal readonly record struct JournalPosition(long Segment, long Bytes);
 /// <param name="AcceptedUpTo">The highest slot of their accepted entries; none if there are none.</param>
 internal readonly record struct RecordNote(GroupId Group, Slot? Start, Slot AcceptedUpTo)
 {
+    /// <summary>The kind of the first record.</summary>
+    public JournalRecordKind FirstKind { get; private init; }
+
+    /// <summary>The lowest slot of their accepted entries.</summary>
+    public Slot AcceptedFrom { get; private init; } = new(long.MaxValue);
+
+    /// <summary>The highest slot of their hints; none if there are none.</summary>
+    public Slot ChosenUpTo { get; private init; }
+
     /// <summary>Makes the note for a first record.</summary>
     /// <param name="group">Its group.</param>
     /// <param name="record">The record.</param>
     /// <returns>The note.</returns>
     public static RecordNote Of(GroupId group, in JournalRecord record) =>
-        new RecordNote(group, record.Kind.IsStart() ? record.Slot : null, Slot.None).With(record);
+        new RecordNote(group, record.Kind.IsStart() ? record.Slot : null, Slot.None) { FirstKind = record.Kind }.With(record);
 
     /// <summary>Adds a record that makes no other one obsolete.</summary>
     /// <param name="record">The record.</param>
     /// <returns>The note.</returns>
-    public RecordNote With(in JournalRecord record) =>
-        record.Kind == JournalRecordKind.Accepted && record.Slot > AcceptedUpTo ? this with { AcceptedUpTo = record.Slot } : this;
+    public RecordNote With(in JournalRecord record) => record.Kind switch
+    {
+        JournalRecordKind.Accepted => this with
+        {
+            AcceptedFrom = record.Slot < AcceptedFrom ? record.Slot : AcceptedFrom,
+            AcceptedUpTo = record.Slot > AcceptedUpTo ? record.Slot : AcceptedUpTo,
+        },
+        JournalRecordKind.Chosen when record.Slot > ChosenUpTo => this with { ChosenUpTo = record.Slot },
+        _ => this,
+    };
 }
 
 /// <summary>

@@ -1,4 +1,5 @@
 using Csmr.Replication.Paxos;
+using Csmr.Replication.Ports;
 
 namespace Csmr.TestKit.Simulation;
 
@@ -88,6 +89,9 @@ internal sealed class MessageAudit(GroupOracle oracle, Probes probes)
             acceptor.ReadRound = (accept.Ballot, Math.Max(known, accept.Round));
         }
     }
+
+    /// <summary>A leader has read its journal for a peer.</summary>
+    public void NoteRead(ChosenEntries found) => probes.Hit(found.Entries.Count > 0 ? Probe.ReadFromJournal : Probe.GoneFromJournal);
 
     private void RequireVoter(int sender, AcceptorShadow acceptor, Message message)
     {

@@ -90,6 +90,12 @@ public enum Probe
     /// <summary>A leader told a peer that what it lacks is no more in the log.</summary>
     Truncated,
 
+    /// <summary>A leader read entries for a peer from its journal.</summary>
+    ReadFromJournal,
+
+    /// <summary>A leader's journal lacked the entries for a peer.</summary>
+    GoneFromJournal,
+
     /// <summary>Another configuration was chosen.</summary>
     Reconfigured,
 

@@ -3,7 +3,7 @@ using Csmr.Replication.Ports;
 namespace Csmr.TestKit.Simulation;
 
 /// <summary>The journal of one replica: what was appended, and how much of it is durable. A crash loses the rest, or a tail of it.</summary>
-internal sealed class SimulatedJournal
+public sealed class SimulatedJournal
 {
     private readonly List<JournalRecord> _records = [];
 
@@ -65,6 +65,33 @@ internal sealed class SimulatedJournal
         _records.AddRange(records);
         DurableCount = _records.Count;
         _hasOffset = false;
+    }
+
+    /// <summary>Reads up to three durable entries that the records prove chosen (S8).</summary>
+    /// <param name="first">The slot of the first one.</param>
+    /// <param name="keptSlots">How many entries before the last base it keeps.</param>
+    public ChosenEntries ReadChosen(Slot first, int keptSlots)
+    {
+        var durable = _records[..DurableCount];
+        var proven = durable.Aggregate(default(ProvenSlots), static (slots, record) => slots.With(record.Kind, record.Slot));
+        var goneUpTo = Math.Max(proven.After.Number, durable.FindLast(static record => record.Kind.IsStart()).Slot.Number - keptSlots);
+        if (first.Number <= goneUpTo)
+        {
+            return new ChosenEntries([], new Slot(goneUpTo));
+        }
+
+        var entries = new List<ReadOnlyMemory<byte>>();
+        for (var slot = first; slot <= proven.UpTo && entries.Count <= first.Number % 3; slot = slot.Next)
+        {
+            if (durable.FindLastIndex(record => record.Kind == JournalRecordKind.Accepted && record.Slot == slot) is not (>= 0 and var at))
+            {
+                break;
+            }
+
+            entries.Add(durable[at].Payload);
+        }
+
+        return entries.Count > 0 ? new ChosenEntries(entries) : ChosenEntries.None;
     }
 
     /// <summary>What a restart finds.</summary>

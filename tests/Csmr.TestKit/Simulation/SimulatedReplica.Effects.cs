@@ -78,6 +78,11 @@ internal sealed partial class SimulatedReplica
             _writes.Enqueue(part);
         }
 
+        foreach (var read in effects.JournalReads)
+        {
+            _journalReads.Enqueue((read, Disk.Count));
+        }
+
         if (effects.Restore > Slot.None)
         {
             if (!Snapshots.Has(effects.Restore))

@@ -102,7 +102,7 @@ internal sealed partial class SimulatedReplica
     public SimulatedSnapshots Snapshots { get; } = new();
 
     /// <summary>Whether the host has parts of snapshots to read or to write.</summary>
-    public bool HasFileWork => _reads.Count + _writes.Count > 0;
+    public bool HasFileWork => _reads.Count + _writes.Count > 0 || HasJournalWork;
 
     /// <summary>How many entries it says to execute in a tick; 0 where it says nothing of that.</summary>
     public int EntriesPerTick { get; set; }
@@ -124,12 +124,14 @@ internal sealed partial class SimulatedReplica
     {
         Node = null;
         Life = 0;
+        _pauses = 0;
         _status = default;
         _staleBallot = default;
         Disk.Reset(records);
         Snapshots.Reset();
         _reads.Clear();
         _writes.Clear();
+        _journalReads.Clear();
         _oracle.Load(Ordinal, records);
         (NewestLevel, Agreed) = (Levels.Newest, SiloLevel.First);
     }
@@ -188,6 +190,7 @@ internal sealed partial class SimulatedReplica
         Snapshots.Crash(keeps: survivors % 2 == 0);
         _reads.Clear();
         _writes.Clear();
+        _journalReads.Clear();
         Shadow.Crash();
         Node = null;
         _status = default;
@@ -215,6 +218,7 @@ internal sealed partial class SimulatedReplica
         }
 
         _oracle.LookAtClock(Ordinal, now.MonotonicMs);
+        DrawPause();
         Node!.Tick(now);
         Take();
     }
@@ -333,7 +337,11 @@ internal sealed partial class SimulatedReplica
     /// <summary>The host reads or writes one part of a snapshot.</summary>
     public void DoFileWork()
     {
-        if (_reads.TryDequeue(out var read))
+        if (HasJournalWork)
+        {
+            ReadJournal();
+        }
+        else if (_reads.TryDequeue(out var read))
         {
             var part = Snapshots.Read(read.Ask);
             var envelope = new Envelope(read.To, part);

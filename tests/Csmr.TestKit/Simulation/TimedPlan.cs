@@ -293,7 +293,11 @@ internal sealed record TimedPlan
         {
             Faults = [.. faults],
             SnapshotUs = random.Between(20_000, 600_000),
-            Options = plan.Options with { RetainedBytesMax = random.Chance(500) ? 0 : random.Below(1000) },
+            Options = plan.Options with
+            {
+                RetainedBytesMax = random.Chance(500) ? 0 : random.Below(1000),
+                ReadsJournal = plan.Seed % 5 is 0 or 1 or 3,
+            },
         };
     }
 

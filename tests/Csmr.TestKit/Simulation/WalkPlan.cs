@@ -176,6 +176,7 @@ internal sealed record WalkPlan
                 ReadRoundsInFlightMax = (int)random.Between(1, 3),
                 ChosenHintSlots = (int)random.Between(1, 6),
                 RetainedBytesMax = seed % 3 == 0 ? 0 : 60,
+                ReadsJournal = seed / 3 % 2 == 1,
                 LearnerLagSlotsMax = 4,
                 LagSlotsMax = seed % 5 is 1 or 4 ? 1 + (int)(seed / 5 % 6) : 0,
                 AskAllTicks = 1 + (int)(seed / 30 % 4),

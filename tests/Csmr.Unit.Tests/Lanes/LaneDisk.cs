@@ -1,5 +1,7 @@
 using Csmr.Replication.Lanes;
+using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
+using Csmr.TestKit.Simulation;
 
 namespace Csmr.Unit.Tests.Lanes;
 
@@ -19,6 +21,13 @@ internal sealed class LaneDisk(int lanes)
 
     public void Append(IReadOnlyList<JournalRecord> records) => _records.AddRange(
         _lanes.Split(records).SelectMany(one => one.Records.Select(record => (_lanes.Names[one.Lane], record with { Lane = 0 }))));
+
+    public ChosenEntries ReadChosen(JournalRead read)
+    {
+        var journal = new SimulatedJournal();
+        journal.Reset([.. _records.Take(Durable).Where(one => one.Group == _lanes.Names[read.Lane]).Select(static one => one.Record)]);
+        return journal.ReadChosen(read.First, keptSlots: 10);
+    }
 
     private IReadOnlyList<JournalRecord> Read(GroupId group)
     {

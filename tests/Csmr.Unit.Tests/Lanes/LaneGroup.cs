@@ -14,8 +14,9 @@ internal sealed class LaneGroup
     private long _nowMs = 1_000_000;
     private long _sent;
 
-    public LaneGroup(ulong seed, int replicas, int lanes, int witnesses = 0)
+    public LaneGroup(ulong seed, int replicas, int lanes, int witnesses = 0, bool readsJournal = false)
     {
+        ReadsJournal = readsJournal;
         (Random, Lanes, Oracle) = (new SimulationRandom(seed), lanes, new LaneOracle(() => _nowMs));
         _members = [.. Enumerable.Range(0, replicas).Select(i => new Member(new ReplicaId(i), i >= replicas - witnesses, Node: $"n{i}"))];
         Array.ForEach(_members, member => Add(member.Id, member.IsWitness, ticket: null));
@@ -24,6 +25,8 @@ internal sealed class LaneGroup
     public SimulationRandom Random { get; }
 
     public int Lanes { get; }
+
+    public bool ReadsJournal { get; }
 
     public LaneOracle Oracle { get; }
 
@@ -57,6 +60,7 @@ internal sealed class LaneGroup
             Incarnation = Random.Next(),
             Seed = 0,
             RetainedBytesMax = 300 * Lanes,
+            ReadsJournal = ReadsJournal,
             ExecutionLagSlotsMax = 16,
             LearnerLagSlotsMax = 8,
             ChosenHintSlots = 8,

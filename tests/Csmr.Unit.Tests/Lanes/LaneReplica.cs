@@ -9,6 +9,7 @@ internal sealed class LaneReplica(LaneGroup group, NodeOptions options)
     private readonly LaneDisk _disk = new(group.Lanes);
     private readonly Queue<(int Written, long RecordsUpTo)> _unflushed = [];
     private readonly Queue<Action> _execution = [];
+    private readonly Queue<(JournalRead Read, int Written)> _journalReads = [];
     private LaneState _state = LaneState.Empty;
     private Slot _delivered;
     private SnapshotPart? _received;
@@ -41,6 +42,7 @@ internal sealed class LaneReplica(LaneGroup group, NodeOptions options)
     {
         _disk.Crash();
         _unflushed.Clear();
+        _journalReads.Clear();
         _execution.Clear();
         (Node, _state, _delivered, _received, _isStateDropped) = (null, LaneState.Empty, Slot.None, null, false);
     }
@@ -100,6 +102,12 @@ internal sealed class LaneReplica(LaneGroup group, NodeOptions options)
             Step(node => node.Persisted(_unflushed.Dequeue().RecordsUpTo));
         }
 
+        if (_journalReads.TryPeek(out var asked) && asked.Written <= _disk.Durable)
+        {
+            _journalReads.Dequeue();
+            Step(node => node.TakeFromJournal(asked.Read, _disk.ReadChosen(asked.Read)));
+        }
+
         while (group.Random.Chance(800) && _execution.TryDequeue(out var work))
         {
             work();
@@ -131,6 +139,7 @@ internal sealed class LaneReplica(LaneGroup group, NodeOptions options)
 
         effects.Messages.ForEach(envelope => group.Send(Id, envelope));
         effects.SnapshotReads.ForEach(SendSnapshot);
+        effects.JournalReads.ForEach(read => _journalReads.Enqueue((read, _disk.Written)));
         Assert.True(effects.SnapshotWrites.Count + (_received is null ? 0 : 1) <= 1, "two snapshots are received at once");
         _received ??= effects.SnapshotWrites.FirstOrDefault();
         QueueExecution(effects);

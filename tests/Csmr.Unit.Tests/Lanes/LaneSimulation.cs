@@ -17,7 +17,7 @@ internal sealed class LaneSimulation
     public LaneSimulation(int seed)
     {
         var (replicas, lanes, witnesses) = Shapes[seed % Shapes.Length];
-        _group = new LaneGroup((ulong)seed, replicas, lanes, witnesses);
+        _group = new LaneGroup((ulong)seed, replicas, lanes, witnesses, readsJournal: seed % 4 == 3);
         (_random, _changesMembers) = (_group.Random, seed % 2 == 0);
     }
 

@@ -75,6 +75,9 @@ internal sealed class NodeGroup
 
     public List<(int Node, GivenUp GivenUp)> GivenUp { get; } = [];
 
+    /// <summary>The reads of journals, which the test answers.</summary>
+    public Queue<JournalRead> JournalReads { get; } = [];
+
     public int Leader => Enumerable.Range(0, Nodes.Length).Where(i => !IsDown[i] && Nodes[i].Status.Role == NodeRole.Leader)
         .OrderByDescending(i => Nodes[i].Status.Promised).DefaultIfEmpty(-1).First();
 
@@ -231,6 +234,7 @@ internal sealed class NodeGroup
 
             ReadsReady.AddRange(effects.ReadyReads.Select(token => (i, token)));
             GivenUp.AddRange(effects.GivenUp.Select(givenUp => (i, givenUp)));
+            effects.JournalReads.ForEach(JournalReads.Enqueue);
             effects.Clear();
             _unflushed[i].AddRange(records);
             if (records.Length > 0 && !HoldsFlushes[i])

@@ -1,4 +1,5 @@
 using Csmr.Replication.Lanes;
+using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
 
 namespace Csmr.Grains.Replicas.Lanes;
@@ -24,6 +25,17 @@ internal sealed class LaneJournal(IJournal journal, GroupId id, int lanes) : IJo
     }
 
     public long HeldBytes(GroupId group) => _lanes.Names.Max(journal.HeldBytes);
+
+    public void KeepEntries(GroupId group, long bytes)
+    {
+        foreach (var name in _lanes.Names)
+        {
+            journal.KeepEntries(name, bytes);
+        }
+    }
+
+    public ChosenEntries ReadChosen(GroupId group, JournalRead read, long reachBytes) =>
+        journal.ReadChosen(_lanes.Names[read.Lane], read, reachBytes);
 
     public bool HoldsRetired(GroupId group) => _lanes.Names.Any(journal.HoldsRetired);
 }

@@ -32,6 +32,15 @@ internal sealed class SiloSnapshots
     /// <param name="snapshot">The snapshot.</param>
     public void Note(in StoredSnapshot snapshot) => SetBytes(snapshot.Group, snapshot.FileBytes);
 
+    /// <summary>Returns that size; 0 if it has none.</summary>
+    public long FindBytes(GroupId group)
+    {
+        lock (_bytes)
+        {
+            return _bytes.GetValueOrDefault(group);
+        }
+    }
+
     /// <summary>Notes that a replica has no snapshot any more.</summary>
     public void Forget(GroupId group)
     {

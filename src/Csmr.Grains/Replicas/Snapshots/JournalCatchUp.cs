@@ -1,0 +1,66 @@
+using Csmr.Composition.Plans;
+using Csmr.Replication.Paxos;
+using Csmr.Replication.Ports;
+
+namespace Csmr.Grains.Replicas.Snapshots;
+
+/// <summary>
+/// S9: has the journal keep executed entries, and reads them for a peer that lags. So that peer needs no snapshot. Used within the log
+/// grain's turns only.
+/// </summary>
+internal sealed class JournalCatchUp(ILogNode node, GroupPlan group, LocalReplicas local, Action<Action<ILogNode>> step)
+{
+    private const int KeptPercent = 10;
+
+    // If the writes during one copy of the state are more than twice that state, the peer would not catch up anyway.
+    private const int KeptSnapshotsForPeer = 2;
+
+    // All groups share the journal. A small one is copied sooner than its entries are found among those of the others.
+    private const int ReachInStates = 10;
+
+    private const int LogsBeforePause = 2;
+
+    private readonly IJournal _journal = local.GetJournal(group);
+    private long _keptBytes;
+
+    private long ReachBytes => Math.Max(
+        ReachInStates * local.Snapshots.FindBytes(group.Id), KeptSnapshotsForPeer * local.Options.SnapshotJournalBytes);
+
+    /// <param name="isBusy">Whether the replica executes entries, or takes a snapshot. Without that, a pause would free nothing.</param>
+    public void Tick(bool isBusy)
+    {
+        // FS1: old entries come faster than they are executed, and a start must hold the whole log.
+        node.PauseCatchUp(isBusy && _journal.HeldBytes(group.Id) / LogsBeforePause >= local.Memory.LogBytesMax);
+        var bytes = Math.Min(ChooseKeptBytes(), ReachBytes);
+        if (bytes != _keptBytes)
+        {
+            _keptBytes = bytes;
+            _journal.KeepEntries(group.Id, bytes);
+        }
+    }
+
+    public void Read(JournalRead read) => _ = ReadAsync(read, ReachBytes);
+
+    private long ChooseKeptBytes() => local.Disk.IsNearlyFull || local.Disk.Shortage is not null ? 0
+        : node.HasPeerFarBehind ? KeptSnapshotsForPeer * Math.Max(local.Snapshots.AllBytes, local.Options.SnapshotJournalBytes)
+        : local.Snapshots.AllBytes * KeptPercent / 100;
+
+    private async Task ReadAsync(JournalRead read, long reachBytes)
+    {
+        var found = ChosenEntries.None;
+        try
+        {
+            // The step that has asked still runs its effects, so the answer waits for a turn of its own.
+            await _journal.AppendAsync(group.Id, [])
+                .ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            found = await LongWork.RunAsync(() => _journal.ReadChosen(group.Id, read, reachBytes));
+        }
+        catch (JournalFailedException)
+        {
+            // The failed append stops the replica.
+        }
+
+        GrainMeter.EntriesFromJournal.AddSeveral(found.Entries.Count);
+        step(node => node.TakeFromJournal(read, found));
+    }
+}
