@@ -16,8 +16,20 @@ internal sealed partial class ReplicaLifecycle(
     private static readonly TimeSpan ActivationLimit = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan HandOverTimeout = TimeSpan.FromSeconds(4);
 
-    public void Participate(ISiloLifecycle lifecycle) =>
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        lifecycle.Subscribe(nameof(VerifySnapshotsAsync), ServiceLifecycleStage.ApplicationServices, VerifySnapshotsAsync);
         lifecycle.Subscribe(nameof(ReplicaLifecycle), ServiceLifecycleStage.Active + 1, StartAsync, StopAsync);
+    }
+
+    // The first search for a snapshot reads its whole file. That may take longer than the activation of a grain may.
+    private Task VerifySnapshotsAsync(CancellationToken cancellationToken) => LongWork.RunAsync(() =>
+    {
+        foreach (var group in local.Groups.TakeWhile(_ => !cancellationToken.IsCancellationRequested))
+        {
+            local.GetSnapshots(group).Find(group.Id);
+        }
+    });
 
     // The handshake comes first, so the other silos have accepted this one.
     private async Task StartAsync(CancellationToken cancellationToken)

@@ -36,13 +36,16 @@ internal static class ReplicaStatuses
 }
 
 /// <summary>The parts of a replica's status that need its whole state.</summary>
-internal sealed record StatusDigest(Slot Slot, string Digest, PendingStatus Pending)
+internal sealed record StatusDigest(Slot Slot, string? Digest, PendingStatus Pending)
 {
+    // The asker would not wait for the digest of a larger state, and each question would start one more.
+    private const long StateBytesMax = 2048L << 20;
+
     // An executor that replays a long log answers late. The status must not wait for it.
     private static readonly TimeSpan ExecutorLimit = TimeSpan.FromSeconds(3);
 
     /// <summary>Reads them; null if the executor gives no state in time.</summary>
-    public static async Task<StatusDigest?> ReadAsync(IReplicaGrain executor, ILogNode node, TimeProvider clock)
+    public static async Task<StatusDigest?> ReadAsync(IReplicaGrain executor, ILogNode node, long stateBytes, TimeProvider clock)
     {
         var capture = executor.CaptureAsync();
         capture.Ignore();
@@ -56,9 +59,13 @@ internal sealed record StatusDigest(Slot Slot, string Digest, PendingStatus Pend
             return null;
         }
 
+        if (captured.View is not { } view)
+        {
+            return null;
+        }
+
         // A digest takes as long as writing the whole state. So it is computed outside of the turns of both grains.
-        return captured.View is { } view
-            ? new StatusDigest(view.Slot, (await LongWork.RunAsync(view.Digest)).ToString("x16"), await executor.PendingAsync(node.TimeMs))
-            : null;
+        var digest = stateBytes > StateBytesMax ? null : (await LongWork.RunAsync(view.Digest)).ToString("x16");
+        return new StatusDigest(view.Slot, digest, await executor.PendingAsync(node.TimeMs));
     }
 }

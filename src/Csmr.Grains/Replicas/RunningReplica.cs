@@ -214,7 +214,7 @@ internal sealed partial class RunningReplica
     public async Task<ReplicaStatus?> DescribeAsync(bool withDigest)
     {
         var digest = withDigest && !IsWitness && _execution.MissingBuild is null && Hangs.Own is null
-            ? await StatusDigest.ReadAsync(_executor, Node, _clock)
+            ? await StatusDigest.ReadAsync(_executor, Node, _local.Snapshots.FindBytes(_group.Id), _clock)
             : null;
         return IsStopped ? null : Describe(digest);
     }
