@@ -34,7 +34,7 @@ storage.SetAction(async (result, cancellation) =>
 });
 return await new RootCommand("Closed-loop load, measured.")
 {
-    CompareCommand.Make(), VersusCommand.Make(), RestartCommand.Make(), composite, storage, ServeCommand.Make(),
+    CompareCommand.Make(), VersusCommand.Make(), RestartCommand.Make(), LargeRestartCommand.Make(), composite, storage, ServeCommand.Make(),
 }.Parse(args).InvokeAsync();
 
 static async Task TellAsync(string table, FileInfo? file, CancellationToken cancellation)

@@ -25,7 +25,7 @@ internal static class RestartCommand
         await store.StartAsync(other, SingleStore.NoSnapshots);
         await store.FillAsync(keys, keys);
         await store.StartAsync(other, "--snapshot-journal-mib", "1");
-        await store.UntilLogIsDeletedAsync();
+        await store.UntilSnapshotAsync();
         var ratios = new List<double>();
         for (var round = 0; round < Rounds; round++)
         {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Net.Http.Json;
 using Csmr.Harness;
 
@@ -9,6 +10,7 @@ internal sealed class SingleStore(CancellationToken cancellation) : IAsyncDispos
 {
     private const int KeysOfACall = 250;
     private const int Loaders = 8;
+    private const int CoveredBytesMax = 64 << 20;
 
     private const string Manifest = """
         apiVersion: csmr/v2
@@ -32,6 +34,19 @@ internal sealed class SingleStore(CancellationToken cancellation) : IAsyncDispos
 
     public long DiskBytes => Disk.BytesOf(_folder.Sub("data"));
 
+    public long SnapshotBytes =>
+        Directory.GetFiles(_folder.Sub("data"), "*.snapshot", SearchOption.AllDirectories).Max(static path => new FileInfo(path).Length);
+
+    /// <summary>The most resident memory that the running server has had.</summary>
+    public long PeakBytes
+    {
+        get
+        {
+            using var process = Process.GetProcessById(_server!.Id);
+            return process.PeakWorkingSet64;
+        }
+    }
+
     /// <summary>Stops the server if it runs, and starts it.</summary>
     /// <returns>The time from the start until its first answer.</returns>
     public async Task<BackTime> StartAsync(string build, params string[] flags)
@@ -54,24 +69,36 @@ internal sealed class SingleStore(CancellationToken cancellation) : IAsyncDispos
         return new BackTime(watch.Elapsed, Disk.CpuOf(server.Id));
     }
 
-    /// <summary>Puts values of 100 bytes, to one key after the other.</summary>
-    public Task FillAsync(int puts, int keys) => Parallel.ForAsync(
+    /// <summary>Puts values to one key after the other.</summary>
+    public Task FillAsync(int puts, int keys, int valueBytes = 100) => Parallel.ForAsync(
         0,
         puts / KeysOfACall,
         new ParallelOptions { MaxDegreeOfParallelism = Loaders, CancellationToken = cancellation },
         async (call, _) =>
         {
-            var value = new string('v', 100);
+            var value = new string('v', valueBytes);
             var items = Enumerable.Range(call * KeysOfACall, KeysOfACall).Select(number => new { key = $"key-{number % keys:d8}", value });
             using var answer = await _server!.Http.PostAsJsonAsync("/v1/put-many", new { items }, cancellation);
             answer.EnsureSuccessStatusCode();
         });
 
-    public async Task UntilLogIsDeletedAsync()
+    /// <summary>Waits until a snapshot covers nearly the whole log.</summary>
+    public async Task UntilSnapshotAsync()
     {
-        bool IsDeleted() => Directory.GetFiles(_folder.Sub("data"), "*.snapshot", SearchOption.AllDirectories).Length > 0
-            && Directory.GetFiles(_folder.Sub("data"), "*.segment", SearchOption.AllDirectories).Length <= 2;
-        HarnessException.Require(await Wait.UntilAsync(Limit, () => Task.FromResult(IsDeleted()), cancellation), () => _server!.Tail);
+        var isCovered = await Wait.SparinglyAsync(
+            Limit,
+            async () =>
+            {
+                var metrics = await _server!.Http.GetStringAsync("/metrics", cancellation);
+                return Read(metrics, "csmr_replica_snapshot_slot") > 0 && Read(metrics, "csmr_replica_journal_bytes") < CoveredBytesMax;
+            },
+            cancellation);
+        HarnessException.Require(isCovered, () => _server!.Tail);
+
+        static double? Read(string metrics, string name) =>
+            metrics.Split('\n').FirstOrDefault(line => line.StartsWith($"{name}{{", StringComparison.Ordinal)) is { } line
+                ? double.Parse(line[(line.LastIndexOf('}') + 1)..].Trim().Split(' ')[0], CultureInfo.InvariantCulture)
+                : null;
     }
 
     public async Task StopAsync()
