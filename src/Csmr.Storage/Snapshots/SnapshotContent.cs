@@ -13,6 +13,7 @@ internal sealed class SnapshotContent : Stream
     private readonly SnapshotFrames _frames;
     private ReadOnlyMemory<byte> _unread;
 
+    /// <summary>Opens the file.</summary>
     /// <exception cref="SnapshotException">The file cannot be opened.</exception>
     public SnapshotContent(SnapshotStore store, GroupId group, Slot slot)
     {

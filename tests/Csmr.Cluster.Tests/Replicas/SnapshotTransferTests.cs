@@ -160,7 +160,7 @@ public sealed class SnapshotTransferTests
 
         public StoredSnapshot? Find(GroupId group, Slot slot) => null;
 
-        public Task<StoredSnapshot> SaveAsync(GroupId group, Slot slot, Action<IBufferWriter<byte>> write, bool isLoadedWhole)
+        public Task<StoredSnapshot> SaveAsync(GroupId group, Slot slot, Action<IBufferWriter<byte>> write, bool isLoadedWhole = true)
         {
             Saves++;
             throw new NotSupportedException();

@@ -31,19 +31,21 @@ internal sealed class SwitchOrder(GroupPlan group, LocalReplicas local, GroupCli
             _silenceEnd = Deadline.After(SilenceMax, clock);
         }
 
-        // All are asked at once, so that the next try has each answer.
-        return !GoesLast || local.Groups.Where(other => other.Build is not null && other.Id != group.Id).Count(HoldsBack) == 0;
+        if (!GoesLast)
+        {
+            return true;
+        }
+
+        List<LeaderFinder> others =
+            [.. local.Groups.Where(other => other.Build is not null && other.Id != group.Id).Select(other => groups[other.Id].Leaders)];
+        others.ForEach(static leaders => leaders.CheckSoon());
+        return !others.Exists(HoldsBack);
     }
 
-    private bool HoldsBack(GroupPlan other)
+    private bool HoldsBack(LeaderFinder leaders) => leaders.Code?.Status switch
     {
-        var leaders = groups[other.Id].Leaders;
-        leaders.CheckSoon();
-        return leaders.Code?.Status switch
-        {
-            null => _silenceEnd is { IsOver: false },
-            { IsRefused: true } => true,
-            var status => status is { IsSwitching: true, Named: not null, GoesLast: false },
-        };
-    }
+        null => _silenceEnd is { IsOver: false },
+        { IsRefused: true } => true,
+        var status => status is { IsSwitching: true, Named: not null, GoesLast: false },
+    };
 }

@@ -26,6 +26,7 @@ internal sealed class JournalCatchUp(ILogNode node, GroupPlan group, LocalReplic
     private long ReachBytes => Math.Max(
         ReachInStates * local.Snapshots.FindBytes(group.Id), KeptSnapshotsForPeer * local.Options.SnapshotJournalBytes);
 
+    /// <summary>Tells the journal what to keep, and the node whether to take old entries.</summary>
     /// <param name="isBusy">Whether the replica executes entries, or takes a snapshot. Without that, a pause would free nothing.</param>
     public void Tick(bool isBusy)
     {
