@@ -8,7 +8,7 @@ internal interface IComparedBuild
     /// <param name="isCalledByWorkflows">Whether the histories of workflows may have its operations and their results.</param>
     BuildMisfit? FindMisfit(IStateMachineType earlier, bool isCalledByWorkflows);
 
-    /// <summary>Whether it has a new migration, and fits all data of the earlier build. Then a group takes it, and cannot go back.</summary>
+    /// <summary>Whether it has a new migration, and fits all data of the earlier build. A group cannot go back from it.</summary>
     bool MigratesFrom(IStateMachineType earlier, bool isCalledByWorkflows);
 }
 

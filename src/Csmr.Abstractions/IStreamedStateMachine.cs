@@ -1,6 +1,6 @@
 namespace Csmr;
 
-/// <summary>A machine that loads its snapshot piece by piece. So a start needs no memory for the snapshot, and it may have any size.</summary>
+/// <summary>A machine that loads its snapshot piece by piece. So that needs no memory, and may have any size.</summary>
 internal interface IStreamedStateMachine : IStateMachine
 {
     /// <summary>Replaces the whole state with all that the reader has left.</summary>

@@ -28,7 +28,7 @@ internal sealed class Election
     private long _roundSeen;
     private Ballot _ballot;
 
-    /// <summary>S9: the start of a peer's log, if that is ahead. A leader may send what is missing, so a snapshot can wait one time-out.</summary>
+    /// <summary>S9: the start of a peer's log. A leader may send what is missing, so a snapshot can wait one time-out.</summary>
     private Slot _behind;
 
     /// <summary>Called if a peer's log starts after the last slot known as chosen here. A replica that lacks dropped entries cannot lead (S4).</summary>

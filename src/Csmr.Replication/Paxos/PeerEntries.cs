@@ -2,7 +2,7 @@ using Csmr.Replication.Ports;
 
 namespace Csmr.Replication.Paxos;
 
-/// <summary>S9: the entries that a leader can send to one peer. They are in its memory, or were read from its journal for this peer.</summary>
+/// <summary>S9: the entries that a leader can send to one peer. They are in its memory, or were read from its journal.</summary>
 internal sealed class PeerEntries(ReplicaId peer, NodeOptions options, Acceptor acceptor, Effects effects)
 {
     private IReadOnlyList<ReadOnlyMemory<byte>> _read = [];

@@ -50,7 +50,7 @@ public interface ISnapshotStore
     /// <summary>Opens a snapshot. The stream gives only bytes that it has verified, and checks the whole file at its end.</summary>
     /// <param name="snapshot">The snapshot.</param>
     /// <returns>The bytes that were written into it, without the file's framing. The stream's length counts the framing too.</returns>
-    /// <exception cref="SnapshotException">It was deleted, cannot be read or is damaged; also from the stream. It is not found again.</exception>
+    /// <exception cref="SnapshotException">From the stream too: it is gone, unreadable or damaged. It is not found again.</exception>
     Stream OpenContent(StoredSnapshot snapshot);
 
     /// <summary>

@@ -14,8 +14,8 @@ namespace Csmr.Storage.Recovery;
 /// <param name="Tail">Its end.</param>
 /// <param name="Content">The recovered content.</param>
 internal sealed record OpenedJournal(
-    DataDirectory Directory, DirectoryLevel Level, SegmentAllocator Allocator, SegmentRemover Remover, JournalTail Tail, JournalContent Content,
-    EntryReader Reader);
+    DataDirectory Directory, DirectoryLevel Level, SegmentAllocator Allocator, SegmentRemover Remover, JournalTail Tail,
+    JournalContent Content, EntryReader Reader);
 
 /// <summary>Opens a directory as a journal, in steps. A crash between two steps is harmless.</summary>
 internal static class JournalOpener

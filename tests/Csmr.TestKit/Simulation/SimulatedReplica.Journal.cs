@@ -26,7 +26,7 @@ internal sealed partial class SimulatedReplica
             var slot = read.First.Number + i;
             if (_oracle.Find(slot) is not { IsChosen: true } chosen || chosen.Digest != Digests.OfPacked(found.Entries[i]))
             {
-                throw new ViolationException("S8", $"r{Ordinal} reads an entry for slot {slot} from its journal that is not the chosen one");
+                throw new ViolationException("S8", $"r{Ordinal} reads another entry than the chosen one for slot {slot}");
             }
         }
 

@@ -31,7 +31,7 @@ public sealed class CatchUpTests
         // It asks for votes before it hears the leader, and so learns that the logs in memory are ahead.
         _group.Loses = (_, to, message) => to.Ordinal == _away && message is Accept;
         _group.Start(_away);
-        _group.TickUntil(() => _group.Sent.Exists(static message => message is PreVoteReply { Base.Number: > Missed }), "it hears of the gap");
+        _group.TickUntil(() => _group.Sent.Exists(static message => message is PreVoteReply { Base.Number: > Missed }), "a gap");
         _group.Loses = static (_, _, _) => false;
 
         Run(200);
@@ -112,7 +112,8 @@ public sealed class CatchUpTests
             while (_group.JournalReads.TryDequeue(out var read))
             {
                 var entry = _group.Disk(_leader).Last(record => record.Kind == JournalRecordKind.Accepted && record.Slot == read.First);
-                Leader.TakeFromJournal(read, read.First <= _goneUpTo ? new ChosenEntries([], _goneUpTo) : new ChosenEntries([entry.Payload]));
+                var found = read.First <= _goneUpTo ? new ChosenEntries([], _goneUpTo) : new ChosenEntries([entry.Payload]);
+                Leader.TakeFromJournal(read, found);
                 _group.Settle();
             }
 

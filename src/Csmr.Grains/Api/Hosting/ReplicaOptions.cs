@@ -96,7 +96,7 @@ public sealed class ReplicaOptions
     /// <summary>The same, in percent of all snapshots of its silo. The larger size counts.</summary>
     public int SnapshotJournalPercent { get; set; } = 100;
 
-    /// <summary>The live objects at which the server refuses new data, in percent of .NET's limit; 0 for never, null for the usual share.</summary>
+    /// <summary>The live objects at which the server refuses new data, in percent of .NET's limit; 0 for never, null as usual.</summary>
     public int? MemoryFullPercent { get; set; }
 
     /// <summary>
