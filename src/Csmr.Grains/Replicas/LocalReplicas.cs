@@ -35,8 +35,7 @@ internal sealed partial class LocalReplicas
     public LocalReplicas(ILocalSiloDetails silo, ReplicaPorts ports, IOptions<ReplicaOptions> options, TimeProvider clock, ILogger<LocalReplicas> logger)
     {
         Cuts = new CutStore(clock);
-        var fullPercent = options.Value.MemoryFullPercent ?? ServerMemory.ChooseFullPercent(ports.Plan.Groups);
-        Memory = new ServerMemory(silo.Name, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, fullPercent);
+        Memory = new ServerMemory(silo.Name, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, options.Value.MemoryFullPercent);
         Disk = new ServerDisk(silo.Name);
         Verifications = new VerificationStore(clock);
         Counters = ports.Plan.Balance is { } balance && (balance.SpreadsLeaders || ports.Plan.Groups.Any(static group => group.IsSpare))

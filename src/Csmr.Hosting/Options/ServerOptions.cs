@@ -25,6 +25,7 @@ internal sealed record ServerOptions
 
     /// <summary>The default of <see cref="SnapshotJournalPercent"/>.</summary>
     public const int DefaultSnapshotJournalPercent = 100;
+    public const int DefaultMemoryFullPercent = 35;
 
     private static readonly RestOptions UsualRest = new();
 
@@ -116,11 +117,10 @@ internal sealed record ServerOptions
         + "store executes a quarter of the log, and the server writes four times as many snapshots")]
     public int SnapshotJournalPercent { get; init; } = DefaultSnapshotJournalPercent;
 
-    [Flag("memory-full-percent", "PERCENT", Min = 0, Max = 90, Default = "60; 35 with a state machine of your own",
-        Page = "docs/operate/failures.md")]
-    [Description("The live objects at which a server refuses new data, as a share of .NET's limit: {range}, and 0 for never. Above the "
-        + "default, a full server may lack the memory to start again")]
-    public int? MemoryFullPercent { get; init; }
+    [Flag("memory-full-percent", "PERCENT", Min = 0, Max = 90, Page = "docs/operate/failures.md")]
+    [Description("The live objects at which a server refuses new data, as a share of .NET's limit: {range}, and 0 for never. Above 40, "
+        + "a full server may lack the memory to start again")]
+    public int MemoryFullPercent { get; init; } = DefaultMemoryFullPercent;
 
     [Flag("checkpoints", "DIR", Form = ValueForm.Path, Default = "`checkpoints` below `--data` for `all`; else none",
         Page = "docs/operate/checkpoints.md")]

@@ -95,7 +95,7 @@ internal sealed record SiloSettings
     /// <summary>The same, in percent of all snapshots of the server. The larger size counts.</summary>
     public int SnapshotJournalPercent { get; init; } = ServerOptions.DefaultSnapshotJournalPercent;
 
-    public int? MemoryFullPercent { get; init; }
+    public int MemoryFullPercent { get; init; } = ServerOptions.DefaultMemoryFullPercent;
 
     /// <summary>Sets up the silo's log.</summary>
     public Action<ILoggingBuilder> Logging { get; init; } = static logging => ConsoleLogging.Configure(logging, null);

@@ -96,8 +96,8 @@ public sealed class ReplicaOptions
     /// <summary>The same, in percent of all snapshots of its silo. The larger size counts.</summary>
     public int SnapshotJournalPercent { get; set; } = 100;
 
-    /// <summary>The live objects at which the server refuses new data, in percent of .NET's limit; 0 for never, null as usual.</summary>
-    public int? MemoryFullPercent { get; set; }
+    /// <summary>The live objects at which the server refuses new data, in percent of .NET's limit; 0 for never.</summary>
+    public int MemoryFullPercent { get; set; } = 35;
 
     /// <summary>
     /// The most bytes of executed entries that a replica keeps in memory. A replica that is behind by less needs no snapshot.

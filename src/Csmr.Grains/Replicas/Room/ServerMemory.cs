@@ -1,19 +1,14 @@
-using Csmr.Composition.Plans;
 using Csmr.Grains.Routing;
 
 namespace Csmr.Grains.Replicas.Room;
 
 /// <summary>
-/// FS1: how full the memory of this server is. A start holds the log and the state at once, so the server is full well before its
-/// limit. <see cref="MemoryLoop"/> measures it. Thread-safe.
+/// FS1: how full the memory of this server is. A snapshot under writes may need a second copy of the state, so the server is full long
+/// before its limit. <see cref="MemoryLoop"/> measures it. Thread-safe.
 /// </summary>
 /// <param name="fullPercent">The share of the limit at which it is full; 0 for never.</param>
 internal sealed class ServerMemory(string silo, long limitBytes, int fullPercent)
 {
-    private const int UsualFullPercent = 60;
-
-    // A start of a user's own machine holds its snapshot too.
-    private const int FullPercentBesideSnapshot = 35;
     private const int SevereAbovePercent = 5;
 
     // A start holds the whole log too.
@@ -37,10 +32,6 @@ internal sealed class ServerMemory(string silo, long limitBytes, int fullPercent
     public double Fill => (double)LiveBytes / FullBytes;
 
     public Shortage? Shortage => _shortage;
-
-    /// <summary>Chooses the share at which a server with these groups is full, if the operator has named none.</summary>
-    public static int ChooseFullPercent(IEnumerable<GroupPlan> groups) =>
-        groups.Any(static group => group.Machine.Definition.IsLoadedWhole) ? FullPercentBesideSnapshot : UsualFullPercent;
 
     public void Note(long liveBytes)
     {
