@@ -51,7 +51,8 @@ public sealed class EditAndRunTests : IDisposable
     [Trait("Long", "system")]
     public async Task Migration_WaitsWhileAnotherClassIsRefused_SoTheOldBuildStarts()
     {
-        var manifest = LedgerSource.Manifest.Replace("services:", "services:\n  tags: {machine: tag}", StringComparison.Ordinal);
+        const string Services = "services:\n  tags: {machine: tag, spares: 1}";
+        var manifest = LedgerSource.Manifest.Replace("services:", Services, StringComparison.Ordinal);
         File.WriteAllText(_place.Sub("manifest.yaml"), manifest.Replace("[ledgers,", "[tags, ledgers,", StringComparison.Ordinal));
         const string Migrates = "[Migration(1)] private void Bump() => _count += 1000;";
         static string Tag(string type) => $"[Entity] public sealed class Tag {{ private {type} _size; public long Grow() => ++_size; }}";

@@ -60,7 +60,7 @@ internal sealed class BuildSwitcher(
 
             return AwaitsFinish
                 ? $"build {group.Build} needs level {group.BuildLevel} for {group.BuildLevelCause}. Run 'csmr upgrade finish'"
-                : Refusal ?? _obstacle ?? _delay;
+                : Refusal ?? _obstacle ?? _delay ?? _order.Obstacle;
         }
     }
 

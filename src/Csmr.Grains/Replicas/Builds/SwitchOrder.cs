@@ -10,12 +10,18 @@ namespace Csmr.Grains.Replicas.Builds;
 /// </summary>
 internal sealed class SwitchOrder(GroupPlan group, LocalReplicas local, GroupClient groups, TimeProvider clock)
 {
-    // A group that is down holds no migration back for longer.
-    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
+    // A shorter wait is a part of each start.
+    private static readonly TimeSpan UsualWait = TimeSpan.FromSeconds(30);
 
-    private Deadline? _silenceEnd;
+    private Deadline? _usualEnd;
+    private GroupPlan? _awaited;
 
     public bool GoesLast { get; private set; }
+
+    /// <summary>Why the group has waited for long; null if it has not.</summary>
+    public string? Obstacle => _awaited is { } other && _usualEnd is { IsOver: true }
+        ? $"its migration waits until group {other.Id} has taken its new build"
+        : null;
 
     /// <summary>Whether the group may leave its build now.</summary>
     public async Task<bool> HasTurnAsync(IStateMachineType earlier)
@@ -25,27 +31,20 @@ internal sealed class SwitchOrder(GroupPlan group, LocalReplicas local, GroupCli
             return true;
         }
 
-        if (_silenceEnd is null)
+        if (_usualEnd is null)
         {
             GoesLast = await Task.Run(() => next.MigratesFrom(earlier, group.IsCalledByWorkflows));
-            _silenceEnd = Deadline.After(SilenceMax, clock);
+            _usualEnd = Deadline.After(UsualWait, clock);
         }
 
-        if (!GoesLast)
-        {
-            return true;
-        }
-
-        List<LeaderFinder> others =
-            [.. local.Groups.Where(other => other.Build is not null && other.Id != group.Id).Select(other => groups[other.Id].Leaders)];
-        others.ForEach(static leaders => leaders.CheckSoon());
-        return !others.Exists(HoldsBack);
+        List<GroupPlan> others = [.. local.Groups.Where(other => GoesLast && other.Build is not null && other.Id != group.Id)];
+        others.ForEach(other => groups[other.Id].Leaders.CheckSoon());
+        _awaited = others.Find(MayRefuse);
+        return _awaited is null;
     }
 
-    private bool HoldsBack(LeaderFinder leaders) => leaders.Code?.Status switch
-    {
-        null => _silenceEnd is { IsOver: false },
-        { IsRefused: true } => true,
-        var status => status is { IsSwitching: true, Named: not null, GoesLast: false },
-    };
+    // A group without a serving leader may still load its state.
+    private bool MayRefuse(GroupPlan other) => groups[other.Id].Leaders.Code?.Status is not { } status
+        || status.IsRefused
+        || (status is { Named: not null, GoesLast: false } && status.Named != status.Running);
 }
