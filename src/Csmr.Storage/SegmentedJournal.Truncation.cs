@@ -19,21 +19,10 @@ public sealed partial class SegmentedJournal
     /// <inheritdoc/>
     public void KeepEntries(GroupId group, long bytes)
     {
-        if (!_entries.Keep(group, bytes))
+        if (_entries.Keep(group, bytes))
         {
-            return;
+            ReleaseKept();
         }
-
-        // No base may come for a long time, and the disk may need the room now.
-        RaiseStart(_retirement.Current);
-        bool isAsleep;
-        lock (_gate)
-        {
-            isAsleep = _isIdle;
-            _isIdle = false;
-        }
-
-        WakeIf(isAsleep);
     }
 
     /// <inheritdoc/>
@@ -61,6 +50,20 @@ public sealed partial class SegmentedJournal
         {
             RaiseStart(current);
         }
+    }
+
+    // No base may come for a long time, and the disk or an erasure may need the kept segments now.
+    private void ReleaseKept()
+    {
+        RaiseStart(_retirement.Current);
+        bool isAsleep;
+        lock (_gate)
+        {
+            isAsleep = _isIdle;
+            _isIdle = false;
+        }
+
+        WakeIf(isAsleep);
     }
 
     private void RaiseStart(long current)

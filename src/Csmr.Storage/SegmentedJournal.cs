@@ -58,7 +58,7 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
         Level = opened.Level;
         (_options, _directory, _allocator, _remover, _tail) = (options, opened.Directory, opened.Allocator, opened.Remover, opened.Tail);
         (_retention, _recovered) = (opened.Content.Retention, opened.Content.Records);
-        _retirement = new SegmentRetirement(_retention, _remover, FlushAsync) { Current = _tail.End.Segment };
+        _retirement = new SegmentRetirement(_retention, _remover, FlushAsync, ReleaseKept) { Current = _tail.End.Segment };
         _entries = opened.Content.Entries;
         _entryReader = opened.Reader;
         _entries.ForgetOld(segmentMin: long.MaxValue);

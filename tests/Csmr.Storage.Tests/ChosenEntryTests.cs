@@ -78,6 +78,21 @@ public sealed class ChosenEntryTests
         Assert.Empty(Read(100).Entries);
     }
 
+    /// <summary>After a restart, the journal hears of the erasure again when the groups may have their snapshots already.</summary>
+    [Fact]
+    public void KeptEntries_Go_IfAnErasureComesBehindTheLastBase()
+    {
+        _journal.KeepEntries(Own, Far);
+        Choose(1, 100);
+        Write(Own, Of(JournalRecordKind.Base, 100));
+
+        _journal.Files.FindHolders(below: 10);
+        Write(Own);
+
+        Assert.Null(_journal.Files.FindHolders(below: 10));
+        Assert.Equal(10, FirstSegment);
+    }
+
     [Fact]
     public void Entries_BeyondTheReach_CountAsGone()
     {

@@ -8,7 +8,8 @@ namespace Csmr.Storage.Writing;
 /// <param name="retention">Knows the segments that groups need.</param>
 /// <param name="remover">Deletes the others.</param>
 /// <param name="flush">Completes when all queued records are written.</param>
-internal sealed class SegmentRetirement(JournalRetention retention, SegmentRemover remover, Func<Task> flush) : IJournalFiles
+internal sealed class SegmentRetirement(JournalRetention retention, SegmentRemover remover, Func<Task> flush, Action releaseKept)
+    : IJournalFiles
 {
     private readonly Lock _raising = new();
     private long _current;
@@ -44,7 +45,9 @@ internal sealed class SegmentRetirement(JournalRetention retention, SegmentRemov
         {
             below = Math.Min(below, Current + 1);
             Volatile.Write(ref _below, Math.Max(_below, below));
-            return below;
         }
+
+        releaseKept();
+        return below;
     }
 }
