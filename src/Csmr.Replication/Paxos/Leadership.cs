@@ -359,7 +359,8 @@ internal sealed partial class Leadership
             sent = true;
         }
 
-        if (peer.Next is { } unsent)
+        // A silent peer gets the same entries again, so these must stay at hand.
+        if (peer.Next is { } unsent && !(peer.IsProbing && peer.InFlight.Count > 0))
         {
             peer.Entries.Prepare(unsent);
         }

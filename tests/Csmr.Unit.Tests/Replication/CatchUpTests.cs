@@ -77,6 +77,16 @@ public sealed class CatchUpTests
     }
 
     [Fact]
+    public void Follower_ThatIsDown_HasTheJournalReadNoMore()
+    {
+        Run(100);
+
+        _group.Tick(500);
+
+        Assert.Empty(_group.JournalReads);
+    }
+
+    [Fact]
     public void Pause_HoldsOldEntriesBack_ButNotThoseOfAFollowerThatHasCaughtUp()
     {
         _group.Start(_away);
