@@ -63,7 +63,7 @@ groups:
         annotations:
           summary: 'Callers are refused again and again: {{ $labels.problem }}.'
       - alert: CsmrJournalGrows
-        expr: min_over_time(csmr_replica_journal_bytes[1h]) > 2e9 unless csmr_replica_journal_bytes < on (namespace, silo) group_left 2 * sum by (namespace, silo) (csmr_replica_state_bytes)
+        expr: min_over_time(csmr_replica_journal_bytes[1h]) > 2e9 unless csmr_replica_journal_bytes < ignoring (group) group_left 2 * sum without (group) (csmr_replica_state_bytes)
         labels: {severity: warning}
         annotations:
           summary: 'The replica of group {{ $labels.group }} at {{ $labels.silo }} holds 2 GB of the journal for an hour: it takes no snapshots.'
