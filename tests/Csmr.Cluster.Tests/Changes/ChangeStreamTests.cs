@@ -85,15 +85,17 @@ public sealed class ChangeStreamTests
         await PutAsync(sample, "a", "1");
         await stream.ExpectAsync("put a 1");
         var old = stream.LastId;
-        await PutAsync(sample, "anna", "4711");
-        await stream.ExpectAsync("put anna 4711");
+        await PutAsync(sample, "anna", "987654321");
+        await stream.ExpectAsync("put anna 987654321");
         await PutAsync(sample, "anna", "0");
         await stream.ExpectAsync("put anna 0");
 
         await sample.RunJobAsync("cluster/erase", """{"graceSeconds": 0}""");
 
-        await using var late = await EventStream.OpenAsync(sample.Rest.Http, "", old);
-        await late.ExpectAsync("reset history-lost", "put a 1", "put anna 0", "synced");
+        // Only a request that may wait is answered from the copy.
+        var page = (await sample.DoneAsync("changes", $$"""{"after": "{{old}}", "waitSeconds": 5}""")).GetRawText();
+        Assert.Contains("history-lost", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("987654321", page, StringComparison.Ordinal);
     }
 
     [Fact]
