@@ -50,9 +50,14 @@ public sealed class FullDiskTests(ITestOutputHelper output)
             await PutAsync(http, () => Interlocked.Increment(ref more) > 80);
             Assert.True(await Wait.UntilAsync(Limit, () => Task.FromResult(cluster["n3"].UnaskedExits > 1)), "it does not stay while the disk is full");
 
-            // Another leader has less of the log in memory than it lacks now. There is room for the journal, but none for the snapshot that it gets.
+            // An erasure takes the entries that it lacks from the others. There is room for its journal, but none for their snapshot.
             await cluster["n3"].KillAsync();
-            Assert.True(await Wait.UntilAsync(Limit, () => TryMoveLeaderAsync(cluster)), "another replica leads");
+            await using (var erase = ServerProcess.StartCli(["erase", "--grace-seconds", "0", "--url", $"{cluster.Gateways[0].Url}"]))
+            {
+                Assert.Equal(1, await erase.WaitForExitAsync(Limit));
+                Assert.Contains("server n3 does not answer", erase.Output, StringComparison.Ordinal);
+            }
+
             await Tool.RunAsync("mount", "-o", "remount,size=140m", directory.Path);
             await cluster["n3"].StartAsync();
             full = cluster["n3"].Process!;
@@ -168,12 +173,6 @@ public sealed class FullDiskTests(ITestOutputHelper output)
             }
         })));
         return count;
-    }
-
-    private static async Task<bool> TryMoveLeaderAsync(ServerCluster cluster)
-    {
-        var answer = await cluster.AdministerAsync(HttpMethod.Post, "/v1/groups/store/leader", JsonContent.Create(new { }));
-        return answer.StartsWith("200", StringComparison.Ordinal);
     }
 
     private static async Task<bool> TryPutAsync(HttpClient http, string key, string value)
