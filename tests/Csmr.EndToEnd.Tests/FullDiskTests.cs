@@ -22,6 +22,15 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         }
         """;
 
+    private const string OneReplica = """
+        apiVersion: csmr/v3
+        kind: Composition
+        metadata: {name: store}
+        nodes: [n1, n2, n3]
+        services: {store: {machine: kv, f: 0} }
+        expose: [store]
+        """;
+
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
     private static readonly string Value = new('v', 200_000);
 
@@ -121,6 +130,55 @@ public sealed class FullDiskTests(ITestOutputHelper output)
 
             Assert.True(await Wait.UntilAsync(Limit, () => TryPutAsync(second.Http, "again", value)));
             Assert.DoesNotContain("No space left", second.Output, StringComparison.Ordinal);
+        }
+        finally
+        {
+            await Tool.RunAsync("umount", "--lazy", directory.Path);
+        }
+    }
+
+    [Fact]
+    public async Task ReplicaOnDisk_WithoutRoomForACopy_SaysSo_GoesOn_AndCopiesWhenThereIsRoom()
+    {
+        const int Keys = 300;
+        const long FreeBytes = 30 << 20;
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "mounting needs root");
+        var cancellation = TestContext.Current.CancellationToken;
+        using var directory = new TemporaryDirectory();
+        await Tool.RunAsync("mount", "-t", "tmpfs", "-o", "size=1g", "csmr", directory.Path);
+        try
+        {
+            var options = new ServerClusterOptions { Manifest = _ => OneReplica, Gateways = 1, UsesSeeds = true, IsArchived = false };
+            options.KeepOnDisk("n1");
+            options.Change("n1", place => place with { DataDirectory = directory.Path });
+            await using var cluster = await ServerCluster.StartAsync(options, cancellation);
+            var http = cluster.Gateways[0].Process!.Http;
+            var random = new Random(1);
+            for (var key = 0; key < Keys; key++)
+            {
+                Assert.True(await TryPutAsync(http, $"a-{key}", random.GetHexString(Value.Length)));
+            }
+
+            // The erasure drops the log now. Otherwise a later snapshot would make the room that must be missing.
+            string[] url = ["--url", $"{cluster.Gateways[0].Url}"];
+            await using var erase = ServerProcess.StartCli(["erase", "--grace-seconds", "0", .. url]);
+            Assert.Equal(0, await erase.WaitForExitAsync(Limit));
+            var disk = new DriveInfo(directory.Path);
+            await Tool.RunAsync("mount", "-o", $"remount,size={disk.TotalSize - disk.AvailableFreeSpace + FreeBytes}", directory.Path);
+            Assert.True(await Wait.UntilAsync(Limit, () => HasSaidAsync("The disk of n1 is full")), cluster.Tails());
+            await using var add = ServerProcess.StartCli(["add-replica", "store", "--node", "n2", .. url]);
+
+            Assert.True(await Wait.UntilAsync(Limit, () => HasSaidAsync("MiB for a copy of its states")), cluster.Tails());
+            using var read = await http.PostAsJsonAsync("/v1/get", new { key = "a-0" }, cancellation);
+            Assert.Equal(HttpStatusCode.OK, read.StatusCode);
+
+            await Tool.RunAsync("mount", "-o", "remount,size=1g", directory.Path);
+            Assert.True(await Wait.SparinglyAsync(Limit, HasEqualCopyAsync, cancellation), cluster.Tails());
+            Assert.False(await HasSaidAsync("No space left"));
+
+            Task<bool> HasSaidAsync(string text) => Task.FromResult(cluster["n1"].Process!.Output.Contains(text, StringComparison.Ordinal));
+
+            async Task<bool> HasEqualCopyAsync() => await cluster.GroupAsync("store") is { Replicas.Count: 2 } group && IsEqual(group);
         }
         finally
         {

@@ -57,6 +57,7 @@ public sealed class RoomTests
 
         Assert.Equal((isSevere, isNearlyFull), (disk.Shortage?.IsSevere, disk.IsNearlyFull));
         Assert.Equal(isSevere is not null, disk.Fill >= 1);
+        Assert.Equal(isSevere is true, disk.BytesMissingForCopy > 0);
         Assert.Equal((freeMib < 2_000, false), (disk.LacksRoomForCopy(space), disk.LacksRoomForCopy(new Space(0, 1))));
         Assert.Equal(mib <= 2_000, disk.LacksRoomForCopy(space with { UsedBytes = 0 }));
     }

@@ -26,6 +26,9 @@ internal sealed class ServerDisk(string silo)
     /// <summary>The bytes that are left beside the next snapshots.</summary>
     public long RoomBytes => _last?.RoomBytes ?? long.MaxValue;
 
+    /// <summary>The bytes that are missing for a peer's copy. It must leave half the margin to the journal and the tables.</summary>
+    public long BytesMissingForCopy => _last is { } last ? Math.Max(0, (ComputeMargin(last.DiskBytes) / 2) + 1 - last.RoomBytes) : 0;
+
     /// <summary>Whether it will soon be full. A large disk that others have filled to 90 % is not.</summary>
     public bool IsNearlyFull => Fill >= WarningFill && RoomBytes < MarginsOfWarning * MarginMax;
 
@@ -40,7 +43,7 @@ internal sealed class ServerDisk(string silo)
     {
         var free = space.Bytes - space.UsedBytes;
         var room = isWritingSnapshot ? Math.Min(RoomBytes, free) : free - need.Bytes;
-        var margin = Math.Min(MarginMax, space.Bytes / MarginsInDiskMin);
+        var margin = ComputeMargin(space.Bytes);
         var measured = new Measured(space.Bytes, room, Fill: (double)(space.Bytes - room + margin) / space.Bytes)
         {
             FreeBytesForCopy = free - room + need.StateBytes + (margin / 2),
@@ -62,6 +65,8 @@ internal sealed class ServerDisk(string silo)
     /// </summary>
     public bool LacksRoomForCopy(Space disk) =>
         _last is { } last && last.DiskBytes == disk.Bytes && disk.Bytes - disk.UsedBytes <= last.FreeBytesForCopy;
+
+    private static long ComputeMargin(long diskBytes) => Math.Min(MarginMax, diskBytes / MarginsInDiskMin);
 
     private sealed record Measured(long DiskBytes, long RoomBytes, double Fill)
     {

@@ -30,7 +30,7 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
     public bool IsDue { get; private set; }
 
     /// <summary>Whether a file for a peer may begin. On a disk without room, it would stop the journal.</summary>
-    public bool MayCopy => _store.Tables is null || (_store.Copying.IsCompleted && _nextCopy.IsOver && local.Disk.RoomBytes > 0);
+    public bool MayCopy => _store.Tables is null || (IsReadyToCopy && local.Disk.BytesMissingForCopy == 0);
 
     /// <summary>Whether the replica is on disk, and no peer has asked for a file lately.</summary>
     public bool HasNoRequest => _store.Tables is not null && _requestEnd.IsOver;
@@ -39,6 +39,8 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
     public long JournalBytesMax => _store.Tables?.Catalog is { } catalog
         ? Math.Max(local.Options.SnapshotJournalBytes, catalog.HeadBytes * local.Options.SnapshotJournalPercent / 100)
         : long.MaxValue;
+
+    private bool IsReadyToCopy => _store.Copying.IsCompleted && _nextCopy.IsOver;
 
     /// <summary>Looks at the tables.</summary>
     /// <param name="changedBytes">See <see cref="ExecutionResult.ChangedBytes"/>.</param>
@@ -132,10 +134,10 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
     // If no other replica has room either, the peer waits until an operator acts.
     private void ReportLackOfRoom()
     {
-        if (_store.Tables is not null && _store.Copying.IsCompleted && _nextCopy.IsOver && local.Disk.RoomBytes is <= 0 and var room)
+        if (_store.Tables is not null && IsReadyToCopy && local.Disk.BytesMissingForCopy is > 0 and var missing)
         {
             _nextCopy = Deadline.After(PauseAfterFailure, clock);
-            var reason = $"its disk lacks {(-room >> 20) + 1} MiB for a copy of its states. Give the server a larger disk";
+            var reason = $"its disk lacks {(missing >> 20) + 1} MiB for a copy of its states. Give the server a larger disk";
             local.ReportPartNotSent(group.Id, new IOException(reason));
         }
     }
