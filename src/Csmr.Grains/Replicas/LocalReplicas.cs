@@ -80,10 +80,6 @@ internal sealed partial class LocalReplicas
     /// <summary>All groups of the plan. Each has a replica here, or may get one.</summary>
     public IReadOnlyList<GroupPlan> Groups { get; }
 
-    /// <summary>The most bytes of executed entries that one replica keeps in memory, for a follower that lags.</summary>
-    public long RetainedBytesMax => Math.Min(
-        Options.RetainedLogBytes, Math.Min(Options.RetainedLogsBytes, Memory.RetainedBytesMax / CountServers(_ports)) / Groups.Count);
-
     /// <summary>The silos that have replicas, or may get some.</summary>
     public IReadOnlyList<string> Nodes { get; }
 
@@ -247,6 +243,16 @@ internal sealed partial class LocalReplicas
             GrainMeter.LoopFailures.Add(duty);
             LogFailedDuty(duty, group.Name, Silo, $"{cause.GetType().Name}: {cause.Message}", cause);
         }
+    }
+
+    /// <summary>
+    /// The most bytes of executed entries that one replica keeps in memory, for a follower that lags. A small memory lowers that only
+    /// where the journal has the older entries.
+    /// </summary>
+    public long GetRetainedBytesMax(GroupPlan group)
+    {
+        var shareOfMemory = group.Durability == Durability.Memory ? long.MaxValue : Memory.RetainedBytesMax / CountServers(_ports);
+        return Math.Min(Options.RetainedLogBytes, Math.Min(Options.RetainedLogsBytes, shareOfMemory) / Groups.Count);
     }
 
     // The servers that share the memory of this process.

@@ -338,7 +338,7 @@ internal sealed class PaxosLogGrain(
         FirstElectionDelayTicks =
             FirstElectionTicks * _group.Replicas.Count(one => !one.IsWitness && string.CompareOrdinal(one.Node, local.Silo) < 0),
         NewestMachineVersion = _group.Machine.Definition is { IsPartOfPlatform: false } machine ? machine.Version : int.MaxValue,
-        RetainedBytesMax = local.RetainedBytesMax,
+        RetainedBytesMax = local.GetRetainedBytesMax(_group),
         ReadsJournal = _group.Durability != Durability.Memory,
         Snapshot = FindSnapshot() is { } newest ? local.GetStore(_group).ReadStart(newest) : null,
     };

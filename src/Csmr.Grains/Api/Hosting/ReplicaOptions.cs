@@ -110,7 +110,9 @@ public sealed class ReplicaOptions
     /// </summary>
     public long RetainedLogBytes { get; set; } = 8 << 20;
 
-    /// <summary>The same for all replicas of a silo together, in equal shares. They get a 32nd of its memory at most.</summary>
+    /// <summary>
+    /// The same for all replicas of a silo together, in equal shares. Beyond a 32nd of its memory, they read entries from the journal.
+    /// </summary>
     public long RetainedLogsBytes { get; set; } = 256 << 20;
 
     /// <summary>
