@@ -58,9 +58,10 @@ internal sealed class OlderCopies(Screen screen, string url, long beforeMs, Canc
             .Select(static job => $"the {(job.Kind == "create" ? "checkpoint" : job.Kind)} that was begun at {job.StartedAt}"));
     }
 
+    // A cluster without a folder for checkpoints refuses the question.
     private async Task ListCheckpointsAsync()
     {
-        var all = await AskAsync<CheckpointsAnswer>("checkpoints", GatewayRequest.Get("/v1/checkpoints"));
+        var all = await AskAsync<CheckpointsAnswer>("checkpoints", GatewayRequest.Get("/v1/checkpoints"), absent: HttpStatusCode.Conflict);
         _lines.AddRange((all?.Checkpoints ?? []).Where(one => IsOlder(one.CreatedAt))
             .Select(static one => $"checkpoint {one.Checkpoint} of {one.CreatedAt}: csmr checkpoint delete {one.Checkpoint}"));
         _lines.AddRange((all?.Unreachable ?? []).Select(static server => $"the checkpoints of {server}, which does not answer"));

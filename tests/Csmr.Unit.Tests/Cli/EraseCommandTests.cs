@@ -43,4 +43,25 @@ public sealed class EraseCommandTests
             output,
             StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("409 Conflict", false)]
+    [InlineData("403 Forbidden", true)]
+    public async Task Erase_NamesAGapInItsList_ButNotWhatNoServerKeeps(string status, bool isGap)
+    {
+        (string, string)[] answers =
+        [
+            (Ok, """{"jobs": []}"""),
+            (status, "{}"),
+            (status, "{}"),
+            (Ok, """{"services": []}"""),
+            ("202 Accepted", """{"job": "4", "kind": "erase", "state": "done"}"""),
+        ];
+
+        var (code, output, error, _) = await GatewayDouble.RunAsync("", answers, "erase", "--deleted-at", "2030-01-31T12:00:00Z");
+
+        Assert.True(code == 0, error);
+        Assert.Equal(isGap, output.Contains("checkpoints could not be listed", StringComparison.Ordinal));
+        Assert.Equal(isGap, output.Contains("backups could not be listed", StringComparison.Ordinal));
+    }
 }
