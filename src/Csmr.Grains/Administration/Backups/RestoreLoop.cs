@@ -52,7 +52,7 @@ internal sealed partial class RestoreLoop(
         if (!_wasNew)
         {
             _wasNew = true;
-            LogWaiting(options.Source?.Place ?? "the folder of another server");
+            LogWaiting(options.Source?.Place ?? "a backup");
         }
 
         var isRestored = options.Source is { } source && await TryAsync(source, stopping).WaitAsync(stopping);
