@@ -10,11 +10,12 @@ ARG RUNTIME=mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled-extra
 FROM --platform=${BUILDPLATFORM:-linux} ${SDK} AS build
 WORKDIR /source
 COPY . .
-# For the image of a release:  --build-arg VERSION_SUFFIX=
+# For the image of a release:  --build-arg VERSION_SUFFIX= --build-arg COMMIT=$(git rev-parse HEAD)
 ARG VERSION_SUFFIX=dev
+ARG COMMIT=
 ARG TARGETARCH
 # A restore with --arch would not fit the lock files. The server comes last, so that it gets the shared libraries as they are compiled for it.
-RUN flags="-p:CsmrCompilesAhead=true -p:VersionSuffix=${VERSION_SUFFIX} -p:DebugType=none -p:GenerateDocumentationFile=false" \
+RUN flags="-p:CsmrCompilesAhead=true -p:VersionSuffix=${VERSION_SUFFIX} -p:SourceRevisionId=${COMMIT} -p:DebugType=none -p:GenerateDocumentationFile=false" \
  && dotnet restore src/Csmr.Cli $flags \
  && dotnet restore src/Csmr.Server $flags \
  && dotnet publish src/Csmr.Cli --no-restore -c Release -o /out/app ${TARGETARCH:+--arch $TARGETARCH} $flags \

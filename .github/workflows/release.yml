@@ -45,7 +45,9 @@ jobs:
         with:
           context: .
           platforms: linux/amd64,linux/arm64
-          build-args: VERSION_SUFFIX=
+          build-args: |
+            VERSION_SUFFIX=
+            COMMIT=${{ github.sha }}
           tags: ${{ vars.REGISTRY_HOST }}/${{ vars.REGISTRY_PATH }}/csmr-orleans:${{ needs.version.outputs.number }}
           push: true
 
