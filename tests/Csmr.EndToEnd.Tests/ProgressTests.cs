@@ -131,7 +131,7 @@ public sealed class ProgressTests(ITestOutputHelper output)
     /// <summary>With release 1.1.0 the group begins empty by itself. It stops at the next checkpoint, which then holds all keys.</summary>
     [Fact]
     [Trait("Long", "upgrade")]
-    public async Task Reset_CuresACluster_ThatAnEarlierReleaseHasLeftStuck()
+    public async Task Reset_RepairsACluster_ThatAnEarlierReleaseHasLeftStuck()
     {
         var options = MakeOptions();
         ReleasedServer.Prepare(options, ReleasedFiles.Of("fd464e0"));

@@ -55,13 +55,13 @@ internal sealed class StateTypes(StateJson json)
                 : null;
         }
 
-        return info.Kind == JsonTypeInfoKind.Object ? FindCureOfObject(type, info.PolymorphismOptions?.DerivedTypes ?? [], place) : null;
+        return info.Kind == JsonTypeInfoKind.Object ? FindObjectAdvice(type, info.PolymorphismOptions?.DerivedTypes ?? [], place) : null;
     }
 
     private bool IsKey(Type key, Type dictionary) =>
         key != typeof(object) && (json.Describe(key).Kind == JsonTypeInfoKind.None || TypedIds.IsDictionaryWithIds(dictionary));
 
-    private string? FindCureOfObject(Type type, IList<JsonDerivedType> derived, string place)
+    private string? FindObjectAdvice(Type type, IList<JsonDerivedType> derived, string place)
     {
         if (derived.Any(static one => one.TypeDiscriminator is null) || (type.IsAbstract && derived.Count == 0))
         {

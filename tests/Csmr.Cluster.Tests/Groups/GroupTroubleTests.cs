@@ -28,7 +28,7 @@ public sealed class GroupTroubleTests
     [Theory]
     [InlineData(3, "build b1 is missing on n1, n2 and n3. Start n1 once with that build.")]
     [InlineData(2, "elect a leader")]
-    public void Group_WhoseReplicasAllLackABuild_NamesItAndTheCure(int lacking, string reason)
+    public void Group_WhoseReplicasAllLackABuild_NamesItAndTheAdvice(int lacking, string reason)
     {
         var group = Plans.Store().Groups[0];
         var asked = Enumerable.Range(0, 3).Select(id => ($"n{id + 1}", (ReplicaStatus?)(StatusOf(group, "follower", id) with

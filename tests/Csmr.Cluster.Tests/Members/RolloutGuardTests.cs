@@ -23,9 +23,10 @@ public sealed class RolloutGuardTests
     }
 
     [Fact]
-    public void Rollout_OntoAnyDisksAndBuilds_KeepsAWorkingReplica_AndEndsAfterTheNamedCure() =>
+    public void Rollout_OntoAnyDisksAndBuilds_KeepsAWorkingReplica_AndEndsAfterTheNamedRepairs() =>
         Assert.Contains(
-            FurtherSeeds.Run(Enumerable.Range(1, 300), static seed => new Rollout(seed, blindAt: null).Run()), static cures => cures > 0);
+            FurtherSeeds.Run(Enumerable.Range(1, 300), static seed => new Rollout(seed, blindAt: null).Run()),
+            static repairs => repairs > 0);
 
     /// <summary>The planted defects: at one stage, readiness looks only at the log.</summary>
     [Theory]
@@ -95,10 +96,10 @@ public sealed class RolloutGuardTests
         private readonly Server[] _servers = [new(0), new(1), new(2)];
         private string _named = "b0";
 
-        /// <summary>Rolls two builds out, and returns the number of cures.</summary>
+        /// <summary>Rolls two builds out, and returns the number of repairs.</summary>
         public int Run()
         {
-            var cures = 0;
+            var repairs = 0;
             foreach (var build in (string[])[$"b{_random.Below(2)}", $"b{_random.Below(3)}"])
             {
                 var wiped = 0;
@@ -112,14 +113,14 @@ public sealed class RolloutGuardTests
                         Assert.StartsWith($"lacks build {_named},", reason, StringComparison.Ordinal);
                         Assert.Null(Restart(server, _named, wipes: false));
                         Assert.Null(Restart(server, build, wipes: false));
-                        cures++;
+                        repairs++;
                     }
                 }
 
                 Assert.Equal(build, _named);
             }
 
-            return cures;
+            return repairs;
         }
 
         private bool Works(Server server) => server.Stage == Stage.Done && server.Builds.Contains(_named);

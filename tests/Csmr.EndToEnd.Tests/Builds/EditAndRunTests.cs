@@ -30,7 +30,7 @@ public sealed class EditAndRunTests : IDisposable
 
     [Fact]
     [Trait("Long", "system")]
-    public async Task ChangedType_EndsTheStartWithItsCure_UnlessItIsWider_OrTheWayBack()
+    public async Task ChangedType_EndsTheStartWithItsAdvice_UnlessItIsWider_OrTheWayBack()
     {
         await RunAsync(LedgerSource.With(1, "private int _mark;"), ("book", "[1,1,1]"));
 

@@ -16,7 +16,7 @@ public sealed class EmptyDiskRolloutTests(ITestOutputHelper output)
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Rollout_OfANewBuildOntoEmptyDisks_StopsAtTheSecondServer_AndNamesTheCure()
+    public async Task Rollout_OfANewBuildOntoEmptyDisks_StopsAtTheSecondServer_AndNamesTheAdvice()
     {
         using var place = new TemporaryDirectory();
         var library = place.Sub("Ledger.dll");

@@ -40,12 +40,12 @@ public sealed partial class EntityCheckTests
     [InlineData(typeof(WithWrongLaterCall), "CallLater names 'expire'", "nameof")]
     [InlineData(typeof(WithConstructor), "It needs a constructor without parameters", "")]
     [InlineData(typeof(WithoutMethods), "It has no public instance method", "Add one")]
-    public void Class_ThatCannotBeReplicated_IsRefusedWithPlaceAndCure(Type entity, string place, string cure)
+    public void Class_ThatCannotBeReplicated_IsRefusedWithPlaceAndAdvice(Type entity, string place, string advice)
     {
         var message = Assert.Throws<MachineCatalogException>(() => new EntityType(entity)).Message;
         Assert.StartsWith($"Entity {entity.Name} cannot be used. ", message);
         Assert.Contains(place, message);
-        Assert.Contains(cure, message);
+        Assert.Contains(advice, message);
     }
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class ExactStateTests
     [InlineData("json-case", "Odd._document would come back with another value.")]
     [InlineData("own-list", "Odd._names would come back as another type.")]
     [InlineData("changed-item", "Odd._ranks would come back in another order.")]
-    public void State_ThatCannotComeBack_FailsTheCall_WithClassMemberAndCure(string how, string expected)
+    public void State_ThatCannotComeBack_FailsTheCall_WithClassMemberAndAdvice(string how, string expected)
     {
         var odd = new MachineUnderTest(new EntityType(typeof(Odd)));
         Run(odd, "nothing");

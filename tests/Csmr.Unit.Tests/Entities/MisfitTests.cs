@@ -7,7 +7,7 @@ using Csmr.UserCode.Entities;
 
 namespace Csmr.Unit.Tests.Entities;
 
-/// <summary>G7: a build that would spoil stored or waiting data is found, with its cure.</summary>
+/// <summary>G7: a build that would spoil stored or waiting data is found, with its advice.</summary>
 public sealed class MisfitTests
 {
     private const string First = """
@@ -163,7 +163,7 @@ public sealed class MisfitTests
     [InlineData("decimal Amount", "[property: JsonPropertyName(\"amount\")] decimal Sum", null)]
     [InlineData("public Receipt MarkPaid", "[StoredName(\"MarkPaid\")] public Receipt Pay", null)]
     [InlineData("int seats", "[StoredName(\"seats\")] int chairs", null)]
-    public void Change_IsRefusedWithItsCure_UnlessOldValuesMeanTheSame(string text, string other, string? expected)
+    public void Change_IsRefusedWithItsAdvice_UnlessOldValuesMeanTheSame(string text, string other, string? expected)
     {
         var found = Compare(First.Replace(text, other, StringComparison.Ordinal), "Ticket");
 
@@ -177,12 +177,12 @@ public sealed class MisfitTests
     [InlineData("Hear", "Listen", "/*hall*/", "[RemovedMembers(\"Hear\")]")]
     [InlineData("Hear", "Listen", "internal void", "[StoredName(\"Hear\")] internal void")]
     [InlineData("Expire", "End", "private void End", "[StoredName(\"Expire\")] private void End")]
-    public void Change_WithTheCureOfItsMessage_IsTaken(string text, string other, string place, string cure)
+    public void Change_WithTheAdviceOfItsMessage_IsTaken(string text, string other, string place, string advice)
     {
         var changed = First.Replace(text, other, StringComparison.Ordinal);
 
         Assert.NotNull(Compare(changed, "Ticket"));
-        Assert.Null(Compare(changed.Replace(place, cure, StringComparison.Ordinal), "Ticket"));
+        Assert.Null(Compare(changed.Replace(place, advice, StringComparison.Ordinal), "Ticket"));
     }
 
     [Fact]

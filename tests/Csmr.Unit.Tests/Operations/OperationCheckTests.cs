@@ -66,7 +66,7 @@ public sealed class OperationCheckTests(OperationCheckTests.Written written) : I
     }
 
     [Fact]
-    public void Manifest_WithoutOneServiceForEachEntity_GetsTheCure()
+    public void Manifest_WithoutOneServiceForEachEntity_GetsTheAdvice()
     {
         AssertFinding("{a: {machine: coffer}}", "fees", "add a service with 'machine: strongbox'");
         AssertFinding("{a: {machine: coffer}, b: {machine: coffer}}", "tellers", "[InService(\"a\")]");

@@ -17,12 +17,12 @@ public sealed class WorkflowManifestTests
     [InlineData("w: {machine: workflow, calls: [m.put]}, m: {machine: kv, durability: memory}", "durability: fsync")]
     [InlineData("w: {machine: workflow, durability: memory, partitions: {hash: {groups: 2}}}", "durability: fsync")]
     [InlineData("t: {machine: kiosk}", "add a service: 'workflow: {machine: workflow}'")]
-    public void Manifest_ThatIsWrong_SaysWhatToDo(string services, string cure)
+    public void Manifest_ThatIsWrong_SaysWhatToDo(string services, string advice)
     {
         var compiled = Compile(PeerCluster.Manifest($"services: {{s: {{machine: kv}}, {services}}}\nexpose: [s]"));
 
         Assert.Null(compiled.Plan);
-        Assert.Contains(cure, string.Join('\n', compiled.Findings), StringComparison.Ordinal);
+        Assert.Contains(advice, string.Join('\n', compiled.Findings), StringComparison.Ordinal);
     }
 
     [Fact]

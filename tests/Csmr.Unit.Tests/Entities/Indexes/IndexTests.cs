@@ -91,13 +91,14 @@ public sealed class IndexTests
     [InlineData("""{"fromEquals":"a","to":"noon"}""", "'to' is no DateTimeOffset. Write it as")]
     [InlineData("""{"fromEquals":"a","after":"anna"}""", "is no cursor")]
     [InlineData("""{"fromEquals":"a","after":"00"}""", "Begin again without it")]
-    public async Task BadQuery_IsRefused_WithItsCure(string arguments, string cure) => Assert.Contains(
-        cure, (await Assert.ThrowsAnyAsync<CsmrException>(() => CallAsync("find-postcard-by-from", JsonElement.Parse(arguments)))).Message);
+    public async Task BadQuery_IsRefused_WithItsAdvice(string arguments, string advice) => Assert.Contains(
+        advice,
+        (await Assert.ThrowsAnyAsync<CsmrException>(() => CallAsync("find-postcard-by-from", JsonElement.Parse(arguments)))).Message);
 
     [Fact]
-    public void BadDeclarations_AreRefusedAtLoad_WithTheirCures()
+    public void BadDeclarations_AreRefusedAtLoad_WithTheirAdvice()
     {
-        (string Attributes, string Members, string Cure)[] cases =
+        (string Attributes, string Members, string Advice)[] cases =
         [
             ("Index", "", "needs 1 to 8 different members"),
             ("Index(nameof(A), nameof(A))", "", "needs 1 to 8 different members"),
@@ -120,7 +121,7 @@ public sealed class IndexTests
             "BadIndexes",
             $"using Csmr.Entities; using Csmr.Entities.Indexes; using System.Text.Json.Serialization; {string.Concat(classes)}"));
         Assert.All(cases, (one, at) =>
-            Assert.Contains(one.Cure, Assert.Throws<MachineCatalogException>(() => new EntityType(build.GetType($"E{at}")!)).Message));
+            Assert.Contains(one.Advice, Assert.Throws<MachineCatalogException>(() => new EntityType(build.GetType($"E{at}")!)).Message));
     }
 
     [Fact]

@@ -82,11 +82,11 @@ public sealed class MessageCheckTests
     [InlineData("a: {machine: peer, sendsTo: [z]}, q: {machine: queue}", "a, q", "error", "no service or composition 'z'")]
     [InlineData("a: {machine: peer}, q: {machine: queue, sendsTo: [a]}", "a, q", "CSMR1313", "remove 'sendsTo'")]
     [InlineData("a: {machine: peer}, q: {machine: queue, durability: memory}", "a, q", "CSMR1313", "durability: fsync")]
-    public void Manifest_WithoutOneReceiver_GetsTheCure(string services, string exposed, string code, string cure)
+    public void Manifest_WithoutOneReceiver_GetsTheAdvice(string services, string exposed, string code, string advice)
     {
         var finding = Assert.Single(PeerCluster.Compile($"services: {{{services}}}\nexpose: [{exposed}]").Findings).ToString();
         Assert.Contains(code, finding, StringComparison.Ordinal);
-        Assert.Contains(cure, finding, StringComparison.Ordinal);
+        Assert.Contains(advice, finding, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -137,7 +137,7 @@ public sealed class MessageProgressTests
     }
 
     [Fact]
-    public void Send_BelowItsLevel_FailsWithTheCure()
+    public void Send_BelowItsLevel_FailsWithTheAdvice()
     {
         var old = new PeerCluster(new Random(1), ["h"], Levels.SendsMessages - 1);
         Assert.Contains("csmr upgrade finish", old.Execute("tell", new { key = "a", to = "k" }).Outcome!.Message, StringComparison.Ordinal);

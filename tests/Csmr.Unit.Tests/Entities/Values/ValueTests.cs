@@ -187,7 +187,7 @@ public sealed class ValueTests
     [InlineData("[Read, Creates] public int Get() => 1;", "E.Get has [Read], so it creates nothing")]
     [InlineData("public void Put([Creates] int n) { }", "E.Put has [Creates] at a parameter")]
     [InlineData("public void A() { } [StoredName(\"B\")] void C() { } void B() { }", "Two methods of E would be stored as 'B'")]
-    public void Attribute_AtAWrongPlace_IsRefusedWithItsCure(string members, string flaw)
+    public void Attribute_AtAWrongPlace_IsRefusedWithItsAdvice(string members, string flaw)
     {
         using var folder = new BuildFolder();
         var build = UserCode.Builds.Build.LoadToCompare(
