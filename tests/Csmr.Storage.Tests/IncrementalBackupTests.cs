@@ -92,9 +92,24 @@ public sealed class IncrementalBackupTests
         var basis = await MakeAsync(_store, "n1", hour: 0, Small(1));
         _files[basis + BackupStore.Extension][^1] ^= 1;
 
-        await Assert.ThrowsAsync<CheckpointException>(() => MakeAsync(_store, "n1", hour: 1, Small(1)));
+        var failure = await Assert.ThrowsAsync<CheckpointException>(() => MakeAsync(_store, "n1", hour: 1, Small(1)));
+        Assert.Contains("the next one is whole", failure.Message, StringComparison.Ordinal);
         AssertSame(Small(1), await ReadAsync(_store, await MakeAsync(_store, "n1", hour: 1, Small(1))));
         Assert.Null((await _store.ListAsync(Cancellation))[0].Base);
+    }
+
+    [Fact]
+    public async Task NewestBackups_WhoseBaseIsGone_AreListedAsBroken()
+    {
+        var older = await MakeAsync(_store, "n1", hour: 0, Small(1));
+        var basis = await MakeAsync(_store, "n1", hour: 24, Small(1));
+        var newest = await MakeAsync(_store, "n1", hour: 25, Small(1));
+        Assert.Empty(await _store.ListBrokenAsync(Cancellation));
+
+        _files.Remove(basis + BackupStore.Extension);
+
+        Assert.Equal([newest, basis], await _store.ListBrokenAsync(Cancellation));
+        Assert.Equal(older, Assert.Single(await _store.ListAsync(Cancellation)).Id);
     }
 
     [Fact]

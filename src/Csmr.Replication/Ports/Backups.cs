@@ -29,6 +29,9 @@ public interface IBackupStore
     /// <summary>Lists the backups of all clusters, the newest first.</summary>
     Task<IReadOnlyList<StoredBackup>> ListAsync(CancellationToken cancellationToken);
 
+    /// <summary>Lists the backups that are newer than all listed ones and were verified, but whose file or base is gone.</summary>
+    Task<IReadOnlyList<string>> ListBrokenAsync(CancellationToken cancellationToken);
+
     /// <summary>Writes a small file and deletes it, to see whether a server could make a backup.</summary>
     Task TryWritingAsync(string server, CancellationToken cancellationToken);
 

@@ -43,6 +43,13 @@ public sealed class BackupStore(IBackupFolder folder) : IBackupStore
     ];
 
     /// <inheritdoc/>
+    public async Task<IReadOnlyList<string>> ListBrokenAsync(CancellationToken cancellationToken) =>
+    [
+        .. (await FindAsync(cancellationToken).ConfigureAwait(false)).TakeWhile(static found => !found.IsGood)
+            .Where(static found => found.Mark is not null).Select(static found => found.Name.Id),
+    ];
+
+    /// <inheritdoc/>
     public async Task TryWritingAsync(string server, CancellationToken cancellationToken)
     {
         var file = new FolderEntry($"{BackupName.HashServer(server)}.test", 1, default);
@@ -89,11 +96,12 @@ public sealed class BackupStore(IBackupFolder folder) : IBackupStore
                 ? WriteAsync(BackupName.NameChanges(id, basis!), BackupChanges.Compare(content, earlier), cancellationToken)
                 : WriteAsync(content, cancellationToken)).ConfigureAwait(false);
         }
-        catch (CheckpointException) when (basis is not null)
+        catch (CheckpointException cause) when (basis is not null)
         {
-            // The next try is whole.
             _damagedBase = basis;
-            throw;
+            throw new CheckpointException(
+                $"the backup on the base {basis} has failed, so the next one is whole: csmr backups create. The cause: {cause.Message}",
+                cause);
         }
     }
 

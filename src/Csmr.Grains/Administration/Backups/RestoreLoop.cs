@@ -96,9 +96,7 @@ internal sealed partial class RestoreLoop(
             }
         }
 
-        string[] ids = options.SourceId is { } named
-            ? [named]
-            : ListTries(await source.ListAsync(cancellationToken));
+        string[] ids = options.SourceId is { } named ? [named] : await ListTriesAsync(source, cancellationToken);
         foreach (var (position, id) in ids.Index())
         {
             try
@@ -134,6 +132,16 @@ internal sealed partial class RestoreLoop(
         .. backups.Where((backup, at) => backup.Base is null || backups.Take(at).Count(newer => newer.Base == backup.Base) < 2)
             .Select(static backup => backup.Id),
     ];
+
+    private async Task<string[]> ListTriesAsync(IBackupStore source, CancellationToken cancellationToken)
+    {
+        foreach (var broken in await source.ListBrokenAsync(cancellationToken))
+        {
+            LogSkipped($"{source.Place} lacks the file or the base of backup {broken}");
+        }
+
+        return ListTries(await source.ListAsync(cancellationToken));
+    }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "The cluster is new. It takes no calls until it is restored from {Place}")]
     private partial void LogWaiting(string place);
