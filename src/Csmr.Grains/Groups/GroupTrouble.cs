@@ -76,9 +76,18 @@ internal static class GroupTrouble
         var quorum = (voters.Length / 2) + 1;
         var missing = states.Where(static replica => replica.State is not null).ToArray();
         return voters.Length - missing.Length >= quorum
-            ? ExplainBuild(asked) ?? ExplainVerdict(asked) ?? "A majority of its replicas is there: they elect a leader."
+            ? ExplainState(asked) ?? ExplainBuild(asked) ?? ExplainVerdict(asked) ?? "A majority of its replicas is there: they elect a leader."
             : $"{quorum} of its {voters.Length} replicas must be there, and {voters.Length - missing.Length} {(voters.Length - missing.Length == 1 ? "is" : "are")}: "
                 + string.Join(", ", missing.Select(static replica => $"{replica.Node} {replica.State}")) + ".";
+    }
+
+    private static string? ExplainState(IReadOnlyList<(string Node, ReplicaStatus? Status)> asked)
+    {
+        var running = asked.Where(static answer => Votes(answer.Status)).ToArray();
+        return running.Length > 0 && Array.TrueForAll(running, static answer => answer.Status!.HasLostSnapshot)
+            ? $"Its snapshot is missing or damaged on {Join([.. running.Select(static answer => answer.Node)])}. "
+                + "Start another of its servers. If it has none, restore a backup (docs/operate/backups.md)."
+            : null;
     }
 
     private static string? ExplainBuild(IReadOnlyList<(string Node, ReplicaStatus? Status)> asked)

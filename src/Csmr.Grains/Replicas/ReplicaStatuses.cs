@@ -24,6 +24,7 @@ internal static class ReplicaStatuses
             Level = node.InForce.Level,
             MachineVersion = node.InForce.MachineVersion,
             IsLeaving = local.IsLeaving || local.IsStopping,
+            HasLostSnapshot = node.HasLostSnapshot,
             Promised = status.Promised.ToString(),
             LastSlot = status.Last.Number,
             ChosenUpTo = status.ChosenUpTo.Number,

@@ -8,6 +8,8 @@ public sealed partial class LanedNode
 {
     public bool LacksSnapshot => _lanes.Exists(static lane => lane.Node.LacksSnapshot);
 
+    public bool HasLostSnapshot => _lanes.Exists(static lane => lane.Node.HasLostSnapshot);
+
     public bool HasDroppedState => _lanes.Exists(static lane => lane.Node.HasDroppedState);
 
     public bool HasPeerFarBehind => _lanes.Exists(static lane => lane.Node.HasPeerFarBehind);

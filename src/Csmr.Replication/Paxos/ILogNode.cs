@@ -21,6 +21,8 @@ public interface ILogNode
 
     bool LacksSnapshot { get; }
 
+    bool HasLostSnapshot { get; }
+
     bool HasDroppedState { get; }
 
     bool HasPeerFarBehind { get; }

@@ -17,6 +17,9 @@ public sealed partial class PaxosNode
     /// </summary>
     private bool LacksState => HasDroppedState || (!Options.IsWitness && _delivered < _acceptor.Log.Base);
 
+    /// <summary>Whether its own snapshot is lost or damaged, and it has got no other one yet.</summary>
+    public bool HasLostSnapshot => LacksState && !HasDroppedState;
+
     /// <summary>Whether the host has given its state up, and no snapshot has been installed since.</summary>
     public bool HasDroppedState { get; private set; }
 

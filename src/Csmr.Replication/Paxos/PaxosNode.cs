@@ -105,7 +105,7 @@ public sealed partial class PaxosNode : ILogNode
         _formation.OnTick();
         if (_formation.IsMember)
         {
-            if (LacksState && !HasDroppedState)
+            if (HasLostSnapshot)
             {
                 NeedSnapshot(_acceptor.Log.Base);
             }

@@ -38,6 +38,17 @@ public sealed class GroupTroubleTests
         Assert.Contains(reason, GroupTrouble.Of(group, [.. asked]), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(3, "Its snapshot is missing or damaged on n1, n2 and n3.")]
+    [InlineData(2, "elect a leader")]
+    public void Group_WhoseReplicasAllLackTheirSnapshot_SaysSo(int lacking, string reason)
+    {
+        var group = Plans.Store().Groups[0];
+        var asked = Enumerable.Range(0, 3)
+            .Select(id => ($"n{id + 1}", (ReplicaStatus?)(StatusOf(group, "follower", id) with { HasLostSnapshot = id < lacking })));
+        Assert.Contains(reason, GroupTrouble.Of(group, [.. asked]), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Group_WhoseLeaderReplaysItsLog_SaysHowFarItIs() => Assert.Contains(
         "n2 replays its log: slot 512 of 1,011",

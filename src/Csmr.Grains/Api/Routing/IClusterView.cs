@@ -132,6 +132,10 @@ public sealed record ReplicaStatus
     [Id(25)]
     public bool IsLeaving { get; init; }
 
+    /// <summary>Whether its log begins behind a snapshot that it does not have.</summary>
+    [Id(47)]
+    public bool HasLostSnapshot { get; init; }
+
     /// <summary>The ballot that it has promised: round and leader.</summary>
     [Id(3)]
     public string Promised { get; init; } = "";
