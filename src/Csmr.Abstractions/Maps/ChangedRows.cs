@@ -61,23 +61,40 @@ internal sealed class ChangedRows(RowPages changes, FrozenRows? below) : ISorted
 
     private static byte[] Larger(byte[] one, byte[] other) => one.AsSpan().SequenceCompareTo(other) >= 0 ? one : other;
 
-    private static IEnumerable<MapRow> Merge(IEnumerable<MapRow> newer, IEnumerable<MapRow> older, int direction)
+    private IEnumerable<MapRow> Merge(IEnumerable<MapRow> newer, IEnumerable<MapRow> older, int direction)
     {
         using var changed = newer.GetEnumerator();
         using var kept = older.GetEnumerator();
         var hasChanged = changed.MoveNext();
         var hasKept = kept.MoveNext();
+        var deleted = 0L;
         while (hasChanged || hasKept)
         {
             var order = !hasKept ? -1 : !hasChanged ? 1 : direction * changed.Current.Key.Span.SequenceCompareTo(kept.Current.Key.Span);
             var row = order <= 0 ? changed.Current : kept.Current;
-            if (!row.IsDeleted)
+            if (row.IsDeleted)
             {
+                deleted++;
+            }
+            else
+            {
+                EndRun(ref deleted);
                 yield return row;
             }
 
             hasChanged = order <= 0 ? changed.MoveNext() : hasChanged;
             hasKept = order >= 0 ? kept.MoveNext() : hasKept;
+        }
+
+        EndRun(ref deleted);
+    }
+
+    private void EndRun(ref long deleted)
+    {
+        if (deleted > 0)
+        {
+            below?.OnDisk?.Tables.NoteDeletedRun(deleted);
+            deleted = 0;
         }
     }
 }

@@ -11,6 +11,9 @@ internal interface IMapTables
 
     /// <summary>Runs an action that writes to a draft, and repeats it while the disk is full.</summary>
     ISortedRows Retry(Func<ISortedRows> store);
+
+    /// <summary>A scan has passed so many deleted rows in a row, which no snapshot has written yet. No answer depends on this.</summary>
+    void NoteDeletedRun(long count);
 }
 
 /// <summary>A map that is being filled. If the first snapshot after its disposal does not name it, that snapshot deletes it.</summary>

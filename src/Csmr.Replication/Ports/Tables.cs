@@ -26,6 +26,9 @@ public interface ITables
     /// <summary>Whether many of the last reads have waited for the disk.</summary>
     bool IsCold { get; }
 
+    /// <summary>Whether scans keep passing many deleted rows in a range of keys.</summary>
+    bool HasSlowRange { get; }
+
     /// <summary>The size of the files.</summary>
     long FileBytes { get; }
 
@@ -45,6 +48,9 @@ public interface ITables
 
     /// <summary>Writes all files again. Afterwards they have only what the present content and the views have.</summary>
     void Compact();
+
+    /// <summary>The same for the files of that range only.</summary>
+    void CompactSlowRange();
 }
 
 /// <summary>The tables at one moment. Thread-safe. Each failed read throws a <see cref="TablesException"/>.</summary>

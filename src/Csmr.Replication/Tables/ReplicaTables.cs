@@ -15,6 +15,7 @@ public sealed class ReplicaTables : IMapTables
 
     private readonly ITables _tables;
     private readonly MapNumbers _numbers;
+    private readonly PassedDeletions _passed = new();
     private volatile TableCatalog? _catalog;
     private volatile WholeSnapshot? _whole;
     private uint _headPartsMax;
@@ -39,6 +40,9 @@ public sealed class ReplicaTables : IMapTables
 
     /// <summary>Whether rows were stored that a start would not find, such as those of a new index. The next snapshot names them.</summary>
     public bool AwaitsSnapshot => _numbers.HasClosedDrafts;
+
+    /// <summary>Whether scans keep passing deletions that are still in memory. The next snapshot moves them to the tables.</summary>
+    public bool HasSlowChanges => _passed.AreTooMany;
 
     /// <summary>Whether a load or an index has rows that no snapshot names yet.</summary>
     public bool HasDrafts => _numbers.HasDrafts;
@@ -121,6 +125,8 @@ public sealed class ReplicaTables : IMapTables
 
     IMapDraft IMapTables.Draft() => new MapDraft(this, _tables, _numbers);
 
+    void IMapTables.NoteDeletedRun(long count) => _passed.Note(count, rows: 0);
+
     ISortedRows IMapTables.Retry(Func<ISortedRows> store)
     {
         while (true)
@@ -169,6 +175,7 @@ public sealed class ReplicaTables : IMapTables
         }
 
         _numbers.NoteCommit(catalog.Maps, deleted);
+        _passed.Reset();
         _headPartsMax = catalog.HeadParts;
         _catalog = catalog;
         _whole = _numbers.HasDrafts ? _whole : new WholeSnapshot(catalog.Slot, view.Number);

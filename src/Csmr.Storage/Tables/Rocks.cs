@@ -27,6 +27,16 @@ internal static unsafe partial class Rocks
         return text;
     }
 
+    /// <summary>Counts the deleted rows that the iterators of this thread have ever stepped over.</summary>
+    public static long CountPassedDeletions()
+    {
+        const int InternalDeleteSkippedCount = 11;
+        var counters = CreateCounters();
+        var count = GetCounter(counters, InternalDeleteSkippedCount);
+        DestroyCounters(counters);
+        return (long)count;
+    }
+
     [LibraryImport(Library, EntryPoint = Prefix + "options_create")]
     public static partial nint CreateOptions();
 
@@ -193,7 +203,17 @@ internal static unsafe partial class Rocks
     public static partial void SetLastLevelRule(nint options, byte rule);
 
     [LibraryImport(Library, EntryPoint = Prefix + "compact_range_opt")]
-    public static partial void Compact(nint database, nint options, nint from, nuint fromLength, nint to, nuint toLength);
+    public static partial void Compact(nint database, nint options, byte[]? from, nuint fromLength, byte[]? to, nuint toLength);
+
+    [LibraryImport(Library, EntryPoint = Prefix + "perfcontext_create")]
+    public static partial nint CreateCounters();
+
+    [LibraryImport(Library, EntryPoint = Prefix + "perfcontext_metric")]
+    [SuppressGCTransition]
+    public static partial ulong GetCounter(nint counters, int number);
+
+    [LibraryImport(Library, EntryPoint = Prefix + "perfcontext_destroy")]
+    public static partial void DestroyCounters(nint counters);
 
     [LibraryImport(Library, EntryPoint = Prefix + "free")]
     public static partial void Free(nint memory);

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Csmr.Replication.Ports;
+using Csmr.Replication.Tables;
 
 namespace Csmr.Storage.Tables;
 
@@ -35,6 +36,13 @@ internal sealed class RocksTables(RocksDatabase database, RocksOptions options, 
 
     public DiskWaits Waits { get; } = new();
 
+    public PassedDeletions Passed { get; } = new();
+
+    /// <summary>The keys of the last scan that has passed too many deleted rows.</summary>
+    public ScannedRange? SlowRange { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    public bool HasSlowRange => SlowRange is not null;
+
     public long FileBytes => GetNumber("rocksdb.total-sst-files-size");
 
     public int BatchBytes => 16 << 20;
@@ -56,10 +64,7 @@ internal sealed class RocksTables(RocksDatabase database, RocksOptions options, 
     {
         using var use = Enter();
         var errors = GetNumber("rocksdb.background-errors");
-        var compaction = Rocks.CreateCompactOptions();
-        Rocks.SetLastLevelRule(compaction, RewritesLastLevelOnce);
-        Rocks.Compact(use.Handle, compaction, 0, 0, 0, 0);
-        Rocks.DestroyCompactOptions(compaction);
+        Compact(range: null);
 
         // That function tells no error, but a batch does. Batches also start a new manifest. The old one has keys of the old files.
         var manifests = Directory.GetFiles(directory, "MANIFEST-*");
@@ -76,6 +81,14 @@ internal sealed class RocksTables(RocksDatabase database, RocksOptions options, 
         if (GetNumber("rocksdb.background-errors") > errors || Array.Exists(manifests, File.Exists))
         {
             throw new TablesException($"the tables in {directory} cannot be compacted: check the disk and its free space");
+        }
+    }
+
+    public void CompactSlowRange()
+    {
+        if (SlowRange is { } range)
+        {
+            Compact(range);
         }
     }
 
@@ -140,6 +153,17 @@ internal sealed class RocksTables(RocksDatabase database, RocksOptions options, 
 
     private static bool IsDamage(string reason) => reason.StartsWith(Corruption, StringComparison.Ordinal);
 
+    private void Compact(ScannedRange? range)
+    {
+        using var use = Enter();
+        var compaction = Rocks.CreateCompactOptions();
+        Rocks.SetLastLevelRule(compaction, RewritesLastLevelOnce);
+        Rocks.Compact(use.Handle, compaction, range?.From, (nuint)(range?.From.Length ?? 0), range?.To, (nuint)(range?.To.Length ?? 0));
+        Rocks.DestroyCompactOptions(compaction);
+        Passed.Reset();
+        SlowRange = null;
+    }
+
     private TablesException FailDamaged(string reason)
     {
         markDamaged();
@@ -165,3 +189,6 @@ internal sealed class RocksTables(RocksDatabase database, RocksOptions options, 
         return number;
     }
 }
+
+/// <summary>The keys from one up to another.</summary>
+internal sealed record ScannedRange(byte[] From, byte[] To);

@@ -66,7 +66,14 @@ internal sealed unsafe class RocksView : ITableView
             var iterator = Rocks.CreateIterator(use.Handle, options);
             try
             {
+                var passed = Rocks.CountPassedDeletions();
+                var rows = into.Count;
                 var hasMore = Copy(iterator, isDescending, bytes, into);
+                if (_tables.Passed.Note(Rocks.CountPassedDeletions() - passed, into.Count - rows))
+                {
+                    var last = hasMore ? into[^1].Key.ToArray() : null;
+                    _tables.SlowRange = FindScanned(new ScannedRange(from, to), isDescending, last);
+                }
 
                 // After an error, an iterator just ends.
                 nint error = 0;
@@ -82,6 +89,12 @@ internal sealed unsafe class RocksView : ITableView
             }
         }
     }
+
+    // A piece that is full has ended at its last row.
+    private static ScannedRange FindScanned(ScannedRange asked, bool isDescending, byte[]? last) =>
+        last is null ? asked
+        : isDescending ? asked with { From = last }
+        : asked with { To = last };
 
     private static bool Copy(nint iterator, bool isDescending, int bytes, List<TableRow> into)
     {

@@ -28,7 +28,7 @@ internal sealed class TableFolder(string path, Lazy<RocksOptions> options, Actio
     public bool HasTables() => Run(() =>
     {
         DeleteDirectory(_deleted);
-        if (_open is null && File.Exists(DamageMark))
+        if (_open is null && (File.Exists(DamageMark) || LacksManifest()))
         {
             SetAside();
         }
@@ -108,6 +108,18 @@ internal sealed class TableFolder(string path, Lazy<RocksOptions> options, Actio
         return new RocksTables(new RocksDatabase(database), shared, _current, MarkDamaged);
     }
 
+    // RocksDB would take such a directory for a new one and delete its rows, or fail at each start.
+    private bool LacksManifest()
+    {
+        if (!Directory.Exists(_current) || !Directory.EnumerateFiles(_current, "*.sst").Any())
+        {
+            return false;
+        }
+
+        var pointer = Path.Combine(_current, "CURRENT");
+        return !File.Exists(pointer) || !File.Exists(Path.Combine(_current, File.ReadAllText(pointer).Trim()));
+    }
+
     // If the mark is lost, the next read of the same place makes it again.
     private void MarkDamaged() => TryWrite(DamageMark, bytes: 0);
 
@@ -129,7 +141,7 @@ internal sealed class TableFolder(string path, Lazy<RocksOptions> options, Actio
         Directory.Move(_current, _damaged);
         Files.SyncDirectory(path);
         warn($"the tables in {_current} are damaged. They were moved to {_damaged} for examination; delete them afterwards. "
-            + "The replica gets its state from its peers");
+            + "The replica gets its state from its peers. A group with one replica needs a backup");
     }
 
     private bool Discard(string directory)

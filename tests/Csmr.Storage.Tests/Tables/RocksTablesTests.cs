@@ -81,6 +81,55 @@ public sealed class RocksTablesTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("MANIFEST-*")]
+    [InlineData("CURRENT", "*.log")]
+    public void Tables_WithoutTheirManifest_AreSetAsideWithTheirRows(params string[] lost)
+    {
+        Write(_real.Folder.Open(), MakeRows(10, seed: 1));
+        _real.Restart();
+        Assert.True(_real.Folder.HasTables());
+        Array.ForEach([.. lost.SelectMany(FindFiles)], File.Delete);
+
+        Assert.False(_real.Folder.HasTables());
+        Assert.Contains("are damaged", Assert.Single(_real.Warnings), StringComparison.Ordinal);
+        Assert.Contains("damaged", Assert.Single(FindFiles("*.sst")), StringComparison.Ordinal);
+
+        string[] FindFiles(string pattern) => Directory.GetFiles(_real.Directory, pattern, SearchOption.AllDirectories);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Scans_ThatKeepPassingDeletedRows_LeadToACompaction_AfterWhichTheyPassNone(bool isDescending)
+    {
+        const int Deleted = 50_000;
+        const int Scans = 21;
+        var tables = _real.Folder.Open();
+        string[] keys = [.. Enumerable.Range(0, Deleted + 2).Select(row => $"{(isDescending ? Deleted + 1 - row : row):d6}")];
+        Write(tables, keys.Order(StringComparer.Ordinal).Select(static key => (key, (string?)"v")));
+        Write(tables, keys[..Deleted].Order(StringComparer.Ordinal).Select(static key => (key, (string?)null)));
+        var view = tables.View();
+
+        Scan(1);
+        Assert.False(tables.HasSlowRange);
+        Scan(Scans);
+        Assert.True(tables.HasSlowRange);
+        tables.CompactSlowRange();
+        Scan(Scans);
+        Assert.False(tables.HasSlowRange);
+
+        void Scan(int times)
+        {
+            for (var left = times; left > 0; left--)
+            {
+                var rows = new List<TableRow>();
+                view.Read(Bytes("0"), Bytes("~"), isDescending, bytes: 1, rows);
+                Assert.Equal(Bytes(keys[Deleted]), Assert.Single(rows).Key.ToArray());
+            }
+        }
+    }
+
     [Fact]
     public void Compaction_AfterTheLastViewIsCollected_LeavesADeletedRowInNoFile()
     {

@@ -28,6 +28,8 @@ internal sealed class MemoryTables(int batchBytes = 512) : ITables
 
     public bool IsCold => true;
 
+    public bool HasSlowRange => false;
+
     public long FileBytes => _rows.All().Sum(static row => (long)row.Key.Bytes.Length + row.Value.Length);
 
     public long WrittenBytes { get; private set; }
@@ -67,6 +69,8 @@ internal sealed class MemoryTables(int batchBytes = 512) : ITables
     {
         // It keeps nothing that was deleted.
     }
+
+    public void CompactSlowRange() => Compact();
 
     private void CountRead()
     {

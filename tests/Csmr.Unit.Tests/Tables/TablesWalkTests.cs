@@ -57,6 +57,28 @@ public sealed class TablesWalkTests
     }
 
     [Fact]
+    public void Scans_ThatKeepPassingDeletionsInMemory_AskForOneSnapshot()
+    {
+        const int Deleted = 90;
+        var (machine, _, tables) = Fill("kv", static (store, row) => Submit(store, "put", Value.Of($"{row:d3}"), Large));
+        for (var row = 0; row < Deleted; row++)
+        {
+            Submit(machine, "delete", Value.Of($"{row:d3}"));
+        }
+
+        var passed = 0;
+        for (; !tables.HasSlowChanges && passed < 2_000_000; passed += Deleted)
+        {
+            Submit(machine, "range", Value.Of("0"), Value.Of("a"), Value.Of(1));
+        }
+
+        tables.Save(machine.CaptureHead(), tables.Mark);
+
+        Assert.InRange(passed, 900_000, 1_100_000);
+        Assert.False(tables.HasSlowChanges);
+    }
+
+    [Fact]
     public void Restore_LeavesNoRowOfTheStateBefore()
     {
         var (machine, disk, tables) = FillStore();

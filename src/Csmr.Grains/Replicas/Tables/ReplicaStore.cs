@@ -104,6 +104,9 @@ internal sealed class ReplicaStore(
         }
     }
 
+    /// <inheritdoc cref="TableCleaner.CompactSlowRange"/>
+    public void CompactSlowRange(ReplicaTables tables) => cleaner.CompactSlowRange(tables);
+
     /// <summary>Deletes the files that the tables cover, unless a peer reads them.</summary>
     public void ReleaseFiles()
     {

@@ -14,7 +14,7 @@ internal sealed class TableCleaner(TimeProvider clock, Action<Exception> report)
     private const int FilesPerRowsMax = 2;
     private const long WasteBytesMin = 256L << 20;
 
-    // Compactions for room take a tenth of the time at most.
+    // Compactions for room, and those for scans, each take a tenth of the time at most.
     private const int PausesPerCompaction = 10;
 
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMinutes(1);
@@ -27,6 +27,7 @@ internal sealed class TableCleaner(TimeProvider clock, Action<Exception> report)
     private TableCatalog? _compacted;
     private Deadline _nextTry;
     private Deadline _nextForRoom;
+    private Deadline _nextForScans;
 
     public bool IsBusy => !_working.IsCompleted;
 
@@ -40,7 +41,7 @@ internal sealed class TableCleaner(TimeProvider clock, Action<Exception> report)
                 return false;
             }
 
-            Begin(tables, slot);
+            Begin(tables, slot, () => CompactAll(tables, slot));
             return true;
         }
     }
@@ -53,20 +54,33 @@ internal sealed class TableCleaner(TimeProvider clock, Action<Exception> report)
             var rowBytes = tables.Catalog!.StateBytes + tables.Catalog.IndexBytes;
             if (fileBytes > (FilesPerRowsMax * rowBytes) + WasteBytesMin && _nextForRoom.IsOver && tables.Catalog != _compacted)
             {
-                Begin(tables, Slot.None);
+                Begin(tables, Slot.None, () => CompactAll(tables, Slot.None));
             }
         }
     }
 
-    private void Begin(ReplicaTables tables, Slot slot)
+    /// <summary>Deleted rows may take little room, and still make each scan of their range slow.</summary>
+    public void CompactSlowRange(ReplicaTables tables)
     {
-        if (!IsBusy && _nextTry.IsOver && tables.FindViewAfter(slot) is { } view)
+        lock (_lock)
         {
-            _working = Task.Run(() => CompactAsync(tables, slot, view));
+            if (tables.Files.HasSlowRange && _nextForScans.IsOver)
+            {
+                var begun = clock.GetTimestamp();
+                Begin(tables, Slot.None, () => CompactRange(tables, waited: clock.GetElapsedTime(begun)));
+            }
         }
     }
 
-    private async Task CompactAsync(ReplicaTables tables, Slot slot, long view)
+    private void Begin(ReplicaTables tables, Slot slot, Action compact)
+    {
+        if (!IsBusy && _nextTry.IsOver && tables.FindViewAfter(slot) is { } view)
+        {
+            _working = Task.Run(() => CompactAsync(tables, view, compact));
+        }
+    }
+
+    private async Task CompactAsync(ReplicaTables tables, long view, Action compact)
     {
         try
         {
@@ -77,15 +91,7 @@ internal sealed class TableCleaner(TimeProvider clock, Action<Exception> report)
                 await Task.Delay(poll, clock);
             }
 
-            var begun = clock.GetTimestamp();
-            var catalog = tables.Catalog;
-            await LongWork.RunAsync(tables.Files.Compact);
-            lock (_lock)
-            {
-                _erased = slot == Slot.None ? _erased : (tables, slot);
-                _compacted = catalog;
-                _nextForRoom = Deadline.After(PausesPerCompaction * clock.GetElapsedTime(begun), clock);
-            }
+            await LongWork.RunAsync(compact);
         }
         catch (Exception cause)
         {
@@ -96,5 +102,35 @@ internal sealed class TableCleaner(TimeProvider clock, Action<Exception> report)
 
             report(cause);
         }
+    }
+
+    private void CompactAll(ReplicaTables tables, Slot slot)
+    {
+        var catalog = tables.Catalog;
+        var next = RunTimed(tables.Files.Compact, spent: TimeSpan.Zero);
+        lock (_lock)
+        {
+            _erased = slot == Slot.None ? _erased : (tables, slot);
+            _compacted = catalog;
+            _nextForRoom = next;
+        }
+    }
+
+    // The wait for a collection counts too, because this may come often. A longer one was for a backup, and has cost little.
+    private void CompactRange(ReplicaTables tables, TimeSpan waited)
+    {
+        var next = RunTimed(tables.Files.CompactSlowRange, spent: waited < PollMax ? waited : PollMax);
+        lock (_lock)
+        {
+            _nextForScans = next;
+        }
+    }
+
+    /// <summary>Returns the earliest time for the next compaction of this kind.</summary>
+    private Deadline RunTimed(Action compact, TimeSpan spent)
+    {
+        var begun = clock.GetTimestamp();
+        compact();
+        return Deadline.After(PausesPerCompaction * (spent + clock.GetElapsedTime(begun)), clock);
     }
 }

@@ -53,7 +53,9 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
             tables.RequireIntact();
             local.Tables.Note(group.Id, hasExecuted ? changedBytes ?? 0 : 0, isOnDisk: true);
             _isMoving = false;
-            IsDue = tables.Catalog is null || tables.AwaitsSnapshot || local.Tables.MustWriteChanges(group.Id);
+            var slowsScans = hasExecuted && tables.HasSlowChanges;
+            IsDue = tables.Catalog is null || tables.AwaitsSnapshot || slowsScans || local.Tables.MustWriteChanges(group.Id);
+            _store.CompactSlowRange(tables);
             ReleaseFiles(tables.Catalog);
             Tidy();
         }
