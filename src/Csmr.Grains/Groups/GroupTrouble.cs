@@ -76,7 +76,8 @@ internal static class GroupTrouble
         var quorum = (voters.Length / 2) + 1;
         var missing = states.Where(static replica => replica.State is not null).ToArray();
         return voters.Length - missing.Length >= quorum
-            ? ExplainState(asked) ?? ExplainBuild(asked) ?? ExplainVerdict(asked) ?? "A majority of its replicas is there: they elect a leader."
+            ? ExplainState(asked) ?? ExplainBuild(asked) ?? ExplainVerdict(asked)
+                ?? "A majority of its replicas is there: they elect a leader."
             : $"{quorum} of its {voters.Length} replicas must be there, and {voters.Length - missing.Length} {(voters.Length - missing.Length == 1 ? "is" : "are")}: "
                 + string.Join(", ", missing.Select(static replica => $"{replica.Node} {replica.State}")) + ".";
     }
