@@ -7,7 +7,6 @@ using Csmr.Replication.Ports;
 using Csmr.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
-using Orleans.Runtime;
 
 namespace Csmr.Cluster.Tests.Replicas;
 
@@ -119,19 +118,6 @@ public sealed class SnapshotTransferTests
         node.Receive(leader, new Prepare(ballot, new Slot(1)));
         node.Receive(leader, new Truncated(ballot, slot));
         return node;
-    }
-
-    private sealed class SiloName : ILocalSiloDetails
-    {
-        public string Name => "n1";
-
-        public string ClusterId => "store";
-
-        public string DnsHostName => "";
-
-        public SiloAddress SiloAddress => SiloAddress.Zero;
-
-        public SiloAddress GatewayAddress => SiloAddress.Zero;
     }
 
     private sealed class FastStore(long totalBytes) : ISnapshotStore, IIncomingSnapshot
