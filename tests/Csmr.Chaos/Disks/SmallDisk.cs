@@ -10,6 +10,7 @@ public sealed class SmallDisk : IAsyncDisposable
 {
     private const string Prefix = "csmr-disk-";
     private const string Size = "2g";
+    private const string MaxFiles = "4096"; // a server with tables has about 130, and those of each lost disk stay here too
     private const int UnmountAttempts = 20;
     private const int BlockBytes = 4096;
     private const long LeftForWritesBytes = 1 << 20;
@@ -63,7 +64,7 @@ public sealed class SmallDisk : IAsyncDisposable
             System.IO.Directory.CreateDirectory(disk.Store);
             await Tool.RunAsync("mount", "-t", "tmpfs", "-o", $"size={Size}", "csmr", disk.Store);
             await Tool.RunAsync("truncate", "--size", Size, disk.Image);
-            await Tool.RunAsync("mkfs.ext4", "-q", "-F", "-m", "0", "-N", "256", "-J", "size=4", disk.Image);
+            await Tool.RunAsync("mkfs.ext4", "-q", "-F", "-m", "0", "-N", MaxFiles, "-J", "size=4", disk.Image);
             await disk.MountAsync();
             return disk;
         }
