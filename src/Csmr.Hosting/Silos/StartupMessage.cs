@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using Csmr.Composition.Plans;
+using Csmr.Entities;
 using Csmr.Grains.Routing;
 using Csmr.Hosting.Options;
 using Csmr.Hosting.Workflows;
@@ -94,16 +95,14 @@ internal static class StartupMessage
     public static IEnumerable<string> ListExamples(Plan plan, string url, string proof)
     {
         var offered = plan.Operations.Where(operation => operation.RemovedReason is null && !NeedsWorkflow(plan, operation)).ToArray();
-        OperationPlan?[] chosen =
-        [
-            // An operation that needs a token would fail as a first call.
-            Array.Find(offered, static operation => operation.Name == "put")
-                ?? offered.Where(static operation => operation.Access == OperationAccess.Update)
-                    .OrderBy(static operation => operation.Parameters.Any(static parameter => parameter.Name is "token" or "job"))
-                    .ThenBy(static operation => operation.Steps.Count == 1)
-                    .FirstOrDefault(),
-            Array.Find(offered, static operation => operation.Name == "get") ?? Array.Find(offered, static operation => operation.Access == OperationAccess.Read),
-        ];
+        var withEntity = offered.Where(NeedsEntity).ToLookup(static operation => operation.Service, StringComparer.Ordinal);
+        var withoutEntity = Array.FindAll(offered, static operation => !NeedsEntity(operation));
+
+        // If a service refuses unknown keys, the write creates one of its entities, and the read shows it.
+        var creating = Array.FindAll(withoutEntity, operation => withEntity.Contains(operation.Service));
+        var write = ChooseWrite(creating) ?? ChooseWrite(withoutEntity);
+        var read = ChooseRead([.. withEntity[write?.Service ?? ""]]) ?? ChooseRead(withoutEntity);
+        OperationPlan?[] chosen = [write, read];
         foreach (var operation in chosen)
         {
             if (operation is not null)
@@ -114,6 +113,19 @@ internal static class StartupMessage
 
         yield return $"curl -s {url}/v1/cluster{proof}";
     }
+
+    // An operation that needs a token would fail as a first call.
+    private static OperationPlan? ChooseWrite(OperationPlan[] offered) => Array.Find(offered, static operation => operation.Name == "put")
+        ?? offered.Where(static operation => operation.Access == OperationAccess.Update)
+            .OrderBy(static operation => operation.Parameters.Any(static parameter => parameter.Name is "token" or "job" or "jobs"))
+            .ThenBy(static operation => operation.Steps.Count == 1)
+            .FirstOrDefault();
+
+    private static OperationPlan? ChooseRead(OperationPlan[] offered) =>
+        Array.Find(offered, static operation => operation.Name == "get") ?? Array.Find(offered, static operation => operation.Access == OperationAccess.Read);
+
+    private static bool NeedsEntity(OperationPlan operation) =>
+        operation.Steps.SelectMany(static step => step.Operation.Refusals).Any(static refusal => refusal.Code == CreatesAttribute.NotFound);
 
     // An example knows no name of a workflow, and no id of an instance. With a made-up one, it would change nothing, or the wrong one.
     private static bool NeedsWorkflow(Plan plan, OperationPlan operation) => operation.Steps.Any(step =>

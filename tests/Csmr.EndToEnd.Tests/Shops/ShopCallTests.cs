@@ -35,6 +35,23 @@ public sealed class ShopCallTests
         Assert.Equal(1800, await rest.Service<IAccountCalls>().GetBalanceAsync("shop", cancellationToken: Token));
     }
 
+    [Fact]
+    public async Task SuggestedCalls_OfANewShop_AreAnswered()
+    {
+        using var place = new TemporaryDirectory();
+        var url = new Uri($"http://127.0.0.1:{PortAllocator.Next()}");
+        await using var server =
+            ServerProcess.Start(url, ShopProgram.Keeping(place), null, "--data", place.Sub("data"), "--urls", url.OriginalString, "--gateway-port", "0");
+        var hasSuggested = await Wait.UntilAsync(Limit, () => Task.FromResult(server.Output.Contains("/v1/cluster", StringComparison.Ordinal)), Token);
+        Assert.True(hasSuggested, server.Tail);
+        var lines = server.Output.Split('\n').Where(static line => line.Contains("curl -s", StringComparison.Ordinal));
+        var calls = lines.Select(static line => line[line.IndexOf("curl -s", StringComparison.Ordinal)..]).ToArray();
+
+        Assert.Equal(3, calls.Length);
+        Assert.Equal("""{"result":1}""", await Tool.RunAsync("bash", "-c", calls[0]));
+        Assert.Equal("""{"result":1}""", await Tool.RunAsync("bash", "-c", calls[1]));
+    }
+
     private static async Task BuyAsync(ICsmrCaller client, string customer, string item)
     {
         var (checkout, stock) = (client.Service<ICheckoutCalls>(), client.Service<IStockCalls>());
