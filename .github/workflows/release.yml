@@ -20,13 +20,40 @@ jobs:
         run: |
           number=$(scripts/version)
           if [ "v$number" != "$GITHUB_REF_NAME" ]; then
-            echo "::error::The tag is $GITHUB_REF_NAME, but the sources have $number. Set VersionPrefix, and tag that commit."
+            echo "::error::The tag is $GITHUB_REF_NAME, but the sources have $number. Set VersionPrefix, and tag that commit vX.Y.Z, without a suffix."
             exit 1
           fi
           echo "number=$number" >>"$GITHUB_OUTPUT"
 
+  # The tests take hours, so a wrong setting must show before them.
+  settings:
+    runs-on: ubuntu-24.04
+    environment: release
+    steps:
+      - name: Check the variables and secrets
+        env:
+          REGISTRY_HOST: ${{ vars.REGISTRY_HOST }}
+          REGISTRY_PATH: ${{ vars.REGISTRY_PATH }}
+          REGISTRY_USER: ${{ vars.REGISTRY_USER }}
+          REGISTRY_TOKEN: ${{ secrets.REGISTRY_TOKEN }}
+          NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
+        run: |
+          for name in REGISTRY_HOST REGISTRY_PATH REGISTRY_USER REGISTRY_TOKEN; do
+            if [ -z "${!name}" ]; then
+              echo "::error::Set $name in the environment 'release'."
+              exit 1
+            fi
+          done
+          if [ "$REGISTRY_PATH" != "${REGISTRY_PATH,,}" ]; then
+            echo "::error::Write REGISTRY_PATH in small letters."
+            exit 1
+          fi
+          if [ -z "$NUGET_API_KEY" ]; then
+            echo "::warning::Without NUGET_API_KEY, the packages will not be published."
+          fi
+
   test:
-    needs: version
+    needs: [version, settings]
     uses: ./.github/workflows/ci.yml
 
   image:
@@ -87,6 +114,7 @@ jobs:
       - uses: actions/upload-pages-artifact@v3
         with:
           path: artifacts/site
+          retention-days: 30 # as long as a job can run again
 
   # A job of its own, so that it can run again without a second upload.
   pages:
@@ -124,4 +152,21 @@ jobs:
           mv "csmr.$VERSION.nupkg" "Csmr.Server.$VERSION.nupkg" tools
           for package in ./*.nupkg tools/*.nupkg; do
             dotnet nuget push "$package" --source nuget.org --api-key "$NUGET_API_KEY" --skip-duplicate
+          done
+      # NuGet answers for a reserved id as for a duplicate, so a push that was refused passes too.
+      - name: Wait until NuGet lists each package
+        working-directory: artifacts/packages
+        env:
+          VERSION: ${{ needs.version.outputs.number }}
+        run: |
+          for package in ./*.nupkg tools/*.nupkg; do
+            id=$(basename "$package" ".$VERSION.nupkg")
+            until dotnet package search "$id" --exact-match --source nuget.org --format json | grep -F "\"$VERSION\""; do
+              if [ "$SECONDS" -gt 3600 ]; then
+                echo "::error::NuGet does not list $id $VERSION after an hour. Check that your account owns this id."
+                exit 1
+              fi
+              sleep 30
+              dotnet nuget locals http-cache --clear
+            done
           done
