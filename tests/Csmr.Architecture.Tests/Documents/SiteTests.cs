@@ -31,6 +31,7 @@ public sealed class SiteTests
         Assert.Contains("lang-mermaid", ReadBuilt("docs/inside/life-of-a-transfer.html"), StringComparison.Ordinal);
         Assert.Contains("docs/operate/sizing.html", ReadBuilt("index.json"), StringComparison.Ordinal);
         Assert.Contains("CallLater", ReadBuilt("api/Csmr.Entities.EntityContext.html"), StringComparison.Ordinal);
+        Assert.DoesNotContain(Repository.Root, ReadBuilt("index.json"), StringComparison.Ordinal);
 
         using var folder = new TemporaryDirectory();
         await File.WriteAllTextAsync(folder.Sub("bad.md"), "# Bad\n\n[a](gone.md) [b](#gone)", TestContext.Current.CancellationToken);
