@@ -138,9 +138,12 @@ public sealed class ProgressTests(ITestOutputHelper output)
         await using var cluster = _cluster = await ServerCluster.StartAsync(options, Cancellation);
         await UseHealthyGroupsAsync();
         Assert.Null(await RunJobAsync("/v1/checkpoints", new { }));
+
+        // A job ends before the last messages of its groups arrive. Without those of the cache, this checkpoint would stay pending too.
+        await UntilNothingIsPendingAsync();
         await WipeAsync(cluster["n3"]);
         await UntilAsync(async () => await cluster.LeaderOfAsync("cache", Cancellation) is not null);
-        await PostAsync("/v1/checkpoints", new { });
+        Assert.Equal(HttpStatusCode.Accepted, (await PostAsync("/v1/checkpoints", new { })).Status);
         await UntilAsync(IsStuckAsync);
 
         await Task.WhenAll(cluster.Members.Select(static server => server.KillAsync()));
@@ -238,6 +241,21 @@ public sealed class ProgressTests(ITestOutputHelper output)
         return csmr.Output;
     }
 
-    private async Task UntilAsync(Func<Task<bool>> condition) =>
-        Assert.True(await Wait.SparinglyAsync(Limit, condition, Cancellation), _cluster.Tails());
+    private async Task UntilNothingIsPendingAsync()
+    {
+        foreach (var group in await _cluster.GroupsAsync(Cancellation))
+        {
+            await UntilAsync(async () => (await _cluster.GroupAsync(group.Group, Cancellation)).Pending is { Count: 0 });
+        }
+    }
+
+    private async Task UntilAsync(Func<Task<bool>> condition)
+    {
+        if (!await Wait.SparinglyAsync(Limit, condition, Cancellation))
+        {
+            var orders = await _cluster.AdministerAsync(HttpMethod.Get, "/v1/groups/orders", body: null, Cancellation);
+            var groups = await _cluster.AdministerAsync(HttpMethod.Get, "/v1/groups", body: null, Cancellation);
+            Assert.Fail($"{orders}\n{groups}\n{_cluster.Tails()}");
+        }
+    }
 }
