@@ -139,7 +139,7 @@ public sealed class ProgressTests(ITestOutputHelper output)
         await UseHealthyGroupsAsync();
         Assert.Null(await RunJobAsync("/v1/checkpoints", new { }));
 
-        // A job ends before the last messages of its groups arrive. Without those of the cache, this checkpoint would stay pending too.
+        // A job can end before the last messages of its groups arrive. If the kill lost one, this checkpoint would stay pending too.
         await UntilNothingIsPendingAsync();
         await WipeAsync(cluster["n3"]);
         await UntilAsync(async () => await cluster.LeaderOfAsync("cache", Cancellation) is not null);
