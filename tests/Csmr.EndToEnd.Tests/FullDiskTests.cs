@@ -37,6 +37,8 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     [Fact]
     public async Task Replica_WhoseDiskIsFull_EndsClearlyWhileTheGroupGoesOn_AndIsBackByItselfWhenThereIsSpace()
     {
+        // Room for what the first disk held, for a snapshot of that, and for the journal's next segment of 64 MiB.
+        const int LargerDiskBytes = 240 << 20;
         Assert.SkipWhen(PostgresServer.WhyNot is not null, PostgresServer.WhyNot ?? "");
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "mounting needs root");
         using var directory = new TemporaryDirectory();
@@ -54,9 +56,10 @@ public sealed class FullDiskTests(ITestOutputHelper output)
             RequireAdvice(full.Output, directory.Path);
             output.WriteLine($"full after {puts} puts");
 
-            // The others serve. The supervisor starts it again, and it ends again.
-            var more = 0;
-            await PutAsync(http, () => Interlocked.Increment(ref more) > 80);
+            // The others serve, until their state exceeds the larger disk. The supervisor starts it again, and it ends again.
+            var keys = (LargerDiskBytes / Value.Length) + 1;
+            var begun = 0;
+            await PutAsync(http, () => Interlocked.Increment(ref begun) > keys);
             Assert.True(await Wait.UntilAsync(Limit, () => Task.FromResult(cluster["n3"].UnaskedExits > 1)), "it does not stay while the disk is full");
 
             // An erasure takes the entries that it lacks from the others. There is room for its journal, but none for their snapshot.
@@ -67,7 +70,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
                 Assert.Contains("server n3 does not answer", erase.Output, StringComparison.Ordinal);
             }
 
-            await Tool.RunAsync("mount", "-o", "remount,size=140m", directory.Path);
+            await Tool.RunAsync("mount", "-o", $"remount,size={LargerDiskBytes}", directory.Path);
             await cluster["n3"].StartAsync();
             full = cluster["n3"].Process!;
             Assert.Equal(1, await full.WaitForExitAsync(Limit));
