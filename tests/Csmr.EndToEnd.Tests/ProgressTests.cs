@@ -142,7 +142,10 @@ public sealed class ProgressTests(ITestOutputHelper output)
         // A job can end before the last messages of its groups arrive. If the kill lost one, this checkpoint would stay pending too.
         await UntilNothingIsPendingAsync();
         await WipeAsync(cluster["n3"]);
-        await UntilAsync(async () => await cluster.LeaderOfAsync("cache", Cancellation) is not null);
+
+        // If n3 led a group, the next leader may send its last messages again. They stop the empty cache before the checkpoint does.
+        await UntilAsync(async () =>
+            await cluster.GroupAsync("cache", Cancellation) is { Leader: not null } or { Replicas: [{ Role: "stopped" }] });
         Assert.Equal(HttpStatusCode.Accepted, (await PostAsync("/v1/checkpoints", new { })).Status);
         await UntilAsync(IsStuckAsync);
 
