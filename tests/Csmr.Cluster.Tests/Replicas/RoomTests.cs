@@ -74,6 +74,26 @@ public sealed class RoomTests
         Assert.Equal(isFull, disk.Shortage is not null);
     }
 
+    /// <summary>The first snapshot has 100 MiB. Each MiB that the state gains stays on the disk, and the snapshot after it needs another.</summary>
+    [Theory]
+    [InlineData(100, 0, 1, 500)]
+    [InlineData(50, 0, 1, 500)]
+    [InlineData(100, 40, 1, 420)]
+    [InlineData(130, 40, 1, 360)]
+    [InlineData(100, 40, 3, 60)]
+    public void Disk_WhileSnapshotsAreWritten_CountsWhatTheStateGains(int snapshotMib, int growthMib, int servers, int roomMib)
+    {
+        var disk = new ServerDisk("n1");
+        var space = new Space(100 * Mib, 700 * Mib);
+        disk.Note(space, new DiskNeed(100 * Mib, Growth: 0, servers), isWritingSnapshot: false);
+
+        var need = new DiskNeed(snapshotMib * Mib, growthMib * Mib, servers);
+        disk.Note(space, need, isWritingSnapshot: true);
+        disk.Note(space, need, isWritingSnapshot: true);
+
+        Assert.Equal(roomMib * Mib, disk.RoomBytes);
+    }
+
     /// <summary>A letter for each voter: it has room, is full, is severely full, or is down.</summary>
     [Theory]
     [InlineData("rrs", null)]

@@ -47,7 +47,7 @@ internal sealed partial class DiskLoop(LocalReplicas local, LoopContext context,
             Report(wasFull);
         }
 
-        return Task.FromResult<TimeSpan?>(Disk.IsNearlyFull ? PauseNearFull : Pause);
+        return Task.FromResult<TimeSpan?>(Disk.HasLittleRoom ? PauseNearFull : Pause);
     }
 
     protected override void OnEnded() => Watched.TryRemove(KeyValuePair.Create(local.Silo, Disk));

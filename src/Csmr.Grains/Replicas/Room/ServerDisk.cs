@@ -17,6 +17,7 @@ internal sealed class ServerDisk(string silo)
     private const long GrowthBytesMin = 16L << 20;
 
     private volatile Measured? _last;
+    private (long RoomBytes, long StateBytes)? _beforeSnapshot;
 
     public Shortage? Shortage => _last?.Shortage;
 
@@ -30,7 +31,10 @@ internal sealed class ServerDisk(string silo)
     public long BytesMissingForCopy => _last is { } last ? Math.Max(0, (ComputeMargin(last.DiskBytes) / 2) + 1 - last.RoomBytes) : 0;
 
     /// <summary>Whether it will soon be full. A large disk that others have filled to 90 % is not.</summary>
-    public bool IsNearlyFull => Fill >= WarningFill && RoomBytes < MarginsOfWarning * MarginMax;
+    public bool IsNearlyFull => Fill >= WarningFill && HasLittleRoom;
+
+    /// <summary>Whether quick writes could use up the room within seconds.</summary>
+    public bool HasLittleRoom => RoomBytes < MarginsOfWarning * MarginMax;
 
     /// <summary>The growth of a replica's log or state at which it takes a snapshot at the latest. Only that tells its size.</summary>
     public long GrowthBytesMax => Math.Max(GrowthBytesMin, RoomBytes / GrowthsInRoom);
@@ -42,7 +46,12 @@ internal sealed class ServerDisk(string silo)
     public void Note(Space space, DiskNeed need, bool isWritingSnapshot)
     {
         var free = space.Bytes - space.UsedBytes;
-        var room = isWritingSnapshot ? Math.Min(RoomBytes, free) : free - need.Bytes;
+        var room = isWritingSnapshot ? Math.Min(EstimateRoom(need), free) : free - need.Bytes;
+        if (!isWritingSnapshot)
+        {
+            _beforeSnapshot = (room, need.StateBytes);
+        }
+
         var margin = ComputeMargin(space.Bytes);
         var measured = new Measured(space.Bytes, room, Fill: (double)(space.Bytes - room + margin) / space.Bytes)
         {
@@ -67,6 +76,21 @@ internal sealed class ServerDisk(string silo)
         _last is { } last && last.DiskBytes == disk.Bytes && disk.Bytes - disk.UsedBytes <= last.FreeBytesForCopy;
 
     private static long ComputeMargin(long diskBytes) => Math.Min(MarginMax, diskBytes / MarginsInDiskMin);
+
+    /// <summary>
+    /// The free space does not tell the room while a snapshot is written. But writes go on, so the room from before shrinks by what the
+    /// states have gained since.
+    /// </summary>
+    private long EstimateRoom(DiskNeed need)
+    {
+        if (_beforeSnapshot is not { } before)
+        {
+            return RoomBytes;
+        }
+
+        var gain = new DiskNeed(Snapshots: 0, need.StateBytes - before.StateBytes, need.Servers);
+        return Math.Min(RoomBytes, before.RoomBytes - gain.Bytes);
+    }
 
     private sealed record Measured(long DiskBytes, long RoomBytes, double Fill)
     {
