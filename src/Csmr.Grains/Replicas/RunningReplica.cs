@@ -77,11 +77,15 @@ internal sealed partial class RunningReplica
         _execution.IsWrong = () => Trust.IsWrong;
         Hangs = new HangWatch(group.Id, node, _execution, _handOver, local, grains, clock);
         _reads = new ReadGuard(() => Hangs.LongCalls, clock);
-        _snapshots = new SnapshotScheduler(node, group, local, IsWitness ? null : executor, _execution, Step, clock) { Hangs = Hangs };
+        _catchUp = new JournalCatchUp(node, group, local, Step);
+        _snapshots = new SnapshotScheduler(node, group, local, IsWitness ? null : executor, _execution, Step, clock)
+        {
+            Hangs = Hangs,
+            CatchUp = _catchUp,
+        };
         Room = new ReplicaRoom(node, local.Silo, _peers, () => _snapshots.Room, clock);
         _execution.FindShortage = () => Room.Shortage;
         _transfer = new SnapshotTransfer(group, local, _peers, Step, _snapshots.Request) { MaySend = Trust.MaySend };
-        _catchUp = new JournalCatchUp(node, group, local, Step);
         _runner = new EffectRunner(node, group.Id, local.GetJournal(group), _peers, _execution, _transfer, _catchUp, _pending, fail);
 
         // A heartbeat may be late by two ticks.

@@ -50,6 +50,30 @@ public sealed class CatchUpTests
         }
     }
 
+    [Fact]
+    public async Task Journal_KeepsATenthOfANewSnapshot_BeforeItsStartMoves()
+    {
+        var kept = 0L;
+        var keptAtStarts = new ConcurrentQueue<long>();
+        await using var cluster = await SiloCluster.StartForFailoverAsync(
+            Plans.Place(Plans.Store(), "events", "n1"),
+            static silo => silo.Services.Configure<ReplicaOptions>(static options =>
+            {
+                options.SnapshotJournalBytes = Large.Length;
+                options.RetainedLogBytes = 0;
+            }),
+            (_, journal) => new WatchedJournal(journal, static (_, _) => { })
+            {
+                NoteKept = bytes => kept = bytes,
+                NoteStart = () => keptAtStarts.Enqueue(kept),
+            });
+
+        await AppendAsync(cluster, count: 1);
+        await Until.TrueAsync(() => !keptAtStarts.IsEmpty, "the log begins after a snapshot");
+
+        Assert.InRange(keptAtStarts.First(), Large.Length / 10, Large.Length / 9);
+    }
+
     private static async Task AppendAsync(SiloCluster cluster, int count)
     {
         for (var i = 0; i < count; i++)
@@ -63,14 +87,25 @@ public sealed class CatchUpTests
 
     private sealed class WatchedJournal(IJournal own, Action<byte, Slot> noteAccepted) : IJournal
     {
+        public Action<long> NoteKept { get; init; } = static _ => { };
+
+        /// <summary>Is called whenever the start of the log moves.</summary>
+        public Action NoteStart { get; init; } = static () => { };
+
         public IReadOnlyList<JournalRecord> Recover(GroupId group) => own.Recover(group);
 
         public Task AppendAsync(GroupId group, IReadOnlyList<JournalRecord> records)
         {
-            var isWatched = group.Name.StartsWith("events", StringComparison.Ordinal);
-            foreach (var record in records.Where(record => isWatched && record.Kind == JournalRecordKind.Accepted))
+            foreach (var record in records.Where(_ => IsWatched(group)))
             {
-                noteAccepted(record.Lane, record.Slot);
+                if (record.Kind == JournalRecordKind.Accepted)
+                {
+                    noteAccepted(record.Lane, record.Slot);
+                }
+                else if (record.Kind == JournalRecordKind.Base && record.Slot > Slot.None)
+                {
+                    NoteStart();
+                }
             }
 
             return own.AppendAsync(group, records);
@@ -78,8 +113,18 @@ public sealed class CatchUpTests
 
         public long HeldBytes(GroupId group) => own.HeldBytes(group);
 
-        public void KeepEntries(GroupId group, long bytes) => own.KeepEntries(group, bytes);
+        public void KeepEntries(GroupId group, long bytes)
+        {
+            if (IsWatched(group))
+            {
+                NoteKept(bytes);
+            }
+
+            own.KeepEntries(group, bytes);
+        }
 
         public ChosenEntries ReadChosen(GroupId group, JournalRead read, long reachBytes) => own.ReadChosen(group, read, reachBytes);
+
+        private static bool IsWatched(GroupId group) => group.Name.StartsWith("events", StringComparison.Ordinal);
     }
 }

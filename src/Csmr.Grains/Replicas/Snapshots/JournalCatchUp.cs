@@ -34,7 +34,17 @@ internal sealed class JournalCatchUp(ILogNode node, GroupPlan group, LocalReplic
     {
         // FS1: old entries come faster than they are executed, and a start must hold the whole log.
         node.PauseCatchUp(isBusy && _journal.HeldBytes(group.Id) / LogsBeforePause >= local.Memory.LogBytesMax);
-        if (_ticks++ % KeepTicks == 0 && Math.Min(ChooseKeptBytes(), ReachBytes) is var bytes && bytes != _keptBytes)
+        if (_ticks++ % KeepTicks == 0)
+        {
+            UpdateKeptBytes();
+        }
+    }
+
+    /// <summary>Tells the journal what to keep. After a snapshot, that must happen before the log is compacted.</summary>
+    public void UpdateKeptBytes()
+    {
+        var bytes = Math.Min(ChooseKeptBytes(), ReachBytes);
+        if (bytes != _keptBytes)
         {
             _keptBytes = bytes;
             _journal.KeepEntries(group.Id, bytes);

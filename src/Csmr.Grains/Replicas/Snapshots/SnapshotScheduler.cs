@@ -62,6 +62,9 @@ internal sealed class SnapshotScheduler(
     /// <summary>Tells whether the replica hangs in a call. It can capture no state then.</summary>
     public HangWatch? Hangs { get; init; }
 
+    /// <summary>Keeps entries that a snapshot covers, by a share of its size.</summary>
+    public JournalCatchUp? CatchUp { get; init; }
+
     /// <summary>
     /// Awaits a snapshot after a switch of builds. If the store already has that one, for example from a peer, it only verifies it.
     /// </summary>
@@ -247,6 +250,7 @@ internal sealed class SnapshotScheduler(
             _failures = 0;
             _liveBytesAtSnapshot = liveBytes;
             _nextWhileFull = Deadline.After(PauseWhileFull + (PausesPerSnapshot * clock.GetElapsedTime(begun)), clock);
+            CatchUp?.UpdateKeptBytes();
             step(node => node.Compact(saved.Slot));
             Builds?.NoteSnapshot(saved.Slot, view?.Build);
         }
