@@ -128,7 +128,7 @@ public sealed class ProgressTests(ITestOutputHelper output)
         Assert.Null(await RunJobAsync("/v1/checkpoints", new { }));
     }
 
-    /// <summary>With release 1.1.0 the group begins empty by itself. It stops at the next checkpoint, which then holds all keys.</summary>
+    /// <summary>With release 1.1.0 the group begins empty by itself, and then stops. The next checkpoint holds all keys.</summary>
     [Fact]
     [Trait("Long", "upgrade")]
     public async Task Reset_RepairsACluster_ThatAnEarlierReleaseHasLeftStuck()

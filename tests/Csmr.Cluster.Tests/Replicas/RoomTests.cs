@@ -94,6 +94,36 @@ public sealed class RoomTests
         Assert.Equal(roomMib * Mib, disk.RoomBytes);
     }
 
+    [Theory]
+    [InlineData(400, 0)]
+    [InlineData(0, 400)]
+    public void Disk_WhileASnapshotIsWritten_TakesNoCopyForGrowth(int copyMibBefore, int copyMib)
+    {
+        var disk = new ServerDisk("n1");
+        var need = new DiskNeed(400 * Mib, Copies: copyMibBefore * Mib);
+        disk.Note(new Space((400 + copyMibBefore) * Mib, 1200 * Mib), need, isWritingSnapshot: false);
+        Assert.Equal(400 * Mib, disk.RoomBytes);
+
+        need = need with { Growth = 10 * Mib, Copies = copyMib * Mib };
+        disk.Note(new Space((400 + copyMib) * Mib, 1200 * Mib), need, isWritingSnapshot: true);
+
+        Assert.Equal(380 * Mib, disk.RoomBytes);
+    }
+
+    [Fact]
+    public void Disk_ThatIsEnlargedDuringASnapshot_HasRoomAtOnce()
+    {
+        var disk = new ServerDisk("n1");
+        var need = new DiskNeed(300 * Mib);
+        disk.Note(new Space(300 * Mib, 700 * Mib), need, isWritingSnapshot: false);
+        Assert.NotNull(disk.Shortage);
+
+        disk.Note(new Space(400 * Mib, 2000 * Mib), need, isWritingSnapshot: true);
+
+        Assert.Null(disk.Shortage);
+        Assert.Equal(1400 * Mib, disk.RoomBytes);
+    }
+
     /// <summary>A letter for each voter: it has room, is full, is severely full, or is down.</summary>
     [Theory]
     [InlineData("rrs", null)]

@@ -40,8 +40,9 @@ internal sealed partial class DiskLoop(LocalReplicas local, LoopContext context,
         if (measure() is { Bytes: > 0 } space)
         {
             var wasFull = Disk.Shortage is not null;
-            var snapshots = Math.Max(0, local.Snapshots.AllBytes - local.Groups.Sum(group => local.GetStore(group).CopyBytes));
-            var need = new DiskNeed(snapshots, local.Snapshots.GrowthBytes, local.HasAllNodes ? local.Nodes.Count : 1);
+            var copies = local.Groups.Sum(group => local.GetStore(group).CopyBytes);
+            var servers = local.HasAllNodes ? local.Nodes.Count : 1;
+            var need = new DiskNeed(local.Snapshots.AllBytes, local.Snapshots.GrowthBytes, servers, copies);
             Disk.Note(space, need, wasWriting || local.Snapshots.IsBusy);
             Watched.TryAdd(local.Silo, Disk);
             Report(wasFull);

@@ -17,7 +17,7 @@ internal sealed class ServerDisk(string silo)
     private const long GrowthBytesMin = 16L << 20;
 
     private volatile Measured? _last;
-    private (long RoomBytes, long StateBytes)? _beforeSnapshot;
+    private (long DiskBytes, long RoomBytes, DiskNeed Need)? _beforeSnapshot;
 
     public Shortage? Shortage => _last?.Shortage;
 
@@ -46,10 +46,10 @@ internal sealed class ServerDisk(string silo)
     public void Note(Space space, DiskNeed need, bool isWritingSnapshot)
     {
         var free = space.Bytes - space.UsedBytes;
-        var room = isWritingSnapshot ? Math.Min(EstimateRoom(need), free) : free - need.Bytes;
+        var room = isWritingSnapshot ? Math.Min(EstimateRoom(space.Bytes, need), free) : free - need.Bytes;
         if (!isWritingSnapshot)
         {
-            _beforeSnapshot = (room, need.StateBytes);
+            _beforeSnapshot = (space.Bytes, room, need);
         }
 
         var margin = ComputeMargin(space.Bytes);
@@ -81,15 +81,18 @@ internal sealed class ServerDisk(string silo)
     /// The free space does not tell the room while a snapshot is written. But writes go on, so the room from before shrinks by what the
     /// states have gained since.
     /// </summary>
-    private long EstimateRoom(DiskNeed need)
+    private long EstimateRoom(long diskBytes, DiskNeed need)
     {
         if (_beforeSnapshot is not { } before)
         {
             return RoomBytes;
         }
 
-        var gain = new DiskNeed(Snapshots: 0, need.StateBytes - before.StateBytes, need.Servers);
-        return Math.Min(RoomBytes, before.RoomBytes - gain.Bytes);
+        // Copies do not count: one that is made or deleted changes the free space and the need alike.
+        var gain = need.Snapshots + need.Growth - (before.Need.Snapshots + before.Need.Growth);
+        var needOfGain = new DiskNeed(Snapshots: 0, Math.Max(0, gain), need.Servers);
+        var addedBytes = diskBytes - before.DiskBytes;
+        return before.RoomBytes + addedBytes - needOfGain.Bytes;
     }
 
     private sealed record Measured(long DiskBytes, long RoomBytes, double Fill)
@@ -105,9 +108,10 @@ internal sealed class ServerDisk(string silo)
 /// <param name="Snapshots">The size of their newest ones.</param>
 /// <param name="Growth">The most that their states may have grown since.</param>
 /// <param name="Servers">The servers that write the same to this disk.</param>
-internal readonly record struct DiskNeed(long Snapshots, long Growth = 0, int Servers = 1)
+/// <param name="Copies">The copies of states on disk that have their room already.</param>
+internal readonly record struct DiskNeed(long Snapshots, long Growth = 0, int Servers = 1, long Copies = 0)
 {
-    public long StateBytes => Snapshots + Growth;
+    public long StateBytes => Math.Max(0, Snapshots - Copies) + Growth;
 
     /// <summary>
     /// The growth counts twice: it stays on the disk with the next snapshot, and the one after that needs its room again.

@@ -62,7 +62,7 @@ internal sealed class SnapshotScheduler(
     /// <summary>Tells whether the replica hangs in a call. It can capture no state then.</summary>
     public HangWatch? Hangs { get; init; }
 
-    /// <summary>Keeps entries that a snapshot covers, by a share of its size.</summary>
+    /// <summary>Tells the journal how many of the entries that a snapshot covers it must keep.</summary>
     public JournalCatchUp? CatchUp { get; init; }
 
     /// <summary>
