@@ -161,10 +161,10 @@ public sealed class WrongReplicaTests
     private static IPaxosLogGrain GetReplica(SiloCluster cluster, string node) =>
         cluster.Get<IGrainFactory>().GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, Purses));
 
-    private static Task SnapshotAsync(SiloCluster cluster, int replicas) => Until.TrueAsync(
+    private static Task SnapshotAsync(SiloCluster cluster, int replicas, int fillerBytes = 20_000) => Until.TrueAsync(
         async () =>
         {
-            await cluster.DoAsync("bank.put", new { key = "filler", value = new string('x', 20_000) });
+            await cluster.DoAsync("bank.put", new { key = "filler", value = new string('x', fillerBytes) });
             return (await cluster.View.GetGroupAsync(Purses))!.Replicas.Count(static one => one.Status?.SnapshotSlot > 20) == replicas;
         },
         $"{replicas} replicas have snapshots");
@@ -181,7 +181,9 @@ public sealed class WrongReplicaTests
         if (call.MethodName == nameof(IUpkeepGrain.GetDigestAsync) && Interlocked.Decrement(ref afterDigests) == 0)
         {
             _isThirdDeaf = true;
-            await SnapshotAsync(cluster, replicas: 2);
+
+            // The journal drops entries in steps of 1 MiB. With less than that, n3 could catch up from there.
+            await SnapshotAsync(cluster, replicas: 2, fillerBytes: 200_000);
             _isThirdDeaf = false;
         }
     };
