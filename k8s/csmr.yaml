@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: replica
 spec:
   podSelector:
@@ -82,9 +82,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: gateway
 spec:
   podSelector:
@@ -151,9 +151,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: postgres
 spec:
   podSelector:
@@ -186,9 +186,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: gateway
 spec:
   maxUnavailable: 1
@@ -208,9 +208,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: replica
 spec:
   # One at a time, whatever the number of pods: a group of three on five pods still has its majority.
@@ -231,9 +231,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
 automountServiceAccountToken: false
 ---
 # Source: csmr/templates/manifest.yaml
@@ -245,9 +245,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     argocd.argoproj.io/compare-options: IgnoreExtraneous
@@ -266,9 +266,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: gateway
 spec:
   type: ClusterIP
@@ -288,9 +288,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: postgres
 spec:
   clusterIP: None
@@ -310,9 +310,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: replica
 spec:
   # Gives the pods stable names, also before they are ready.
@@ -336,9 +336,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: gateway
 spec:
   replicas: 2
@@ -391,7 +391,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       initContainers:
         - name: check-manifest
-          image: "csmr-orleans:1.3.0"
+          image: "csmr-orleans:1.4.0"
           imagePullPolicy: IfNotPresent
           command: [/app/csmr]
           securityContext:
@@ -407,7 +407,7 @@ spec:
             - {name: tmp, mountPath: /tmp}
       containers:
         - name: gateway
-          image: "csmr-orleans:1.3.0"
+          image: "csmr-orleans:1.4.0"
           imagePullPolicy: IfNotPresent
           command: [/app/Csmr.Server]
           args:
@@ -486,9 +486,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: postgres
 spec:
   serviceName: csmr-postgres
@@ -592,9 +592,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: replica
   annotations:
     # Tells the next upgrade whether it replaces the pods.
@@ -657,7 +657,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       initContainers:
         - name: check-manifest
-          image: "csmr-orleans:1.3.0"
+          image: "csmr-orleans:1.4.0"
           imagePullPolicy: IfNotPresent
           command: [/app/csmr]
           securityContext:
@@ -673,7 +673,7 @@ spec:
             - {name: tmp, mountPath: /tmp}
       containers:
         - name: replica
-          image: "csmr-orleans:1.3.0"
+          image: "csmr-orleans:1.4.0"
           imagePullPolicy: IfNotPresent
           command: [/app/Csmr.Server]
           args:

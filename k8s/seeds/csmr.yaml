@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: replica
 spec:
   podSelector:
@@ -94,9 +94,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: gateway
 spec:
   podSelector:
@@ -166,9 +166,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: backup
 spec:
   podSelector:
@@ -234,9 +234,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: gateway
 spec:
   maxUnavailable: 1
@@ -256,9 +256,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: replica
 spec:
   # One at a time, whatever the number of pods: a group of three on five pods still has its majority.
@@ -279,9 +279,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
 automountServiceAccountToken: false
 ---
 # Source: csmr/templates/manifest.yaml
@@ -293,9 +293,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     argocd.argoproj.io/compare-options: IgnoreExtraneous
@@ -316,9 +316,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
   annotations:
     argocd.argoproj.io/sync-wave: "-1"
 immutable: true
@@ -334,9 +334,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: backup
   annotations:
     # The backups outlive the release. A new release of this name takes the claim over.
@@ -359,9 +359,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
 rules:
   - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list]}
 ---
@@ -374,9 +374,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: csmr-zone}
 subjects:
   - {kind: ServiceAccount, name: "csmr", namespace: "csmr"}
@@ -390,9 +390,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: backup
 spec:
   # Only for metrics.
@@ -414,9 +414,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: gateway
 spec:
   type: ClusterIP
@@ -436,9 +436,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: replica
 spec:
   # Gives the pods stable names, also before they are ready.
@@ -464,9 +464,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: backup
 spec:
   replicas: 1
@@ -517,7 +517,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       initContainers:
         - name: check-manifest
-          image: "csmr-orleans:1.3.0"
+          image: "csmr-orleans:1.4.0"
           imagePullPolicy: IfNotPresent
           command: [/app/csmr]
           securityContext:
@@ -533,7 +533,7 @@ spec:
             - {name: tmp, mountPath: /tmp}
       containers:
         - name: backup
-          image: "csmr-orleans:1.3.0"
+          image: "csmr-orleans:1.4.0"
           imagePullPolicy: IfNotPresent
           command: [/app/Csmr.Server]
           args:
@@ -614,9 +614,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: gateway
 spec:
   replicas: 2
@@ -669,7 +669,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       initContainers:
         - name: check-manifest
-          image: "csmr-orleans:1.3.0"
+          image: "csmr-orleans:1.4.0"
           imagePullPolicy: IfNotPresent
           command: [/app/csmr]
           securityContext:
@@ -685,7 +685,7 @@ spec:
             - {name: tmp, mountPath: /tmp}
       containers:
         - name: gateway
-          image: "csmr-orleans:1.3.0"
+          image: "csmr-orleans:1.4.0"
           imagePullPolicy: IfNotPresent
           command: [/app/Csmr.Server]
           args:
@@ -758,9 +758,9 @@ metadata:
   labels:
     app.kubernetes.io/name: csmr
     app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.3.0"
+    app.kubernetes.io/version: "1.4.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.3.0
+    helm.sh/chart: csmr-1.4.0
     app.kubernetes.io/component: replica
   annotations:
     # Tells the next upgrade whether it replaces the pods.
@@ -834,7 +834,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       initContainers:
         - name: check-manifest
-          image: "csmr-orleans:1.3.0"
+          image: "csmr-orleans:1.4.0"
           imagePullPolicy: IfNotPresent
           command: [/app/csmr]
           securityContext:
@@ -850,7 +850,7 @@ spec:
             - {name: tmp, mountPath: /tmp}
       containers:
         - name: replica
-          image: "csmr-orleans:1.3.0"
+          image: "csmr-orleans:1.4.0"
           imagePullPolicy: IfNotPresent
           command: [/app/Csmr.Server]
           args:

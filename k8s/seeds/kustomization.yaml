@@ -7,4 +7,4 @@ resources:
 images:
   - name: csmr-orleans
     newName: csmr-orleans
-    newTag: 1.3.0
+    newTag: 1.4.0

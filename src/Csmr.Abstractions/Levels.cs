@@ -14,7 +14,7 @@ public static class Levels
     public const int First = 6;
 
     /// <summary>The newest level that this program knows.</summary>
-    public const int Newest = 10;
+    public const int Newest = 11;
 
     /// <summary>A restored state names the version of the machine that wrote it.</summary>
     public const int StagesVersions = 7;

@@ -136,6 +136,7 @@ public sealed class GivenValueTests
     [InlineData("1.0.0")]
     [InlineData("1.1.0")]
     [InlineData("1.2.0")]
+    [InlineData("1.3.0")]
     public async Task Values_OfAReleasedChartAlone_GiveWhatTheDefaultsGive(string released)
     {
         Assert.SkipWhen(HelmTool.WhyNot is not null, HelmTool.WhyNot ?? "");

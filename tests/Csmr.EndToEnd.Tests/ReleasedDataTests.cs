@@ -11,6 +11,9 @@ public sealed class ReleasedDataTests
 {
     public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];
 
+    public static TheoryData<string> CommitsWithTables =>
+        [.. ReleasedFiles.All.Where(static release => release.Level >= Levels.StoresTables).Select(static release => release.Commit)];
+
     /// <summary>The released server was killed in the midst of its work: snapshots, journals behind them, moved keys, every shipped machine.</summary>
     [Theory]
     [Trait("Long", "system")]
@@ -26,6 +29,50 @@ public sealed class ReleasedDataTests
             await CheckAnswersAsync(server.Http, release);
             Assert.Equal(0, await server.TerminateAsync());
         }
+    }
+
+    /// <summary>The tables have migrated entities and indexes. Tables that the server builds again would get other ids.</summary>
+    [Theory]
+    [Trait("Long", "system")]
+    [MemberData(nameof(CommitsWithTables))]
+    public async Task Tables_AreOpenedWhereTheyAre_AndTakeWrites(string commit)
+    {
+        var (release, manifest) = Open(commit);
+        using var folder = new TemporaryDirectory();
+        release.UnpackData(folder.Path);
+        var stored = ListTables(folder.Sub("data"));
+        Assert.Contains(stored, static table => table.Contains("/products/", StringComparison.Ordinal));
+
+        await using var server = await ServerProcess.StartReadyAsync(
+            "--manifest", manifest, "--data", folder.Sub("data"), "--state-on-disk", "always");
+        await CheckAnswersAsync(server.Http, release);
+        await FinishUpgradeAsync(server.Http);
+        await CheckAnswersAsync(server.Http, release);
+        var offer = new { key = "later", price = 1.5m, tag = "new" };
+        using var offered = await server.Http.PostAsJsonAsync("/v1/offer", offer, TestContext.Current.CancellationToken);
+
+        Assert.True(offered.IsSuccessStatusCode, server.Output);
+        Assert.Equal(0, await server.TerminateAsync());
+        Assert.Equal(stored, ListTables(folder.Sub("data")));
+    }
+
+    /// <summary>The newest backup has only the changes since its base.</summary>
+    [Theory]
+    [Trait("Long", "upgrade")]
+    [MemberData(nameof(CommitsWithTables))]
+    public async Task IncrementalBackup_IsRestoredAtTheStart(string commit)
+    {
+        var (release, manifest) = Open(commit);
+        using var folder = new TemporaryDirectory();
+        release.UnpackData(folder.Path);
+        var backups = folder.Sub("data/backups/released");
+        var newest = Path.GetFileName(Assert.Single(Directory.GetFiles(backups, "*.changes"))).Split('.')[0];
+
+        await using var server = await ServerProcess.StartReadyAsync(
+            "--manifest", manifest, "--data", folder.Sub("empty"), "--restore-from", backups);
+
+        await CheckAnswersAsync(server.Http, release);
+        Assert.Contains($"Restored backup {newest}", server.Output, StringComparison.Ordinal);
     }
 
     /// <summary>The groups of a release cannot say whether they have data.</summary>
@@ -125,6 +172,13 @@ public sealed class ReleasedDataTests
 
     private static (ReleasedFiles Release, string Manifest) Open(string commit) =>
         (ReleasedFiles.Of(commit), Path.Combine(ReleasedFiles.Of(commit).Manifests, "released.yaml"));
+
+    /// <summary>Lists the databases of RocksDB, each with the id that it got when it was made.</summary>
+    private static string[] ListTables(string data) =>
+    [
+        .. Directory.GetFiles(data, "IDENTITY", SearchOption.AllDirectories)
+            .Select(static file => $"{file}: {File.ReadAllText(file)}").Order(StringComparer.Ordinal),
+    ];
 
     private static async Task AwaitUpgradeAsync(HttpClient http) => Assert.True(await Wait.UntilAsync(TimeSpan.FromMinutes(2), async () =>
         (await http.GetFromJsonAsync<JsonElement>("/v1/upgrade", TestContext.Current.CancellationToken))

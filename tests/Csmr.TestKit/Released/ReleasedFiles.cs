@@ -12,7 +12,10 @@ public sealed class ReleasedFiles(string version, string commit, int level)
 {
     /// <summary>All releases, the oldest first.</summary>
     public static IReadOnlyList<ReleasedFiles> All { get; } =
-        [new("0.1.0", "c0f77ba", 6), new("1.0.0", "964f2bb", 7), new("1.1.0", "fd464e0", 8), new("1.2.0", "6d02eb8", 9)];
+    [
+        new("0.1.0", "c0f77ba", 6), new("1.0.0", "964f2bb", 7), new("1.1.0", "fd464e0", 8), new("1.2.0", "6d02eb8", 9),
+        new("1.3.0", "3d05524", 10),
+    ];
 
     /// <summary>The release that today's build follows.</summary>
     public static ReleasedFiles Latest => All[^1];

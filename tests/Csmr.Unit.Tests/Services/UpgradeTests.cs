@@ -106,6 +106,7 @@ public sealed class RegistryLevel8UpgradeTests() : Level8UpgradeTests("registry"
 public sealed class ScheduleLevel8UpgradeTests() : Level8UpgradeTests("schedule");
 
 /// <summary>The shipped machines at level 9, beside those of the release that brought this level.</summary>
+[Trait("Long", "system")]
 public abstract class Level9UpgradeTests(string name) : ShippedUpgradeTests(name, "6d02eb8");
 
 public sealed class CounterLevel9UpgradeTests() : Level9UpgradeTests("counter");
@@ -133,3 +134,32 @@ public sealed class RecordLogLevel9UpgradeTests() : Level9UpgradeTests("log");
 public sealed class RegistryLevel9UpgradeTests() : Level9UpgradeTests("registry");
 
 public sealed class ScheduleLevel9UpgradeTests() : Level9UpgradeTests("schedule");
+
+/// <summary>The shipped machines at level 10, beside those of the release that brought this level.</summary>
+public abstract class Level10UpgradeTests(string name) : ShippedUpgradeTests(name, "3d05524");
+
+public sealed class CounterLevel10UpgradeTests() : Level10UpgradeTests("counter");
+
+public sealed class KvLevel10UpgradeTests() : Level10UpgradeTests("kv");
+
+public sealed class LockLevel10UpgradeTests() : Level10UpgradeTests("lock");
+
+public sealed class LockWithDefaultLeaseLevel10UpgradeTests() : Level10UpgradeTests("lock")
+{
+    protected override (string Name, Value Value)[] Settings => [("leaseSecondsDefault", Value.Of(1))];
+}
+
+public sealed class PrngLevel10UpgradeTests() : Level10UpgradeTests("prng");
+
+public sealed class QueueLevel10UpgradeTests() : Level10UpgradeTests("queue");
+
+public sealed class QueueOfShortLivesLevel10UpgradeTests() : Level10UpgradeTests("queue")
+{
+    protected override (string Name, Value Value)[] Settings => ShortLives;
+}
+
+public sealed class RecordLogLevel10UpgradeTests() : Level10UpgradeTests("log");
+
+public sealed class RegistryLevel10UpgradeTests() : Level10UpgradeTests("registry");
+
+public sealed class ScheduleLevel10UpgradeTests() : Level10UpgradeTests("schedule");
