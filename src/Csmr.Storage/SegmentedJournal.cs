@@ -15,10 +15,13 @@ namespace Csmr.Storage;
 /// <remarks>
 /// After a failed write or flush, the journal writes nothing more. A second flush could report success, because the operating system may have dropped the data
 /// that it could not write. All open and later appends fail, and <see cref="Failure"/> informs the host. The
-/// same happens if a new segment is needed and the disk is full.
+/// same happens if a new segment is needed and the disk is full, or if the memory ends while a batch is filled or written (J4).
 /// </remarks>
 public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
 {
+    // A burst fills many batches, and each of them holds megabytes.
+    private const int SpareBatchesMax = 2;
+
     private readonly JournalOptions _options;
     private readonly DataDirectory _directory;
     private readonly SegmentAllocator _allocator;
@@ -51,7 +54,6 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
     private readonly WakeSignal? _wake;
     private readonly Thread? _writer;
     private readonly TaskCompletionSource _writerEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<JournalFailedException> _failureSource = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private SegmentedJournal(JournalOptions options, OpenedJournal opened, bool isThreaded)
     {
@@ -72,9 +74,6 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
             _writer.Start();
         }
     }
-
-    /// <summary>Completes with the cause when the journal has failed. The replicas on it must stop.</summary>
-    public Task<JournalFailedException> Failure => _failureSource.Task;
 
     /// <summary>Opens the journal of a data directory, or creates it, and reads its records.</summary>
     /// <param name="options">The options.</param>
@@ -147,9 +146,9 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
                 throw new InvalidOperationException($"group {group} appends before it recovered");
             }
 
-            for (var i = 0; i < records.Count; i++)
+            if (!TryAdd(known, records))
             {
-                Add(known, records[i]);
+                return Task.FromException(_failure!);
             }
 
             // An append without records waits for the last queued record of any group, which includes all of this group.
@@ -196,34 +195,22 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
     /// <returns>Whether there was one.</returns>
     internal bool WriteQueued()
     {
-        if (TakeBatch() is not { } batch)
-        {
-            return false;
-        }
-
-        JournalPosition at;
+        BatchBuffer? batch = null;
         try
         {
-            at = _tail.Write(batch, _retirement.Below);
+            batch = TakeBatch();
+            if (batch is not null)
+            {
+                Write(batch);
+            }
+
+            return batch is not null;
         }
         catch (Exception exception)
         {
             Fail(batch, exception);
             return false;
         }
-
-        _entries.Add(batch.Notes, at, _tail.End.Bytes);
-        _retention.Add(batch.Notes, at, _tail.End.Bytes);
-        _retirement.Current = at.Segment;
-        batch.Complete();
-        Release(batch, at.Segment);
-        lock (_gate)
-        {
-            batch.Clear();
-            _spare.Push(batch);
-        }
-
-        return true;
     }
 
     /// <summary>Writes a mark that all batches are flushed, when there is nothing else to write.</summary>
@@ -256,6 +243,26 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
         }
     }
 
+    // J4: under the gate, so the writer takes no batch between a part of the append and the failure.
+    private bool TryAdd(JournalGroup group, IReadOnlyList<JournalRecord> records)
+    {
+        group.TakeBases(records);
+        try
+        {
+            for (var i = 0; i < records.Count; i++)
+            {
+                Add(group, records[i]);
+            }
+
+            return true;
+        }
+        catch (Exception cause)
+        {
+            Fail(null, cause);
+            return false;
+        }
+    }
+
     // Under the gate.
     private void Add(JournalGroup group, in JournalRecord record)
     {
@@ -265,16 +272,9 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
         if (_filling.RecordCount > 0 && _filling.LengthBytes + sizeMax > batchBytesMax)
         {
             _full.Enqueue(_filling);
-            _filling = _spare.TryPop(out var spare) ? spare : new BatchBuffer();
+            _filling = TakeEmpty();
         }
 
-        if (record.Kind == JournalRecordKind.Base)
-        {
-            Invariant.Require(record.Slot >= group.Base, "S1");
-            group.Base = record.Slot;
-        }
-
-        group.Base = record.Kind == JournalRecordKind.Removed ? Slot.None : group.Base;
         _filling.Add(group, record);
         _last = _filling.Durable;
     }
@@ -288,19 +288,41 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
                 return null;
             }
 
-            if (!_full.TryDequeue(out var batch))
-            {
-                batch = _filling;
-                _filling = _spare.TryPop(out var spare) ? spare : new BatchBuffer();
-            }
-
+            // If a step fails, the batch is still where the failure finds it.
+            var batch = _full.TryPeek(out var full) ? full : _filling;
             if (_start > _announcedStart)
             {
                 batch.AddStart(_start);
                 _announcedStart = _start;
             }
 
+            if (!_full.TryDequeue(out _))
+            {
+                _filling = TakeEmpty();
+            }
+
             return batch;
+        }
+    }
+
+    // Under the gate.
+    private BatchBuffer TakeEmpty() => _spare.TryPop(out var spare) ? spare : new BatchBuffer();
+
+    private void Write(BatchBuffer batch)
+    {
+        var at = _tail.Write(batch, _retirement.Below);
+        _entries.Add(batch.Notes, at, _tail.End.Bytes);
+        _retention.Add(batch.Notes, at, _tail.End.Bytes);
+        _retirement.Current = at.Segment;
+        batch.Complete();
+        Release(batch, at.Segment);
+        lock (_gate)
+        {
+            if (_spare.Count < SpareBatchesMax)
+            {
+                batch.Clear();
+                _spare.Push(batch);
+            }
         }
     }
 
@@ -341,45 +363,5 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
 
         Guard(_tail.MarkDurably);
         _writerEnded.TrySetResult();
-    }
-
-    private void Guard(Action work)
-    {
-        lock (_gate)
-        {
-            if (_failure is not null)
-            {
-                return;
-            }
-        }
-
-        try
-        {
-            work();
-        }
-        catch (Exception exception)
-        {
-            Fail(null, exception);
-        }
-    }
-
-    private void Fail(BatchBuffer? current, Exception cause)
-    {
-        var failure = new JournalFailedException(
-            $"the journal in {_options.Directory} failed: {cause.Message}. The last writes may or may not be durable: restart the process when the disk is in order, or replace the replicas.",
-            cause);
-        List<BatchBuffer> waiting = [];
-        lock (_gate)
-        {
-            _failure = failure;
-            waiting.AddRange(_full);
-            waiting.Add(_filling);
-            _full.Clear();
-        }
-
-        // This comes first, so that a caller with a failed append sees the failure here.
-        _failureSource.TrySetResult(failure);
-        current?.Fail(failure);
-        waiting.ForEach(batch => batch.Fail(failure));
     }
 }

@@ -54,7 +54,10 @@ public sealed class JournalCorruptException : Exception
     /// <param name="offset">The position in the file.</param>
     /// <param name="reason">The damage.</param>
     public JournalCorruptException(string file, long offset, string reason)
-        : base($"journal corrupt: {file} at byte {offset}: {reason}. Keep the directory for examination, start with an empty one and let the replicas be replaced as new ones from their peers.")
+        : base($"journal corrupt: {file} at byte {offset}: {reason}. Keep the directory for examination. "
+            + "If other servers have the groups, start with an empty one and let the replicas be replaced "
+            + "(csmr remove-replica, then csmr add-replica). Otherwise start all servers with empty directories and --restore-from latest "
+            + "(docs/operate/failures.md#the-journal-is-corrupt).")
         => (File, Offset) = (file, offset);
 
     /// <summary>The file.</summary>

@@ -322,7 +322,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
             Locations.Restore(ref reader, hasLocations);
             _machine.RestoreRest(ref reader);
         }
-        catch (Exception exception) when (exception is not (WireFormatException or SnapshotException or IDiskFailure))
+        catch (Exception exception) when (exception is not (WireFormatException or SnapshotException or IDiskFailure or OutOfMemoryException))
         {
             throw new WireFormatException($"machine '{factory.Definition.Name}' does not take its snapshot: {exception.GetType().Name}: {exception.Message}");
         }

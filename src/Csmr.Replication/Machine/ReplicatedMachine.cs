@@ -37,6 +37,9 @@ public sealed class ReplicatedMachine
     private SessionTable _sessions;
     private AtomicMulticast _multicast;
 
+    // S10: stays set if an entry has failed in its middle. The host may have asked for a snapshot before it hears of that.
+    private bool _isApplying;
+
     /// <summary>All replicas need the same limits. Without a language, the group executes no composite operations.</summary>
     public ReplicatedMachine(
         IStateMachineType type, MachineSettings settings, SessionLimits? limits = null, GroupId group = default, ICompositeLanguage? language = null)
@@ -153,6 +156,7 @@ public sealed class ReplicatedMachine
     public void Apply(Slot slot, Entry entry, List<byte[]>? replies)
     {
         Invariant.Require(slot == AppliedUpTo.Next, "A4");
+        _isApplying = true;
         AppliedUpTo = slot;
         TimeMs = Math.Max(TimeMs, entry.TimeMs);
         Writes.BeginEntry();
@@ -193,6 +197,7 @@ public sealed class ReplicatedMachine
         }
 
         Writes.EndEntry(slot, TimeMs);
+        _isApplying = false;
     }
 
     /// <summary>Answers reads on the present state.</summary>
@@ -298,6 +303,7 @@ public sealed class ReplicatedMachine
 
     internal MachineView Capture(Func<IStateMachine, IStateView> capture)
     {
+        Invariant.Require(!_isApplying, "S10");
         var writer = new WireWriter(1024);
         _multicast.Snapshot(writer, Level);
         var head = new ViewHead(AppliedUpTo, TimeMs, _configuration.Packed) { Level = Level, Build = Build, Identity = _executor.Identity };

@@ -83,7 +83,7 @@ public interface IJournal
     /// <param name="records">The records, in order. Copied (or written) before the call returns: the list may be reused, the payloads not changed.</param>
     /// <returns>
     /// Completes when these and all earlier records of the group are durable. Faults with <see cref="JournalFailedException"/>
-    /// if the disk fails. Then every later append faults too, until the process is restarted.
+    /// if the disk fails or the memory ends. Then every later append faults too, until the process is restarted.
     /// </returns>
     Task AppendAsync(GroupId group, IReadOnlyList<JournalRecord> records);
 

@@ -222,8 +222,9 @@ internal sealed class JournalScan
         }
         catch (WireFormatException exception)
         {
-            throw new JournalCorruptException(
-                _directory.GetPath(segment.Name), offset, $"the batch is undamaged but cannot be understood ({exception.Message}); a newer version may have written it");
+            var reason = $"the batch is undamaged but cannot be understood ({exception.Message}); "
+                + "a newer version may have written it, or a server up to 1.3.0 that ran out of memory";
+            throw new JournalCorruptException(_directory.GetPath(segment.Name), offset, reason);
         }
     }
 

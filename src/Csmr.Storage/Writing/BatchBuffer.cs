@@ -27,6 +27,26 @@ internal sealed class JournalGroup(GroupId group)
 
     /// <summary>S1: the slot of its last base record, queued or durable. It never decreases.</summary>
     public Slot Base { get; set; }
+
+    /// <summary>Checks the bases of an append before any of its records is queued, and notes the last one.</summary>
+    public void TakeBases(IReadOnlyList<JournalRecord> records)
+    {
+        var last = Base;
+        for (var i = 0; i < records.Count; i++)
+        {
+            if (records[i].Kind == JournalRecordKind.Base)
+            {
+                Invariant.Require(records[i].Slot >= last, "S1");
+                last = records[i].Slot;
+            }
+            else if (records[i].Kind == JournalRecordKind.Removed)
+            {
+                last = Slot.None;
+            }
+        }
+
+        Base = last;
+    }
 }
 
 /// <summary>
@@ -42,6 +62,9 @@ internal sealed class BatchBuffer
     private readonly List<RecordNote> _notes = [];
     private long _filling;
     private int _groupCount;
+
+    // J4: set while an entry is written. The failure of the journal needs memory too, so this stops a half entry even without that.
+    private bool _isTorn;
 
     /// <summary>Makes an empty one.</summary>
     public BatchBuffer() => Clear();
@@ -66,6 +89,7 @@ internal sealed class BatchBuffer
     /// <param name="record">The record.</param>
     public void Add(JournalGroup group, in JournalRecord record)
     {
+        BeginEntry();
         if (group.Batch != this || group.Filling != _filling)
         {
             RecordCodec.WriteGroup(_writer, group.Id);
@@ -83,14 +107,17 @@ internal sealed class BatchBuffer
 
         RecordCodec.WriteRecord(_writer, group.Number, record);
         RecordCount++;
+        _isTorn = false;
     }
 
     /// <summary>Announces the first needed segment in the batch, at most once. There is always room for these few bytes.</summary>
     /// <param name="segment">The first segment that is needed.</param>
     public void AddStart(long segment)
     {
+        BeginEntry();
         RecordCodec.WriteStart(_writer, segment);
         Start = segment;
+        _isTorn = false;
     }
 
     /// <summary>Pads the batch to full sectors.</summary>
@@ -98,6 +125,7 @@ internal sealed class BatchBuffer
     /// <returns>The frame, to be sealed.</returns>
     public Span<byte> Frame(out int bodyBytes)
     {
+        Invariant.Require(!_isTorn, "J4");
         bodyBytes = _writer.Length - BatchFrame.HeaderBytes;
         AddZeros(BatchFrame.FrameBytes(bodyBytes) - _writer.Length);
         return _writer.Patch(0, _writer.Length);
@@ -133,6 +161,12 @@ internal sealed class BatchBuffer
         {
             _completion = NewCompletion();
         }
+    }
+
+    private void BeginEntry()
+    {
+        Invariant.Require(!_isTorn, "J4");
+        _isTorn = true;
     }
 
     private void Note(JournalGroup group, in RecordNote note)

@@ -55,6 +55,9 @@ internal sealed class SimulatedDisk : IFileSystem
     /// <summary>The changing call of this number fails if it is a write, having written some sectors.</summary>
     public int FailWriteAt { get; set; } = int.MaxValue;
 
+    /// <summary>Whether that write fails for a lack of memory.</summary>
+    public bool LacksMemory { get; init; }
+
     /// <summary>The flush of a directory of this number fails, having done nothing.</summary>
     public int FailDirectorySyncAt { get; set; } = int.MaxValue;
 
@@ -251,7 +254,7 @@ internal sealed class SimulatedDisk : IFileSystem
             BeginChange();
             if (OperationCount == FailWriteAt)
             {
-                throw new IOException("Input/output error", InputOutputError);
+                throw LacksMemory ? new InsufficientMemoryException() : new IOException("Input/output error", InputOutputError);
             }
         }
     }

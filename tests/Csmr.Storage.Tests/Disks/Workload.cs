@@ -25,6 +25,9 @@ internal sealed class Workload
     /// <summary>The limit of the few large records.</summary>
     public int PayloadBytesMax { get; init; } = 2500;
 
+    /// <summary>The memory ends when the payload of the record with this number is copied. Its head is in the batch by then.</summary>
+    public long FailAllocationAt { get; init; } = long.MaxValue;
+
     /// <summary>The number of records acknowledged in all lives.</summary>
     public int AcknowledgedCount => _books.Sum(book => book.DurableCount);
 
@@ -80,7 +83,17 @@ internal sealed class Workload
             records.Add(Journals.Record(_nextRecord++, _random.Next(8) == 0 ? _random.Next(PayloadBytesMax) : _random.Next(120)));
         }
 
-        book.Append(records, journal.AppendAsync(book.Group, records));
+        var failing = FailAllocationAt - (_nextRecord - records.Count);
+        if (failing < 0 || failing >= records.Count)
+        {
+            book.Append(records, journal.AppendAsync(book.Group, records));
+            return;
+        }
+
+        // The book does not get these records, so recovery must find none of them.
+        var record = records[(int)failing];
+        records[(int)failing] = record with { Payload = new FailingMemory(record.Payload.Length).Whole };
+        _ = journal.AppendAsync(book.Group, records);
     }
 
     private static bool HasDiskFailed(Exception exception) => exception.InnerException is IOException;
