@@ -14,6 +14,18 @@ internal sealed class ChangedRows(RowPages changes, FrozenRows? below) : ISorted
 
     public ChangedRows Copy() => new(changes.Copy(), below) { Floor = Floor };
 
+    /// <summary>Returns the same rows, which stay in their present places.</summary>
+    public ChangedRows Detach()
+    {
+        var older = below?.Rows;
+        if (older is ChangedRows earlier)
+        {
+            older = earlier.Detach();
+        }
+
+        return new ChangedRows(changes, older is null ? null : new FrozenRows(older)) { Floor = Floor };
+    }
+
     public bool TryGet(byte[] key, out MapRow row) => changes.TryGet(key, out row) ? !row.IsDeleted : TryGetBelow(key, out row);
 
     public bool TryGetBelow(byte[] key, out MapRow row)

@@ -9,6 +9,9 @@ internal interface IMapTables
     /// <summary>Begins a map that is filled without passing the memory. It is part of no snapshot until a head names it.</summary>
     IMapDraft Draft();
 
+    /// <summary>TB9: keeps the copies that the replica's thread has just made readable, until the result is disposed.</summary>
+    IDisposable Lease(string holder);
+
     /// <summary>Runs an action that writes to a draft, and repeats it while the disk is full.</summary>
     ISortedRows Retry(Func<ISortedRows> store);
 
@@ -22,7 +25,9 @@ internal interface IMapDraft : IDisposable
     /// <summary>Adds, replaces or deletes a row. Between two calls of <see cref="Store"/>, the keys must ascend.</summary>
     void Put(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value);
 
-    /// <summary>Returns all rows so far. After an exception, those since the last call must be put again.</summary>
+    /// <summary>
+    /// Returns all rows so far, and ends the use of the last result. After an exception, the rows since the last call must be put again.
+    /// </summary>
     ISortedRows Store();
 }
 

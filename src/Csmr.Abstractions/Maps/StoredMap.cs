@@ -46,6 +46,16 @@ internal sealed class StoredMap
     /// <summary>Copies the map in constant time.</summary>
     public StoredMap Copy() => new(_rows.Copy(), Count, Bytes);
 
+    /// <summary>
+    /// TB9: keeps a new copy readable for another thread, until the result is disposed. No snapshot moves its rows from now on.
+    /// </summary>
+    /// <returns>Null if all rows are in memory.</returns>
+    public IDisposable? Lease(string holder)
+    {
+        _rows = _rows.Detach();
+        return Frozen?.OnDisk?.Tables.Lease(holder);
+    }
+
     /// <summary>Ends the present changes, for the next snapshot of the tables. Only a map that was just frozen can be in a head.</summary>
     public void Freeze() => _rows = new ChangedRows(new RowPages(), Count == 0 ? null : new FrozenRows(_rows));
 

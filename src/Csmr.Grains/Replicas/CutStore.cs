@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Csmr.Grains.Groups;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Tables;
 
 namespace Csmr.Grains.Replicas;
 
@@ -24,15 +25,16 @@ internal sealed class CutStore(TimeProvider clock)
     /// <summary>Adds a cut that a replica has just made. The store keeps the two newest cuts of each group.</summary>
     /// <param name="group">The group.</param>
     /// <param name="cut">The cut.</param>
-    public void Add(GroupId group, StateCut cut)
+    /// <param name="views">The cut holds its views until it is removed.</param>
+    public void Add(GroupId group, StateCut cut, ViewLeases views)
     {
         lock (_lock)
         {
-            _cuts.RemoveAll(stored => stored.Group == group && stored.Cut.Id == cut.Id);
-            _cuts.Add(new StoredCut(group, cut, clock.GetTimestamp()));
+            Remove(stored => stored.Group == group && stored.Cut.Id == cut.Id);
+            _cuts.Add(new StoredCut(group, cut, views.Lease("a checkpoint or a backup"), clock.GetTimestamp()));
             while (_cuts.Count(stored => stored.Group == group) > CutsPerGroupMax)
             {
-                _cuts.Remove(_cuts.First(stored => stored.Group == group));
+                Remove(_cuts.First(stored => stored.Group == group));
             }
         }
     }
@@ -44,19 +46,8 @@ internal sealed class CutStore(TimeProvider clock)
     /// <returns>The part.</returns>
     public CutPart Read(GroupId group, string id, long part)
     {
-        StoredCut? stored;
-        lock (_lock)
-        {
-            stored = Find(group, id);
-            if (stored is null)
-            {
-                return new CutPart(IsKnown: false, null);
-            }
-
-            stored.UsedAt = clock.GetTimestamp();
-        }
-
-        return new CutPart(IsKnown: true, stored.Read(part));
+        using var reading = BeginReading(group, id, out var stored);
+        return new CutPart(IsKnown: stored is not null, stored?.Read(part));
     }
 
     /// <summary>Computes the digest of a cut.</summary>
@@ -65,13 +56,16 @@ internal sealed class CutStore(TimeProvider clock)
     /// <returns>The digest; null if there is no such cut.</returns>
     public string? Digest(GroupId group, string id)
     {
-        StoredCut? stored;
+        using var reading = BeginReading(group, id, out var stored);
+        return stored?.Digest();
+    }
+
+    public bool HasAny(GroupId group)
+    {
         lock (_lock)
         {
-            stored = Find(group, id);
+            return _cuts.Exists(stored => stored.Group == group);
         }
-
-        return stored?.Digest();
     }
 
     /// <summary>Keeps a cut for longer, or removes it.</summary>
@@ -90,7 +84,7 @@ internal sealed class CutStore(TimeProvider clock)
             stored.UsedAt = clock.GetTimestamp();
             if (!isWanted)
             {
-                _cuts.Remove(stored);
+                Remove(stored);
             }
         }
     }
@@ -109,7 +103,7 @@ internal sealed class CutStore(TimeProvider clock)
     {
         lock (_lock)
         {
-            _cuts.RemoveAll(stored => stored.Group == group);
+            Remove(stored => stored.Group == group);
         }
     }
 
@@ -119,14 +113,33 @@ internal sealed class CutStore(TimeProvider clock)
         {
             if (_cuts.Count > 0)
             {
-                _cuts.RemoveAll(stored => clock.GetElapsedTime(stored.UsedAt) > unusedMax);
+                Remove(stored => clock.GetElapsedTime(stored.UsedAt) > unusedMax);
             }
         }
     }
 
+    // The cut may be removed while it is read.
+    private ViewLease? BeginReading(GroupId group, string id, out StoredCut? stored)
+    {
+        lock (_lock)
+        {
+            stored = Find(group, id);
+            stored?.UsedAt = clock.GetTimestamp();
+            return stored?.Lease.Share();
+        }
+    }
+
+    private void Remove(Predicate<StoredCut> fits) => _cuts.FindAll(fits).ForEach(Remove);
+
+    private void Remove(StoredCut stored)
+    {
+        _cuts.Remove(stored);
+        stored.Lease.Dispose();
+    }
+
     private StoredCut? Find(GroupId group, string id) => _cuts.Find(stored => stored.Group == group && stored.Cut.Id == id);
 
-    private sealed class StoredCut(GroupId group, StateCut cut, long usedAt)
+    private sealed class StoredCut(GroupId group, StateCut cut, ViewLease lease, long usedAt)
     {
         private readonly Lock _reading = new();
         private IEnumerator<byte[]>? _parts;
@@ -135,6 +148,8 @@ internal sealed class CutStore(TimeProvider clock)
         public GroupId Group { get; } = group;
 
         public StateCut Cut { get; } = cut;
+
+        public ViewLease Lease { get; } = lease;
 
         public long UsedAt { get; set; } = usedAt;
 

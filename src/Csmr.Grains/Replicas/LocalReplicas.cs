@@ -11,6 +11,7 @@ using Csmr.Grains.Silos;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Ports;
+using Csmr.Replication.Tables;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Runtime;
@@ -260,8 +261,11 @@ internal sealed partial class LocalReplicas
 
     private ReplicaStore MakeStore(GroupPlan group)
     {
-        var cleaner = new TableCleaner(_clock, cause => ReportFailedDuty(group.Id, "compaction", cause));
-        return new ReplicaStore(group.Id, _ports.SnapshotsOf(group), _ports.Tables?.Invoke(group), Tables, cleaner);
+        var views = new ViewLeases(holder => Report(new InvalidOperationException($"{holder} has leaked old rows. Restart the server")));
+        var cleaner = new TableCleaner(views, _clock, Report);
+        return new ReplicaStore(group.Id, _ports.SnapshotsOf(group), _ports.Tables?.Invoke(group), Tables, views, cleaner);
+
+        void Report(Exception cause) => ReportFailedDuty(group.Id, "compaction", cause);
     }
 
     private (GroupPlan Group, ReplicaPlan? Planned) Claim(string part, string key)

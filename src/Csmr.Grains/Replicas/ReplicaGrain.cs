@@ -46,6 +46,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
 
     public async Task<ExecutionResult> ExecuteAsync(ExecutionWork work)
     {
+        using var scope = EnterState();
         var result = new ExecutionResult();
         try
         {
@@ -59,9 +60,8 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
             }
 
             _expected?.Expect(work.Deliveries, work.Reads.Select(static read => read.Batch));
-            var cold = BeginToReadAhead(work);
+            using var cold = BeginToReadAhead(work);
             Execute(work, result);
-            cold?.End();
             _expected?.Clear();
             _store.Tables?.RequireIntact();
         }
@@ -74,6 +74,9 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         return result;
     }
 
+    // TB9: each turn that reads rows needs it, because a snapshot may end meanwhile.
+    private ViewScope EnterState() => _store.Views.Enter("a running call");
+
     private ColdRows? BeginToReadAhead(ExecutionWork work)
     {
         if (_store.Tables is not { Files.IsCold: true })
@@ -81,7 +84,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
             return null;
         }
 
-        var rows = _machine.FindColdRows(work.Deliveries, work.Reads.Select(static read => read.Batch));
+        var rows = _machine.FindColdRows(work.Deliveries, work.Reads.Select(static read => read.Batch), _store.Views);
         ReadAhead.Begin(rows);
         return rows;
     }
@@ -101,12 +104,12 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
             _machine.Apply(delivery.Slot, delivery.Entry, isAwaited ? _replies : null);
             foreach (var cut in _machine.TakeCuts())
             {
-                local.Cuts.Add(_group.Id, cut);
+                local.Cuts.Add(_group.Id, cut, _store.Views);
             }
 
             foreach (var id in _machine.TakeVerifications())
             {
-                local.Verifications.Capture(_group.Id, id, _machine);
+                local.Verifications.Capture(_group.Id, id, _machine, _store.Views);
             }
 
             for (var i = 0; i < delivery.Tokens.Count; i++)
@@ -167,9 +170,17 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
     public Task<Immutable<byte[][]>> PackOutgoingAsync(string[] to, long[] after) => Task.FromResult(
         to.Select((group, i) => _machine.PackOutgoing(new GroupId(group), after[i], ChannelBytesMax)).ToArray().AsImmutable());
 
-    public Task<byte[][]> PackDueAsync(long nowMs) => Task.FromResult(_machine.PackDue(nowMs, DueSender.AtOnceMax));
+    public Task<byte[][]> PackDueAsync(long nowMs)
+    {
+        using var scope = EnterState();
+        return Task.FromResult(_machine.PackDue(nowMs, DueSender.AtOnceMax));
+    }
 
-    public Task<PendingStatus> PendingAsync(long nowMs) => Task.FromResult(PendingStatuses.Of(_machine, Math.Max(nowMs, _machine.TimeMs)));
+    public Task<PendingStatus> PendingAsync(long nowMs)
+    {
+        using var scope = EnterState();
+        return Task.FromResult(PendingStatuses.Of(_machine, Math.Max(nowMs, _machine.TimeMs)));
+    }
 
     public Task<CapturedState> CaptureAsync()
     {

@@ -1,6 +1,7 @@
 using Csmr.Composition.Plans;
 using Csmr.Grains.Routing;
 using Csmr.Replication.Paxos;
+using Csmr.Replication.Tables;
 
 namespace Csmr.Grains.Replicas;
 
@@ -53,8 +54,10 @@ internal sealed record StatusDigest(Slot Slot, string? Digest, PendingStatus Pen
     public static bool IsTooLarge(long stateBytes, bool isOnDisk) => stateBytes > (isOnDisk ? StateOnDiskBytesMax : StateBytesMax);
 
     /// <summary>Reads them; null if the executor gives no state in time.</summary>
-    public static async Task<StatusDigest?> ReadAsync(IReplicaGrain executor, ILogNode node, bool isTooLarge, TimeProvider clock)
+    public static async Task<StatusDigest?> ReadAsync(
+        IReplicaGrain executor, ILogNode node, ViewLeases views, bool isTooLarge, TimeProvider clock)
     {
+        using var scope = views.Enter("the digest of a status");
         var capture = executor.CaptureAsync();
         capture.Ignore();
         CapturedState captured;

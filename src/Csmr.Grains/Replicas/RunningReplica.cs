@@ -220,7 +220,7 @@ internal sealed partial class RunningReplica
     {
         var isTooLarge = StatusDigest.IsTooLarge(_local.Snapshots.FindBytes(_group.Id), IsOnDisk);
         var digest = withDigest && !IsWitness && _execution.MissingBuild is null && Hangs.Own is null
-            ? await StatusDigest.ReadAsync(_executor, Node, isTooLarge, _clock)
+            ? await StatusDigest.ReadAsync(_executor, Node, _local.GetStore(_group).Views, isTooLarge, _clock)
             : null;
         return IsStopped ? null : Describe(digest);
     }

@@ -1,6 +1,7 @@
 using Csmr.Calls;
 using Csmr.Grains.Routing;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Tables;
 using Csmr.Replication.Verifying;
 
 namespace Csmr.Grains.Replicas;
@@ -54,7 +55,7 @@ internal sealed class VerificationStore(TimeProvider clock)
     /// <summary>
     /// Captures the state of a replica that has executed a verification, if that was announced. Another thread hashes it.
     /// </summary>
-    public void Capture(GroupId group, string id, ReplicatedMachine machine)
+    public void Capture(GroupId group, string id, ReplicatedMachine machine, ViewLeases views)
     {
         if (Find(group, id) is not { Digest.Task.IsCompleted: false } expected)
         {
@@ -67,7 +68,8 @@ internal sealed class VerificationStore(TimeProvider clock)
         try
         {
             var view = machine.Capture();
-            expected.Digest.SetResult(LongWork.RunAsync(() => Hash(view, isProven)));
+            var lease = views.Lease("a verification");
+            expected.Digest.SetResult(LongWork.RunAsync(() => Hash(view, lease, isProven)));
         }
         catch (Exception)
         {
@@ -135,8 +137,9 @@ internal sealed class VerificationStore(TimeProvider clock)
         }
     }
 
-    private static StateDigest? Hash(MachineView view, bool isProven)
+    private static StateDigest? Hash(MachineView view, ViewLease lease, bool isProven)
     {
+        using var reading = lease;
         var (hash, bytes) = view.ComputeHash();
         return new StateDigest(view.Slot.Number, hash, isProven, bytes);
     }

@@ -35,30 +35,27 @@ public interface ITables
     /// <summary>How much a caller should collect in memory for one batch.</summary>
     int BatchBytes { get; }
 
-    /// <summary>Returns the present content. The view holds it on the disk until the garbage collector has found it unused (TB9).</summary>
+    /// <summary>Returns the present content. The view holds it on the disk until it is disposed (TB9).</summary>
     ITableView View();
-
-    /// <summary>Whether a view that is older than a given one still holds its content.</summary>
-    bool HasViewsBefore(long number);
 
     ITableBatch BeginBatch();
 
     /// <summary>Waits some seconds, before a batch that has failed is tried again.</summary>
     void Pause();
 
-    /// <summary>Writes all files again. Afterwards they have only what the present content and the views have.</summary>
+    /// <summary>Writes all files again. When it returns, no file has more than the present content and the views have.</summary>
+    /// <exception cref="TablesException">An older file is left.</exception>
     void Compact();
 
     /// <summary>The same for the files of that range only.</summary>
     void CompactSlowRange();
 }
 
-/// <summary>The tables at one moment. Thread-safe. Each failed read throws a <see cref="TablesException"/>.</summary>
-public interface ITableView
+/// <summary>
+/// The tables at one moment. Thread-safe. Each failed read throws a <see cref="TablesException"/>, and so does one after the disposal.
+/// </summary>
+public interface ITableView : IDisposable
 {
-    /// <summary>Later views have larger numbers.</summary>
-    long Number { get; }
-
     /// <summary>Returns null if the key is missing.</summary>
     byte[]? Find(ReadOnlySpan<byte> key);
 

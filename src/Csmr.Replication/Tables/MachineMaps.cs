@@ -25,7 +25,8 @@ public static class MachineMaps
     }
 
     /// <summary>Finds the rows that the next entries and reads will ask the disk for, as far as their keys tell.</summary>
-    public static ColdRows FindColdRows(this ReplicatedMachine machine, IEnumerable<Delivery> deliveries, IEnumerable<byte[]> reads)
+    public static ColdRows FindColdRows(
+        this ReplicatedMachine machine, IEnumerable<Delivery> deliveries, IEnumerable<byte[]> reads, ViewLeases views)
     {
         var commands = deliveries.SelectMany(static delivery => delivery.Entry.Proposals)
             .Where(static proposal => !ReplicatedMachine.IsChannelBatch(proposal))
@@ -42,7 +43,7 @@ public static class MachineMaps
             }
         }
 
-        return new ColdRows(rows);
+        return new ColdRows(rows, views);
     }
 
     private static void AddRows(IStoredStateMachine machine, Invocation invocation, List<(IRowsOnDisk, byte[])> rows)

@@ -4,10 +4,11 @@ using Csmr.Replication.Ports;
 namespace Csmr.Replication.Tables;
 
 /// <inheritdoc cref="IMapDraft"/>
-internal sealed class MapDraft(ReplicaTables owner, ITables tables, MapNumbers numbers) : IMapDraft
+internal sealed class MapDraft(ReplicaTables owner, ITables tables, MapNumbers numbers, ViewLeases views) : IMapDraft
 {
     private readonly uint _map = numbers.Add(isDraft: true);
     private RowWriter? _writer;
+    private OwnedView? _view;
 
     public void Put(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
     {
@@ -34,13 +35,16 @@ internal sealed class MapDraft(ReplicaTables owner, ITables tables, MapNumbers n
             EndBatch();
         }
 
-        return numbers.SetNewest(new TableRows(owner, tables.View(), _map));
+        var view = new OwnedView(tables.View());
+        _view?.Dispose();
+        _view = view;
+        return numbers.SetNewest(new TableRows(owner, view, _map));
     }
 
     public void Dispose()
     {
         EndBatch();
-        numbers.CloseDraft(_map);
+        numbers.CloseDraft(_map, views.HandOver(_view));
     }
 
     private void EndBatch()

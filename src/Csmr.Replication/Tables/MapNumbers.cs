@@ -15,7 +15,6 @@ internal sealed class MapNumbers
     // The mark at which each draft was closed. No head names these maps yet.
     private readonly Dictionary<uint, long> _drafts = [];
     private uint _last = TableKeys.HeadMap;
-    private long _mark;
 
     /// <summary>Finds the maps of tables that were just opened. A crash may have left drafts that no head names.</summary>
     public MapNumbers(ITableView view, IReadOnlyCollection<uint> named)
@@ -35,10 +34,9 @@ internal sealed class MapNumbers
         }
     }
 
-    /// <summary>Counts the drafts that were closed.</summary>
-    public long Mark => Interlocked.Read(ref _mark);
-
     public bool HasDrafts => Any(static _ => true);
+
+    public bool HasOpenDrafts => Any(static closedAt => closedAt == Open);
 
     public bool HasClosedDrafts => Any(static closedAt => closedAt != Open);
 
@@ -56,11 +54,11 @@ internal sealed class MapNumbers
         }
     }
 
-    public void CloseDraft(uint map)
+    public void CloseDraft(uint map, long mark)
     {
         lock (_lock)
         {
-            _drafts[map] = Interlocked.Increment(ref _mark);
+            _drafts[map] = mark;
         }
     }
 

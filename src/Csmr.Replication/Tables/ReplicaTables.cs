@@ -14,22 +14,26 @@ public sealed class ReplicaTables : IMapTables
     private const int SmallPiecesInPiece = 256;
 
     private readonly ITables _tables;
+    private readonly ViewLeases _views;
     private readonly MapNumbers _numbers;
     private readonly PassedDeletions _passed = new();
     private volatile TableCatalog? _catalog;
     private volatile WholeSnapshot? _whole;
+    private volatile bool _hasOlderViews;
+    private volatile bool _isRetrying;
     private uint _headPartsMax;
 
     /// <summary>Reads the catalog of tables that were just opened.</summary>
     /// <exception cref="TablesException">They cannot be read.</exception>
-    public ReplicaTables(ITables tables, RowCache cache)
+    public ReplicaTables(ITables tables, RowCache cache, ViewLeases views)
     {
-        var view = tables.View();
+        using var view = tables.View();
         _tables = tables;
+        _views = views;
         Cache = cache;
         _catalog = view.Find(TableKeys.Catalog) is { } packed ? TableCatalog.Read(packed) : null;
         _numbers = new MapNumbers(view, _catalog?.Maps ?? []);
-        _whole = _catalog is null || _numbers.HasDrafts ? null : new WholeSnapshot(_catalog.Slot, view.Number);
+        _whole = _catalog is null || _numbers.HasDrafts ? null : new WholeSnapshot(_catalog.Slot, views.Generation);
         _headPartsMax = _catalog?.HeadParts ?? 0;
     }
 
@@ -38,17 +42,17 @@ public sealed class ReplicaTables : IMapTables
     /// <summary>The last snapshot; null before the first.</summary>
     public TableCatalog? Catalog => _catalog;
 
-    /// <summary>Whether rows were stored that a start would not find, such as those of a new index. The next snapshot names them.</summary>
-    public bool AwaitsSnapshot => _numbers.HasClosedDrafts;
+    /// <summary>Whether the state has rows that the last snapshot did not know, such as those of a new index.</summary>
+    public bool AwaitsSnapshot => _numbers.HasClosedDrafts || _hasOlderViews;
 
     /// <summary>Whether scans keep passing deletions that are still in memory. The next snapshot moves them to the tables.</summary>
     public bool HasSlowChanges => _passed.AreTooMany;
 
-    /// <summary>Whether a load or an index has rows that no snapshot names yet.</summary>
-    public bool HasDrafts => _numbers.HasDrafts;
+    /// <summary>Whether a load or an index is writing rows, and the disk takes them.</summary>
+    public bool IsFillingDraft => _numbers.HasOpenDrafts && !_isRetrying;
 
     /// <summary>The value for <see cref="Save"/>. Take it before the state is captured.</summary>
-    public long Mark => _numbers.Mark;
+    public long Mark => _views.Mark;
 
     int IMapTables.RunBytes => _tables.BatchBytes;
 
@@ -71,14 +75,16 @@ public sealed class ReplicaTables : IMapTables
     /// <summary>Reads the slot, the configuration and the time of the last snapshot.</summary>
     public ViewHead ReadStart()
     {
-        var reader = new WireReader(new HeadSource(_tables.View(), _catalog!));
+        using var view = _tables.View();
+        var reader = new WireReader(new HeadSource(view, _catalog!));
         return ViewHead.Read(ref reader);
     }
 
     /// <summary>Loads the last snapshot, before another one is saved. It reads only the head.</summary>
     public void Load(ReplicatedMachine machine)
     {
-        var view = _tables.View();
+        var view = new OwnedView(_tables.View());
+        _views.HandOver(view);
         var maps = new SnapshotTables(this, map => _numbers.SetNewest(new TableRows(this, view, map)));
         machine.Restore(new WireReader(new HeadSource(view, _catalog!) { Tables = maps }));
     }
@@ -115,15 +121,18 @@ public sealed class ReplicaTables : IMapTables
         var deleted = _numbers.GiveUpOthers(catalog.Maps, mark);
         Array.ForEach(deleted, map => batch.DeleteRange(TableKeys.Of(map), TableKeys.Of(map + 1)));
         batch.Commit();
-        Finish(catalog, output.Named, deleted);
+        Finish(catalog, output.Named, deleted, mark);
         return catalog;
     }
 
-    /// <summary>ER2: finds the oldest view that may stay, so that the tables have no rows from before a slot.</summary>
-    /// <returns>Its number; null if that needs another snapshot.</returns>
-    public long? FindViewAfter(Slot slot) => _whole is { } whole && whole.Slot >= slot && !_numbers.HasDrafts ? whole.View : null;
+    /// <summary>ER2: finds the oldest generation of views that may stay, so that the tables have no rows from before a slot.</summary>
+    /// <returns>Null if that needs another snapshot.</returns>
+    public long? FindGenerationAfter(Slot slot) =>
+        _whole is { } whole && whole.Slot >= slot && !_numbers.HasDrafts ? whole.Generation : null;
 
-    IMapDraft IMapTables.Draft() => new MapDraft(this, _tables, _numbers);
+    IMapDraft IMapTables.Draft() => new MapDraft(this, _tables, _numbers, _views);
+
+    IDisposable IMapTables.Lease(string holder) => _views.Lease(holder);
 
     void IMapTables.NoteDeletedRun(long count) => _passed.Note(count, rows: 0);
 
@@ -133,10 +142,13 @@ public sealed class ReplicaTables : IMapTables
         {
             try
             {
-                return store();
+                var rows = store();
+                _isRetrying = false;
+                return rows;
             }
             catch (TablesException) when (_tables.Failure is null)
             {
+                _isRetrying = true;
                 _tables.Pause();
             }
         }
@@ -166,21 +178,25 @@ public sealed class ReplicaTables : IMapTables
         }
     }
 
-    private void Finish(TableCatalog catalog, IEnumerable<NamedMap> maps, uint[] deleted)
+    private void Finish(TableCatalog catalog, IEnumerable<NamedMap> maps, uint[] deleted, long mark)
     {
-        var view = _tables.View();
+        var view = new OwnedView(_tables.View());
         foreach (var named in maps)
         {
             named.Map.Frozen!.Rows = _numbers.SetNewest(new TableRows(this, view, named.Number));
         }
 
+        _hasOlderViews = !_views.Advance(view, mark);
         _numbers.NoteCommit(catalog.Maps, deleted);
         _passed.Reset();
         _headPartsMax = catalog.HeadParts;
         _catalog = catalog;
-        _whole = _numbers.HasDrafts ? _whole : new WholeSnapshot(catalog.Slot, view.Number);
+        if (!_numbers.HasDrafts)
+        {
+            _whole = new WholeSnapshot(catalog.Slot, view.First);
+        }
     }
 
     /// <summary>A snapshot after which the tables had no other rows.</summary>
-    private sealed record WholeSnapshot(Slot Slot, long View);
+    private sealed record WholeSnapshot(Slot Slot, long Generation);
 }

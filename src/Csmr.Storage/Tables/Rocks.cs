@@ -58,6 +58,15 @@ internal static unsafe partial class Rocks
     [LibraryImport(Library, EntryPoint = Prefix + "options_set_block_based_table_factory")]
     public static partial void SetBlockOptions(nint options, nint blockOptions);
 
+    [LibraryImport(Library, EntryPoint = Prefix + "logger_create_callback_logger")]
+    public static partial nint CreateLogger(int level, nint callback, nint state);
+
+    [LibraryImport(Library, EntryPoint = Prefix + "options_set_info_log")]
+    public static partial void SetLogger(nint options, nint logger);
+
+    [LibraryImport(Library, EntryPoint = Prefix + "logger_destroy")]
+    public static partial void DestroyLogger(nint logger);
+
     [LibraryImport(Library, EntryPoint = Prefix + "cache_create_lru")]
     public static partial nint CreateCache(nuint bytes);
 
@@ -75,6 +84,21 @@ internal static unsafe partial class Rocks
 
     [LibraryImport(Library, EntryPoint = Prefix + "property_value", StringMarshalling = StringMarshalling.Utf8)]
     public static partial nint GetProperty(nint database, string name);
+
+    [LibraryImport(Library, EntryPoint = Prefix + "get_latest_sequence_number")]
+    public static partial ulong GetSequence(nint database);
+
+    [LibraryImport(Library, EntryPoint = Prefix + "livefiles")]
+    public static partial nint ListLiveFiles(nint database);
+
+    [LibraryImport(Library, EntryPoint = Prefix + "livefiles_count")]
+    public static partial int CountFiles(nint files);
+
+    [LibraryImport(Library, EntryPoint = Prefix + "livefiles_name")]
+    public static partial nint GetFileName(nint files, int index);
+
+    [LibraryImport(Library, EntryPoint = Prefix + "livefiles_destroy")]
+    public static partial void DestroyFiles(nint files);
 
     [LibraryImport(Library, EntryPoint = Prefix + "create_snapshot")]
     public static partial nint CreateSnapshot(nint database);

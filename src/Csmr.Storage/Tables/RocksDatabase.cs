@@ -6,9 +6,8 @@ namespace Csmr.Storage.Tables;
 internal sealed class RocksDatabase : SafeHandle
 {
     private readonly Lock _lock = new();
-    private readonly SortedDictionary<long, (nint Snapshot, nint Options)> _views = [];
+    private readonly HashSet<(nint Snapshot, nint Options)> _views = [];
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private long _lastView;
     private volatile bool _isClosing;
 
     public RocksDatabase(nint database)
@@ -27,35 +26,27 @@ internal sealed class RocksDatabase : SafeHandle
     }
 
     /// <summary>Takes a snapshot, and makes the options that read it. The caller has entered.</summary>
-    public (long Number, nint Snapshot, nint Options) AddView()
+    public (nint Snapshot, nint Options) AddView()
     {
         lock (_lock)
         {
             var snapshot = Rocks.CreateSnapshot(handle);
             var options = Rocks.CreateReadOptions();
             Rocks.SetSnapshot(options, snapshot);
-            _views.Add(++_lastView, (snapshot, options));
-            return (_lastView, snapshot, options);
+            _views.Add((snapshot, options));
+            return (snapshot, options);
         }
     }
 
-    public void ReleaseView(long number)
+    public void ReleaseView((nint Snapshot, nint Options) view)
     {
         lock (_lock)
         {
-            if (_views.Remove(number, out var view))
+            if (_views.Remove(view))
             {
                 Rocks.DestroyReadOptions(view.Options);
                 Rocks.ReleaseSnapshot(handle, view.Snapshot);
             }
-        }
-    }
-
-    public bool HasViewsBefore(long number)
-    {
-        lock (_lock)
-        {
-            return _views.Keys.Any(other => other < number);
         }
     }
 
@@ -78,7 +69,7 @@ internal sealed class RocksDatabase : SafeHandle
     {
         lock (_lock)
         {
-            Array.ForEach([.. _views.Keys], ReleaseView);
+            Array.ForEach([.. _views], ReleaseView);
         }
 
         Rocks.Close(handle);

@@ -12,8 +12,10 @@ internal sealed class RocksOptions : IDisposable
     private const string Text = "create_if_missing=true;compression=kLZ4Compression;optimize_filters_for_hits=true;"
         + "write_buffer_size=1048576;max_bytes_for_level_base=268435456;bytes_per_sync=1048576;"
         + "max_manifest_file_size=1;max_manifest_space_amp_pct=0;manifest_preallocation_size=0;allow_fallocate=false;"
-        + "info_log_level=WARN_LEVEL;max_log_file_size=1048576;keep_log_file_num=2;stats_dump_period_sec=0;stats_persist_period_sec=0;"
+        + "stats_dump_period_sec=0;stats_persist_period_sec=0;"
         + $"max_file_opening_threads=4;block_based_table_factory={{{Blocks}}}";
+
+    private const int HighestLogLevel = 5;
 
     private readonly nint _cache;
 
@@ -24,6 +26,7 @@ internal sealed class RocksOptions : IDisposable
         var plain = Rocks.CreateOptions();
         Rocks.SetCache(blocks, _cache);
         Rocks.SetBlockOptions(plain, blocks);
+        WriteNoLog(plain);
         Handle = Rocks.CreateOptions();
         nint error = 0;
         Rocks.ParseOptions(plain, Text, Handle, ref error);
@@ -41,5 +44,13 @@ internal sealed class RocksOptions : IDisposable
     {
         Rocks.DestroyOptions(Handle);
         Rocks.DestroyCache(_cache);
+    }
+
+    // ER2: after a failed write of the manifest, RocksDB's log would have keys. The calls return each error that matters.
+    private static void WriteNoLog(nint options)
+    {
+        var logger = Rocks.CreateLogger(HighestLogLevel, callback: 0, state: 0);
+        Rocks.SetLogger(options, logger);
+        Rocks.DestroyLogger(logger);
     }
 }

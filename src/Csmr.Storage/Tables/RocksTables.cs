@@ -21,7 +21,10 @@ internal sealed class RocksTables(RocksDatabase database, RocksOptions options, 
     // Each file of the first level is one more that a read may have to ask.
     private const int FirstLevelFilesMax = 16;
     private const int BatchesPerManifestMax = 100;
-    private const byte RewritesLastLevelOnce = 3;
+    private const int IdlePollsMax = 600;
+
+    // kForce. The cheaper kForceOptimized skips the new files of a compaction that was running, which keeps the rows of older views.
+    private const byte RewritesLastLevel = 2;
 
     private static readonly TimeSpan CompactionWaitMax = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan CompactionPoll = TimeSpan.FromMilliseconds(50);
@@ -53,32 +56,21 @@ internal sealed class RocksTables(RocksDatabase database, RocksOptions options, 
         return new RocksView(this, database);
     }
 
-    public bool HasViewsBefore(long number) => database.HasViewsBefore(number);
-
     public ITableBatch BeginBatch() => new RocksBatch(this, options, directory);
 
     // The caller has a thread of its own, and nothing tells when a disk has room again.
     public void Pause() => Thread.Sleep(RetryPause);
 
+    // ER2: RocksDB reports neither a failed compaction nor a deleted file. So the files themselves must show the success.
     public void Compact()
     {
-        using var use = Enter();
         var errors = GetNumber("rocksdb.background-errors");
+        var older = ListLiveFiles();
         Compact(range: null);
 
-        // That function tells no error, but a batch does. Batches also start a new manifest. The old one has keys of the old files.
-        var manifests = Directory.GetFiles(directory, "MANIFEST-*");
-        for (var left = BatchesPerManifestMax; left > 0 && Array.Exists(manifests, File.Exists); left--)
-        {
-            using var batch = BeginBatch();
-            batch.Delete([]);
-            batch.Commit();
-
-            // A thread of RocksDB deletes the old manifest, and the C interface has no event for it.
-            Thread.Sleep(CompactionPoll);
-        }
-
-        if (GetNumber("rocksdb.background-errors") > errors || Array.Exists(manifests, File.Exists))
+        // A batch comes first in each case, because it tells of damage that the compaction has met.
+        var isClean = ReplaceManifest() && GetNumber("rocksdb.background-errors") == errors && !older.Overlaps(ListLiveFiles());
+        if (!isClean || !AwaitDeletions())
         {
             throw new TablesException($"the tables in {directory} cannot be compacted: check the disk and its free space");
         }
@@ -89,6 +81,19 @@ internal sealed class RocksTables(RocksDatabase database, RocksOptions options, 
         if (SlowRange is { } range)
         {
             Compact(range);
+        }
+    }
+
+    /// <summary>
+    /// A compaction takes a view with the sequence number 0 for none, and drops its deleted rows. So only empty tables may have that
+    /// number. Those of release 1.3.0 may have it after their first batch.
+    /// </summary>
+    public void LeaveSequenceZero()
+    {
+        using var use = Enter();
+        if (Rocks.GetSequence(use.Handle) == 0 && FileBytes > 0)
+        {
+            WriteEmptyBatch();
         }
     }
 
@@ -128,6 +133,8 @@ internal sealed class RocksTables(RocksDatabase database, RocksOptions options, 
             Thread.Sleep(CompactionPoll);
         }
 
+        // While a view is open, RocksDB gives the files a new sequence number. See LeaveSequenceZero.
+        using var view = View();
         using var use = Enter();
         var ingestion = Rocks.CreateIngestOptions();
         Rocks.SetMovesFiles(ingestion, 1);
@@ -148,16 +155,70 @@ internal sealed class RocksTables(RocksDatabase database, RocksOptions options, 
         }
     }
 
+    public TablesException FailReleased() =>
+        Fail(new TablesException($"a released view of the tables in {directory} was read. Restart the server, and report this defect"));
+
     public TablesException DescribeWrite(string reason) =>
         new($"the tables in {directory} cannot be written: {reason}. Check the disk and its free space");
 
     private static bool IsDamage(string reason) => reason.StartsWith(Corruption, StringComparison.Ordinal);
 
+    // The old manifest has the first and last keys of the old files. Batches start a new one.
+    private bool ReplaceManifest()
+    {
+        var manifests = Directory.GetFiles(directory, "MANIFEST-*");
+        for (var left = BatchesPerManifestMax; left > 0 && Array.Exists(manifests, File.Exists); left--)
+        {
+            WriteEmptyBatch();
+
+            // A thread of RocksDB deletes the old manifest, and the C interface has no event for it.
+            Thread.Sleep(CompactionPoll);
+        }
+
+        return !Array.Exists(manifests, File.Exists);
+    }
+
+    private void WriteEmptyBatch()
+    {
+        using var batch = BeginBatch();
+        batch.Delete([]);
+        batch.Commit();
+    }
+
+    // A replaced file stays while a read uses it. The output of a running compaction looks the same, until it becomes live.
+    private bool AwaitDeletions()
+    {
+        var unknown = Directory.GetFiles(directory, "*.sst").ToHashSet(StringComparer.Ordinal);
+        for (var idlePolls = 0; idlePolls < IdlePollsMax; Thread.Sleep(CompactionPoll))
+        {
+            unknown.ExceptWith(ListLiveFiles());
+            unknown.RemoveWhere(static file => !File.Exists(file));
+            if (unknown.Count == 0)
+            {
+                return true;
+            }
+
+            idlePolls += GetNumber("rocksdb.num-running-compactions") == 0 ? 1 : 0;
+        }
+
+        return false;
+    }
+
+    private HashSet<string> ListLiveFiles()
+    {
+        using var use = Enter();
+        var files = Rocks.ListLiveFiles(use.Handle);
+        var names = Enumerable.Range(0, Rocks.CountFiles(files)).Select(at => Marshal.PtrToStringUTF8(Rocks.GetFileName(files, at))!);
+        var paths = names.Select(name => Path.Combine(directory, Path.GetFileName(name))).ToHashSet(StringComparer.Ordinal);
+        Rocks.DestroyFiles(files);
+        return paths;
+    }
+
     private void Compact(ScannedRange? range)
     {
         using var use = Enter();
         var compaction = Rocks.CreateCompactOptions();
-        Rocks.SetLastLevelRule(compaction, RewritesLastLevelOnce);
+        Rocks.SetLastLevelRule(compaction, RewritesLastLevel);
         Rocks.Compact(use.Handle, compaction, range?.From, (nuint)(range?.From.Length ?? 0), range?.To, (nuint)(range?.To.Length ?? 0));
         Rocks.DestroyCompactOptions(compaction);
         Passed.Reset();

@@ -2,7 +2,7 @@ using Csmr.Replication.Ports;
 
 namespace Csmr.Storage.Tables;
 
-/// <summary>A snapshot of the database. TB9: its users dispose nothing, and no iterator outlives a call.</summary>
+/// <summary>A snapshot of the database. TB9: no iterator outlives a call.</summary>
 internal sealed unsafe class RocksView : ITableView
 {
     // Larger arrays are collected seldom.
@@ -16,26 +16,32 @@ internal sealed unsafe class RocksView : ITableView
     private readonly nint _snapshot;
     private readonly nint _options;
 
+    // The owner, and each read that runs.
+    private int _users = 1;
+    private int _isDisposed;
+
     public RocksView(RocksTables tables, RocksDatabase database)
     {
         _tables = tables;
         _database = database;
-        (Number, _snapshot, _options) = database.AddView();
+        (_snapshot, _options) = database.AddView();
     }
 
-#pragma warning disable MA0055 // Copies of a map share a view, and nobody knows which one is the last.
-    ~RocksView() => _database.ReleaseView(Number);
-#pragma warning restore MA0055
-
-    public long Number { get; }
+    public void Dispose()
+    {
+        if (Interlocked.Exchange(ref _isDisposed, 1) == 0)
+        {
+            Leave();
+        }
+    }
 
     public byte[]? Find(ReadOnlySpan<byte> key)
     {
         using var use = _tables.Enter();
+        using var reading = Enter();
         var sample = _tables.Waits.Begin();
         nint error = 0;
         var pinned = Rocks.Get(use.Handle, _options, key, (nuint)key.Length, ref error);
-        GC.KeepAlive(this);
         _tables.Waits.End(sample);
         _tables.CheckRead(error);
         if (pinned == 0)
@@ -56,6 +62,7 @@ internal sealed unsafe class RocksView : ITableView
     public bool Read(byte[] from, byte[] to, bool isDescending, int bytes, List<TableRow> into)
     {
         using var use = _tables.Enter();
+        using var reading = Enter();
         fixed (byte* first = from, end = to)
         {
             var options = Rocks.CreateReadOptions();
@@ -85,8 +92,29 @@ internal sealed unsafe class RocksView : ITableView
             {
                 Rocks.DestroyIterator(iterator);
                 Rocks.DestroyReadOptions(options);
-                GC.KeepAlive(this);
             }
+        }
+    }
+
+    // A reader without a lease is a defect. It must stop the replica, and not read freed memory.
+    private Reading Enter()
+    {
+        for (var users = Volatile.Read(ref _users); users > 0; users = Volatile.Read(ref _users))
+        {
+            if (Interlocked.CompareExchange(ref _users, users + 1, users) == users)
+            {
+                return new Reading(this);
+            }
+        }
+
+        throw _tables.FailReleased();
+    }
+
+    private void Leave()
+    {
+        if (Interlocked.Decrement(ref _users) == 0)
+        {
+            _database.ReleaseView((_snapshot, _options));
         }
     }
 
@@ -145,5 +173,10 @@ internal sealed unsafe class RocksView : ITableView
         {
             Rocks.Next(iterator);
         }
+    }
+
+    private readonly struct Reading(RocksView view) : IDisposable
+    {
+        public void Dispose() => view.Leave();
     }
 }

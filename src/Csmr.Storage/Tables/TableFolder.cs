@@ -91,6 +91,9 @@ internal sealed class TableFolder(string path, Lazy<RocksOptions> options, Actio
         var shared = options.Value;
         Files.CreateDirectory(_current);
         Array.ForEach(Directory.GetFiles(_current, $"*{RocksBatch.Unfinished}"), File.Delete);
+
+        // ER2: release 1.3.0 let RocksDB write a log, which may have keys.
+        Array.ForEach(Directory.GetFiles(_current, "LOG*"), File.Delete);
         File.Delete(Reserve);
         nint error = 0;
         var database = Rocks.Open(shared.Handle, _current, ref error);
@@ -104,8 +107,19 @@ internal sealed class TableFolder(string path, Lazy<RocksOptions> options, Actio
             throw new TablesException($"the tables in {_current} cannot be opened: {reason}");
         }
 
+        var tables = new RocksTables(new RocksDatabase(database), shared, _current, MarkDamaged);
+        try
+        {
+            tables.LeaveSequenceZero();
+        }
+        catch (TablesException)
+        {
+            tables.Close();
+            throw;
+        }
+
         TryWrite(Reserve, ReserveBytes);
-        return new RocksTables(new RocksDatabase(database), shared, _current, MarkDamaged);
+        return tables;
     }
 
     // RocksDB would take such a directory for a new one and delete its rows, or fail at each start.

@@ -16,21 +16,23 @@ internal sealed class StoreIndex(DeclaredIndex declared, IEntrySet entries)
 
     // The writes that the building thread has not seen yet. The entries belong to that thread until this is null.
     private volatile List<(byte[] Removed, byte[] Added)>? _missed;
+    private volatile bool _isFilled;
     private Task _building = Task.CompletedTask;
     private IEntrySet _entries = entries;
 
     public DeclaredIndex Declared { get; } = declared;
 
-    public bool IsBuilding => !_building.IsCompleted;
+    public bool IsBuilding => !_isFilled && !_building.IsCompleted;
 
     public static StoreIndex Build(DeclaredIndex declared, KvMachine states, TaskScheduler scheduler)
     {
         var index = new StoreIndex(declared, new EntryTree());
         if (states.CopyEntries() is { Count: > 0 } copy)
         {
+            var lease = copy.Map.Lease("a new index");
             index._missed = [];
             index._building = Task.Factory.StartNew(
-                () => index.Fill(copy), CancellationToken.None, TaskCreationOptions.LongRunning, scheduler);
+                () => index.Fill(copy, lease), CancellationToken.None, TaskCreationOptions.LongRunning, scheduler);
         }
 
         return index;
@@ -102,8 +104,9 @@ internal sealed class StoreIndex(DeclaredIndex declared, IEntrySet entries)
         }
     }
 
-    private void Fill(KvPages states)
+    private void Fill(KvPages states, IDisposable? lease)
     {
+        using var reading = lease;
         using var runs = states.Map.Frozen?.OnDisk is { } onDisk ? new EntryRuns(onDisk.Tables, () => TakeMissed(mayEnd: false)) : null;
         Action<ReadOnlySpan<byte>> add = runs is null ? entry => _entries.Replace([], entry) : runs.Add;
         var maker = new EntryMaker(Declared);
@@ -129,6 +132,9 @@ internal sealed class StoreIndex(DeclaredIndex declared, IEntrySet entries)
         {
             writes.ForEach(write => _entries.Replace(write.Removed, write.Added));
         }
+
+        // TB9: before the drafts are closed. The next snapshot deletes a closed draft and releases its view, unless it names the index.
+        _isFilled = true;
     }
 
     private List<(byte[] Removed, byte[] Added)> TakeMissed(bool mayEnd)

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Runtime.CompilerServices;
 using Csmr.Harness;
 using Csmr.Replication.Ports;
 using Csmr.Storage.Tests.Processes;
@@ -11,6 +10,9 @@ namespace Csmr.Storage.Tests.Tables;
 /// <summary>RocksDB on real files: kills, flipped bits and a full disk.</summary>
 public sealed class RocksTablesTests : IDisposable
 {
+    private const string Secret = "Vanishing Lane 7";
+    private const int FilesThatStartACompaction = 4;
+
     private readonly TestTables _real = new();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -131,21 +133,61 @@ public sealed class RocksTablesTests : IDisposable
     }
 
     [Fact]
-    public void Compaction_AfterTheLastViewIsCollected_LeavesADeletedRowInNoFile()
+    public void Compaction_AfterTheLastViewIsReleased_LeavesADeletedRowInNoFile()
     {
-        const string Secret = "Vanishing Lane 7";
         var tables = _real.Folder.Open();
-        var number = WriteAndView(tables, Secret);
+        Write(tables, (Secret, Secret), ("kept", "yes"));
+        var view = tables.View();
         Write(tables, (Secret, null));
 
-        GC.Collect();
-        GC.WaitForPendingFinalizers();
-        Assert.False(tables.HasViewsBefore(number + 1));
+        tables.Compact();
+        Assert.Equal(Bytes(Secret), view.Find(Bytes(Secret)));
+        view.Dispose();
         Assert.NotEmpty(FileSearch.Find(_real.Directory, Secret));
         tables.Compact();
 
         Assert.Empty(FileSearch.Find(_real.Directory, Secret));
+        Assert.Empty(Directory.GetFiles(_real.Directory, "LOG*", SearchOption.AllDirectories));
         Assert.Equal(["kept=yes"], Read(tables.View()));
+    }
+
+    [Fact]
+    [Trait("Long", "system")]
+    public async Task Compaction_WhileOneRunsThatKnewAnOlderView_LeavesADeletedRowInNoFile()
+    {
+        // The running compaction writes three files, and the last one gets the row.
+        const string LastKey = $"z{Secret}";
+        var tables = _real.Folder.Open();
+        Write(tables, MakeRows(150_000, seed: 1));
+        Write(tables, (LastKey, Secret));
+        var view = tables.View();
+        for (var batch = 0; batch < FilesThatStartACompaction; batch++)
+        {
+            // Smaller files would only be merged with each other.
+            Write(tables, MakeRows(4000, seed: 2 + batch).Append((LastKey, null)));
+        }
+
+        using var live = tables.View();
+        var files = ListFiles();
+        Assert.True(await Wait.UntilAsync(TimeSpan.FromMinutes(1), () => Task.FromResult(ListFiles().Except(files).Any()), Cancellation));
+        view.Dispose();
+        tables.Compact();
+
+        Assert.Empty(FileSearch.Find(_real.Directory, Secret));
+
+        string[] ListFiles() => Directory.GetFiles(_real.Directory, "*.sst", SearchOption.AllDirectories);
+    }
+
+    [Fact]
+    public void ReleasedView_ThatIsRead_FailsTheTables()
+    {
+        var tables = _real.Folder.Open();
+        var view = tables.View();
+
+        view.Dispose();
+
+        Assert.Throws<TablesException>(() => view.Find("a"u8));
+        Assert.NotNull(tables.Failure);
     }
 
     [Fact]
@@ -179,15 +221,6 @@ public sealed class RocksTablesTests : IDisposable
             _real.Restart();
             await Tool.RunAsync("umount", "--lazy", _real.Directory);
         }
-    }
-
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private static long WriteAndView(ITables tables, string secret)
-    {
-        Write(tables, (secret, secret), ("kept", "yes"));
-        var view = tables.View();
-        Assert.True(tables.HasViewsBefore(view.Number + 1));
-        return view.Number;
     }
 
     private async Task FillAndFreeAsync(bool restarts)

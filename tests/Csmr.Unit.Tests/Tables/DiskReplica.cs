@@ -15,9 +15,13 @@ internal sealed class DiskReplica(Func<ReplicatedMachine> create, int seed)
     private readonly Random _random = new(seed);
     private readonly RowCache _cache = new(bytesMax: 64 << 10);
     private readonly List<(Slot Slot, Entry Entry, List<byte[]> Replies)> _log = [];
+    private ViewLeases _views = IgnoreLeaks();
     private MemoryTables _disk = new();
     private ReplicaTables? _tables;
     private (MachineView Head, long Mark)? _captured;
+
+    // A copy that outlives snapshots, as that of a backup does, and the digest that it must have.
+    private (MachineView View, ViewLease Lease, ulong Digest)? _held;
 
     // A peer's snapshot that the tables do not cover yet.
     private (Slot Slot, byte[] Bytes)? _received;
@@ -29,7 +33,10 @@ internal sealed class DiskReplica(Func<ReplicatedMachine> create, int seed)
 
     public MemoryTables Disk => _disk;
 
-    private ReplicaTables Tables => _tables ??= new ReplicaTables(_disk, _cache);
+    private ReplicaTables Tables => _tables ??= new ReplicaTables(_disk, _cache, _views);
+
+    /// <summary>A crash, or a test that fails, disposes no lease.</summary>
+    public static ViewLeases IgnoreLeaks() => new(static _ => { });
 
     /// <summary>Executes the entry that the replica in memory has just executed, and then meets a trouble or none.</summary>
     public void Follow(ReplicatedMachine inMemory, Entry entry, List<byte[]> replies)
@@ -37,6 +44,11 @@ internal sealed class DiskReplica(Func<ReplicatedMachine> create, int seed)
         _log.Add((inMemory.AppliedUpTo, entry, replies));
         Survive(Execute);
         Survive(MeetTrouble);
+        if (_random.Next(8) == 0)
+        {
+            HoldOrRelease(inMemory);
+        }
+
         if (_random.Next(16) == 0)
         {
             RequireSame(inMemory);
@@ -61,6 +73,23 @@ internal sealed class DiskReplica(Func<ReplicatedMachine> create, int seed)
         Seen.Add("received");
     }
 
+    /// <summary>TB9.</summary>
+    private void HoldOrRelease(ReplicatedMachine inMemory)
+    {
+        if (_held is not var (view, lease, digest))
+        {
+            _held = (Machine.Capture(), _views.Lease("a backup"), inMemory.Digest());
+            return;
+        }
+
+        var readsLeft = _disk.ReadsLeft;
+        _disk.ReadsLeft = long.MaxValue;
+        Assert.True(digest == view.Digest(), $"TB9: the copy of slot {view.Slot} has changed");
+        _disk.ReadsLeft = readsLeft;
+        lease.Dispose();
+        _held = null;
+    }
+
     private void Survive(Action work)
     {
         try
@@ -80,7 +109,7 @@ internal sealed class DiskReplica(Func<ReplicatedMachine> create, int seed)
         foreach (var (slot, entry, expected) in _log.Where(one => one.Slot > Machine.AppliedUpTo).ToList())
         {
             var replies = new List<byte[]>();
-            Machine.FindColdRows([new Delivery(slot, entry, [])], []).Read();
+            Machine.FindColdRows([new Delivery(slot, entry, [])], [], _views).Read();
             Machine.Apply(slot, entry, replies);
             Machine.TakeCuts();
             Tables.RequireIntact();
@@ -146,6 +175,8 @@ internal sealed class DiskReplica(Func<ReplicatedMachine> create, int seed)
         _disk = _disk.Crash();
         _tables = null;
         _captured = null;
+        _held = null;
+        _views = IgnoreLeaks();
         Machine = create();
         if (_received is var (slot, bytes) && !(Tables.Catalog?.Slot >= slot))
         {

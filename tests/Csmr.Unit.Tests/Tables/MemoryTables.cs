@@ -8,7 +8,7 @@ internal sealed class MemoryTables(int batchBytes = 512) : ITables
 {
     private readonly Lock _lock = new();
     private OrderedMap<ByteKey, byte[]> _rows = new();
-    private long _views;
+    private int _openViews;
 
     public enum BatchFault
     {
@@ -34,6 +34,8 @@ internal sealed class MemoryTables(int batchBytes = 512) : ITables
 
     public long WrittenBytes { get; private set; }
 
+    public int OpenViews => Volatile.Read(ref _openViews);
+
     public int BatchBytes => batchBytes;
 
     public IEnumerable<byte[]> Keys => _rows.All().Select(static row => row.Key.Bytes);
@@ -52,11 +54,10 @@ internal sealed class MemoryTables(int batchBytes = 512) : ITables
     {
         lock (_lock)
         {
-            return new MemoryView(this, _rows.Copy(), ++_views);
+            Interlocked.Increment(ref _openViews);
+            return new MemoryView(this, _rows.Copy());
         }
     }
-
-    public bool HasViewsBefore(long number) => false;
 
     public ITableBatch BeginBatch() => new MemoryBatch(this);
 
@@ -109,19 +110,26 @@ internal sealed class MemoryTables(int batchBytes = 512) : ITables
     private static IEnumerable<TableRow> List(OrderedMap<ByteKey, byte[]> rows, byte[] from, byte[] to) =>
         rows.From(from).TakeWhile(row => row.Key.CompareTo(to) < 0).Select(static row => new TableRow(row.Key.Bytes, row.Value));
 
-    private sealed class MemoryView(MemoryTables tables, OrderedMap<ByteKey, byte[]> rows, long number) : ITableView
+    private sealed class MemoryView(MemoryTables tables, OrderedMap<ByteKey, byte[]> rows) : ITableView
     {
-        public long Number => number;
+        private volatile bool _isDisposed;
+
+        public void Dispose()
+        {
+            Assert.False(_isDisposed, "TB9: a view is released twice");
+            _isDisposed = true;
+            Interlocked.Decrement(ref tables._openViews);
+        }
 
         public byte[]? Find(ReadOnlySpan<byte> key)
         {
-            tables.CountRead();
+            CountRead();
             return rows.TryGet(key.ToArray(), out var value) ? value : null;
         }
 
         public bool Read(byte[] from, byte[] to, bool isDescending, int bytes, List<TableRow> into)
         {
-            tables.CountRead();
+            CountRead();
             foreach (var row in isDescending ? List(rows, from, to).Reverse() : List(rows, from, to))
             {
                 into.Add(row);
@@ -133,6 +141,12 @@ internal sealed class MemoryTables(int batchBytes = 512) : ITables
             }
 
             return false;
+        }
+
+        private void CountRead()
+        {
+            Assert.False(_isDisposed, "TB9: a released view is read");
+            tables.CountRead();
         }
     }
 

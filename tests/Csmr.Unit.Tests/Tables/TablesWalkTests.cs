@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
@@ -101,10 +103,95 @@ public sealed class TablesWalkTests
         Assert.Equal(10, disk.Keys.Count(static key => TableKeys.ReadMap(key) != TableKeys.HeadMap));
     }
 
-    private static (ReplicatedMachine, MemoryTables, ReplicaTables) FillStore() =>
-        Fill("kv", static (store, key) => Submit(store, "put", Value.Of($"key-{key}"), Large));
+    [Fact]
+    public void Lease_OverManySnapshots_HoldsTwoViews_AndIsNamedUntilItsLastShareEnds()
+    {
+        var views = DiskReplica.IgnoreLeaks();
+        var (machine, disk, tables) = FillStore(views);
+        var digest = machine.Digest();
+        var head = machine.CaptureHead();
+        var copy = machine.Capture();
+        var lease = views.Lease("a backup");
+        tables.Save(head, tables.Mark);
+        for (var key = 0; key < 10; key++)
+        {
+            Submit(machine, "delete", Value.Of($"key-{key}"));
+            tables.Save(machine.CaptureHead(), tables.Mark);
+        }
 
-    private static (ReplicatedMachine, MemoryTables, ReplicaTables) Fill(string type, Action<ReplicatedMachine, int> add)
+        var generation = tables.FindGenerationAfter(machine.AppliedUpTo)!.Value;
+        var isReleased = false;
+        views.NotifyWhenReleased(generation, () => isReleased = true);
+        using (lease.Share())
+        {
+            lease.Dispose();
+            Assert.Equal(digest, copy.Digest());
+            Assert.Equal(["a backup"], views.ListHoldersBefore(generation));
+            Assert.Equal((3, false), (disk.OpenViews, isReleased));
+        }
+
+        Assert.Equal((1, true), (disk.OpenViews, isReleased));
+    }
+
+    [Fact]
+    public void Copy_WhoseViewIsRetiredBeforeItsLease_IsKeptByItsScope()
+    {
+        var views = DiskReplica.IgnoreLeaks();
+        var (machine, disk, tables) = FillStore(views);
+        var scope = views.Enter("a call");
+        var copy = machine.Capture();
+        tables.Save(machine.CaptureHead(), tables.Mark);
+        tables.Save(machine.CaptureHead(), tables.Mark);
+
+        var lease = views.Lease("a backup");
+        scope.Dispose();
+
+        Assert.Equal(machine.Digest(), copy.Digest());
+        lease.Dispose();
+        Assert.Equal(1, disk.OpenViews);
+    }
+
+    [Fact]
+    public void Load_WhileASnapshotIsWritten_KeepsItsView_UntilAnotherSnapshot()
+    {
+        var (machine, disk, tables) = FillStore();
+        var mark = tables.Mark;
+        var head = machine.CaptureHead();
+        var loaded = Create(ShippedMachines.Catalog.Find("kv")!);
+        tables.Load(loaded);
+
+        tables.Save(head, mark);
+
+        Assert.Equal(machine.Digest(), loaded.Digest());
+        Assert.True(tables.AwaitsSnapshot);
+        tables.Save(loaded.CaptureHead(), tables.Mark);
+        Assert.Equal((1, false), (disk.OpenViews, tables.AwaitsSnapshot));
+    }
+
+    [Fact]
+    public void ForgottenLease_IsReported_AndKeepsItsView()
+    {
+        var leaks = new ConcurrentQueue<string>();
+        var views = new ViewLeases(leaks.Enqueue);
+        var (machine, disk, tables) = FillStore(views);
+        Forget(views);
+        tables.Save(machine.CaptureHead(), tables.Mark);
+
+        GC.Collect();
+        GC.WaitForPendingFinalizers();
+
+        Assert.Equal(["a scan"], leaks);
+        Assert.Equal(2, disk.OpenViews);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        static void Forget(ViewLeases views) => views.Lease("a scan");
+    }
+
+    private static (ReplicatedMachine, MemoryTables, ReplicaTables) FillStore(ViewLeases? views = null) =>
+        Fill("kv", static (store, key) => Submit(store, "put", Value.Of($"key-{key}"), Large), views);
+
+    private static (ReplicatedMachine, MemoryTables, ReplicaTables) Fill(
+        string type, Action<ReplicatedMachine, int> add, ViewLeases? views = null)
     {
         var machine = Create(ShippedMachines.Catalog.Find(type)!);
         for (var row = 0; row < 100; row++)
@@ -113,7 +200,7 @@ public sealed class TablesWalkTests
         }
 
         var disk = new MemoryTables();
-        var tables = new ReplicaTables(disk, new RowCache(bytesMax: 0));
+        var tables = new ReplicaTables(disk, new RowCache(bytesMax: 0), views ?? DiskReplica.IgnoreLeaks());
         tables.Save(machine.CaptureHead(), tables.Mark);
         return (machine, disk, tables);
     }

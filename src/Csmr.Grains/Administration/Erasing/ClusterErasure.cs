@@ -22,11 +22,8 @@ internal sealed class ClusterErasure(
     private static readonly TimeSpan CatchUpLimit = TimeSpan.FromSeconds(15);
     private static readonly ResultRetention Retention = new(30_000, 30_000);
 
-    // A snapshot that a peer has read stays for a minute.
+    // The longest time without progress. A snapshot that a peer has read stays for a minute.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(75);
-
-    // A snapshot may take minutes. But a busy server always takes some, whether they free the old files or not.
-    private static readonly TimeSpan TimeMax = TimeSpan.FromMinutes(30);
 
     public JobStatus Begin(TimeSpan grace) => level.Current.Level >= Levels.ErasesData
         ? jobs.Start(new JobStatus { Kind = "erase" }, job => EraseAsync(job, grace))
@@ -110,14 +107,17 @@ internal sealed class ClusterErasure(
     /// <summary>Returns null, or what the server still has when it makes no more progress.</summary>
     private async Task<string?> AwaitServerAsync(string silo, KeeperQuestion question, ErasureState state)
     {
-        var end = Deadline.After(TimeMax, clock);
-        for (var deadline = Deadline.After(Patience, clock); state.Left is not null && !deadline.IsOver && !end.IsOver;)
+        for (var deadline = Deadline.After(Patience, clock); state.Left is not null && !deadline.IsOver;)
         {
             await Task.Delay(Pause, clock, groups.Stopping);
             if (await silos.TryAskAsync(silo, question with { Offset = state.Segment }) is (_, { } answer))
             {
                 var next = answer.Read<ErasureState>()[0];
-                deadline = next.IsBusy || next.Left != state.Left ? Deadline.After(Patience, clock) : deadline;
+                if (next.IsBusy || next.Left != state.Left)
+                {
+                    deadline = Deadline.After(Patience, clock);
+                }
+
                 state = next;
             }
         }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Csmr.Composition.Plans;
 using Csmr.Grains.Calls;
 using Csmr.Grains.Replicas;
 
@@ -7,7 +8,7 @@ namespace Csmr.Grains.Administration.Erasing;
 /// <summary>How far a server is. It is sent between silos as JSON, so its members keep their names.</summary>
 /// <param name="Segment">The first segment of its journal that may stay.</param>
 /// <param name="Left">What it still has; null for nothing.</param>
-/// <param name="IsBusy">Whether it writes a snapshot, or compacts tables.</param>
+/// <param name="IsBusy">Whether work goes on that brings the erasure forward.</param>
 internal sealed record ErasureState(long Segment, string? Left, bool IsBusy);
 
 /// <summary>
@@ -36,21 +37,31 @@ internal static class LocalErasure
         }
 
         local.Cuts.ExpireForErasure();
-        var withSnapshots = new List<string>();
+        var withSnapshots = new List<GroupPlan>();
         foreach (var group in local.Groups.Where(group => slots.ContainsKey(group.Id.Name)))
         {
             var slot = new Slot(long.Parse(slots[group.Id.Name], CultureInfo.InvariantCulture));
             local.Snapshots.NoteErased(group.Id, slot);
-            withSnapshots.AddRange(local.GetStore(group).EraseBefore(slot) ? [group.Id.Name] : []);
+            if (local.GetStore(group).EraseBefore(slot))
+            {
+                withSnapshots.Add(group);
+            }
         }
 
         segment = segment > 0 ? segment : await files.RetireAsync();
         var left = files.FindHolders(segment) switch
         {
-            null => withSnapshots.Count == 0 ? null : $"old snapshots of {string.Join(", ", withSnapshots)}",
+            null => withSnapshots.Count == 0 ? null : $"old snapshots of {string.Join(", ", withSnapshots.Select(Describe))}",
             [] => "old segments that it cannot delete",
             var holders => $"an old log of {string.Join(", ", holders.Order(StringComparer.Ordinal))}",
         };
-        return new ErasureState(segment, left, local.Snapshots.IsBusy || local.Groups.Any(group => local.GetStore(group).IsBusy));
+        return new ErasureState(segment, left, local.Snapshots.IsBusyForErasure || withSnapshots.Exists(HasProgressed));
+
+        string Describe(GroupPlan group) =>
+            local.GetStore(group).ListHolders() is [_, ..] holders ? $"{group.Id} (held by {string.Join(" and ", holders)})" : group.Id.Name;
+
+        // A cut that is still there has a living reader, which may be busy with other groups.
+        bool HasProgressed(GroupPlan group) =>
+            local.GetStore(group).HasProgressed() || (local.Cuts.HasAny(group.Id) && local.GetStore(group).ListHolders().Length > 0);
     }
 }

@@ -2,6 +2,7 @@ using Csmr.Administration.Status;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas;
+using Csmr.Grains.Replicas.Tables;
 using Csmr.Grains.Silos;
 using Csmr.Grains.Upkeep;
 using Csmr.Replication.Keys;
@@ -124,8 +125,11 @@ internal sealed class UpkeepGrain(Plan plan, IOptions<UpkeepOptions> options) : 
 
     public async Task<KeyReport?> SurveyAsync(string group)
     {
-        var survey = (await GrainFactory.GetGrain<IReplicaGrain>(ReplicaKey.Of(Local.Silo, new GroupId(group))).SurveyKeysAsync()).Survey;
-        return await Local.Scans.HalveBytesAsync(new GroupId(group), survey) is var (bytes, half)
+        var id = new GroupId(group);
+        var views = Local.GetStore(Local.Groups.First(one => one.Id == id)).Views;
+        using var scope = views.Enter(KeyScans.Holder);
+        var survey = (await GrainFactory.GetGrain<IReplicaGrain>(ReplicaKey.Of(Local.Silo, id)).SurveyKeysAsync()).Survey;
+        return await Local.Scans.HalveBytesAsync(id, survey, views) is var (bytes, half)
             ? new KeyReport(bytes, survey.HasReceivedKeys, Pack(half), Pack(survey.HalveCalls()))
             : null;
     }

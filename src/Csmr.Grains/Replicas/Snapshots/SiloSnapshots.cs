@@ -7,9 +7,14 @@ namespace Csmr.Grains.Replicas.Snapshots;
 /// <summary>Makes the replicas of a silo take their snapshots one after the other, and limits how often. Thread-safe.</summary>
 internal sealed class SiloSnapshots
 {
+    // One may have begun too early, and one may end an index that was being built.
+    private const int SnapshotsPerErasureMax = 3;
+
     private readonly Dictionary<GroupId, long> _bytes = [];
     private readonly ConcurrentDictionary<GroupId, long> _growth = new();
     private readonly ConcurrentDictionary<GroupId, Slot> _erased = new();
+    private readonly ConcurrentDictionary<GroupId, int> _begunSinceErasure = new();
+    private volatile bool _isForErasure;
     private long _allBytes;
     private int _isBusy;
 
@@ -21,9 +26,24 @@ internal sealed class SiloSnapshots
 
     public bool IsBusy => Volatile.Read(ref _isBusy) == 1;
 
+    /// <summary>
+    /// Whether a replica takes one of its first snapshots since the last erasure began. A busy server always takes further ones, and they
+    /// free nothing more.
+    /// </summary>
+    public bool IsBusyForErasure => IsBusy && _isForErasure;
+
     /// <summary>Begins a snapshot, unless another replica takes one. After a success, the caller must call <see cref="End"/>.</summary>
     /// <returns>Whether the replica may take it.</returns>
-    public bool TryBegin() => Interlocked.Exchange(ref _isBusy, 1) == 0;
+    public bool TryBegin(GroupId group)
+    {
+        if (Interlocked.Exchange(ref _isBusy, 1) == 1)
+        {
+            return false;
+        }
+
+        _isForErasure = _begunSinceErasure.AddOrUpdate(group, 1, static (_, begun) => begun + 1) <= SnapshotsPerErasureMax;
+        return true;
+    }
 
     /// <summary>Ends a snapshot, also after a failure.</summary>
     public void End() => Volatile.Write(ref _isBusy, 0);
@@ -49,7 +69,15 @@ internal sealed class SiloSnapshots
     }
 
     /// <summary>The log of a group may have erased data up to this slot.</summary>
-    public void NoteErased(GroupId group, Slot slot) => _erased[group] = slot;
+    public void NoteErased(GroupId group, Slot slot)
+    {
+        if (slot > FindErased(group))
+        {
+            _erased[group] = slot;
+            _begunSinceErasure[group] = 0;
+            _isForErasure = true;
+        }
+    }
 
     public Slot FindErased(GroupId group) => _erased.GetValueOrDefault(group);
 

@@ -185,7 +185,7 @@ internal sealed class SnapshotScheduler(
         {
             step(static node => node.FetchSnapshot());
         }
-        else if (!isHanging && newest <= node.Status.ChosenUpTo && local.Snapshots.TryBegin())
+        else if (!isHanging && newest <= node.Status.ChosenUpTo && local.Snapshots.TryBegin(group.Id))
         {
             // A snapshot that is ahead of the log was received, and is about to be installed. The log must not begin behind it before that (S1).
             Taking = TakeAsync(isDue || _tables.IsDue ? Slot.None : _requested, newest);

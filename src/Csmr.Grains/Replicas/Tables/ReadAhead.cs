@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
 using Csmr.Replication.Tables;
 
 namespace Csmr.Grains.Replicas.Tables;
@@ -41,11 +40,7 @@ internal static class ReadAhead
     {
         while (true)
         {
-            ReadOne(jobs);
+            jobs.Take().Read();
         }
     }
-
-    // A method of its own, so that a waiting thread holds no view of the tables.
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private static void ReadOne(BlockingCollection<ColdRows> jobs) => jobs.Take().Read();
 }

@@ -11,13 +11,15 @@ namespace Csmr.Grains.Replicas.Tables;
 /// </summary>
 /// <param name="folder">Null if the state must stay in memory.</param>
 internal sealed class ReplicaStore(
-    GroupId group, ISnapshotStore files, ITableFolder? folder, TablePlacement placement, TableCleaner cleaner)
+    GroupId group, ISnapshotStore files, ITableFolder? folder, TablePlacement placement, ViewLeases views, TableCleaner cleaner)
 {
     private readonly Lock _lock = new();
     private volatile ReplicaTables? _tables;
     private volatile bool _hasLooked;
 
     public ISnapshotStore Files => files;
+
+    public ViewLeases Views => views;
 
     public bool CanHaveTables => folder is not null;
 
@@ -35,8 +37,11 @@ internal sealed class ReplicaStore(
         : Copying.IsCompleted ? files.Find(group)?.FileBytes ?? 0
         : _tables?.Catalog?.StateBytes ?? 0;
 
-    /// <summary>Whether work goes on that an erasure must wait for.</summary>
-    public bool IsBusy => cleaner.IsBusy || !Copying.IsCompleted || _tables is { HasDrafts: true };
+    /// <inheritdoc cref="TableCleaner.ListHolders"/>
+    public string[] ListHolders() => cleaner.ListHolders();
+
+    /// <summary>Whether work that an erasure must wait for has gone on since the last call.</summary>
+    public bool HasProgressed() => cleaner.HasProgressed() || !Copying.IsCompleted || _tables is { IsFillingDraft: true };
 
     /// <summary>Finds the snapshot that a start would load. For the tables, its size is that of the file that they would make.</summary>
     public StoredSnapshot? FindNewest()
@@ -82,7 +87,7 @@ internal sealed class ReplicaStore(
     {
         lock (_lock)
         {
-            return _tables ??= new ReplicaTables(folder!.Open(), placement.Cache);
+            return _tables ??= new ReplicaTables(folder!.Open(), placement.Cache, views);
         }
     }
 
@@ -172,6 +177,7 @@ internal sealed class ReplicaStore(
             _tables = null;
             TableBytes = 0;
             folder?.Delete();
+            views.ReleaseAll();
         }
     }
 

@@ -7,8 +7,8 @@ namespace Csmr.Grains.Replicas.Tables;
 /// Removes deleted and replaced rows from the files of one replica's tables. RocksDB does that by itself, but only when further writes
 /// come. Thread-safe.
 /// </summary>
-/// <param name="report">Is told why a compaction has failed.</param>
-internal sealed class TableCleaner(TimeProvider clock, Action<Exception> report)
+/// <param name="report">Is told why a compaction has failed, or cannot begin.</param>
+internal sealed class TableCleaner(ViewLeases views, TimeProvider clock, Action<Exception> report)
 {
     // Files take less than the rows, because they are compressed.
     private const int FilesPerRowsMax = 2;
@@ -18,8 +18,7 @@ internal sealed class TableCleaner(TimeProvider clock, Action<Exception> report)
     private const int PausesPerCompaction = 10;
 
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan FirstPoll = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan PollMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HolderPatience = TimeSpan.FromMinutes(10);
 
     private readonly Lock _lock = new();
     private Task _working = Task.CompletedTask;
@@ -28,8 +27,38 @@ internal sealed class TableCleaner(TimeProvider clock, Action<Exception> report)
     private Deadline _nextTry;
     private Deadline _nextForRoom;
     private Deadline _nextForScans;
+    private bool _hasFailed;
 
-    public bool IsBusy => !_working.IsCompleted;
+    // The generation whose older views it waits for.
+    private long? _awaited;
+    private long _seenReads;
+
+    private bool IsBusy => !_working.IsCompleted;
+
+    /// <summary>Names the holders of the old views that a compaction waits for.</summary>
+    public string[] ListHolders()
+    {
+        lock (_lock)
+        {
+            return _awaited is { } generation ? views.ListHoldersBefore(generation) : [];
+        }
+    }
+
+    /// <summary>Whether it compacts, or those holders have read since the last call. The retry of a failure is no progress.</summary>
+    public bool HasProgressed()
+    {
+        lock (_lock)
+        {
+            if (_awaited is not { } generation)
+            {
+                return IsBusy && !_hasFailed;
+            }
+
+            var seen = _seenReads;
+            _seenReads = views.CountReadsBefore(generation);
+            return _seenReads != seen;
+        }
+    }
 
     /// <summary>ER2: begins the work, if it can. Returns whether the files may still have rows from before the slot.</summary>
     public bool EraseBefore(ReplicaTables tables, Slot slot)
@@ -66,60 +95,82 @@ internal sealed class TableCleaner(TimeProvider clock, Action<Exception> report)
         {
             if (tables.Files.HasSlowRange && _nextForScans.IsOver)
             {
-                var begun = clock.GetTimestamp();
-                Begin(tables, Slot.None, () => CompactRange(tables, waited: clock.GetElapsedTime(begun)));
+                Begin(tables, Slot.None, () => CompactRange(tables));
             }
         }
     }
 
     private void Begin(ReplicaTables tables, Slot slot, Action compact)
     {
-        if (!IsBusy && _nextTry.IsOver && tables.FindViewAfter(slot) is { } view)
+        if (!IsBusy && _nextTry.IsOver && tables.FindGenerationAfter(slot) is { } generation)
         {
-            _working = Task.Run(() => CompactAsync(tables, view, compact));
+            _awaited = generation;
+            _working = Task.Run(() => CompactAsync(generation, compact));
         }
     }
 
-    private async Task CompactAsync(ReplicaTables tables, long view, Action compact)
+    private async Task CompactAsync(long generation, Action compact)
     {
+        await AwaitReleaseAsync(generation);
         try
         {
-            // A backup or a verification may still read an older view. Only a collection tells that nobody does (TB9).
-            for (var poll = FirstPoll; tables.Files.HasViewsBefore(view); poll = poll * 2 < PollMax ? poll * 2 : PollMax)
-            {
-                GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
-                await Task.Delay(poll, clock);
-            }
-
             await LongWork.RunAsync(compact);
+            NoteEnd(hasFailed: false);
         }
         catch (Exception cause)
         {
-            lock (_lock)
-            {
-                _nextTry = Deadline.After(PauseAfterFailure, clock);
-            }
-
+            NoteEnd(hasFailed: true);
             report(cause);
+        }
+    }
+
+    // A compaction keeps the rows of each view, such as that of a backup (TB9).
+    private async Task AwaitReleaseAsync(long generation)
+    {
+        var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        views.NotifyWhenReleased(generation, released.SetResult);
+        await released.Task.WaitAsync(HolderPatience, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (views.ListHoldersBefore(generation) is [_, ..] holders)
+        {
+            var names = string.Join(" and ", holders);
+            report(new TimeoutException($"it has waited {HolderPatience.TotalMinutes} minutes for {names} to release old rows"));
+        }
+
+        await released.Task;
+        lock (_lock)
+        {
+            _awaited = null;
+        }
+    }
+
+    private void NoteEnd(bool hasFailed)
+    {
+        lock (_lock)
+        {
+            _hasFailed = hasFailed;
+            _nextTry = hasFailed ? Deadline.After(PauseAfterFailure, clock) : default;
         }
     }
 
     private void CompactAll(ReplicaTables tables, Slot slot)
     {
         var catalog = tables.Catalog;
-        var next = RunTimed(tables.Files.Compact, spent: TimeSpan.Zero);
+        var next = RunTimed(tables.Files.Compact);
         lock (_lock)
         {
-            _erased = slot == Slot.None ? _erased : (tables, slot);
+            if (slot != Slot.None)
+            {
+                _erased = (tables, slot);
+            }
+
             _compacted = catalog;
             _nextForRoom = next;
         }
     }
 
-    // The wait for a collection counts too, because this may come often. A longer one was for a backup, and has cost little.
-    private void CompactRange(ReplicaTables tables, TimeSpan waited)
+    private void CompactRange(ReplicaTables tables)
     {
-        var next = RunTimed(tables.Files.CompactSlowRange, spent: waited < PollMax ? waited : PollMax);
+        var next = RunTimed(tables.Files.CompactSlowRange);
         lock (_lock)
         {
             _nextForScans = next;
@@ -127,10 +178,10 @@ internal sealed class TableCleaner(TimeProvider clock, Action<Exception> report)
     }
 
     /// <summary>Returns the earliest time for the next compaction of this kind.</summary>
-    private Deadline RunTimed(Action compact, TimeSpan spent)
+    private Deadline RunTimed(Action compact)
     {
         var begun = clock.GetTimestamp();
         compact();
-        return Deadline.After(PausesPerCompaction * (spent + clock.GetElapsedTime(begun)), clock);
+        return Deadline.After(PausesPerCompaction * clock.GetElapsedTime(begun), clock);
     }
 }

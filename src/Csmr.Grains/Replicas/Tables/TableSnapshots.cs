@@ -122,6 +122,8 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
 
     private async Task CopyAsync(MachineView view)
     {
+        // The snapshot of this view has just ended, and no other one has begun. So the view needs no scope.
+        using var lease = _store.Views.Lease("a copy for a peer");
         try
         {
             await _store.Files.SaveForPeerAsync(group.Id, view.Slot, view.Write);
