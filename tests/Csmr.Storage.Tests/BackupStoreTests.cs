@@ -133,7 +133,8 @@ public sealed class BackupStoreTests
         CheckpointGroup[] groups = [new("g", "g", "kv", IsItemized: true, new Slot(1))];
         var head = new CheckpointHead { Id = id, Composition = "c", ManifestVersion = 1, CreatedAtMs = 1, Groups = groups };
         var content = Enumerable.Range(0, parts).Select(part => new CheckpointPart(0, Enumerable.Repeat((byte)part, partBytes).ToArray()));
-        await store.WriteAsync(new CheckpointContent(head, content.ToAsyncEnumerable()), Cancellation).ConfigureAwait(false);
+        await store.WriteAsync(new CheckpointContent(head, content.ToAsyncEnumerable()), new BackupRules(), Cancellation)
+            .ConfigureAwait(false);
         await store.PruneAsync(identity, keep, Start.AddYears(1), Cancellation).ConfigureAwait(false);
         return id;
     }

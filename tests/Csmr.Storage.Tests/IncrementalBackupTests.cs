@@ -98,6 +98,46 @@ public sealed class IncrementalBackupTests
         Assert.Null((await _store.ListAsync(Cancellation))[0].Base);
     }
 
+    [Theory]
+    [InlineData(20)]
+    [InlineData(600)]
+    public async Task DamagedBase_AndItsBackups_CountForNoServer_AndAnotherWholeOneIsLeft(int flipped)
+    {
+        var ids = new List<string>();
+        for (var hour = 0; hour < 5; hour++)
+        {
+            ids.Add(await BackUpAsync(hour));
+        }
+
+        Assert.Equal([ids[1], ids[1], ids[1], null, null], (await _store.ListAsync(Cancellation)).Select(static backup => backup.Base));
+        _files[ids[1] + BackupStore.Extension][flipped] ^= 1;
+
+        await Assert.ThrowsAsync<CheckpointException>(() => BackUpAsync(hour: 5));
+
+        Assert.Equal(ids[0], Assert.Single(await _store.ListAsync(Cancellation)).Id);
+        AssertSame(Small(1), await ReadAsync(_store, ids[0]));
+        Assert.Equal($"needs backup {ids[1]}, which is damaged", (await _store.ListBrokenAsync(Cancellation))[0].Flaw);
+        var next = await BackUpAsync(hour: 5);
+        Assert.Equal([(next, null), (ids[0], null)], (await _store.ListAsync(Cancellation)).Select(static one => (one.Id, one.Base)));
+        Assert.Equal(4, _files.Count);
+
+        // Each backup is made after a restart.
+        Task<string> BackUpAsync(int hour) => MakeAsync(
+            new BackupStore(new SteppedFolder(_files, new Random(1)) { Waits = false }), "n1", hour, Small(1), keep: 3,
+            BackupRules.CountWholeMin(keep: 3));
+    }
+
+    [Fact]
+    public async Task Backup_ThatIsWrittenWrongly_DoesNotBlameItsBase()
+    {
+        var basis = await MakeAsync(_store, "n1", hour: 0, Small(1));
+        var faulty = new BackupStore(new SteppedFolder(_files, new Random(1)) { Waits = false, WritesWrongly = true });
+
+        await Assert.ThrowsAsync<CheckpointException>(() => MakeAsync(faulty, "n1", hour: 1, Small(1)));
+
+        Assert.Equal(basis, Assert.Single(await _store.ListAsync(Cancellation)).Id);
+    }
+
     [Fact]
     public async Task NewestBackups_WhoseBaseIsGone_AreListedAsBroken()
     {
@@ -108,7 +148,8 @@ public sealed class IncrementalBackupTests
 
         _files.Remove(basis + BackupStore.Extension);
 
-        Assert.Equal([newest, basis], await _store.ListBrokenAsync(Cancellation));
+        BrokenBackup[] broken = [new(newest, $"needs backup {basis}, which lacks its file"), new(basis, "lacks its file")];
+        Assert.Equal(broken, await _store.ListBrokenAsync(Cancellation));
         Assert.Equal(older, Assert.Single(await _store.ListAsync(Cancellation)).Id);
     }
 
@@ -154,7 +195,8 @@ public sealed class IncrementalBackupTests
 
     private static string Describe(CheckpointPart part) => $"{part.Group} {Convert.ToBase64String(part.Bytes.Span)}";
 
-    private static async Task<string> MakeAsync(BackupStore store, string server, int hour, CheckpointPart[] parts, int keep = 0)
+    private static async Task<string> MakeAsync(
+        BackupStore store, string server, int hour, CheckpointPart[] parts, int keep = 0, int wholeMin = 1)
     {
         var id = await store.BeginAsync(Cluster, server, Start.AddHours(hour), Cancellation).ConfigureAwait(false);
         CheckpointGroup[] groups =
@@ -164,7 +206,8 @@ public sealed class IncrementalBackupTests
             new("own", "own", "counter", IsItemized: false, new Slot(1)),
         ];
         var head = new CheckpointHead { Id = id, Composition = "c", ManifestVersion = 1, CreatedAtMs = 1, Groups = groups };
-        await store.WriteAsync(new CheckpointContent(head, parts.ToAsyncEnumerable()), baseBytesMin: 1, Cancellation).ConfigureAwait(false);
+        var rules = new BackupRules { BaseBytesMin = 1, WholeMin = wholeMin };
+        await store.WriteAsync(new CheckpointContent(head, parts.ToAsyncEnumerable()), rules, Cancellation).ConfigureAwait(false);
         await store.PruneAsync(Cluster, keep, Start.AddYears(1), Cancellation).ConfigureAwait(false);
         return id;
     }

@@ -63,7 +63,7 @@ internal static class BackupCommands
         try
         {
             var content = await new BackupStore(new DirectoryFolder(file.DirectoryName!)).OpenAsync(id, cancellation);
-            await new BackupStore(new DirectoryFolder(into.FullName)).WriteAsync(content, cancellation);
+            await new BackupStore(new DirectoryFolder(into.FullName)).WriteAsync(content, new BackupRules(), cancellation);
         }
         catch (Exception cause) when (cause is IOException or CheckpointException)
         {

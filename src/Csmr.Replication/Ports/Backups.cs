@@ -12,6 +12,25 @@ public sealed record StoredBackup(string Id, string Identity, DateTimeOffset Due
     public string? Base { get; init; }
 }
 
+/// <summary>A backup that was verified, and cannot be restored any more.</summary>
+/// <param name="Id">Its name.</param>
+/// <param name="Flaw">What is wrong, such as "is damaged".</param>
+public sealed record BrokenBackup(string Id, string Flaw);
+
+/// <summary>How a backup is written. By default, it is whole.</summary>
+public sealed record BackupRules
+{
+    /// <summary>If the last whole backup is recent and has this size, only the changes since are written.</summary>
+    public long BaseBytesMin { get; init; } = long.MaxValue;
+
+    /// <summary>The backup is whole while the folder has fewer whole ones than this.</summary>
+    public int WholeMin { get; init; } = 1;
+
+    /// <summary>R9: one damaged file must not end all backups, unless the operator keeps only one.</summary>
+    /// <param name="keep">The number of backups that stay; 0 for all.</param>
+    public static int CountWholeMin(int keep) => keep == 1 ? 1 : 2;
+}
+
 /// <summary>A checkpoint on its way. If the parts end without an exception, all of them were valid.</summary>
 /// <param name="Head">Its head.</param>
 /// <param name="Parts">Its parts, each group's in their order. They can be enumerated once.</param>
@@ -29,8 +48,8 @@ public interface IBackupStore
     /// <summary>Lists the backups of all clusters, the newest first.</summary>
     Task<IReadOnlyList<StoredBackup>> ListAsync(CancellationToken cancellationToken);
 
-    /// <summary>Lists the backups that are newer than all listed ones and were verified, but whose file or base is gone.</summary>
-    Task<IReadOnlyList<string>> ListBrokenAsync(CancellationToken cancellationToken);
+    /// <summary>Lists the backups that are newer than all listed ones and were verified, but cannot be restored.</summary>
+    Task<IReadOnlyList<BrokenBackup>> ListBrokenAsync(CancellationToken cancellationToken);
 
     /// <summary>Writes a small file and deletes it, to see whether a server could make a backup.</summary>
     Task TryWritingAsync(string server, CancellationToken cancellationToken);
@@ -38,11 +57,8 @@ public interface IBackupStore
     /// <summary>Deletes the files that a server has left unfinished, and returns the name for its next backup.</summary>
     Task<string> BeginAsync(string identity, string server, DateTimeOffset dueAt, CancellationToken cancellationToken);
 
-    /// <summary>Writes a backup and reads it back. Only then it is listed (R5).</summary>
-    Task WriteAsync(CheckpointContent content, CancellationToken cancellationToken);
-
-    /// <summary>The same, but it writes only the changes since the last whole backup, if that is recent and has a given size.</summary>
-    Task WriteAsync(CheckpointContent content, long baseBytesMin, CancellationToken cancellationToken);
+    /// <summary>Writes a backup and reads it back. Only then it is listed (R5). If its base is damaged, that is noted (R9).</summary>
+    Task WriteAsync(CheckpointContent content, BackupRules rules, CancellationToken cancellationToken);
 
     /// <summary>Deletes the old, repeated and unfinished backups of a cluster, but never its newest good one (R6).</summary>
     /// <param name="identity">The cluster.</param>

@@ -17,6 +17,9 @@ internal sealed record BackupName(DateTimeOffset DueAt, string Identity, int Try
     /// <summary>The end of the name of the file which says that the data were read back.</summary>
     public const string Mark = ".verified";
 
+    /// <summary>The end of the name of the file which says that the data were found damaged later.</summary>
+    public const string Damage = ".damaged";
+
     /// <summary>The end of the name of an incremental backup's file. The name of its base stands in front of it.</summary>
     public const string Changes = ".changes";
 
@@ -45,7 +48,8 @@ internal sealed record BackupName(DateTimeOffset DueAt, string Identity, int Try
         && (identity + server).All(char.IsAsciiHexDigitLower)
         && DateTimeOffset.TryParseExact($"{day}-{time}", TimeFormat, Culture, DateTimeStyles.AssumeUniversal, out var due)
         && int.TryParse(number, NumberStyles.None, Culture, out var tries)
-        && new BackupName(due, identity, tries, server) is var name && (file == name.Id + Content || file == name.Id + Mark)
+        && new BackupName(due, identity, tries, server) is var name
+        && (file == name.Id + Content || file == name.Id + Mark || file == name.Id + Damage)
             ? name
             : null;
 }

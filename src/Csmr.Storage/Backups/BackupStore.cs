@@ -8,7 +8,8 @@ using Csmr.Storage.Checkpoints;
 namespace Csmr.Storage.Backups;
 
 /// <summary>
-/// See <see cref="IBackupStore"/>. A backup is two files: the checkpoint, and a mark that is written after it was read back.
+/// See <see cref="IBackupStore"/>. A backup is two files: the checkpoint, and a mark that is written after it was read back. A third
+/// one notes damage that was found later.
 /// </summary>
 /// <remarks>
 /// Servers need no lock (R6). All sort the backups in the same way, and each deletes a backup only if it has seen a good one in front of
@@ -27,8 +28,6 @@ public sealed class BackupStore(IBackupFolder folder) : IBackupStore
     // The base keeps data that were deleted since, and the changes grow.
     private static readonly TimeSpan BaseAgeMax = TimeSpan.FromDays(1);
 
-    private string? _damagedBase;
-
     /// <inheritdoc/>
     public string Place => folder.Place;
 
@@ -43,18 +42,17 @@ public sealed class BackupStore(IBackupFolder folder) : IBackupStore
     ];
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyList<string>> ListBrokenAsync(CancellationToken cancellationToken) =>
+    public async Task<IReadOnlyList<BrokenBackup>> ListBrokenAsync(CancellationToken cancellationToken) =>
     [
         .. (await FindAsync(cancellationToken).ConfigureAwait(false)).TakeWhile(static found => !found.IsGood)
-            .Where(static found => found.Mark is not null).Select(static found => found.Name.Id),
+            .Where(static found => found.Mark is not null).Select(static found => new BrokenBackup(found.Name.Id, found.Flaw!)),
     ];
 
     /// <inheritdoc/>
     public async Task TryWritingAsync(string server, CancellationToken cancellationToken)
     {
         var file = new FolderEntry($"{BackupName.HashServer(server)}.test", 1, default);
-        ReadOnlyMemory<byte>[] content = [new byte[file.Bytes]];
-        await folder.WriteAsync(file.Name, content.ToAsyncEnumerable(), cancellationToken).ConfigureAwait(false);
+        await WriteTextAsync(file.Name, "\n", cancellationToken).ConfigureAwait(false);
         await folder.DeleteAsync(file, cancellationToken).ConfigureAwait(false);
     }
 
@@ -71,7 +69,9 @@ public sealed class BackupStore(IBackupFolder folder) : IBackupStore
             }
 
             next = found.Name.DueAt == next.DueAt ? next with { Try = Math.Max(next.Try, found.Name.Try + 1) } : next;
-            if (!found.IsGood && found.Name.Server == next.Server)
+
+            // A damaged backup may be the only one. So it stays until a newer one is good.
+            if (found.Mark is null && found.Name.Server == next.Server)
             {
                 await DeleteAsync(found, cancellationToken).ConfigureAwait(false);
             }
@@ -81,28 +81,15 @@ public sealed class BackupStore(IBackupFolder folder) : IBackupStore
     }
 
     /// <inheritdoc/>
-    public Task WriteAsync(CheckpointContent content, CancellationToken cancellationToken) =>
-        WriteAsync(content.Head.Id + BackupName.Content, content, cancellationToken);
-
-    /// <inheritdoc/>
-    public async Task WriteAsync(CheckpointContent content, long baseBytesMin, CancellationToken cancellationToken)
+    public async Task WriteAsync(CheckpointContent content, BackupRules rules, CancellationToken cancellationToken)
     {
         var id = content.Head.Id;
-        var basis = ChooseBase(await FindAsync(cancellationToken).ConfigureAwait(false), id, baseBytesMin);
-        try
-        {
-            var earlier = basis is null ? null : await OpenAsync(basis, cancellationToken).ConfigureAwait(false);
-            await (earlier is not null && BackupChanges.Fit(content.Head, earlier.Head)
-                ? WriteAsync(BackupName.NameChanges(id, basis!), BackupChanges.Compare(content, earlier), cancellationToken)
-                : WriteAsync(content, cancellationToken)).ConfigureAwait(false);
-        }
-        catch (CheckpointException cause) when (basis is not null)
-        {
-            _damagedBase = basis;
-            throw new CheckpointException(
-                $"the backup on the base {basis} has failed, so the next one is whole: csmr backups create. The cause: {cause.Message}",
-                cause);
-        }
+        var basis = ChooseBase(await FindAsync(cancellationToken).ConfigureAwait(false), id, rules);
+        var earlier = basis is null ? null : await OpenBaseAsync(basis, cancellationToken).ConfigureAwait(false);
+        var writing = earlier is not null && BackupChanges.Fit(content.Head, earlier.Head)
+            ? WriteAsync(BackupName.NameChanges(id, basis!), BackupChanges.Compare(content, earlier), cancellationToken)
+            : WriteAsync(id + BackupName.Content, content, cancellationToken);
+        await writing.ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -121,7 +108,7 @@ public sealed class BackupStore(IBackupFolder folder) : IBackupStore
         }
 
         var needed = all.Except(gone).Select(static found => found.Base).ToHashSet(StringComparer.Ordinal);
-        needed.Add(Array.Find(own, static found => found.IsGoodAndWhole)?.Name.Id);
+        needed.UnionWith(ListWhole(own).Take(BackupRules.CountWholeMin(keep)).Select(static found => found.Name.Id));
         foreach (var found in gone.Where(found => !needed.Contains(found.Name.Id)))
         {
             await DeleteAsync(found, cancellationToken).ConfigureAwait(false);
@@ -146,8 +133,33 @@ public sealed class BackupStore(IBackupFolder folder) : IBackupStore
     }
 
     // Backups for later times are from a wrong clock, or make this one needless.
-    private static FoundBackup? FindNewestWhole(FoundBackup[] all, BackupName next) =>
-        Array.Find(all, found => found.IsGoodAndWhole && found.Name.Identity == next.Identity && found.Name.DueAt <= next.DueAt);
+    private static FoundBackup[] ListEarlier(FoundBackup[] all, BackupName next) =>
+        Array.FindAll(all, found => found.Name.Identity == next.Identity && found.Name.DueAt <= next.DueAt);
+
+    private static IEnumerable<FoundBackup> ListWhole(FoundBackup[] own) =>
+        own.Where(static found => found.IsGoodAndWhole).DistinctBy(static found => found.Name.DueAt);
+
+    // R6: if the newest whole one is damaged, no older one will do. A server that has seen it as good may be deleting those.
+    private static FoundBackup? FindBase(FoundBackup[] earlier) =>
+        Array.Find(earlier, static found => found.WasWhole) is { IsGood: true } newest ? newest : null;
+
+    private static string? ChooseBase(FoundBackup[] all, string id, BackupRules rules)
+    {
+        if (BackupName.Read(id + BackupName.Content) is not { } name)
+        {
+            return null;
+        }
+
+        var earlier = ListEarlier(all, name);
+        if (FindBase(earlier) is not { Content.Bytes: var bytes } whole || ListWhole(earlier).Count() < rules.WholeMin)
+        {
+            return null;
+        }
+
+        var changedBytes = Array.Find(all, found => found.IsGood && found.Base == whole.Name.Id)?.Content!.Bytes ?? 0;
+        var age = name.DueAt - whole.Name.DueAt;
+        return bytes >= rules.BaseBytesMin && changedBytes < bytes / 2 && age > TimeSpan.Zero && age < BaseAgeMax ? whole.Name.Id : null;
+    }
 
     private static async IAsyncEnumerable<ReadOnlyMemory<byte>> EncodeAsync(
         CheckpointContent content, IncrementalHash hash, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -189,31 +201,62 @@ public sealed class BackupStore(IBackupFolder folder) : IBackupStore
         }
 
         // The form of sha256sum. If this write fails, the mark may be there all the same, and other servers may rely on the backup.
-        ReadOnlyMemory<byte>[] mark = [Encoding.UTF8.GetBytes($"{Convert.ToHexStringLower(written.GetCurrentHash())}  {name}\n")];
-        await folder.WriteAsync(id + BackupName.Mark, mark.ToAsyncEnumerable(), cancellationToken).ConfigureAwait(false);
+        var mark = $"{Convert.ToHexStringLower(written.GetCurrentHash())}  {name}\n";
+        await WriteTextAsync(id + BackupName.Mark, mark, cancellationToken).ConfigureAwait(false);
+    }
+
+    private Task WriteTextAsync(string name, string text, CancellationToken cancellationToken)
+    {
+        ReadOnlyMemory<byte>[] content = [Encoding.UTF8.GetBytes(text)];
+        return folder.WriteAsync(name, content.ToAsyncEnumerable(), cancellationToken);
+    }
+
+    private async Task<CheckpointContent> OpenBaseAsync(string id, CancellationToken cancellationToken)
+    {
+        var content = await NoteDamageAsync(id, OpenAsync(id, cancellationToken), cancellationToken).ConfigureAwait(false);
+        return content with { Parts = ReadPartsAsync() };
+
+        async IAsyncEnumerable<CheckpointPart> ReadPartsAsync()
+        {
+            var parts = content.Parts.GetAsyncEnumerator(cancellationToken);
+            await using var closing = parts.ConfigureAwait(false);
+            while (await NoteDamageAsync(id, parts.MoveNextAsync().AsTask(), cancellationToken).ConfigureAwait(false))
+            {
+                yield return parts.Current;
+            }
+        }
+    }
+
+    // R9: all servers learn it from the folder, also after a restart.
+    private async Task<T> NoteDamageAsync<T>(string id, Task<T> reading, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await reading.ConfigureAwait(false);
+        }
+        catch (CheckpointException cause)
+        {
+            await WriteTextAsync(id + BackupName.Damage, $"{cause.Message}\n", cancellationToken).ConfigureAwait(false);
+            throw new CheckpointException(
+                $"backup {id} is damaged. It counts no more, nor do the incremental ones on it, so the next one is whole: "
+                + $"csmr backups create. The cause: {cause.Message}",
+                cause);
+        }
     }
 
     // R6: a server that has not seen this file may be deleting the base, but only if it has seen a newer whole backup.
     private async Task RequireBaseAsync(string file, CancellationToken cancellationToken)
     {
-        if (BackupName.ReadBase(file) is { } basis
-            && FindNewestWhole(await FindAsync(cancellationToken).ConfigureAwait(false), BackupName.Read(file)!)?.Name.Id != basis)
+        if (BackupName.ReadBase(file) is not { } basis)
         {
-            throw new IOException($"another server has written a whole backup to {Place} meanwhile. The next try builds on that one");
-        }
-    }
-
-    private string? ChooseBase(FoundBackup[] all, string id, long bytesMin)
-    {
-        var name = BackupName.Read(id + BackupName.Content)!;
-        if (FindNewestWhole(all, name) is not { Content.Bytes: var bytes } whole || whole.Name.Id == _damagedBase)
-        {
-            return null;
+            return;
         }
 
-        var changedBytes = Array.Find(all, found => found.IsGood && found.Base == whole.Name.Id)?.Content!.Bytes ?? 0;
-        var age = name.DueAt - whole.Name.DueAt;
-        return bytes >= bytesMin && changedBytes < bytes / 2 && age > TimeSpan.Zero && age < BaseAgeMax ? whole.Name.Id : null;
+        var all = await FindAsync(cancellationToken).ConfigureAwait(false);
+        if (FindBase(ListEarlier(all, BackupName.Read(file)!))?.Name.Id != basis)
+        {
+            throw new IOException($"its base {basis} is no longer the newest good and whole backup in {Place}. The next try takes another");
+        }
     }
 
     private async Task ReadBackAsync(string name, byte[] sha256, CancellationToken cancellationToken)

@@ -61,12 +61,19 @@ public sealed class IncrementalBackupRunTests
             await PutAsync(cluster, $"k{key}", Filler);
         }
 
-        await cluster.CsmrAsync("backups", "create");
+        await CreateAsync(cluster);
+        await CreateAsync(cluster);
+        Assert.True(Directory.GetFiles(folder.Sub("club"), "*.checkpoint").Length >= 2, "R9: two backups are whole");
         await PutAsync(cluster, "k1", "changed");
-        await Task.Delay(TimeSpan.FromSeconds(1), Cancellation); // pause: backups of the same second replace each other
-        var id = (await cluster.CsmrAsync("backups", "create")).Split(' ', ':')[1];
+        var id = await CreateAsync(cluster);
         Assert.Matches($@"\n{id} .* changes since ", await cluster.CsmrAsync("backups", "list"));
         return Assert.Single(Directory.GetFiles(folder.Sub("club"), $"{id}.*.changes"));
+    }
+
+    private static async Task<string> CreateAsync(DataCluster cluster)
+    {
+        await Task.Delay(TimeSpan.FromSeconds(1), Cancellation); // pause: backups of the same second replace each other
+        return (await cluster.CsmrAsync("backups", "create")).Split(' ', ':')[1];
     }
 
     private static async Task PutAsync(DataCluster cluster, string key, string value) =>

@@ -12,6 +12,8 @@ internal sealed class SteppedFolder(SortedDictionary<string, byte[]> files, Rand
     /// <summary>The share of calls that fail, before or after their effect, and of writes that store a wrong byte.</summary>
     public double Faults { get; init; }
 
+    public bool WritesWrongly { get; init; }
+
     /// <summary>False lets all calls go on at once.</summary>
     public bool Waits { get; init; } = true;
 
@@ -35,7 +37,7 @@ internal sealed class SteppedFolder(SortedDictionary<string, byte[]> files, Rand
         {
             await TurnAsync().ConfigureAwait(false);
             await written.WriteAsync(piece, cancellationToken).ConfigureAwait(false);
-            written.GetBuffer()[random.Next((int)written.Length)] ^= (byte)(random.NextDouble() < Faults ? 1 : 0);
+            written.GetBuffer()[random.Next((int)written.Length)] ^= (byte)(random.NextDouble() < Faults || WritesWrongly ? 1 : 0);
             files[name] = written.ToArray();
         }
 

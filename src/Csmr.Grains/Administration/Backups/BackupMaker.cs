@@ -47,6 +47,12 @@ internal sealed partial class BackupMaker(
 
     private IBackupStore Target => options.Target ?? throw new JobRefusedException(JobRefusal.NotHere, "this server makes no backups");
 
+    private BackupRules Rules => new()
+    {
+        BaseBytesMin = identity.HasLevel(Levels.BacksUpChanges) ? options.BaseBytesMin : long.MaxValue,
+        WholeMin = BackupRules.CountWholeMin(options.KeptMax),
+    };
+
     public async Task<BackupList> ListAsync()
     {
         var askedAt = clock.GetUtcNow();
@@ -129,9 +135,8 @@ internal sealed partial class BackupMaker(
             await Target.PruneAsync(cluster, options.KeptMax, Horizon, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var id = await Target.BeginAsync(cluster, self.Name, dueAt ?? clock.GetUtcNow(), stopping);
             job.Name(id);
-            var baseBytesMin = identity.HasLevel(Levels.BacksUpChanges) ? options.BaseBytesMin : long.MaxValue;
             await checkpoints.Maker.MakeAsync(
-                job, id, checkpoints.FindGroups(services: null), content => Target.WriteAsync(content, baseBytesMin, stopping));
+                job, id, checkpoints.FindGroups(services: null), content => Target.WriteAsync(content, Rules, stopping));
             _failure = null;
             LogMade(id, Target.Place);
             await PruneAsync(job, cluster, stopping);

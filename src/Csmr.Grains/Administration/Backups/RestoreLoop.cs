@@ -135,12 +135,21 @@ internal sealed partial class RestoreLoop(
 
     private async Task<string[]> ListTriesAsync(IBackupStore source, CancellationToken cancellationToken)
     {
-        foreach (var broken in await source.ListBrokenAsync(cancellationToken))
+        var broken = await source.ListBrokenAsync(cancellationToken);
+        var good = await source.ListAsync(cancellationToken);
+        if (good.Count == 0 && broken.Count > 0)
         {
-            LogSkipped($"{source.Place} lacks the file or the base of backup {broken}");
+            throw new NotDoneException(
+                $"no backup in {source.Place} can be restored: the newest one, {broken[0].Id}, {broken[0].Flaw}. "
+                + "Bring a good copy of that file, or remove --restore-from to start without data");
         }
 
-        return ListTries(await source.ListAsync(cancellationToken));
+        foreach (var backup in broken)
+        {
+            LogSkipped($"backup {backup.Id} in {source.Place} {backup.Flaw}");
+        }
+
+        return ListTries(good);
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "The cluster is new. It takes no calls until it is restored from {Place}")]
