@@ -271,4 +271,7 @@ public static class Levels
 
     /// <summary>A backup can have only the changes since an earlier one. Older programs cannot restore it.</summary>
     public const int BacksUpChanges = 10;
+
+    /// <summary>A large backup in a bucket has several files. Older programs cannot restore it.</summary>
+    public const int DividesBackups = 11;
 }

@@ -1,6 +1,8 @@
+using Csmr.Harness;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Ports;
 using Csmr.Storage.Backups;
+using Csmr.Storage.Checkpoints;
 using Csmr.Storage.Tests.Disks;
 
 namespace Csmr.Storage.Tests;
@@ -138,6 +140,55 @@ public sealed class IncrementalBackupTests
         Assert.Equal(basis, Assert.Single(await _store.ListAsync(Cancellation)).Id);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(97)]
+    [InlineData(1000)]
+    public async Task Backups_LargerThanAVolume_ComeBackAsTheyWere_AndArePrunedWhole(int volumeBytes)
+    {
+        var store = Divide(volumeBytes);
+        var basis = await MakeAsync(store, "n1", hour: 0, Small(1));
+        var changes = await MakeAsync(store, "n1", hour: 1, Small(2));
+
+        Assert.All(_files.Where(static file => !file.Key.EndsWith(".verified")), file => Assert.InRange(file.Value.Length, 1, volumeBytes));
+        Assert.Equal([basis, null], (await _store.ListAsync(Cancellation)).Select(static backup => backup.Base));
+        AssertSame(Small(1), await ReadAsync(_store, basis));
+        AssertSame(Small(2), await ReadAsync(_store, changes));
+        await MakeAsync(_store, "n1", hour: 30, Small(1), keep: 1);
+        Assert.Equal(2, _files.Count);
+    }
+
+    [Fact]
+    public async Task Backup_ThatLacksAnyVolume_IsNotListed_AndNeverComesToItsEnd()
+    {
+        var id = await MakeAsync(Divide(volumeBytes: 300), "n1", hour: 0, Small(1));
+        var volumes = _files.Where(static file => file.Key.Contains(".vol")).ToArray();
+        Assert.True(volumes.Length > 2);
+        foreach (var (at, volume) in volumes.Index())
+        {
+            _files.Remove(volume.Key);
+            Assert.Empty(await _store.ListAsync(Cancellation));
+            Assert.Equal($"lacks its volume {at + 2}", Assert.Single(await _store.ListBrokenAsync(Cancellation)).Flaw);
+            await Assert.ThrowsAsync<CheckpointException>(() => ReadAsync(_store, id));
+            _files.Add(volume.Key, volume.Value);
+        }
+    }
+
+    [Fact]
+    public async Task Volumes_PassSha256sum_AndTheirConcatenationIsACheckpoint()
+    {
+        using var directory = new TemporaryDirectory();
+        var id = await MakeAsync(Divide(volumeBytes: 100), "n1", hour: 0, Small(1));
+        foreach (var (name, bytes) in _files)
+        {
+            await File.WriteAllBytesAsync(directory.Sub(name), bytes, Cancellation);
+        }
+
+        await Tool.RunAsync("env", "-C", directory.Path, "sh", "-c", $"sha256sum --check {id}.verified && cat {id}.checkpoint* > whole");
+
+        Assert.Equal(Small(1).Length, CheckpointFile.Read(directory.Sub("whole")).Count());
+    }
+
     [Fact]
     public async Task NewestBackups_WhoseBaseIsGone_AreListedAsBroken()
     {
@@ -206,7 +257,7 @@ public sealed class IncrementalBackupTests
             new("own", "own", "counter", IsItemized: false, new Slot(1)),
         ];
         var head = new CheckpointHead { Id = id, Composition = "c", ManifestVersion = 1, CreatedAtMs = 1, Groups = groups };
-        var rules = new BackupRules { BaseBytesMin = 1, WholeMin = wholeMin };
+        var rules = new BackupRules { BaseBytesMin = 1, WholeMin = wholeMin, MayDivide = true };
         await store.WriteAsync(new CheckpointContent(head, parts.ToAsyncEnumerable()), rules, Cancellation).ConfigureAwait(false);
         await store.PruneAsync(Cluster, keep, Start.AddYears(1), Cancellation).ConfigureAwait(false);
         return id;
@@ -219,6 +270,9 @@ public sealed class IncrementalBackupTests
 #pragma warning disable VSTHRD002 // A folder that does not wait has completed its tasks.
     private static T Done<T>(Task<T> task) => task.GetAwaiter().GetResult();
 #pragma warning restore VSTHRD002
+
+    private BackupStore Divide(int volumeBytes) =>
+        new(new SteppedFolder(_files, new Random(1)) { Waits = false, VolumeBytes = volumeBytes });
 
     // The clocks differ by hours, so one server makes a whole backup while another builds on the old one.
     private int Walk(int seed)
@@ -241,7 +295,7 @@ public sealed class IncrementalBackupTests
             else
             {
                 hour += random.Next(6);
-                var folder = new SteppedFolder(_files, random) { Faults = 0.005 };
+                var folder = new SteppedFolder(_files, random) { Faults = 0.005, VolumeBytes = seed % 2 == 0 ? 1000 : long.MaxValue };
                 servers[server] = (folder, MakeAsync(new BackupStore(folder), $"n{server}", hour + random.Next(8), Small(1), keep: 1));
             }
 

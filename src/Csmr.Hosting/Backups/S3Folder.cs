@@ -11,7 +11,8 @@ namespace Csmr.Hosting.Backups;
 /// <summary>A prefix in a bucket. It uses only requests that the services with S3's interface have in common.</summary>
 internal sealed class S3Folder(S3Access access, string bucket, string prefix) : IBackupFolder
 {
-    // An upload has 10,000 parts at most. The size doubles every 2,000 parts, so a file can have 480 GiB.
+    // An upload has 10,000 parts at most. Below the level of volumes, a file may be larger than one. Then the size of its parts
+    // doubles every 2,000 parts, so it can have 480 GiB.
     private const int FirstPartBytes = 8 << 20;
     private const int PartsOfOneSize = 2_000;
 
@@ -25,6 +26,9 @@ internal sealed class S3Folder(S3Access access, string bucket, string prefix) : 
     private AmazonS3Client? _client;
 
     public string Place => $"s3://{bucket}/{prefix}".TrimEnd('/');
+
+    // All parts of such a file are small and equal.
+    public long VolumeBytes => (long)FirstPartBytes * PartsOfOneSize;
 
     public async Task<IReadOnlyList<FolderEntry>> ListAsync(CancellationToken cancellationToken)
     {

@@ -26,6 +26,9 @@ public sealed record BackupRules
     /// <summary>The backup is whole while the folder has fewer whole ones than this.</summary>
     public int WholeMin { get; init; } = 1;
 
+    /// <summary>Whether it is cut into several files, if it is too large for one file of the folder.</summary>
+    public bool MayDivide { get; init; }
+
     /// <summary>R9: one damaged file must not end all backups, unless the operator keeps only one.</summary>
     /// <param name="keep">The number of backups that stay; 0 for all.</param>
     public static int CountWholeMin(int keep) => keep == 1 ? 1 : 2;

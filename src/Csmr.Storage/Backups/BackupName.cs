@@ -31,11 +31,13 @@ internal sealed record BackupName(DateTimeOffset DueAt, string Identity, int Try
     public string Id => string.Create(Culture, $"{DueAt.UtcDateTime:yyyyMMdd-HHmmss}-{Identity}-{Try}-{Server}");
 
     /// <summary>Reads the name of a file; null if it belongs to no backup.</summary>
-    public static BackupName? Read(string file) => ReadPlain(ReadBase(file) is null ? file : file.Split('.')[0] + Content);
+    public static BackupName? Read(string file) =>
+        ReadPlain(ReadBase(file) is null ? BackupFile.RemoveNumber(file) : file.Split('.')[0] + Content);
 
     /// <summary>Reads the base from the name of an incremental backup's file; null for other files.</summary>
     public static string? ReadBase(string file) =>
-        file.Split('.') is [var id, _, var basis, _] && file == NameChanges(id, basis) && ReadPlain(basis + Content) is not null
+        file.Split('.') is [var id, _, var basis, ..] && BackupFile.RemoveNumber(file) == NameChanges(id, basis)
+        && ReadPlain(basis + Content) is not null
             ? basis
             : null;
 

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
 using System.Text;
 using Csmr.Replication.Ports;
 using Csmr.Storage.Checkpoints;
@@ -87,8 +86,8 @@ public sealed class BackupStore(IBackupFolder folder) : IBackupStore
         var basis = ChooseBase(await FindAsync(cancellationToken).ConfigureAwait(false), id, rules);
         var earlier = basis is null ? null : await OpenBaseAsync(basis, cancellationToken).ConfigureAwait(false);
         var writing = earlier is not null && BackupChanges.Fit(content.Head, earlier.Head)
-            ? WriteAsync(BackupName.NameChanges(id, basis!), BackupChanges.Compare(content, earlier), cancellationToken)
-            : WriteAsync(id + BackupName.Content, content, cancellationToken);
+            ? WriteAsync(BackupName.NameChanges(id, basis!), BackupChanges.Compare(content, earlier), rules, cancellationToken)
+            : WriteAsync(id + BackupName.Content, content, rules, cancellationToken);
         await writing.ConfigureAwait(false);
     }
 
@@ -162,14 +161,10 @@ public sealed class BackupStore(IBackupFolder folder) : IBackupStore
     }
 
     private static async IAsyncEnumerable<ReadOnlyMemory<byte>> EncodeAsync(
-        CheckpointContent content, IncrementalHash hash, [EnumeratorCancellation] CancellationToken cancellationToken)
+        CheckpointContent content, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var bytes = new ArrayBufferWriter<byte>();
-        using var encoder = new CheckpointEncoder(content.Head, next =>
-        {
-            bytes.Write(next);
-            hash.AppendData(next);
-        });
+        using var encoder = new CheckpointEncoder(content.Head, next => bytes.Write(next));
         encoder.WriteHead();
         await foreach (var part in content.Parts.WithCancellation(cancellationToken).ConfigureAwait(false))
         {
@@ -182,27 +177,35 @@ public sealed class BackupStore(IBackupFolder folder) : IBackupStore
         yield return bytes.WrittenMemory;
     }
 
-    private async Task WriteAsync(string name, CheckpointContent content, CancellationToken cancellationToken)
+    private async Task WriteAsync(string name, CheckpointContent content, BackupRules rules, CancellationToken cancellationToken)
     {
-        var id = content.Head.Id;
-        using var written = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        using var sums = new VolumeSums();
         try
         {
-            await folder.WriteAsync(name, EncodeAsync(content, written, cancellationToken), cancellationToken).ConfigureAwait(false);
-            await ReadBackAsync(name, written.GetCurrentHash(), cancellationToken).ConfigureAwait(false);
+            var bytes = EncodeAsync(content, cancellationToken);
+            var volumeBytes = rules.MayDivide ? folder.VolumeBytes : long.MaxValue;
+            await BackupFile.WriteAsync(folder, name, bytes, volumeBytes, sums, cancellationToken).ConfigureAwait(false);
+            await ReadBackAsync(name, sums.Finish(), cancellationToken).ConfigureAwait(false);
             await RequireBaseAsync(name, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)
         {
             // The file may fill a disk. If it cannot be deleted now, the next try deletes it.
-            await folder.DeleteAsync(new FolderEntry(name, 0, default), cancellationToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await DeleteVolumesAsync(name, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
 
-        // The form of sha256sum. If this write fails, the mark may be there all the same, and other servers may rely on the backup.
-        var mark = $"{Convert.ToHexStringLower(written.GetCurrentHash())}  {name}\n";
-        await WriteTextAsync(id + BackupName.Mark, mark, cancellationToken).ConfigureAwait(false);
+        // If this write fails, the mark may be there all the same, and other servers may rely on the backup.
+        await WriteTextAsync(content.Head.Id + BackupName.Mark, sums.Finish(), cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task DeleteVolumesAsync(string name, CancellationToken cancellationToken)
+    {
+        var files = await folder.ListAsync(cancellationToken).ConfigureAwait(false);
+        foreach (var volume in files.Where(file => BackupFile.RemoveNumber(file.Name) == name))
+        {
+            await folder.DeleteAsync(volume, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     private Task WriteTextAsync(string name, string text, CancellationToken cancellationToken)
@@ -259,21 +262,20 @@ public sealed class BackupStore(IBackupFolder folder) : IBackupStore
         }
     }
 
-    private async Task ReadBackAsync(string name, byte[] sha256, CancellationToken cancellationToken)
+    private async Task ReadBackAsync(string name, string sums, CancellationToken cancellationToken)
     {
-        using var read = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        using var read = new VolumeSums();
         var file = FindFile(await folder.ListAsync(cancellationToken).ConfigureAwait(false), name);
         var content = await new FetchedCheckpoint(folder, file, read).OpenAsync(cancellationToken).ConfigureAwait(false);
         await content.Parts.LongCountAsync(cancellationToken).ConfigureAwait(false);
-        if (!read.GetCurrentHash().AsSpan().SequenceEqual(sha256))
+        if (read.Finish() != sums)
         {
             throw new CheckpointException($"{Place}/{name} is not what was written");
         }
     }
 
-    private FolderEntry FindFile(IEnumerable<FolderEntry> files, string name) =>
-        files.FirstOrDefault(file => file.Name == name && file.Upload is null)
-        ?? throw new FileNotFoundException($"{Place} has no file {name}");
+    private BackupFile FindFile(IEnumerable<FolderEntry> files, string name) =>
+        BackupFile.Find(files, name) ?? throw new FileNotFoundException($"{Place} has no file {name}");
 
     private async Task<FoundBackup[]> FindAsync(CancellationToken cancellationToken) =>
         FoundBackup.ListAll(await folder.ListAsync(cancellationToken).ConfigureAwait(false));

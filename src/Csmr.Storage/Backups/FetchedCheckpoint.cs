@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
 using Csmr.Replication.Ports;
 using Csmr.Storage.Checkpoints;
 using Csmr.Storage.Files;
@@ -10,8 +9,8 @@ namespace Csmr.Storage.Backups;
 /// <summary>Reads a checkpoint in a folder once, with a few MiB of memory. It fetches each frame before the reader asks for it.</summary>
 /// <param name="folder">The folder.</param>
 /// <param name="file">The file.</param>
-/// <param name="hash">Gets all bytes of the file; null for none.</param>
-internal sealed class FetchedCheckpoint(IBackupFolder folder, FolderEntry file, IncrementalHash? hash = null) : IJournalFile
+/// <param name="sums">Gets all bytes of the file; null for none.</param>
+internal sealed class FetchedCheckpoint(IBackupFolder folder, BackupFile file, VolumeSums? sums = null) : IJournalFile
 {
     private const int FetchBytes = 4 << 20;
 
@@ -20,7 +19,7 @@ internal sealed class FetchedCheckpoint(IBackupFolder folder, FolderEntry file, 
     private long _start;
     private long _end;
 
-    public long LengthBytes => file.Bytes;
+    public long LengthBytes { get; } = file.Bytes;
 
     public async Task<CheckpointContent> OpenAsync(CancellationToken cancellationToken)
     {
@@ -75,17 +74,16 @@ internal sealed class FetchedCheckpoint(IBackupFolder folder, FolderEntry file, 
 
     private async Task FetchAsync(long keptFrom, long upTo, CancellationToken cancellationToken)
     {
-        if (Math.Min(upTo, file.Bytes) <= _end)
+        if (Math.Min(upTo, LengthBytes) <= _end)
         {
             return;
         }
 
-        var end = Math.Min(Math.Max(upTo, _end + FetchBytes), file.Bytes);
+        var end = Math.Min(Math.Max(upTo, _end + FetchBytes), LengthBytes);
         var (kept, size) = ((int)(_end - keptFrom), (int)(end - keptFrom));
         var next = size > _buffer.Length ? new byte[size] : _buffer;
         _buffer.AsSpan((int)(keptFrom - _start), kept).CopyTo(next);
-        await folder.ReadAsync(file.Name, _end, next.AsMemory(kept..size), cancellationToken).ConfigureAwait(false);
-        hash?.AppendData(next.AsSpan(kept..size));
+        await file.ReadAsync(folder, _end, next.AsMemory(kept..size), sums, cancellationToken).ConfigureAwait(false);
         (_buffer, _start, _end) = (next, keptFrom, end);
     }
 }

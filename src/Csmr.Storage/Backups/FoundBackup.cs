@@ -3,7 +3,8 @@ namespace Csmr.Storage.Backups;
 /// <summary>The files of one backup in a folder.</summary>
 internal sealed record FoundBackup(BackupName Name, FolderEntry[] Files)
 {
-    public FolderEntry? Content => Find(Base is { } basis ? BackupName.NameChanges(Name.Id, basis) : Name.Id + BackupName.Content);
+    public BackupFile? Content =>
+        BackupFile.Find(Files, Base is { } basis ? BackupName.NameChanges(Name.Id, basis) : Name.Id + BackupName.Content);
 
     public FolderEntry? Mark => Find(Name.Id + BackupName.Mark);
 
@@ -21,8 +22,9 @@ internal sealed record FoundBackup(BackupName Name, FolderEntry[] Files)
     public bool WasWhole => Content is not null && Mark is not null && Base is null;
 
     private string? OwnFlaw =>
-        Mark is null ? "was not verified"
-        : Content is null ? "lacks its file"
+        Mark is not { } mark ? "was not verified"
+        : Content is not { } content ? "lacks its file"
+        : VolumeSums.NamesMore(mark, content) ? $"lacks its volume {content.Volumes.Length + 1}"
         : Find(Name.Id + BackupName.Damage) is not null ? "is damaged"
         : null;
 

@@ -8,6 +8,9 @@ public interface IBackupFolder
     /// <summary>The folder, for messages.</summary>
     string Place { get; }
 
+    /// <summary>The size at which a backup should go on in another file.</summary>
+    long VolumeBytes => long.MaxValue;
+
     /// <summary>Lists the files, also those whose writing has not ended. A missing folder is empty.</summary>
     Task<IReadOnlyList<FolderEntry>> ListAsync(CancellationToken cancellationToken);
 

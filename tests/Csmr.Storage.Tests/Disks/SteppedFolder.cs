@@ -17,6 +17,8 @@ internal sealed class SteppedFolder(SortedDictionary<string, byte[]> files, Rand
     /// <summary>False lets all calls go on at once.</summary>
     public bool Waits { get; init; } = true;
 
+    public long VolumeBytes { get; init; } = long.MaxValue;
+
     public int LargestRead { get; private set; }
 
     public string Place => "memory";

@@ -51,6 +51,7 @@ internal sealed partial class BackupMaker(
     {
         BaseBytesMin = identity.HasLevel(Levels.BacksUpChanges) ? options.BaseBytesMin : long.MaxValue,
         WholeMin = BackupRules.CountWholeMin(options.KeptMax),
+        MayDivide = identity.HasLevel(Levels.DividesBackups),
     };
 
     public async Task<BackupList> ListAsync()
