@@ -27,7 +27,8 @@ internal sealed class RolloutGuard(string node, GroupPlan group, bool hasEmptyDi
 
     /// <summary>Whether <see cref="Explain"/> needs the answers of the other nodes.</summary>
     public bool NeedsPeers(ReplicaStatus? own, long? chosenUpTo) =>
-        own is { Code.Missing: not null } || (own?.Role == "outcast" && chosenUpTo is null) || (_mayBeMissed && IsAbsent(own));
+        own is { Code.Missing: not null } || (chosenUpTo is null && own is { Role: "outcast" } or { HasLostSnapshot: true })
+        || (_mayBeMissed && IsAbsent(own));
 
     /// <summary>Takes one check.</summary>
     /// <param name="own">The status of this server's replica; null if it does not answer.</param>
@@ -49,6 +50,7 @@ internal sealed class RolloutGuard(string node, GroupPlan group, bool hasEmptyDi
         {
             { Code.Missing: { } build } => ExplainBuild(own, build, peers) ?? absence,
             { Role: "outcast" } when chosenUpTo is null && IsLost(peers) => null,
+            { HasLostSnapshot: true } when chosenUpTo is null && GroupExistence.IsLost(group, ListAnswers(own, peers)) => null,
             { Role: "follower" } when chosenUpTo is not null && GroupTrouble.Executes(own) => absence ?? ExplainReplay(own),
             _ => _mayBeMissed && IsAbsent(own) ? ExplainEmpty(peers) : absence,
         };
@@ -71,6 +73,9 @@ internal sealed class RolloutGuard(string node, GroupPlan group, bool hasEmptyDi
     // No replica is left to protect, and waiting cures nothing. The server stays in use for its other groups.
     private bool IsLost(IReadOnlyList<PeerAnswer> peers) => !peers.Any(peer =>
         HasData(peer) || peer.IsSilent || (peer.Status is null && group.Replicas.Any(replica => replica.Node == peer.Node)));
+
+    private (string Node, ReplicaStatus? Status)[] ListAnswers(ReplicaStatus own, IReadOnlyList<PeerAnswer> peers) =>
+        [(node, own), .. peers.Select(static peer => (peer.Node, peer.Status))];
 
     private string? ExplainReplay(ReplicaStatus own) => own.AppliedUpTo >= (_replayEnd ??= own.ChosenUpTo)
         ? null

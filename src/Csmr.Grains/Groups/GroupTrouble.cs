@@ -87,7 +87,7 @@ internal static class GroupTrouble
         var running = asked.Where(static answer => Votes(answer.Status)).ToArray();
         return running.Length > 0 && Array.TrueForAll(running, static answer => answer.Status!.HasLostSnapshot)
             ? $"Its snapshot is missing or damaged on {Join([.. running.Select(static answer => answer.Node)])}. "
-                + "Start another of its servers. If it has none, restore a backup (docs/operate/backups.md)."
+                + "Start its other servers. If they have no state either, the group is lost (docs/operate/failures.md)."
             : null;
     }
 

@@ -26,6 +26,7 @@ internal static class ReplicaStatuses
             MachineVersion = node.InForce.MachineVersion,
             IsLeaving = local.IsLeaving || local.IsStopping,
             HasLostSnapshot = node.HasLostSnapshot,
+            LostSlot = node.LostSlot.Number,
             Promised = status.Promised.ToString(),
             LastSlot = status.Last.Number,
             ChosenUpTo = status.ChosenUpTo.Number,

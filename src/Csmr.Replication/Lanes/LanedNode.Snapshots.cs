@@ -10,6 +10,8 @@ public sealed partial class LanedNode
 
     public bool HasLostSnapshot => _lanes.Exists(static lane => lane.Node.HasLostSnapshot);
 
+    public Slot LostSlot => new(_lanes.Max(static lane => lane.Node.LostSlot.Number));
+
     public bool HasDroppedState => _lanes.Exists(static lane => lane.Node.HasDroppedState);
 
     public bool HasPeerFarBehind => _lanes.Exists(static lane => lane.Node.HasPeerFarBehind);

@@ -23,6 +23,9 @@ public interface ILogNode
 
     bool HasLostSnapshot { get; }
 
+    /// <summary>The slot that a snapshot needs, to replace the lost one; none if that is not lost.</summary>
+    Slot LostSlot { get; }
+
     bool HasDroppedState { get; }
 
     bool HasPeerFarBehind { get; }

@@ -20,6 +20,9 @@ public sealed partial class PaxosNode
     /// <summary>Whether its own snapshot is lost or damaged, and it has got no other one yet.</summary>
     public bool HasLostSnapshot => LacksState && !HasDroppedState;
 
+    /// <inheritdoc/>
+    public Slot LostSlot => HasLostSnapshot ? _acceptor.Log.Base : Slot.None;
+
     /// <summary>Whether the host has given its state up, and no snapshot has been installed since.</summary>
     public bool HasDroppedState { get; private set; }
 

@@ -155,7 +155,7 @@ internal sealed class TableFolder(string path, Lazy<RocksOptions> options, Actio
         Directory.Move(_current, _damaged);
         Files.SyncDirectory(path);
         warn($"the tables in {_current} are damaged. They were moved to {_damaged} for examination; delete them afterwards. "
-            + "The replica gets its state from its peers. A group with one replica needs a backup");
+            + "The replica gets its state from its peers. If none has it, 'csmr groups' says how to restore the group");
     }
 
     private bool Discard(string directory)

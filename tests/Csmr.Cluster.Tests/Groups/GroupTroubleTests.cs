@@ -49,6 +49,29 @@ public sealed class GroupTroubleTests
         Assert.Contains(reason, GroupTrouble.Of(group, [.. asked]), StringComparison.Ordinal);
     }
 
+    /// <summary>The first replica needs a snapshot of slot 100, and the second one of slot 50.</summary>
+    [Theory]
+    [InlineData("follower", 100, 0, true)]
+    [InlineData("follower", 100, 49, true)]
+    [InlineData("outcast", 0, 0, true)]
+    [InlineData("follower", 100, 50, false)]
+    [InlineData("follower", 0, 0, false)]
+    [InlineData("starting", 0, 0, false)]
+    [InlineData("stopped", 0, 0, false)]
+    [InlineData(null, 0, 0, false)]
+    public void Group_IsLost_OnlyIfNoMemberCanGiveAState(string? role, long lostSlot, long snapshotSlot, bool isLost)
+    {
+        var group = Plans.Store().Groups[0];
+        (string, ReplicaStatus?)[] asked =
+        [
+            ("n1", StatusOf(group, "follower", 0) with { HasLostSnapshot = true, LostSlot = 100 }),
+            ("n2", StatusOf(group, "follower", 1) with { HasLostSnapshot = true, LostSlot = 50 }),
+            ("n3", role is null ? null : StatusOf(group, role, 2) with { LostSlot = lostSlot, SnapshotSlot = snapshotSlot }),
+        ];
+
+        Assert.Equal(isLost, GroupExistence.IsLost(group, asked));
+    }
+
     [Fact]
     public void Group_WhoseLeaderReplaysItsLog_SaysHowFarItIs() => Assert.Contains(
         "n2 replays its log: slot 512 of 1,011",

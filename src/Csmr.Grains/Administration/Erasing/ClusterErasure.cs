@@ -34,16 +34,20 @@ internal sealed class ClusterErasure(
 
     private async Task EraseAsync(Job job, TimeSpan grace)
     {
-        GroupId[] durable = [.. plan.Groups.Where(static group => group.Durability != Durability.Memory).Select(static group => group.Id)];
         job.Begin("grace");
+        var status = await view.GetStatusAsync(groups.Stopping);
+        GroupId[] lost = [.. status.Groups.Where(static one => one.IsLost).Select(static one => one.Id)];
+        GroupId[] durable =
+            [.. plan.Groups.Where(static group => group.Durability != Durability.Memory).Select(static group => group.Id).Except(lost)];
         var marks = await SendAsync(durable.ToDictionary(static group => group, static _ => Slot.None));
         await Task.Delay(grace, clock, groups.Stopping);
         job.Begin("answers");
         var slots = await SendAsync(marks);
         List<string> problems = [.. durable.Except(slots.Keys).Select(static group => $"group {group} does not answer")];
+        problems.AddRange(lost.Select(static group => $"group {group} is lost, and keeps its files until 'csmr reset-group {group}'"));
         problems.AddRange(await AwaitReplicasAsync(slots));
         job.Begin("files");
-        problems.AddRange(await AwaitServersAsync(LocalErasure.Pack(slots)));
+        problems.AddRange(await AwaitServersAsync(LocalErasure.Pack(slots), lost));
         job.Settle(slots.Select(static one => (one.Key, one.Value)));
         if (problems.Count > 0)
         {
@@ -96,18 +100,19 @@ internal sealed class ClusterErasure(
         }
     }
 
-    private async Task<IEnumerable<string>> AwaitServersAsync(Dictionary<string, string> slots)
+    private async Task<IEnumerable<string>> AwaitServersAsync(Dictionary<string, string> slots, GroupId[] lost)
     {
         var question = new KeeperQuestion(KeeperSubject.Erase, Into: slots);
         var (answers, silent) = await silos.AskAllAsync(question);
-        var left = await Task.WhenAll(answers.Select(one => AwaitServerAsync(one.Silo, question, one.Answer.Read<ErasureState>()[0])));
+        var left = await Task.WhenAll(
+            answers.Select(one => AwaitServerAsync(one.Silo, question, one.Answer.Read<ErasureState>()[0], lost)));
         return silent.Select(static silo => $"server {silo} does not answer").Concat(left.OfType<string>());
     }
 
     /// <summary>Returns null, or what the server still has when it makes no more progress.</summary>
-    private async Task<string?> AwaitServerAsync(string silo, KeeperQuestion question, ErasureState state)
+    private async Task<string?> AwaitServerAsync(string silo, KeeperQuestion question, ErasureState state, GroupId[] lost)
     {
-        for (var deadline = Deadline.After(Patience, clock); state.Left is not null && !deadline.IsOver;)
+        for (var deadline = Deadline.After(Patience, clock); state.Left is not null && !IsHopeless() && !deadline.IsOver;)
         {
             await Task.Delay(Pause, clock, groups.Stopping);
             if (await silos.TryAskAsync(silo, question with { Offset = state.Segment }) is (_, { } answer))
@@ -123,5 +128,7 @@ internal sealed class ClusterErasure(
         }
 
         return state.Left is null ? null : $"server {silo} still has {state.Left}";
+
+        bool IsHopeless() => state.Groups.Length > 0 && Array.TrueForAll(state.Groups, group => lost.Contains(new GroupId(group)));
     }
 }

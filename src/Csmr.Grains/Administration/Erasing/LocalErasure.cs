@@ -9,7 +9,11 @@ namespace Csmr.Grains.Administration.Erasing;
 /// <param name="Segment">The first segment of its journal that may stay.</param>
 /// <param name="Left">What it still has; null for nothing.</param>
 /// <param name="IsBusy">Whether work goes on that brings the erasure forward.</param>
-internal sealed record ErasureState(long Segment, string? Left, bool IsBusy);
+internal sealed record ErasureState(long Segment, string? Left, bool IsBusy)
+{
+    /// <summary>The groups that keep all that is left; empty if that is not known.</summary>
+    public string[] Groups { get; init; } = [];
+}
 
 /// <summary>
 /// ER2: one server's part of an erasure. The asking job keeps all its state, so it goes on after a restart of this server.
@@ -49,13 +53,17 @@ internal static class LocalErasure
         }
 
         segment = segment > 0 ? segment : await files.RetireAsync();
-        var left = files.FindHolders(segment) switch
+        var withLogs = files.FindHolders(segment);
+        var left = withLogs switch
         {
             null => withSnapshots.Count == 0 ? null : $"old snapshots of {string.Join(", ", withSnapshots.Select(Describe))}",
             [] => "old segments that it cannot delete",
-            var holders => $"an old log of {string.Join(", ", holders.Order(StringComparer.Ordinal))}",
+            _ => $"an old log of {string.Join(", ", withLogs.Order(StringComparer.Ordinal))}",
         };
-        return new ErasureState(segment, left, local.Snapshots.IsBusyForErasure || withSnapshots.Exists(HasProgressed));
+        return new ErasureState(segment, left, local.Snapshots.IsBusyForErasure || withSnapshots.Exists(HasProgressed))
+        {
+            Groups = withLogs is [] ? [] : [.. withLogs ?? [], .. withSnapshots.Select(static group => group.Id.Name)],
+        };
 
         string Describe(GroupPlan group) =>
             local.GetStore(group).ListHolders() is [_, ..] holders ? $"{group.Id} (held by {string.Join(" and ", holders)})" : group.Id.Name;

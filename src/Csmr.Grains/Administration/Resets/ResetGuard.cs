@@ -37,7 +37,9 @@ internal static class ResetGuard
         {
             // With an earlier release, a lost group has begun empty by itself. It may serve, but no other group hears it.
             var isUnheard = all.Any(one => one.Status!.Stuck?.WaitsFor == group.Id.Name);
-            RequireLost(group.Id, isUnheard && GroupTrouble.Of(group, asked) is null);
+            var trouble = GroupTrouble.Of(group, asked);
+            Require(trouble is null, JobRefusal.Conflict, $"group '{group.Id}' is not lost, as far as its replicas tell. {trouble}");
+            RequireLost(group.Id, isUnheard);
             serving.Add(group.Id);
         }
 

@@ -66,7 +66,7 @@ public sealed record GroupStatus(GroupId Id, string? Leader, IReadOnlyList<Repli
     /// <summary>Why no replica serves as its leader, and what to do; null if one does.</summary>
     public string? Trouble { get; init; }
 
-    /// <summary>Whether it has lost so many disks that only a reset lets it serve again.</summary>
+    /// <summary>Whether it has lost most disks or all states, so that only a reset lets it serve again.</summary>
     public bool IsLost { get; init; }
 
     /// <summary>
@@ -135,6 +135,10 @@ public sealed record ReplicaStatus
     /// <summary>Whether its log begins behind a snapshot that it does not have.</summary>
     [Id(47)]
     public bool HasLostSnapshot { get; init; }
+
+    /// <summary>The slot of that snapshot; 0 for none, and from a server before 1.4.0.</summary>
+    [Id(60)]
+    public long LostSlot { get; init; }
 
     /// <summary>The ballot that it has promised: round and leader.</summary>
     [Id(3)]
