@@ -274,4 +274,7 @@ public static class Levels
 
     /// <summary>A large backup in a bucket has several files. Older programs cannot restore it.</summary>
     public const int DividesBackups = 11;
+
+    /// <summary>A group gets only its own steps of a large atomic call, and only the results that these need.</summary>
+    public const int SplitsCalls = 11;
 }

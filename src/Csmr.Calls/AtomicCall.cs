@@ -5,16 +5,12 @@ using Csmr.Replication.Multicast;
 namespace Csmr.Calls;
 
 /// <summary>
-/// One call of an atomic operation with several steps. The same command goes to every group concerned, the groups agree among themselves,
+/// One call of an atomic operation with several steps. The groups get its command, agree among themselves,
 /// and each answers with the results of its own steps. If this gateway is lost in the middle, only the answer is lost.
 /// </summary>
 internal sealed class AtomicCall(Call call, IGroups groups, ClockSuggestions clocks, TentativeRate rate)
 {
-    /// <summary>
-    /// The most bytes of a whole call. Each of its groups takes it into its log, and once more with the word of each other group.
-    /// Four clients with calls of 4 MiB leave the leaders where they are. With 6 MiB leaders changed again and again, and calls took
-    /// half a minute.
-    /// </summary>
+    /// <summary>The most bytes of a whole call. They are one log entry, and much larger entries make leaders change.</summary>
     private const int BytesMax = (4 << 20) + (64 << 10);
 
     private CompositeRequest? _request;
@@ -94,6 +90,7 @@ internal sealed class AtomicCall(Call call, IGroups groups, ClockSuggestions clo
         PlannedKey[] keys = sent.HasMovedKeys && identity.IsRepeatable ? [.. new StepKeys(call.Plan, sent).Keys] : [];
         return _request = new CompositeRequest(sent.Destinations, command, identity.Retention, keys)
         {
+            Program = sent.Program,
             Level = level,
             Tried = command.AllowsTentative ? isFinal => rate.Note(name, isFinal) : null,
         };

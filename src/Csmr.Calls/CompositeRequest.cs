@@ -1,3 +1,4 @@
+using Csmr.Composition.Programs;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Calls;
@@ -12,6 +13,9 @@ internal readonly record struct PlannedKey(GroupId OriginalGroup, string Key);
 /// <param name="Keys">The keys that were moved, if previous groups may have executed an earlier try; else none.</param>
 internal sealed record CompositeRequest(IReadOnlyList<GroupId> Groups, Command Command, ResultRetention Retention, IReadOnlyCollection<PlannedKey> Keys)
 {
+    /// <summary>The steps that the command has.</summary>
+    public required CompositeProgram Program { get; init; }
+
     /// <summary>The lowest level of its groups, as far as it was known when the command was made.</summary>
     public int Level { get; init; }
 

@@ -52,6 +52,9 @@ public sealed class ReplayTests(ITestOutputHelper output)
             "moving" => new MovingWalk().Run(seed),
             SeedSimulation.Engine => SeedSimulation.Run(seed, output.WriteLine),
             TroubleSimulation.Engine => TroubleSimulation.Run(seed, new Probes()),
+            TroubleSimulation.SplitEngine => TroubleSimulation.Run(seed, new Probes(), splits: true),
+            MulticastWalk.SplitEngine => new MulticastWalk { Splits = true }.Run(seed),
+            CostSimulation.Engine => CostSimulation.Run(seed),
             "released" => ReplayOfARelease(seed),
             _ => new ClocklessWalk(new Probes()).Run(seed),
         };
@@ -61,8 +64,8 @@ public sealed class ReplayTests(ITestOutputHelper output)
             Assert.Fail(engine switch
             {
                 "timed" => Shrinker.ShrinkTimed(outcome),
-                "multicast" or "groups" or "moving" or "released" or SeedSimulation.Engine or TroubleSimulation.Engine =>
-                    outcome.ToString(),
+                "multicast" or "groups" or "moving" or "released" or SeedSimulation.Engine or TroubleSimulation.Engine
+                    or TroubleSimulation.SplitEngine or MulticastWalk.SplitEngine or CostSimulation.Engine => outcome.ToString(),
                 _ => Shrinker.ShrinkWalk(outcome),
             });
         }

@@ -1,7 +1,9 @@
 using Csmr.Calls;
 using Csmr.Composition.Plans;
+using Csmr.Composition.Programs;
 using Csmr.Replication.Keys;
 using Csmr.Replication.Machine;
+using Csmr.Replication.Multicast;
 
 namespace Csmr.Grains.Groups;
 
@@ -50,6 +52,12 @@ internal sealed class AtomicSender(GroupClient groups, TimeProvider clock)
 
         return null;
     }
+
+    /// <summary>M15: splits a call whose copies would be too large; null if it goes whole to each group.</summary>
+    public SplitCall? TrySplit(IReadOnlyList<GroupId> destinations, in Command command, CompositeProgram program) =>
+        SplitCall.IsNeeded(command.Invocation.Length, destinations.Count) && destinations.Min(groups.FindLevel) >= Levels.SplitsCalls
+            ? SplitCall.Of(command, ProgramShares.Write(program))
+            : null;
 
     /// <summary>K6: finds the refusal of a group that sends no messages, because its leader may be wrong.</summary>
     public GroupResult? FindUndecided(IReadOnlyList<GroupId> needed) =>
@@ -130,7 +138,9 @@ internal sealed class AtomicSender(GroupClient groups, TimeProvider clock)
             return [.. request.Groups.Select(static group => At(group, GroupClient.Overloaded with { IsOrdered = true }))];
         }
 
-        var results = await SendToEachAsync(request, call.Deadline, call.Abandoned);
+        var results = TrySplit(request.Groups, request.Command, request.Program) is { } split
+            ? await new SplitSender(groups, clock, request, split, call.Deadline, call.Abandoned).SendAsync()
+            : await SendToEachAsync(request, call.Deadline, call.Abandoned);
         return await ConfirmAsync(request.Command, results, call.Deadline, call.Abandoned);
     }
 

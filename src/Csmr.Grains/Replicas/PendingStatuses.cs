@@ -24,9 +24,12 @@ internal static class PendingStatuses
 
     public static string NameRequest(RequestId id) => $"{id.Session}-{id.Sequence}";
 
-    /// <summary>Names the steps of a call with their groups, as in <c>accounts.take, audit.append</c>.</summary>
-    public static string NameSteps(ReadOnlyMemory<byte> program, IReadOnlyList<GroupId> groups) => string.Join(
-        ", ", CompositeProgram.Read(program).Steps.Select(step => NameStep(step, groups[step.Group])).Distinct(StringComparer.Ordinal));
+    /// <summary>Names the steps of a call with their groups, as in <c>accounts.take, audit.append</c>. A share has only its own.</summary>
+    public static string NameSteps(ReadOnlyMemory<byte> program, IReadOnlyList<GroupId> groups)
+    {
+        var steps = CompositeProgram.Read(program).Steps.Where(static step => !ProgramShares.IsOutline(step));
+        return string.Join(", ", steps.Select(step => NameStep(step, groups[step.Group])).Distinct(StringComparer.Ordinal));
+    }
 
     private static string NameStep(ProgramStep step, GroupId group) => step.Operation switch
     {

@@ -59,6 +59,11 @@ public readonly record struct Command(
     /// </summary>
     internal ulong GetFingerprint(int level)
     {
+        if (IsComposite && Multicast.MulticastCall.FindSplit(Invocation) is { } split)
+        {
+            return split.Fingerprint;
+        }
+
         // Without an idempotency key or a client session, only the gateway repeats a request, with the same bytes.
         var ignoresOrder = level >= Levels.MembersInAnyOrder && (IsCallerSession || Id.Sequence == 1);
         return ignoresOrder && OrderIndependentHash.TryMake(Content, out var contentHash) ? (uint)Request | (contentHash & ~(ulong)uint.MaxValue) : Request;

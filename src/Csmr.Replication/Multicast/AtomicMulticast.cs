@@ -43,7 +43,8 @@ internal sealed class AtomicMulticast : IOrderedActions
         _owed = new OwedMessages(_order, Channels);
         _stuck = new StuckCalls(_order, Requests, Channels, _steps, _undecided, _owed);
         _dropped = new DroppedCalls(Requests);
-        _rounds = new VoteRounds(self, _clock, _order, Requests, Channels, _moves, _steps, _tentative, _stuck, _dropped, _entry);
+        var votes = new VoteSender(Channels, sessions);
+        _rounds = new VoteRounds(self, _clock, _order, Requests, Channels, votes, _moves, _steps, _tentative, _stuck, _dropped, _entry);
         _resets = new ResetSteps(_order, _rounds, Channels, _stuck, _dropped, executor.Locations, _entry);
         _local = new LocalCalls(_clock, _order, Requests, _steps, _entry);
     }
@@ -290,14 +291,21 @@ internal sealed class AtomicMulticast : IOrderedActions
 
     private CommandReply SubmitComposite(in Command submitted)
     {
+        var head = MulticastCall.FindSplit(submitted.Invocation);
+        if (head is { HasAllShares: false } && _sessions.Level >= Levels.SplitsCalls)
+        {
+            return AnswerUnknownShare(submitted);
+        }
+
         // Operations that another group has accepted arrive by its channel and are never refused here.
         if (IsFull || _sessions.LongBytes >= _sessions.Limits.LongBytesMax)
         {
             return CommandReply.Of(CommandReplyKind.SessionsFull);
         }
 
-        var command = Detach(submitted);
-        if (_steps.Read(command) is not var (call, run))
+        var split = head is not null && _sessions.Level >= Levels.SplitsCalls ? SplitCall.Read(submitted) : null;
+        var command = split?.ToShare(split.Lead) ?? Detach(submitted);
+        if (_steps.Read(command) is not var (call, run) || (head is not null && split?.Lead != call.IndexOf(_self)))
         {
             var message = $"Group '{_self}' cannot execute this: the composite operation is unknown to it.";
             return _entry.Answer(Outcome.Fault("bad-composite", message));
@@ -314,10 +322,18 @@ internal sealed class AtomicMulticast : IOrderedActions
             return _local.Execute(command, run);
         }
 
-        var composite = _rounds.Begin(command, content, call, run);
+        var composite = _rounds.Begin(command, content, call, run, split);
         _order.RunReady();
         return Requests.ReplyFirst(composite);
     }
+
+    /// <summary>
+    /// Answers a gateway's question about a split operation of which this group knows nothing. Only the lead begins one. If the lead has
+    /// answered, the question has no steps, and this group has forgotten its answer.
+    /// </summary>
+    private CommandReply AnswerUnknownShare(in Command command) => _steps.Read(command) is var (call, run)
+        ? _rounds.FindObstacle(call, run) ?? MovedKeys.RetrySoon
+        : CommandReply.Of(CommandReplyKind.Expired);
 
     private void ReceiveMessage(GroupId from, ChannelMessage message)
     {

@@ -4,7 +4,8 @@ using Csmr.Replication.Ports;
 namespace Csmr.Replication.Multicast;
 
 /// <summary>A message between groups about a composite operation. It is sent on <see cref="Channels"/>: in order, exactly once.</summary>
-internal abstract record ChannelMessage(RequestId Id)
+/// <param name="Reference">Null unless this is a vote that lacks its call, because the lead's proposal brings that.</param>
+internal abstract record ChannelMessage(RequestId Id, CallReference? Reference = null)
 {
     private const long RemainingMsMax = 1L << 52;
 
@@ -36,11 +37,20 @@ internal abstract record ChannelMessage(RequestId Id)
 
         /// <summary>Only from <see cref="Levels.SharesRuns"/> on.</summary>
         ProposedWithOffer = 12,
+
+        /// <summary>A reference and a vote without its call follow. Only from <see cref="Levels.SplitsCalls"/> on.</summary>
+        Referring = 13,
     }
 
     public byte[] Pack()
     {
         var writer = WireWriter.Begin();
+        if (Reference is not null)
+        {
+            writer.Byte((byte)Kind.Referring);
+            Reference.Write(writer);
+        }
+
         switch (this)
         {
             case Proposed proposed:
@@ -103,6 +113,7 @@ internal abstract record ChannelMessage(RequestId Id)
                 new Proposed(Command.Read(ref reader), reader.Number(), ReadMs(ref reader), IsFree: false) { IsFirm = true },
             Kind.GivenUp => new GivenUp(RequestId.Read(ref reader), new GroupId(reader.String())),
             Kind.Voided or Kind.VoidedPlaced => ReadVoided(ref reader, kind == Kind.VoidedPlaced),
+            Kind.Referring => ReadReferring(ref reader),
             Kind.Greeting => new Greeting(),
             Kind.Cleared => new Cleared(RequestId.Read(ref reader)),
             Kind.Voted => new Voted(RequestId.Read(ref reader), reader.Bool()),
@@ -111,6 +122,22 @@ internal abstract record ChannelMessage(RequestId Id)
         };
         reader.End();
         return message;
+    }
+
+    private static ChannelMessage ReadReferring(ref WireReader reader)
+    {
+        var reference = CallReference.Read(ref reader);
+        var kind = (Kind)reader.Byte();
+        return kind switch
+        {
+            Kind.Proposed or Kind.ProposedFree or Kind.ProposedFirm =>
+                new Proposed(Command.Read(ref reader), reader.Number(), ReadMs(ref reader), kind == Kind.ProposedFree, reference)
+                {
+                    IsFirm = kind == Kind.ProposedFirm,
+                },
+            Kind.Voided or Kind.VoidedPlaced => ReadVoided(ref reader, kind == Kind.VoidedPlaced) with { Reference = reference },
+            _ => throw new WireFormatException($"a message of kind {(byte)kind} refers to a call"),
+        };
     }
 
     private static Proposed ReadWithOffer(ref WireReader reader)
@@ -197,16 +224,18 @@ internal abstract record ChannelMessage(RequestId Id)
     }
 }
 
-/// <summary>The sender proposes a timestamp for an operation, and passes the whole operation on: TS(m, ts).</summary>
-/// <param name="Command">The operation, as the sender got it.</param>
+/// <summary>The sender proposes a timestamp for an operation, and passes the operation on: TS(m, ts).</summary>
+/// <param name="Command">The operation, as the sender got it. Of a split one: the receiver's share, or no invocation at all.</param>
 /// <param name="Clock">The sender's logical clock for it.</param>
 /// <param name="RemainingMs">The remaining time until it expires. Groups' times differ, so this is sent in addition to the absolute expiry.</param>
 /// <param name="IsFree">
 /// Whether nothing in the sender's order conflicts with the operation. If the proposal becomes final, this implies <see cref="Cleared"/>.
 /// </param>
-internal sealed record Proposed(Command Command, long Clock, long RemainingMs, bool IsFree) : ChannelMessage(Command.Id)
+internal sealed record Proposed(Command Command, long Clock, long RemainingMs, bool IsFree, CallReference? Reference = null)
+    : ChannelMessage(Command.Id, Reference)
 {
-    public MulticastCall Call { get; } = MulticastCall.Read(Command.Invocation);
+    /// <summary>Null if the proposal has a reference.</summary>
+    public MulticastCall? Call { get; } = Reference is null ? MulticastCall.Read(Command.Invocation) : null;
 
     /// <summary>Whether the sender promises its part, if this clock becomes the final one (M10). A free proposal is firm.</summary>
     public bool IsFirm
@@ -226,6 +255,16 @@ internal sealed record Proposed(Command Command, long Clock, long RemainingMs, b
 
     /// <summary>Whether there are results, or a vote.</summary>
     public bool HasResults => Results.Count > 0 || Vote is not null;
+
+    /// <summary>Makes the lead's proposal for another group. A split call has no tentative results.</summary>
+    public Proposed Carry(in Command share) => new(share, Clock, RemainingMs, IsFree) { IsFirm = IsFirm };
+
+    /// <summary>Makes the proposal of a group that is not the lead.</summary>
+    public Proposed Refer(CallReference reference)
+    {
+        var bare = new Command(Id, ExpiresAtMs: 0, AcknowledgedBelow: 0, IsCallerSession: false, Invocation: default, IsComposite: true);
+        return new Proposed(bare with { GiveUp = Command.GiveUp }, Clock, RemainingMs: 0, IsFree, reference) { IsFirm = IsFirm };
+    }
 
     /// <summary>Writes the results and the vote.</summary>
     public void WriteResults(WireWriter writer)

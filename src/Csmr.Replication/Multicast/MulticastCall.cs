@@ -4,7 +4,7 @@ using Csmr.Replication.Ports;
 
 namespace Csmr.Replication.Multicast;
 
-/// <summary>A composite operation, as the gateway sends it to each of its groups in <see cref="Machine.Command.Invocation"/>.</summary>
+/// <summary>A composite operation, as its groups get it in <see cref="Machine.Command.Invocation"/>.</summary>
 /// <param name="Destinations">The groups that execute steps, in order of their names (ordinally), each once: D(m).</param>
 /// <param name="Program">The steps and arguments; see <see cref="ICompositeLanguage"/>.</param>
 public sealed record MulticastCall(IReadOnlyList<GroupId> Destinations, ReadOnlyMemory<byte> Program)
@@ -14,10 +14,16 @@ public sealed record MulticastCall(IReadOnlyList<GroupId> Destinations, ReadOnly
     // This format has the fingerprint of the request.
     private const byte FormatVersionWithRequest = 2;
 
+    // This one also has the head of a split call.
+    private const byte SplitFormatVersion = 3;
+
     /// <summary>
     /// The fingerprint of the call as it would be if no key had been moved. It is the same in every try. It is set if the call uses moved keys, or moves keys; else null, and the fingerprint of the call itself counts.
     /// </summary>
     public ulong? Request { get; init; }
+
+    /// <summary>Null unless <see cref="Program"/> is a share of a <see cref="SplitCall"/>. A share has a <see cref="Request"/>.</summary>
+    internal SplitHead? Split { get; init; }
 
     /// <summary>Groups of one operation, at most.</summary>
     public const int DestinationsMax = 64;
@@ -27,10 +33,11 @@ public sealed record MulticastCall(IReadOnlyList<GroupId> Destinations, ReadOnly
     public byte[] Pack()
     {
         var writer = WireWriter.Begin(Program.Length + 64);
-        writer.Byte(Request is null ? FormatVersion : FormatVersionWithRequest);
+        writer.Byte(Request is null ? FormatVersion : Split is null ? FormatVersionWithRequest : SplitFormatVersion);
         if (Request is { } request)
         {
             writer.UInt64(request);
+            Split?.Write(writer);
         }
 
         writer.VarUInt((uint)Destinations.Count);
@@ -51,13 +58,13 @@ public sealed record MulticastCall(IReadOnlyList<GroupId> Destinations, ReadOnly
     {
         var reader = new WireReader(bytes);
         var version = reader.Byte();
-        if (version is not (FormatVersion or FormatVersionWithRequest))
+        if (version is not (FormatVersion or FormatVersionWithRequest or SplitFormatVersion))
         {
             throw new WireFormatException($"unknown format {version} of a composite call");
         }
 
-        ulong? request = version == FormatVersionWithRequest ? reader.UInt64() : null;
-
+        ulong? request = version == FormatVersion ? null : reader.UInt64();
+        var split = version == SplitFormatVersion ? SplitHead.Read(ref reader) : null;
         var groups = new GroupId[reader.Count(2)];
         for (var i = 0; i < groups.Length; i++)
         {
@@ -68,21 +75,43 @@ public sealed record MulticastCall(IReadOnlyList<GroupId> Destinations, ReadOnly
             }
         }
 
-        if (groups.Length is 0 or > DestinationsMax)
+        if (groups.Length is 0 or > DestinationsMax || split?.Lead >= groups.Length)
         {
             throw new WireFormatException($"a composite call has {groups.Length} groups");
         }
 
         var program = reader.Bytes();
         reader.End();
-        return new MulticastCall(groups, program) { Request = request };
+        return new MulticastCall(groups, program) { Request = request, Split = split };
     }
 
     /// <summary>Computes the fingerprint of the request, which is the same in every try.</summary>
     /// <param name="packed">The packed call.</param>
     /// <returns>The fingerprint.</returns>
     public static ulong GetRequestFingerprint(ReadOnlySpan<byte> packed) =>
-        packed is [FormatVersionWithRequest, ..] && packed.Length > sizeof(ulong) ? BinaryPrimitives.ReadUInt64LittleEndian(packed[1..]) : SessionTable.Fingerprint(packed);
+        packed is [FormatVersionWithRequest or SplitFormatVersion, ..] && packed.Length > sizeof(ulong)
+            ? BinaryPrimitives.ReadUInt64LittleEndian(packed[1..])
+            : SessionTable.Fingerprint(packed);
+
+    /// <summary>Reads the head of a packed <see cref="SplitCall"/>; null for other bytes.</summary>
+    internal static SplitHead? FindSplit(ReadOnlyMemory<byte> packed)
+    {
+        if (packed.Span is not [SplitFormatVersion, ..])
+        {
+            return null;
+        }
+
+        try
+        {
+            var reader = new WireReader(packed[1..]);
+            _ = reader.UInt64();
+            return SplitHead.Read(ref reader);
+        }
+        catch (WireFormatException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Returns a packed call without its format and request fingerprint.</summary>
     internal static ReadOnlySpan<byte> GetContent(ReadOnlySpan<byte> packed) =>

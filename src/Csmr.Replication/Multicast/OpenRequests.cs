@@ -19,7 +19,9 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
     public int Level => sessions.Level;
 
     /// <summary>M7: it differs between two tries of a request if keys were moved. Then their groups and steps may differ too.</summary>
-    public static ulong GetContent(in Command command) => SessionTable.Fingerprint(command.Invocation.Span);
+    public static ulong GetContent(in Command command) => command.IsComposite && MulticastCall.FindSplit(command.Invocation) is { } split
+        ? split.Content
+        : SessionTable.Fingerprint(command.Invocation.Span);
 
     public void Add(OrderedOperation operation) => _open.Add(operation.Command.Id, operation);
 

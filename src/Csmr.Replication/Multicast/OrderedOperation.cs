@@ -90,6 +90,9 @@ internal sealed class OrderedCommand : OrderedOperation;
 /// <summary>A composite operation, at one of its groups.</summary>
 internal sealed class Composite : OrderedOperation
 {
+    // The objects of a step. In a share, they may take more memory than its bytes, because an outline has only four.
+    private const int StepBytes = 160;
+
     public required MulticastCall Call { get; init; }
 
     /// <summary>The group's time when the operation arrived.</summary>
@@ -124,8 +127,8 @@ internal sealed class Composite : OrderedOperation
     public List<StateWrite> Writes { get; } = [];
 
     /// <inheritdoc/>
-    /// <remarks>Each of the other groups sends the operation again with its vote.</remarks>
-    public override long Bytes => base.Bytes * Call.Destinations.Count;
+    /// <remarks>Each of the other groups sends a whole operation again with its vote.</remarks>
+    public override long Bytes => Call.Split is null ? base.Bytes * Call.Destinations.Count : base.Bytes + (Run.StepCount * StepBytes);
 
     /// <summary>The operations that wait for its exposure.</summary>
     public List<OrderedOperation> Followers { get; } = [];

@@ -32,7 +32,12 @@ internal sealed class OwedMessages(ExecutionOrder order, Channels channels)
 
         if (!composite.IsFinal)
         {
-            return ListWithoutProposal(composite).Select(static group => new OwedMessage(group, "proposal"));
+            var proposals = ListWithoutProposal(composite).Select(static group => new OwedMessage(group, "proposal"));
+
+            // A group that takes messages and does not propose lacks its share. A silent group is named in place of the lead.
+            return composite is { IsOverdue: true, Call.Split.Lead: var lead } && lead != composite.Self
+                ? proposals.Prepend(new OwedMessage(composite.Call.Destinations[lead], "proposal"))
+                : proposals;
         }
 
         var run = composite.Run;

@@ -17,7 +17,7 @@ internal sealed class StepExecutor(
         try
         {
             var call = MulticastCall.Read(command.Invocation);
-            if (call.IndexOf(self) < 0 || language is null)
+            if (call.IndexOf(self) < 0 || call.Split is { HasAllShares: true } || language is null)
             {
                 return null;
             }

@@ -7,7 +7,7 @@ namespace Csmr.Replication.Multicast;
 /// Channels keep the order of votes, and a group starts the next round about the same operation only when it has all votes
 /// of this one. So all destinations see the same votes and decide the same.
 /// </summary>
-/// <param name="destinations">The destinations.</param>
+/// <param name="destinations">The destinations; none while the round only keeps early votes until the lead's proposal arrives.</param>
 /// <param name="content">The fingerprint of the operation's content.</param>
 internal sealed class VoteRound(IReadOnlyList<GroupId> destinations, ulong content)
 {
@@ -24,6 +24,9 @@ internal sealed class VoteRound(IReadOnlyList<GroupId> destinations, ulong conte
 
     /// <summary>Early votes of the next round, in order.</summary>
     public Queue<(GroupId From, ChannelMessage Vote)> Early { get; } = new();
+
+    /// <summary>Whether this group lacks the operation, and has not voted.</summary>
+    public bool AwaitsLead => Destinations.Count == 0;
 
     /// <summary>Whether all votes have arrived.</summary>
     public bool IsClosed => Array.TrueForAll(_votes, static vote => vote is not null);
@@ -117,8 +120,8 @@ internal sealed class VoteRound(IReadOnlyList<GroupId> destinations, ulong conte
             destinations[i] = new GroupId(reader.String());
         }
 
-        SnapshotRules.Require(destinations.Contains(self), "a round is about an operation that is none of this group");
         var round = new VoteRound(destinations, content);
+        SnapshotRules.Require(round.AwaitsLead || destinations.Contains(self), "a round is about an operation that is none of this group");
         if (reader.Bool())
         {
             round.Composite = open(id, content);
@@ -133,11 +136,11 @@ internal sealed class VoteRound(IReadOnlyList<GroupId> destinations, ulong conte
             round._votes[i] = vote.IsEmpty ? null : ReadVote(vote, id);
         }
 
-        SnapshotRules.Require(round.HasVoteOf(self) && !round.IsClosed, "a round is closed, or has not begun");
+        SnapshotRules.Require(round.AwaitsLead || (round.HasVoteOf(self) && !round.IsClosed), "a round is closed, or has not begun");
         for (var left = reader.Count(3); left > 0; left--)
         {
             var from = new GroupId(reader.String());
-            SnapshotRules.Require(destinations.Contains(from), $"a word came early from {from}, which is no destination");
+            SnapshotRules.Require(round.AwaitsLead || destinations.Contains(from), $"a word came early from {from}, which is no destination");
             round.Early.Enqueue((from, ReadVote(reader.Bytes(), id)));
         }
 

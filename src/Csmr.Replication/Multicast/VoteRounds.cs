@@ -9,12 +9,15 @@ namespace Csmr.Replication.Multicast;
 /// <c>docs/inside/multicast.md</c>).
 /// </summary>
 internal sealed class VoteRounds(
-    GroupId self, LogicalClock clock, ExecutionOrder order, OpenRequests requests, Channels channels,
+    GroupId self, LogicalClock clock, ExecutionOrder order, OpenRequests requests, Channels channels, VoteSender sender,
     MoveGuard moves, StepExecutor steps, TentativeSteps tentative, StuckCalls stuck, DroppedCalls dropped, CurrentEntry entry)
 {
     private readonly Dictionary<(RequestId Id, ulong Content), VoteRound> _rounds = [];
 
-    public int Count => _rounds.Count;
+    // The votes about split operations that have overtaken the lead's proposal. No operation is in both tables.
+    private readonly Dictionary<(RequestId Id, ulong Content), VoteRound> _awaitingLead = [];
+
+    public int Count => _rounds.Count + _awaitingLead.Count;
 
     /// <summary>
     /// Finds out why no round can begin about the operation of a gateway; null if one can. A voided round must be closed first, because
@@ -25,12 +28,17 @@ internal sealed class VoteRounds(
             ? voided.TemporaryVoid?.Reply ?? CommandReply.Of(CommandReplyKind.Expired)
             : FindObstacle(call, run);
 
+    /// <summary>Finds out why this group cannot take part in an operation now; null if it can.</summary>
+    public CommandReply? FindObstacle(MulticastCall call, ICompositeRun run) =>
+        stuck.FindRejection(call, run, call.IndexOf(self)) ?? moves.FindRejection(call, run, call.IndexOf(self));
+
     /// <summary>Begins a round about the operation of a gateway.</summary>
-    public Composite Begin(in Command command, ulong content, MulticastCall call, ICompositeRun run)
+    /// <param name="split">The shares of all groups, if the operation is split.</param>
+    public Composite Begin(in Command command, ulong content, MulticastCall call, ICompositeRun run, SplitCall? split)
     {
         var round = new VoteRound(call.Destinations, content);
         _rounds.Add((command.Id, content), round);
-        var composite = Propose(command, call, run, round);
+        var composite = Propose(command, call, run, round, split);
         Close(round, command.Id);
         return composite;
     }
@@ -38,9 +46,13 @@ internal sealed class VoteRounds(
     /// <summary>Another group's vote about an operation has arrived. If this group has not voted yet, it does so now.</summary>
     public void TakeVote(GroupId from, ChannelMessage vote)
     {
-        var (content, destinations) = vote is Proposed proposed
-            ? (OpenRequests.GetContent(proposed.Command), proposed.Call.Destinations)
-            : (((Voided)vote).Content, ((Voided)vote).Destinations);
+        var (content, destinations) = FindSubject(vote);
+        if (destinations is null)
+        {
+            AwaitLead(from, vote, content);
+            return;
+        }
+
         Invariant.Require(destinations.Contains(from) && destinations.Contains(self), "M1");
         if (_rounds.TryGetValue((vote.Id, content), out var round) && round.HasVoteOf(from))
         {
@@ -51,6 +63,12 @@ internal sealed class VoteRounds(
         if (round is null && destinations.Any(channels.IsClosed))
         {
             // The reset finds that this group has not voted, and rolls the operation back.
+            if (vote is Proposed { Call.Split: not null })
+            {
+                // Only this vote names all groups. By it, the reset finds the other votes that it must drop.
+                AwaitLead(from, vote, content);
+            }
+
             return;
         }
 
@@ -67,6 +85,10 @@ internal sealed class VoteRounds(
         }
 
         Close(round, vote.Id);
+        if (_awaitingLead.Count > 0 && _awaitingLead.Remove((vote.Id, content), out var overtaking))
+        {
+            TakeEarlyVotes(overtaking);
+        }
     }
 
     /// <summary>M12: gives an operation its final timestamp without the missing proposals of lost groups.</summary>
@@ -92,12 +114,17 @@ internal sealed class VoteRounds(
             clock.AdvanceTo(open.LargestClock);
             _rounds.Remove(key);
         }
+
+        foreach (var (key, _) in _awaitingLead.Where(pair => pair.Value.Early.Any(early => NamesClosedGroup(early.Vote))))
+        {
+            _awaitingLead.Remove(key);
+        }
     }
 
     public void Snapshot(WireWriter writer)
     {
-        writer.VarUInt((uint)_rounds.Count);
-        foreach (var (key, round) in _rounds.OrderBy(static pair => GetPlace(pair.Key.Id, pair.Key.Content)))
+        writer.VarUInt((uint)Count);
+        foreach (var (key, round) in _rounds.Concat(_awaitingLead).OrderBy(static pair => GetPlace(pair.Key.Id, pair.Key.Content)))
         {
             key.Id.Write(writer);
             round.Snapshot(writer);
@@ -113,7 +140,7 @@ internal sealed class VoteRounds(
             var round = VoteRound.Read(ref reader, id, self, FindOpen);
             var place = GetPlace(id, round.Content);
             SnapshotRules.Require(last is null || last.Value.CompareTo(place) < 0, "the rounds are not in order");
-            _rounds.Add((id, round.Content), round);
+            (round.AwaitsLead ? _awaitingLead : _rounds).Add((id, round.Content), round);
             last = place;
         }
     }
@@ -123,15 +150,34 @@ internal sealed class VoteRounds(
     private Composite? FindOpen(RequestId id, ulong content) =>
         requests.FindOpen(id) is Composite composite && OpenRequests.GetContent(composite.Command) == content ? composite : null;
 
-    private CommandReply? FindObstacle(MulticastCall call, ICompositeRun run) =>
-        stuck.FindRejection(call, run, call.IndexOf(self)) ?? moves.FindRejection(call, run, call.IndexOf(self));
+    private (ulong Content, IReadOnlyList<GroupId>? Destinations) FindSubject(ChannelMessage vote) => vote switch
+    {
+        { Reference: { } reference } => (reference.Content, _rounds.GetValueOrDefault((vote.Id, reference.Content))?.Destinations),
+        Proposed proposed => (OpenRequests.GetContent(proposed.Command), proposed.Call!.Destinations),
+        _ => (((Voided)vote).Content, ((Voided)vote).Destinations),
+    };
+
+    private void AwaitLead(GroupId from, ChannelMessage vote, ulong content)
+    {
+        if (!_awaitingLead.TryGetValue((vote.Id, content), out var round))
+        {
+            _awaitingLead.Add((vote.Id, content), round = new VoteRound([], content));
+        }
+
+        round.Early.Enqueue((from, vote));
+    }
+
+    private bool NamesClosedGroup(ChannelMessage vote) => vote.Reference is { } reference
+        ? channels.IsClosed(reference.Lead)
+        : vote is Proposed { Call: { } call } && call.Destinations.Any(channels.IsClosed);
 
     /// <summary>Votes after the first vote of another group: this group takes part, or voids the operation.</summary>
     private void AnswerVote(VoteRound round, ChannelMessage vote)
     {
         if (vote is not Proposed proposed)
         {
-            SendVote(round, vote);
+            round.SetVote(self, vote);
+            sender.Send((Voided)vote, reference: null);
             return;
         }
 
@@ -143,7 +189,7 @@ internal sealed class VoteRounds(
             if ((known is { } kind ? CommandReply.Of(kind) : FindObstacle(call, run)) is not { } found)
             {
                 var expiresAtMs = Math.Max(command.ExpiresAtMs, entry.TimeMs + proposed.RemainingMs);
-                Propose(command with { ExpiresAtMs = expiresAtMs }, call, run, round);
+                Propose(command with { ExpiresAtMs = expiresAtMs }, call, run, round, split: null);
                 return;
             }
 
@@ -155,11 +201,12 @@ internal sealed class VoteRounds(
             WaitsFor = objection.WaitsFor,
         };
         Void(round, voided);
-        SendVote(round, voided);
+        round.SetVote(self, voided);
+        sender.Send(voided, CallReference.To(proposed.Call!));
     }
 
     /// <summary>Adds an operation to the order: proposes a timestamp, holds its footprint and passes the operation on.</summary>
-    private Composite Propose(in Command command, MulticastCall call, ICompositeRun run, VoteRound round)
+    private Composite Propose(in Command command, MulticastCall call, ICompositeRun run, VoteRound round, SplitCall? split)
     {
         var position = call.IndexOf(self);
         var footprint = steps.GetFootprint(run, position);
@@ -184,10 +231,14 @@ internal sealed class VoteRounds(
         moves.Add(composite);
         requests.Add(composite);
         order.Add(composite);
+
+        // The gateway asks the groups of a split operation only after the lead's final answer, so tentative steps would have no use.
         var isTentative = isFree && command.AllowsTentative && clock.Now == command.SuggestedClock && call.Destinations.Count > 1
-            && !footprint.IsEverything;
+            && !footprint.IsEverything && call.Split is null;
         var offer = isTentative ? tentative.Execute(composite) : null;
-        SendVote(round, tentative.MakeProposal(composite, isFree, offer));
+        var proposal = tentative.MakeProposal(composite, isFree, offer);
+        round.SetVote(self, proposal);
+        sender.Send(composite, proposal, split);
         return composite;
     }
 
@@ -204,12 +255,6 @@ internal sealed class VoteRounds(
 
         requests.Void(voided, wasInOrder: round.Composite is not null);
         round.Composite = null;
-    }
-
-    private void SendVote(VoteRound round, ChannelMessage vote)
-    {
-        round.SetVote(self, vote);
-        channels.SendToOthers(round.Destinations, vote);
     }
 
     /// <summary>Closes a round if all votes have arrived. An operation that no group has voided gets its final timestamp.</summary>
@@ -238,6 +283,11 @@ internal sealed class VoteRounds(
             clock.AdvanceTo(round.LargestClock);
         }
 
+        TakeEarlyVotes(round);
+    }
+
+    private void TakeEarlyVotes(VoteRound round)
+    {
         while (round.Early.TryDequeue(out var early))
         {
             TakeVote(early.From, early.Vote);

@@ -1,3 +1,5 @@
+using Csmr.Replication.Machine;
+using Csmr.Replication.Multicast;
 using Csmr.Replication.Ports;
 
 namespace Csmr.TestKit.Multicast;
@@ -31,6 +33,25 @@ public sealed class ListLanguage : ICompositeLanguage
         return writer.ToArray();
     }
 
+    /// <summary>Makes a group's share of a program that is no move: the steps of other groups have no invocation.</summary>
+    /// <param name="program">The program.</param>
+    /// <param name="group">The group's position.</param>
+    /// <returns>The bytes.</returns>
+    public static byte[] PackShare(ReadOnlyMemory<byte> program, int group) => Instance.Start(program) switch
+    {
+        UndoableLists undoable => undoable.PackShare(group),
+        var run => Pack([.. ((Run)run).Steps.Select(step => step.Group == group ? step : step with { Invocation = [] })]),
+    };
+
+    /// <summary>Splits a command with such a program, as a gateway does.</summary>
+    /// <param name="whole">The command.</param>
+    /// <returns>The split call.</returns>
+    public static SplitCall Split(in Command whole)
+    {
+        var call = MulticastCall.Read(whole.Invocation);
+        return SplitCall.Of(whole, [.. call.Destinations.Select((_, group) => (ReadOnlyMemory<byte>)PackShare(call.Program, group))]);
+    }
+
     /// <inheritdoc/>
     public ICompositeRun Start(ReadOnlyMemory<byte> program)
     {
@@ -54,6 +75,8 @@ public sealed class ListLanguage : ICompositeLanguage
     private sealed class Run(ListStep[] steps) : ICompositeRun
     {
         private readonly StepResult?[] _results = new StepResult?[steps.Length];
+
+        public ListStep[] Steps => steps;
 
         public int StepCount => steps.Length;
 

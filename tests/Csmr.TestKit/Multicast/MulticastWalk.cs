@@ -14,6 +14,9 @@ namespace Csmr.TestKit.Multicast;
 /// </summary>
 public sealed class MulticastWalk
 {
+    /// <summary>The name of the walks with <see cref="Splits"/>.</summary>
+    public const string SplitEngine = "multicast-split";
+
     private const int StepsMax = 600;
     private const int CopiesPerMille = 200;
     private const int CutsPerMille = 250;
@@ -49,6 +52,9 @@ public sealed class MulticastWalk
     /// <summary>Counts the rare paths that the walks reach.</summary>
     public Probes Probes { get; init; } = new();
 
+    /// <summary>Whether gateways split most calls whose groups all have the level. Then an earlier try may have been whole.</summary>
+    public bool Splits { get; init; }
+
     /// <summary>Gets the snapshots of the replicas that are copied: group and bytes.</summary>
     public Action<GroupId, byte[]>? Written { get; set; }
 
@@ -79,7 +85,8 @@ public sealed class MulticastWalk
             violation = Violation.Of(exception, _step);
         }
 
-        return new RunOutcome("multicast", seed, violation, _trace, _applied, _calls.Count(static call => call.History.EndedAt < long.MaxValue), 0);
+        var answers = _calls.Count(static call => call.History.EndedAt < long.MaxValue);
+        return new RunOutcome(Splits ? SplitEngine : "multicast", seed, violation, _trace, _applied, answers, 0);
     }
 
     private void Begin(ulong seed)
@@ -101,7 +108,7 @@ public sealed class MulticastWalk
         foreach (var group in _groups)
         {
             group.TimeMs = 1_000_000 + _random.Below(1000);
-            if (_requests.Undoes is not null)
+            if (_requests.Undoes is not null || (Splits && _raises is null))
             {
                 group.Apply(Entry.Read(Entry.Pack(group.TimeMs, Raised)), _replies, isCopied: false);
             }
@@ -157,6 +164,7 @@ public sealed class MulticastWalk
             ? _requests.Cut($"call {number}", id, _step)
             : _random.Chance(_singles) ? _requests.Single($"call {number}", id, _step) : _requests.Composite($"call {number}", id, _step);
         var call = new Call(request, ExpiresAtMs(), _clocks.Next(TimeMs()));
+        call.MaySplit = Splits && request.IsComposite && request.Groups.Length > 1 && _random.Chance(800);
         call.IsReused = _calls.Exists(other => other.Id == id);
         _calls.ForEach(other => other.IsReused |= other.Id == id);
         _calls.Add(call);
@@ -175,12 +183,35 @@ public sealed class MulticastWalk
             return;
         }
 
+        if (call.MaySplit && Array.TrueForAll(call.Groups, group => _groups[group].Machine.Level >= Levels.SplitsCalls))
+        {
+            SendSplit(call);
+            return;
+        }
+
         var sends = _random.Chance(600) ? call.Groups.Length : _random.Below(call.Groups.Length) + 1;
         foreach (var group in call.Groups.OrderBy(_ => _random.Next()).Take(sends))
         {
             if (!call.Answers.ContainsKey(group))
             {
                 _flights.Add(new Flight(group, call, null, -1, call.IsRead && !call.MustBeOrdered));
+            }
+        }
+    }
+
+    /// <summary>The lead gets the call. The others get a question when it has answered, or their shares, which must begin nothing.</summary>
+    private void SendSplit(Call call)
+    {
+        var split = ListLanguage.Split(MakeCommand(call));
+        var lead = call.Groups[split.Lead];
+        var hasLeadAnswered = call.Answers.ContainsKey(lead);
+        foreach (var (position, group) in call.Groups.Index().Where(one => !call.Answers.ContainsKey(one.Item)))
+        {
+            if (group == lead || hasLeadAnswered || _random.Chance(100))
+            {
+                var command = group == lead ? split.ToLead() : hasLeadAnswered ? split.ToQuestion() : split.ToShare(position);
+                _flights.Add(new Flight(group, call, null, -1, IsRead: false) { Split = command });
+                call.WasSplit = true;
             }
         }
     }
@@ -208,6 +239,7 @@ public sealed class MulticastWalk
         switch (reply.Kind)
         {
             case CommandReplyKind.Waiting:
+            case CommandReplyKind.Moved when call.WasSplit:
                 return;
             case CommandReplyKind.MustBeOrdered:
                 call.MustBeOrdered = true;
@@ -242,6 +274,11 @@ public sealed class MulticastWalk
     private void End(Call call)
     {
         call.History.EndedAt = _step;
+        if (call.WasSplit)
+        {
+            Probes.Hit(Probe.SplitCallAnswered);
+        }
+
         call.History.IsRefused = call.Request.IsRefused(call.Answers.Values);
         if (call.History.IsRefused && call.Answers.Count > 1)
         {
@@ -293,7 +330,7 @@ public sealed class MulticastWalk
             group.Apply(Entry.Read(Entry.Pack(group.TimeMs, Raised)), _replies, _copies.Chance(CopiesPerMille));
         }
 
-        var entry = new Entry(group.TimeMs, [.. flights.Select(flight => (ReadOnlyMemory<byte>)(flight.Batch ?? Pack(flight.Call!)))]);
+        var entry = new Entry(group.TimeMs, [.. flights.Select(flight => (ReadOnlyMemory<byte>)(flight.Batch ?? Pack(flight.Split ?? MakeCommand(flight.Call!))))]);
         if (group.Apply(entry, _replies, _copies.Chance(CopiesPerMille)) is { } snapshot)
         {
             Probes.Hit(Probe.StartedFromSnapshot);
@@ -307,6 +344,11 @@ public sealed class MulticastWalk
             call.Cuts++;
             Probes.Hit(Probe.StateCut);
             call.History.Lists.AddRange(_requests.ListsOf(index, cut));
+        }
+
+        if (group.Machine.OpenRounds > 0 && Splits && !group.Machine.Pending.Any())
+        {
+            Probes.Hit(Probe.VoteOvertookLead);
         }
 
         _applied++;
@@ -338,15 +380,20 @@ public sealed class MulticastWalk
         }
     }
 
-    private byte[] Pack(Call call)
+    private byte[] Pack(in Command command)
+    {
+        CommandBatch.Write([command], _writer);
+        return _writer.ToArray();
+    }
+
+    private Command MakeCommand(Call call)
     {
         var clock = _tries?.Chance(200) == true ? _clocks.Next(TimeMs()) : call.SuggestedClock;
-        CommandBatch.Write([new Command(call.Id, call.ExpiresAtMs, 0, false, call.Body, call.Request.IsComposite)
+        return new Command(call.Id, call.ExpiresAtMs, 0, false, call.Body, call.Request.IsComposite)
         {
             SuggestedClock = clock,
             AllowsTentative = clock > 0 && call.Request.IsComposite && Array.TrueForAll(call.Groups, group => _groups[group].Machine.Level >= Levels.ExecutesTentatively),
-        }], _writer);
-        return _writer.ToArray();
+        };
     }
 
     // ---- The end -----------------------------------------------------------------------------------------------------------
@@ -438,7 +485,11 @@ public sealed class MulticastWalk
             : throw new ViolationException("M3", $"{group.Id} still holds something");
     }
 
-    private sealed record Flight(int Group, Call? Call, byte[]? Batch, int From, bool IsRead);
+    private sealed record Flight(int Group, Call? Call, byte[]? Batch, int From, bool IsRead)
+    {
+        /// <summary>The command, if the call is split.</summary>
+        public Command? Split { get; init; }
+    }
 
     private sealed record Call(ListRequest Request, long ExpiresAtMs, long SuggestedClock)
     {
@@ -459,6 +510,10 @@ public sealed class MulticastWalk
         public bool MustBeOrdered { get; set; }
 
         public bool IsReused { get; set; }
+
+        public bool MaySplit { get; set; }
+
+        public bool WasSplit { get; set; }
 
         /// <summary>At how many groups it has cut the state.</summary>
         public int Cuts { get; set; }

@@ -71,6 +71,9 @@ internal sealed class UndoableLists : ICompositeRun
         return new UndoableLists(steps);
     }
 
+    /// <inheritdoc cref="ListLanguage.PackShare"/>
+    public byte[] PackShare(int group) => Pack([.. _steps.Select(step => step.Group == group ? step : step with { Invocation = [] })]);
+
     /// <inheritdoc/>
     public int GetGroup(int step) => _steps[step].Group;
 

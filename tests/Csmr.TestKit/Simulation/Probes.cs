@@ -162,6 +162,12 @@ public enum Probe
     /// <summary>The operator has decided a call otherwise than the lost group had answered it.</summary>
     ResetContradictedAnswer,
 
+    /// <summary>All groups of a split call have answered it.</summary>
+    SplitCallAnswered,
+
+    /// <summary>A vote about a split call has reached a group before the lead's proposal.</summary>
+    VoteOvertookLead,
+
     /// <summary>A verdict has named the leader of a group.</summary>
     ReplicaSuspected,
 }

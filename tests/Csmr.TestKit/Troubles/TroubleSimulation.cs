@@ -15,6 +15,9 @@ public sealed class TroubleSimulation
     /// <summary>The name of this simulation.</summary>
     public const string Engine = "trouble";
 
+    /// <summary>Its name if most calls are split.</summary>
+    public const string SplitEngine = "trouble-split";
+
     private const int RetryTicks = 12;
 
     private readonly SimulationRandom _random;
@@ -25,11 +28,13 @@ public sealed class TroubleSimulation
     private readonly int _keys;
     private readonly bool _hasMoves;
     private readonly bool _isOld;
+    private readonly bool _splits;
     private bool _hasOnlyAtomicReads;
     private long _clocks;
 
-    private TroubleSimulation(ulong seed, Probes probes)
+    private TroubleSimulation(ulong seed, Probes probes, bool splits)
     {
+        _splits = splits;
         (_random, _probes) = (new SimulationRandom(seed), probes);
         (_keys, _hasMoves, _isOld) = (_random.Below(6) + 1, _random.Chance(300), _random.Chance(100));
         _groups = new TroubledGroups(_random.Below(2) + 3, _random.Fork(1)) { Applied = OnApplied };
@@ -41,9 +46,9 @@ public sealed class TroubleSimulation
     private IEnumerable<int> GroupNumbers => Enumerable.Range(0, _groups.All.Length);
 
     /// <summary>Runs a seed.</summary>
-    public static RunOutcome Run(ulong seed, Probes probes)
+    public static RunOutcome Run(ulong seed, Probes probes, bool splits = false)
     {
-        var simulation = new TroubleSimulation(seed, probes);
+        var simulation = new TroubleSimulation(seed, probes, splits);
         var groups = simulation._groups;
         Violation? violation = null;
         try
@@ -56,7 +61,8 @@ public sealed class TroubleSimulation
         }
 
         var answers = simulation._calls.Count(static call => call.Request.History.EndedAt < long.MaxValue);
-        return new RunOutcome(Engine, seed, violation, Digests.Add((ulong)groups.Events, (ulong)answers), groups.Events, answers, 0);
+        var trace = Digests.Add((ulong)groups.Events, (ulong)answers);
+        return new RunOutcome(splits ? SplitEngine : Engine, seed, violation, trace, groups.Events, answers, 0);
     }
 
     private void Run()
@@ -201,7 +207,8 @@ public sealed class TroubleSimulation
             < 12 => _requests.Single(name, id, history.BeganAt),
             _ => _requests.Composite(name, id, history.BeganAt),
         };
-        return new TroubledCall(request, request.Groups, _groups, _probes) { IsOld = _isOld };
+        var isSplit = _splits && !_isOld && request.Groups.Length > 1 && _random.Chance(800);
+        return new TroubledCall(request, request.Groups, _groups, _probes) { IsOld = _isOld, IsSplit = isSplit };
     }
 
     private ListRequest MakeWideRead(ListCall history, RequestId id)

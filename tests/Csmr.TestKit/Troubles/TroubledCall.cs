@@ -15,6 +15,7 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
     private readonly bool _appends = request.History.Appends.Count > 0;
     private TentativeAnswers _tentative = new(0);
     private Command _command;
+    private SplitCall? _split;
     private int _tries;
     private bool _hasLostTry;
     private bool _wasBlocked;
@@ -31,6 +32,9 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
 
     /// <summary>Whether it is sent as before <see cref="Levels.GivesCallsUp"/>.</summary>
     public bool IsOld { get; init; }
+
+    /// <summary>Whether only the lead gets it. The other groups are asked when that has answered.</summary>
+    public bool IsSplit { get; init; }
 
     /// <summary>Whether an operator has decided it, because only a lost group knew how it ends.</summary>
     public bool WasInDoubt { get; set; }
@@ -63,12 +67,8 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
             _command = _command with { SuggestedClock = clock, AllowsTentative = clock > 0, GiveUp = rule };
         }
 
-        var writer = new WireWriter();
-        CommandBatch.Write([_command], writer);
-        foreach (var group in asked)
-        {
-            Ask(group, () => CommandBatch.ReadReplies(groups.Apply(group, writer.ToArray()), 1)[0], reply => Take(group, reply));
-        }
+        _split = IsSplit ? ListLanguage.Split(_command) : null;
+        Send(_split is null ? asked : [asked[_split.Lead]], _split?.ToLead() ?? _command);
     }
 
     /// <summary>A group has applied an entry.</summary>
@@ -112,6 +112,29 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
         }
     }
 
+    private void Send(IEnumerable<int> receivers, in Command command)
+    {
+        var writer = new WireWriter();
+        CommandBatch.Write([command], writer);
+        foreach (var group in receivers)
+        {
+            Ask(group, () => CommandBatch.ReadReplies(groups.Apply(group, writer.ToArray()), 1)[0], reply => Take(group, reply));
+        }
+    }
+
+    /// <summary>The lead has answered. Its refusal stands for all groups.</summary>
+    private void FollowLead(SplitCall split, CommandReply reply)
+    {
+        if (reply.Outcome is null)
+        {
+            Array.ForEach(asked, group => _replies[group] = reply);
+            return;
+        }
+
+        probes.Hit(Probe.SplitCallAnswered);
+        Send(asked.Where((_, position) => position != split.Lead), split.ToQuestion());
+    }
+
     private void Ask(int group, Func<CommandReply> ask, Action<CommandReply> take)
     {
         var number = _tries;
@@ -146,6 +169,11 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
 
         _wasBlocked |= _awaited.Remove(group) && reply.Kind == CommandReplyKind.Blocked;
         _replies[group] = reply;
+        if (_split is not null && group == asked[_split.Lead])
+        {
+            FollowLead(_split, reply);
+        }
+
         IsRefused = _replies.Count == asked.Length && _replies.Values.Any(static one => one.Outcome is null);
         if (_replies.Count == asked.Length && !IsRefused)
         {

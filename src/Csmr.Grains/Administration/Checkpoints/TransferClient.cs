@@ -98,7 +98,9 @@ internal sealed class TransferClient(GroupClient groups, TimeProvider clock)
 
         var isCut = program.Steps.All(static step => step.Operation == TransferOperations.Cut);
         command = command with { GiveUp = GiveUpRules.Choose(destinations.Min(groups.FindLevel), readsOnly: isCut) };
-        Task<GroupResult>[] sent = [.. (asked ?? destinations).Select(group => SendAsync(group, command))];
+        var sent = asked is null && groups.Atomic.TrySplit(destinations, command, program) is { } split
+            ? await SendSplitAsync(destinations, split)
+            : [.. (asked ?? destinations).Select(group => SendAsync(group, command))];
         var results = isCut ? await AwaitCutAsync(command, sent) : await Task.WhenAll(sent);
         if (GroupResult.FindCause(results) is { Outcome: not { IsDone: true } } failed)
         {
@@ -120,6 +122,15 @@ internal sealed class TransferClient(GroupClient groups, TimeProvider clock)
         }
 
         return steps;
+    }
+
+    /// <summary>M15: the lead brings the call to the other groups. If it has no answer, its result stands for all.</summary>
+    private async Task<Task<GroupResult>[]> SendSplitAsync(IReadOnlyList<GroupId> destinations, SplitCall split)
+    {
+        var ofLead = SendAsync(destinations[split.Lead], split.ToLead());
+        return (await ofLead).Outcome is { IsDone: true }
+            ? [.. destinations.Select((group, position) => position == split.Lead ? ofLead : SendAsync(group, split.ToQuestion()))]
+            : [ofLead];
     }
 
     /// <summary>Fails as soon as one group has given the cut up, because the missing group would answer much later.</summary>
