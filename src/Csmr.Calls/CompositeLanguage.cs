@@ -125,6 +125,12 @@ public sealed class CompositeLanguage : ICompositeLanguage
 
         public bool IsNeededBy(int step, int group) => run.IsNeededBy(step, group);
 
+        public StepResult Trim(int step, int group, StepResult result) =>
+            run.GetLevel?.Invoke() >= Levels.SplitsCalls && result.Outcome is { } outcome
+                && PassedResults.TryTrim(run.Program, step, group, outcome) is { } trimmed
+                ? new StepResult(StepResultKind.Trimmed, trimmed)
+                : result;
+
         public bool IsFinished(int group) => run.IsFinished(group);
     }
 }

@@ -31,14 +31,14 @@ public static class ProgramShares
     /// <returns>Whether it is only an outline.</returns>
     public static bool IsOutline(ProgramStep step) => step.Operation.Length == 0;
 
-    /// <summary>Keeps what other groups ask of a step: what it waits for, whether it may end the call, and how to read its result.</summary>
+    /// <summary>Keeps which results a step uses, whether it may end the call, and how to read its own result.</summary>
     private static ProgramStep Outline(ProgramStep step, int position) => new()
     {
         Group = step.Group,
         Id = "",
         Service = "",
         Operation = "",
-        Arguments = [.. StepOrder.ListReferred(step.Ordering, position).Distinct().Select(ReferTo)],
+        Arguments = [.. step.Ordering.Parts.Where(part => IsEarlierResult(part, position)).Select(ReferTo).Distinct()],
         OnRefusal = step.OnRefusal,
         MayBeRefused = step.MayBeRefused || step.Require is not null,
         MayFail = step.MayFail,
@@ -46,5 +46,8 @@ public static class ProgramShares
         PassesStates = step.PassesStates,
     };
 
-    private static ProgramArgument ReferTo(int step) => new(new FieldExpression(step, 0, ValueType.Json), AnyResult);
+    private static bool IsEarlierResult(Expression part, int position) => StepOrder.GetStep(part) is >= 0 and var step && step < position;
+
+    private static ProgramArgument ReferTo(Expression result) =>
+        new(result is FieldExpression field ? field with { FieldType = ValueType.Json } : result, AnyResult);
 }

@@ -11,7 +11,10 @@ public readonly record struct OrderedStep(IEnumerable<Expression> Arguments, Exp
     /// <summary>The condition that it requires. It may refer to the step itself.</summary>
     public Expression? Require { get; init; }
 
-    internal IEnumerable<Expression> Expressions => When is null && Require is null ? Arguments : Arguments.Concat(((Expression?[])[When, Require]).OfType<Expression>());
+    /// <summary>Its expressions, with all their parts.</summary>
+    internal IEnumerable<Expression> Parts => Expressions.SelectMany(ExpressionExtensions.All);
+
+    private IEnumerable<Expression> Expressions => When is null && Require is null ? Arguments : Arguments.Concat(((Expression?[])[When, Require]).OfType<Expression>());
 }
 
 /// <summary>
@@ -41,7 +44,7 @@ public static class StepOrder
         for (var i = 0; i < awaited.Length; i++)
         {
             var self = i;
-            var positions = new SortedSet<int>(steps[i].Expressions.SelectMany(ExpressionExtensions.All).Select(GetStep).Where(referred => referred >= 0 && referred != self));
+            var positions = new SortedSet<int>(steps[i].Parts.Select(GetStep).Where(referred => referred >= 0 && referred != self));
             for (var earlier = 0; earlier < i; earlier++)
             {
                 if (!isUndoable && steps[earlier].MayEnd)
@@ -85,7 +88,8 @@ public static class StepOrder
     public static bool Ends(in StepEnd end, RefusalRule rule) =>
         end.State == StepState.Faulted || (end.State == StepState.Refused && rule == RefusalRule.Stop);
 
-    private static int GetStep(Expression expression) => expression switch
+    /// <summary>Returns the step whose result an expression is; else -1.</summary>
+    internal static int GetStep(Expression expression) => expression switch
     {
         FieldExpression field => field.Step,
         RefusalExpression refusal => refusal.Step,

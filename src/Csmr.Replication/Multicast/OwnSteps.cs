@@ -65,7 +65,8 @@ internal sealed class OwnSteps(StepExecutor steps, UndecidedSteps undecided, Cha
         {
             if (group != composite.Self && composite.Run.IsNeededBy(step, group))
             {
-                channels.Send(composite.Call.Destinations[group], new StepSettled(composite.Command.Id, step, result).Pack());
+                var settled = new StepSettled(composite.Command.Id, step, composite.Run.Trim(step, group, result));
+                channels.Send(composite.Call.Destinations[group], settled.Pack());
             }
         }
     }

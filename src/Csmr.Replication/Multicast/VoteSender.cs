@@ -1,4 +1,5 @@
 using Csmr.Replication.Machine;
+using Csmr.Replication.Ports;
 
 namespace Csmr.Replication.Multicast;
 
@@ -19,10 +20,7 @@ internal sealed class VoteSender(Channels channels, SessionTable sessions)
         }
         else if (destinations.Count > 2 && proposal.Results.Count > 0 && sessions.Level >= Levels.SplitsCalls)
         {
-            SendToEach(composite, group => proposal with
-            {
-                Results = [.. proposal.Results.Where(result => composite.Run.IsNeededBy(result.Step, group))],
-            });
+            SendToEach(composite, group => proposal with { Results = [.. ListNeeded(proposal, composite.Run, group)] });
         }
         else
         {
@@ -33,6 +31,9 @@ internal sealed class VoteSender(Channels channels, SessionTable sessions)
     /// <summary>Sends a void. Only a split operation has a <paramref name="reference"/>.</summary>
     public void Send(Voided voided, CallReference? reference) =>
         channels.SendToOthers(voided.Destinations, reference is null ? voided : voided with { Destinations = [], Reference = reference });
+
+    private static IEnumerable<(int Step, StepResult Result)> ListNeeded(Proposed proposal, ICompositeRun run, int group) =>
+        proposal.Results.Where(one => run.IsNeededBy(one.Step, group)).Select(one => (one.Step, run.Trim(one.Step, group, one.Result)));
 
     private void SendToEach(Composite composite, Func<int, Proposed> makeProposal)
     {

@@ -59,6 +59,13 @@ public interface ICompositeRun
     /// <returns>Whether the group needs the result.</returns>
     bool IsNeededBy(int step, int group);
 
+    /// <summary>M15: returns as much of a step's result as another group gets.</summary>
+    /// <param name="step">The step.</param>
+    /// <param name="group">A group that needs the result.</param>
+    /// <param name="result">The whole result.</param>
+    /// <returns>The same result, or one of the kind <see cref="StepResultKind.Trimmed"/>.</returns>
+    StepResult Trim(int step, int group, StepResult result) => result;
+
     /// <summary>
     /// Whether a refusal rolls back the other steps. Then the steps of the first phase run before the verdict: the groups vote, and all steps are kept if all votes are yes
     /// (U1, U2). Only from level <see cref="Levels.TakesStepsBack"/> on.
@@ -143,6 +150,9 @@ public enum StepResultKind : byte
 
     /// <summary>It was done and rolled back, because another step was refused. Only in answers to gateways.</summary>
     Undone = 3,
+
+    /// <summary>Its outcome has only the fields that the receiving group uses. Only from <see cref="Levels.SplitsCalls"/> on.</summary>
+    Trimmed = 4,
 }
 
 /// <summary>The result of a step.</summary>
@@ -172,7 +182,7 @@ public readonly record struct StepResult(StepResultKind Kind, Outcome? Outcome)
         var kind = (StepResultKind)reader.Byte();
         return kind switch
         {
-            StepResultKind.Settled => Of(Csmr.Outcome.Read(ref reader)),
+            StepResultKind.Settled or StepResultKind.Trimmed => new StepResult(kind, Csmr.Outcome.Read(ref reader)),
             StepResultKind.Skipped or StepResultKind.NotReached or StepResultKind.Undone => new StepResult(kind, null),
             _ => throw new WireFormatException($"unknown kind of result {(byte)kind}"),
         };

@@ -1,4 +1,5 @@
 using Csmr.Replication.Machine;
+using Csmr.Replication.Ports;
 
 namespace Csmr.Replication.Multicast.Resets;
 
@@ -28,7 +29,10 @@ internal sealed record OpenCall(KeptCall Known, MulticastCall Call, CallProgress
     {
         var groups = composite.Call.Destinations;
         Timestamp[] proposed = [.. composite.Round?.ListProposed() ?? [composite.Timestamp]];
+
+        // A trimmed result lacks the fields that other groups use.
         var results = composite.Results.Values.Where(settled => lost.Contains(groups[composite.Run.GetGroup(settled.Step)]))
+            .Where(static settled => settled.Result.Kind != StepResultKind.Trimmed)
             .Select(static settled => (settled.Step, settled.Result));
         return new OpenCall(
             new KeptCall(CallKey.Of(composite), proposed.Max(), [.. results], [groups[composite.Self]]),

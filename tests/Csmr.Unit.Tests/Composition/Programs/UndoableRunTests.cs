@@ -7,7 +7,12 @@ namespace Csmr.Unit.Tests.Composition.Programs;
 public sealed class UndoableRunTests
 {
     [Fact]
-    public void Groups_OnTheirOwn_DoAllOrNothing_LikeOneStepAfterTheOther()
+    public void Groups_OnTheirOwn_DoAllOrNothing_LikeOneStepAfterTheOther() => CompareWithStepByStep(isSplit: false);
+
+    [Fact]
+    public void Groups_WithSharesAndTrimmedResults_DoTheSame() => CompareWithStepByStep(isSplit: true);
+
+    private static void CompareWithStepByStep(bool isSplit)
     {
         var counts = new SortedDictionary<string, int>(StringComparer.Ordinal);
         for (var seed = 0; seed < 6_000; seed++)
@@ -15,7 +20,7 @@ public sealed class UndoableRunTests
             var call = new RandomCall(seed, rollsStepsBack: true, seed % 2 == 0 ? Levels.Newest : Levels.First);
             var (inTurn, atGroups) = (new Machines(call), new Machines(call));
             var one = StepByStep(call, inTurn);
-            var other = new GroupsOfCall(call, atGroups, new Random(seed + 1)).Run();
+            var other = new GroupsOfCall(call, atGroups, new Random(seed + 1), isSplit).Run();
 
             var expected = one.Result();
             Assert.True(TextOf(expected) == TextOf(other.Result()), $"seed {seed}: {TextOf(expected)}, but the groups say {TextOf(other.Result())}");
@@ -92,21 +97,25 @@ public sealed class UndoableRunTests
     /// <summary>The groups of one call. Each has a run of its own. Results and votes come late and in any order.</summary>
     private sealed class GroupsOfCall
     {
+        private static readonly Value Large = Value.Of(new string('x', PassedResults.UnusedBytesMax + 1));
+
         private readonly RandomCall _call;
         private readonly Machines _machines;
         private readonly Random _random;
         private readonly PlanRun _run;
         private readonly Member[] _members;
         private readonly int[] _voters;
+        private readonly bool _isSplit;
         private readonly List<Action> _messages = [];
 
-        public GroupsOfCall(RandomCall call, Machines machines, Random random)
+        public GroupsOfCall(RandomCall call, Machines machines, Random random, bool isSplit)
         {
+            _isSplit = isSplit;
             (_call, _machines, _random) = (call, machines, random);
             _run = new PlanRun(call.Plan, call.Arguments);
             var program = _run.Call.Program;
-            var bytes = program.ToBytes();
-            _members = [.. _run.Call.Destinations.Select(group => new Member(group, new ProgramRun(CompositeProgram.Read(bytes))))];
+            var shares = isSplit ? ProgramShares.Write(program) : [.. _run.Call.Destinations.Select(_ => program.ToBytes())];
+            _members = [.. _run.Call.Destinations.Zip(shares, (group, bytes) => new Member(group, new(CompositeProgram.Read(bytes))))];
             _voters = [.. Enumerable.Range(0, program.Steps.Count).Where(program.IsFirstPhase).Select(step => program.Steps[step].Group).Distinct()];
         }
 
@@ -181,9 +190,19 @@ public sealed class UndoableRunTests
             member.Run.Settle(turn.Index, end);
             if (member.IsKept != false)
             {
-                _messages.AddRange(_members.Index().Where(other => other.Index != position && member.Run.IsNeededBy(turn.Index, other.Index)).Select(other => (Action)(() => other.Item.Run.Settle(turn.Index, end))));
+                var receivers = _members.Index().Where(other => other.Index != position && member.Run.IsNeededBy(turn.Index, other.Index));
+                foreach (var (group, other) in receivers)
+                {
+                    var passed = _isSplit ? Trim(member.Run.Program, turn.Index, group, end) : end;
+                    _messages.Add(() => other.Run.Settle(turn.Index, passed));
+                }
             }
         }
+
+        // A further large field makes each result lose all fields that the group does not use.
+        private static StepEnd Trim(CompositeProgram share, int step, int group, StepEnd end) => end.Outcome is { IsDone: true } done
+            ? StepEnd.Of(PassedResults.TryTrim(share, step, group, Outcome.Done([.. done.Fields, Large]))!)
+            : end;
 
         private void Decide(Member member)
         {
