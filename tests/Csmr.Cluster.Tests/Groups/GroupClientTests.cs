@@ -113,7 +113,7 @@ public sealed class GroupClientTests : IDisposable
         return _groups.SendToAllAsync(call, () =>
         {
             onBuild();
-            return new CompositeRequest([Events, Kv], CommandOf(++sequence), Kept, []);
+            return new CompositeRequest([Events, Kv], CommandOf(++sequence), Kept, []) { Program = call.Run.Call.Program };
         });
     }
 
