@@ -67,6 +67,15 @@ internal static unsafe partial class Rocks
     [LibraryImport(Library, EntryPoint = Prefix + "logger_destroy")]
     public static partial void DestroyLogger(nint logger);
 
+    [LibraryImport(Library, EntryPoint = Prefix + "create_default_env")]
+    public static partial nint OpenSharedThreads();
+
+    [LibraryImport(Library, EntryPoint = Prefix + "env_set_background_threads")]
+    public static partial void SetCompactionThreads(nint threads, int count);
+
+    [LibraryImport(Library, EntryPoint = Prefix + "env_destroy")]
+    public static partial void CloseSharedThreads(nint threads);
+
     [LibraryImport(Library, EntryPoint = Prefix + "cache_create_lru")]
     public static partial nint CreateCache(nuint bytes);
 

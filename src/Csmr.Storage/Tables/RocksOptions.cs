@@ -21,6 +21,7 @@ internal sealed class RocksOptions : IDisposable
 
     public RocksOptions(long cacheBytes)
     {
+        CompactionThreads.Start();
         _cache = Rocks.CreateCache((nuint)cacheBytes);
         var blocks = Rocks.CreateBlockOptions();
         var plain = Rocks.CreateOptions();

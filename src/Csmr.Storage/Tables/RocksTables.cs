@@ -13,6 +13,7 @@ internal sealed class RocksTables(RocksDatabase database, RocksOptions options, 
     /// <summary>The start of RocksDB's message about a wrong checksum or a missing file.</summary>
     public const string Corruption = "Corruption";
 
+    private const string NoLink = "while link file";
     private const string NoSpace = "No space left";
 
     // RocksDB recovers from a full disk by itself. After other errors of its background work, it fails until it is opened again.
@@ -66,7 +67,7 @@ internal sealed class RocksTables(RocksDatabase database, RocksOptions options, 
     {
         var errors = GetNumber("rocksdb.background-errors");
         var older = ListLiveFiles();
-        Compact(range: null);
+        CompactionThreads.RunLong(() => Compact(range: null));
 
         // A batch comes first in each case, because it tells of damage that the compaction has met.
         var isClean = ReplaceManifest() && GetNumber("rocksdb.background-errors") == errors && !older.Overlaps(ListLiveFiles());
@@ -135,17 +136,14 @@ internal sealed class RocksTables(RocksDatabase database, RocksOptions options, 
 
         // While a view is open, RocksDB gives the files a new sequence number. See LeaveSequenceZero.
         using var view = View();
-        using var use = Enter();
-        var ingestion = Rocks.CreateIngestOptions();
-        Rocks.SetMovesFiles(ingestion, 1);
-        Rocks.SetVerifiesFiles(ingestion, 1);
-        Rocks.SetIngestFillsCache(ingestion, 0);
-        nint error = 0;
-        Rocks.Ingest(use.Handle, paths, (nuint)paths.Length, ingestion, ref error);
-        Rocks.DestroyIngestOptions(ingestion);
+        var reason = TryIngest(paths, links: true);
+        if (reason?.Contains(NoLink, StringComparison.Ordinal) == true)
+        {
+            // A file system without hard links may answer EPERM, and RocksDB copies by itself only after ENOTSUP.
+            reason = TryIngest(paths, links: false);
+        }
 
         // If a compaction has met damage, the database reports that here.
-        var reason = Rocks.TakeError(error);
         _failedIngestions = reason is null || reason.Contains(NoSpace, StringComparison.Ordinal) ? 0 : _failedIngestions + 1;
         if (reason is not null)
         {
@@ -162,6 +160,19 @@ internal sealed class RocksTables(RocksDatabase database, RocksOptions options, 
         new($"the tables in {directory} cannot be written: {reason}. Check the disk and its free space");
 
     private static bool IsDamage(string reason) => reason.StartsWith(Corruption, StringComparison.Ordinal);
+
+    private string? TryIngest(string[] paths, bool links)
+    {
+        using var use = Enter();
+        var ingestion = Rocks.CreateIngestOptions();
+        Rocks.SetMovesFiles(ingestion, links ? (byte)1 : (byte)0);
+        Rocks.SetVerifiesFiles(ingestion, 1);
+        Rocks.SetIngestFillsCache(ingestion, 0);
+        nint error = 0;
+        Rocks.Ingest(use.Handle, paths, (nuint)paths.Length, ingestion, ref error);
+        Rocks.DestroyIngestOptions(ingestion);
+        return Rocks.TakeError(error);
+    }
 
     // The old manifest has the first and last keys of the old files. Batches start a new one.
     private bool ReplaceManifest()

@@ -89,3 +89,13 @@ ssize_t pwrite(int file, const void *bytes, size_t count, off_t offset)
 {
     return pwrite64(file, bytes, count, offset);
 }
+
+int link(const char *from, const char *to)
+{
+    int (*real)(const char *, const char *) = (int (*)(const char *, const char *))dlsym(RTLD_NEXT, "link");
+    if (setting("FAULT_NO_LINKS")) {
+        errno = EPERM;
+        return -1;
+    }
+    return real(from, to);
+}
