@@ -41,15 +41,24 @@ internal sealed class BuildStore
     {
         (_folder, _replaced, _warn) = (Path.Combine(directory, "builds"), replaced, warn);
         _groups = ReadIndex(IndexPath);
+        var hasNews = false;
         foreach (var group in plan.Groups.Where(static group => group.Build is not null))
         {
-            Start(group, level, executes(group));
+            hasNews |= Start(group, level, executes(group));
             _running[group.Id] = new GroupBuilds(this, group);
         }
 
-        if (_running.Count > 0)
+        try
         {
-            Save();
+            if (_running.Count > 0)
+            {
+                Save();
+            }
+        }
+        catch (IOException cause) when (!hasNews)
+        {
+            // The disk may be full. The next start concludes the same from the old file.
+            warn($"{IndexPath} cannot be written: {cause.Message}");
         }
     }
 
@@ -84,7 +93,8 @@ internal sealed class BuildStore
         }
     }
 
-    private void Start(GroupPlan group, int level, bool executes)
+    /// <summary>Returns whether the group gets a build or a setting that must be on the disk before it runs.</summary>
+    private bool Start(GroupPlan group, int level, bool executes)
     {
         var build = Build.Find(group.Machine)!;
         (group.Machine as EntityType)?.Warn = _warn;
@@ -109,7 +119,8 @@ internal sealed class BuildStore
             IsRefused = group.BuildRefusal is not null,
             HasRun = before.Code.GetValueOrDefault(build.Id)?.HasRun ?? false,
         };
-        var kept = (executes ? before.Kept : before.Kept.Release()).Start(build.Id, build.EarlierId, level);
+        var former = executes ? before.Kept : before.Kept.Release();
+        var kept = former.Start(build.Id, build.EarlierId, level);
         Copy(build, build.Id, build.Files);
         if (build.EarlierId != build.Id && kept.Ids.Contains(build.EarlierId))
         {
@@ -126,6 +137,8 @@ internal sealed class BuildStore
         }
 
         Set(group.Id, kept, new(before.Code) { [build.EarlierId] = earlier, [build.Id] = code });
+        return !kept.Ids.SequenceEqual(former.Ids) || kept.First != former.First
+            || JsonSerializer.Serialize(code) != JsonSerializer.Serialize(before.Code.GetValueOrDefault(build.Id));
     }
 
     private bool IsReplaced(GroupRecord group, string id) =>

@@ -95,8 +95,7 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
         _formed = FormedGroupsFile.Open(directory);
         _history = OpenHistory(directory);
         _snapshots = SnapshotStore.Open(new SnapshotStoreOptions { Directory = directory, Cluster = settings.Cluster, OnWarning = warn });
-        var memoryBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / (settings.HasAllNodes ? settings.Plan.Nodes.Count : 1);
-        _tables = new TableStore(directory, memoryBytes / CachesInLimit, warn);
+        _tables = OpenTables(directory);
         _builds = new BuildStore(directory, settings.Plan, _journal.Level.Current.Level, settings.ReplacedBuilds, Executes, warn);
     }
 
@@ -121,6 +120,29 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
     }
 
     private bool Executes(GroupPlan group) => PaxosNode.ReadOwner(_journal!.Peek(group.Id)) is { IsWitness: false };
+
+    private TableStore OpenTables(string directory)
+    {
+        var servers = settings.HasAllNodes ? settings.Plan.Nodes.Count : 1;
+        var memoryBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / servers;
+        var tables = new TableStore(directory, memoryBytes / CachesInLimit, _warn) { FileLimit = OpenFileLimit.Read(servers) };
+        var movable = settings.Plan.Groups.Where(MayMove).Select(static group => group.Id).ToHashSet();
+        if (tables.CheckOpenFiles(settings.Plan.Groups.Select(static group => group.Id), movable.Contains) is { } refusal)
+        {
+            tables.Dispose();
+            throw new StartException(StartException.Trouble, refusal);
+        }
+
+        if (movable.Count > 0)
+        {
+            tables.TryLibrary();
+        }
+
+        return tables;
+    }
+
+    private bool MayMove(GroupPlan group) => settings.StateOnDisk != StateOnDisk.Never && group.Durability != Durability.Memory
+        && (Executes(group) || group.Replicas.Any(replica => replica.Node == settings.Name && !replica.IsWitness));
 
     private DiskHistory? OpenHistory(string directory)
     {

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Csmr.Replication.Ports;
 using Csmr.Storage.Files;
 
@@ -7,10 +8,12 @@ namespace Csmr.Storage.Tables;
 /// The directory of one replica. Its tables are in <c>current</c>. That directory is renamed before it is deleted, because a crash would
 /// leave a part of the files.
 /// </summary>
-internal sealed class TableFolder(string path, Lazy<RocksOptions> options, Action<string> warn) : ITableFolder
+/// <param name="findRefusal">Says why the server can have no further tables; null if it can.</param>
+internal sealed class TableFolder(string path, Lazy<RocksOptions> options, Func<string?> findRefusal, Action<string> warn) : ITableFolder
 {
-    // RocksDB writes some small files when it opens. On a full disk, they take the room of this file.
-    private const int ReserveBytes = 1 << 20;
+    // RocksDB writes some small files when it opens. On a full disk, they take the bytes and the inodes of these files.
+    private const int ReserveFiles = 8;
+    private const int ReserveFileBytes = 128 << 10;
 
     private readonly Lock _lock = new();
     private readonly string _current = Path.Combine(path, "current");
@@ -23,7 +26,19 @@ internal sealed class TableFolder(string path, Lazy<RocksOptions> options, Actio
 
     private string DamageMark => Path.Combine(_current, "is-damaged");
 
-    private string Reserve => Path.Combine(_current, "reserve");
+    /// <summary>Counts the files that its tables keep open; 0 if it has none.</summary>
+    public int CountOpenFiles()
+    {
+        try
+        {
+            return Directory.Exists(_current) ? OpenFileLimit.FilesOfTables + Directory.EnumerateFiles(_current, "*.sst").Count() : 0;
+        }
+        catch (DirectoryNotFoundException)
+        {
+            // They have just been deleted.
+            return 0;
+        }
+    }
 
     public bool HasTables() => Run(() =>
     {
@@ -77,24 +92,26 @@ internal sealed class TableFolder(string path, Lazy<RocksOptions> options, Actio
         {
             throw new TablesException($"the tables in {path} cannot be used: {cause.Message}. Check the disk and its free space", cause);
         }
-        catch (DllNotFoundException cause)
+        catch (Exception cause) when (RocksLibrary.IsLoadFailure(cause))
         {
-            throw new TablesException(
-                "RocksDB, which keeps large states on disk, cannot be loaded. Build or publish the program for this kind of machine: "
-                + $"dotnet publish -r {System.Runtime.InteropServices.RuntimeInformation.RuntimeIdentifier}",
-                cause);
+            throw new TablesException(RocksLibrary.Explain(cause), cause);
         }
     }
 
     private RocksTables OpenDatabase()
     {
         var shared = options.Value;
+        if (!Directory.Exists(_current) && findRefusal() is { } refusal)
+        {
+            throw new TablesException(refusal);
+        }
+
         Files.CreateDirectory(_current);
         Array.ForEach(Directory.GetFiles(_current, $"*{RocksBatch.Unfinished}"), File.Delete);
 
         // ER2: release 1.3.0 let RocksDB write a log, which may have keys.
         Array.ForEach(Directory.GetFiles(_current, "LOG*"), File.Delete);
-        File.Delete(Reserve);
+        Array.ForEach(Directory.GetFiles(_current, "reserve*"), File.Delete);
         nint error = 0;
         var database = Rocks.Open(shared.Handle, _current, ref error);
         if (Rocks.TakeError(error) is { } reason)
@@ -118,7 +135,7 @@ internal sealed class TableFolder(string path, Lazy<RocksOptions> options, Actio
             throw;
         }
 
-        TryWrite(Reserve, ReserveBytes);
+        WriteReserve();
         return tables;
     }
 
@@ -135,17 +152,31 @@ internal sealed class TableFolder(string path, Lazy<RocksOptions> options, Actio
     }
 
     // If the mark is lost, the next read of the same place makes it again.
-    private void MarkDamaged() => TryWrite(DamageMark, bytes: 0);
+    private void MarkDamaged() => TryWrite(DamageMark, []);
 
-    private void TryWrite(string file, int bytes)
+    // Zeros would take no room in a file system that compresses.
+    private void WriteReserve()
+    {
+        for (var number = 0; number < ReserveFiles; number++)
+        {
+            if (!TryWrite(Path.Combine(_current, $"reserve-{number}"), RandomNumberGenerator.GetBytes(ReserveFileBytes)))
+            {
+                return;
+            }
+        }
+    }
+
+    private bool TryWrite(string file, byte[] bytes)
     {
         try
         {
-            File.WriteAllBytes(file, new byte[bytes]);
+            File.WriteAllBytes(file, bytes);
+            return true;
         }
         catch (IOException cause)
         {
             warn($"{file} cannot be written: {cause.Message}");
+            return false;
         }
     }
 

@@ -1,6 +1,8 @@
 using System.Globalization;
+using System.IO.Compression;
 using Csmr.Harness;
 using Csmr.Replication.Ports;
+using Csmr.Storage.Tables;
 using Csmr.Storage.Tests.Processes;
 using Csmr.TestKit;
 using static Csmr.Storage.Tests.Tables.TestTables;
@@ -42,6 +44,71 @@ public sealed class RocksTablesTests : IDisposable
             Assert.Equal(TablesChild.Rows, Read(tables.View()).Count(row => row.EndsWith($"={number}", StringComparison.Ordinal)));
             _real.Restart();
         }
+    }
+
+    [Fact]
+    public async Task Tables_OnAFileSystemWithoutHardLinks_TakeBatches()
+    {
+        Assert.SkipWhen(Tool.WhyNot("gcc") is not null, "needs gcc");
+        var faults = await Tool.CompileAsync(Path.Combine("Processes", "faults.c"), Path.Combine(_real.Directory, "faults.so"));
+        using var child = JournalChild.Start(TablesChild.Verb, _real.Directory, [("LD_PRELOAD", faults), ("FAULT_NO_LINKS", "1")]);
+
+        var first = await child.StandardOutput.ReadLineAsync(Cancellation);
+        child.Kill();
+        await child.WaitForExitAsync(Cancellation);
+
+        Assert.Equal("1", first);
+        Assert.Equal(TablesChild.Rows, Read(_real.Folder.Open().View()).Length);
+    }
+
+    [Fact]
+    public void Reserve_DoesNotCompress()
+    {
+        _real.Folder.Open();
+        var files = Directory.GetFiles(_real.Directory, "reserve*", SearchOption.AllDirectories);
+        byte[] reserve = [.. files.SelectMany(File.ReadAllBytes)];
+
+        Assert.True(BrotliEncoder.TryCompress(reserve, new byte[2 * reserve.Length], out var compressedBytes, quality: 1, window: 22));
+        Assert.InRange(compressedBytes, 1 << 20, int.MaxValue);
+    }
+
+    [Fact]
+    public async Task Compactions_HaveAThreadForEachProcessor_AndTwoAtLeast()
+    {
+        _real.Folder.Open();
+
+        Assert.True(await Wait.UntilAsync(TimeSpan.FromMinutes(1), () => Task.FromResult(HasThreads()), Cancellation));
+
+        static bool HasThreads() =>
+            Directory.GetDirectories("/proc/self/task").Count(IsForCompactions) >= Math.Max(2, Environment.ProcessorCount);
+
+        static bool IsForCompactions(string thread)
+        {
+            try
+            {
+                return File.ReadAllText(Path.Combine(thread, "comm")).StartsWith("rocksdb:low", StringComparison.Ordinal);
+            }
+            catch (IOException)
+            {
+                return false;
+            }
+        }
+    }
+
+    [Fact]
+    public void NewTables_AreRefused_IfTheirFilesWouldPassTheLimitOfTheProcess()
+    {
+        using var store = new TableStore(_real.Directory, cacheBytes: 1 << 20, _real.Warnings.Add) { FileLimit = new(400, servers: 1) };
+        GroupId[] groups = [new("a"), new("b"), new("c")];
+        Assert.Null(store.CheckOpenFiles(groups, static _ => true));
+        Assert.Contains("they need 18 open files", Assert.Single(_real.Warnings), StringComparison.Ordinal);
+        Write(store.GetFolder(groups[0]).Open(), ("key", "value"));
+        Write(store.GetFolder(groups[1]).Open(), ("key", "value"));
+
+        var refusal = Assert.Throws<TablesException>(store.GetFolder(groups[2]).Open);
+
+        Assert.Contains("ulimit -n", refusal.Message, StringComparison.Ordinal);
+        Assert.False(store.GetFolder(groups[2]).HasTables());
     }
 
     [Theory]
