@@ -277,4 +277,7 @@ public static class Levels
 
     /// <summary>A group gets only its own steps of a large atomic call, and only the results that these need.</summary>
     public const int SplitsCalls = 11;
+
+    /// <summary>A call that counts, lists or deletes keys of a store ends or refuses when it has read 256 MiB of values.</summary>
+    public const int BoundsScans = 11;
 }

@@ -109,7 +109,7 @@ public interface IKeyValueStore
     IAsyncEnumerable<string> ListKeysAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw MissingMethod.Of(this);
 
-    /// <summary>Counts the keys with a prefix, 100,000 at a time.</summary>
+    /// <summary>Counts the keys with a prefix, 100,000 or 256 MiB of values at a time.</summary>
     /// <param name="prefix">The prefix of the keys.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -118,7 +118,9 @@ public interface IKeyValueStore
     Task<long> CountAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw MissingMethod.Of(this);
 
-    /// <summary>Removes the keys with a prefix, 10,000 at a time. An idempotency key gets the number of each call as a suffix.</summary>
+    /// <summary>
+    /// Removes the keys with a prefix, 10,000 or 256 MiB of values at a time. An idempotency key gets the number of each call as a suffix.
+    /// </summary>
     /// <param name="prefix">The prefix of the keys; not empty.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>

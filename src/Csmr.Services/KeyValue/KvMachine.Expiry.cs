@@ -28,6 +28,9 @@ internal sealed partial class KvMachine : ITimedStateMachine, IAgingStateMachine
     /// <summary>Finds the expiry of a key that has not ended.</summary>
     public KvExpiry? FindExpiry(string key, long nowMs) => HasEnded(key, nowMs) ? null : _state.Expiries.Find(key);
 
+    /// <summary>Counts the keys of a range without a scan; null unless it has all keys, and none has ended.</summary>
+    public long? CountAll(KeyRange keys, long nowMs) => keys is { First: "", To: null } && !HasEndedKeys(nowMs) ? Map.Count : null;
+
     /// <summary>Returns the keys of a range that have not ended.</summary>
     public IEnumerable<KvEntry> ListKeys(KeyRange keys, long nowMs)
     {

@@ -31,6 +31,9 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
 
     public long ValueBytesMax => valueBytesMax;
 
+    /// <summary>A scan of keys reads their values too, and the group executes nothing else meanwhile.</summary>
+    public long ScanBytesMax => _version >= Levels.BoundsScans ? KvOperations.ScanBytesMax : long.MaxValue;
+
     public StoredMap Map => _state.Entries.Map;
 
     public long ChangedBytes => Map.ChangedBytes;

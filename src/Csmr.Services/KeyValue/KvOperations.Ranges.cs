@@ -14,6 +14,11 @@ internal static partial class KvOperations
     /// <summary>The maximum number of keys counted by one call, because the group executes nothing else meanwhile.</summary>
     public const int CountMax = 100_000;
 
+    /// <inheritdoc cref="KvMachine.ScanBytesMax"/>
+    public const long ScanBytesMax = 256L << 20;
+
+    private const string ScanBytesText = "256 MiB of values";
+
     private static Operation<KvMachine>[] OnRanges => [Range, Keys, Count, DeleteAll];
 
     private static Operation<KvMachine> Range => new(new()
@@ -51,7 +56,7 @@ internal static partial class KvOperations
     })
     {
         Footprint = ReadRange,
-        Apply = static (store, call, at) => List(store.ListKeys(ToRange(call), at.TimeMs), call.Limit(LimitMax), withValues: true),
+        Apply = static (store, call, at) => List(store, call, at.TimeMs, withValues: true),
     };
 
     private static Operation<KvMachine> Keys => new(Range.Definition with
@@ -64,16 +69,20 @@ internal static partial class KvOperations
     })
     {
         Footprint = ReadRange,
-        Apply = static (store, call, at) => List(store.ListKeys(ToRange(call), at.TimeMs), call.Limit(LimitMax), withValues: false),
+        Apply = static (store, call, at) => List(store, call, at.TimeMs, withValues: false),
     };
 
-    private static Outcome List(IEnumerable<KvEntry> entries, long? limit, bool withValues)
+    private static Outcome List(KvMachine store, Invocation call, long nowMs, bool withValues)
     {
-        var (items, next, count) = (new JsonBuilder().BeginList(), Value.Null, 0);
-        foreach (var entry in entries)
+        var limit = call.Limit(LimitMax) ?? KeyLists.LimitDefault;
+        var items = new JsonBuilder().BeginList();
+        var next = Value.Null;
+        var count = 0;
+        var readBytes = 0L;
+        foreach (var entry in store.ListKeys(ToRange(call), nowMs))
         {
             var key = entry.Key;
-            if (count == (limit ?? KeyLists.LimitDefault)
+            if (count == limit || readBytes >= store.ScanBytesMax
                 || (count > 0 && items.Length + (withValues ? entry.Value.Length : 0) > AnswerBytesMax))
             {
                 next = Value.Of(key);
@@ -82,6 +91,7 @@ internal static partial class KvOperations
 
             _ = withValues ? WriteItem(items, key, entry) : items.Text(key);
             count++;
+            readBytes += entry.Value.Length;
         }
 
         return Outcome.Done(items.EndList().ToValue(), next);
@@ -105,24 +115,27 @@ internal static partial class KvOperations
     })
     {
         Footprint = ReadRange,
-        Apply = static (store, call, at) => CountKeys(store.ListKeys(ToRange(call), at.TimeMs), CountMax),
+        Apply = static (store, call, at) => CountKeys(store.ListKeys(ToRange(call), at.TimeMs), CountMax, bytesMax: long.MaxValue),
     };
 
     /// <summary>Without a limit, it counts all keys or refuses.</summary>
-    private static Outcome CountKeys(IEnumerable<KvEntry> entries, long? limit)
+    private static Outcome CountKeys(IEnumerable<KvEntry> entries, long? limit, long bytesMax)
     {
         var count = 0;
+        var readBytes = 0L;
         foreach (var entry in entries)
         {
-            if (count == (limit ?? CountMax))
+            if (count == (limit ?? CountMax) || readBytes >= bytesMax)
             {
+                var excess = count == CountMax ? $"{count} keys" : ScanBytesText;
                 return limit is null
                     ? Outcome.Refused(
-                        TooManyKeys, $"The range has more than {count} keys. Give limit to count a part, and go on with from set to next.")
+                        TooManyKeys, $"The range has more than {excess}. Give limit to count a part, and go on with from set to next.")
                     : Outcome.Done(Value.Of(count), Value.Of(entry.Key));
             }
 
             count++;
+            readBytes += entry.Value.Length;
         }
 
         return Outcome.Done(Value.Of(count), Value.Null);
@@ -144,31 +157,46 @@ internal static partial class KvOperations
     })
     {
         Footprint = static call => new KeyRange("", null, call.Text("prefix")).ToFootprint(isWrite: true),
-        Apply = static (store, call, at) => DeleteKeys(store, call.Text("prefix"), DeleteMax, at.TimeMs),
+        Apply = static (store, call, at) => DeleteKeys(store, call.Text("prefix"), DeleteMax, bytesMax: long.MaxValue, at.TimeMs),
     };
 
     /// <summary>Without a limit, it deletes all keys or refuses.</summary>
-    private static Outcome DeleteKeys(KvMachine store, string prefix, long? limit, long nowMs)
+    private static Outcome DeleteKeys(KvMachine store, string prefix, long? limit, long bytesMax, long nowMs)
     {
-        var most = (int)(limit ?? DeleteMax);
-        string[] found = [.. store.ListKeys(new KeyRange("", null, prefix), nowMs).Select(static entry => entry.Key).Take(most + 1)];
-        if (limit is null && found.Length > most)
+        var (found, isWhole) = FindDeleted(store, prefix, limit ?? DeleteMax, bytesMax, nowMs);
+        if (limit is null && !isWhole)
         {
-            return TooManyToDelete;
+            return RefuseDeletion(found.Count);
         }
 
-        foreach (var key in found.Take(most))
-        {
-            store.Remove(key, ChangeKind.Delete, out _);
-        }
-
-        return Outcome.Done(Value.Of(Math.Min(found.Length, most)), Value.Of(found.Length <= most));
+        found.ForEach(key => store.Remove(key, ChangeKind.Delete, out _));
+        return Outcome.Done(Value.Of(found.Count), Value.Of(isWhole));
     }
 
-    private static Outcome TooManyToDelete => Outcome.Refused(
-        TooManyKeys,
-        $"More than {DeleteMax} keys have the prefix, so nothing was deleted. "
-        + "Give limit to delete a part, and send new calls until isWhole is true.");
+    private static (List<string> Keys, bool IsWhole) FindDeleted(KvMachine store, string prefix, long limit, long bytesMax, long nowMs)
+    {
+        var found = new List<string>();
+        var readBytes = 0L;
+        foreach (var entry in store.ListKeys(new KeyRange("", null, prefix), nowMs))
+        {
+            if (found.Count == limit || readBytes >= bytesMax)
+            {
+                return (found, false);
+            }
+
+            found.Add(entry.Key);
+            readBytes += entry.Value.Length;
+        }
+
+        return (found, true);
+    }
+
+    private static Outcome RefuseDeletion(int found)
+    {
+        var excess = found == DeleteMax ? $"More than {DeleteMax} keys have the prefix" : $"The keys have more than {ScanBytesText}";
+        return Outcome.Refused(
+            TooManyKeys, $"{excess}, so nothing was deleted. Give limit to delete a part, and send new calls until isWhole is true.");
+    }
 
     private static ParameterDefinition From =>
         new("from", ValueType.String, "The first key; by default, the range starts with the smallest key.")

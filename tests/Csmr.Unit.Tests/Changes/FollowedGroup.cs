@@ -22,12 +22,14 @@ internal sealed class FollowedGroup
     private readonly ReplicatedMachine[] _replicas;
     private readonly DiskReplica? _onDisk;
 
-    public FollowedGroup(GroupPlan plan, long timeMs = 1_000_000, IBuilds? builds = null)
+    public FollowedGroup(GroupPlan plan, long timeMs = 1_000_000, IBuilds? builds = null, bool hasFollowers = true)
     {
         (_plan, TimeMs) = (plan, timeMs);
         _builds = builds;
-        _replicas = [Create(1 << 20), Create(48), Create(0)];
-        _onDisk = Leader.HasMaps() ? new DiskReplica(() => Create(48), seed: plan.Id.Name.Sum(static letter => letter)) : null;
+        _replicas = hasFollowers ? [Create(1 << 20), Create(48), Create(0)] : [Create(1 << 20)];
+        _onDisk = hasFollowers && Leader.HasMaps()
+            ? new DiskReplica(() => Create(48), seed: plan.Id.Name.Sum(static letter => letter))
+            : null;
         Apply(Entry.Read(Entry.Pack(TimeMs, GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(Levels.Newest, MachineDefinition.FirstVersion))));
     }
 

@@ -12,7 +12,7 @@ using Csmr.Unit.Tests.Composition;
 namespace Csmr.Unit.Tests.Changes;
 
 /// <summary>A store of two groups and a spare one. Calls, moves and the messages between the groups arrive in any order.</summary>
-internal sealed class MovingStore(Random random, Plan composition, IBuilds? builds = null) : IKeyLocations
+internal sealed class MovingStore(Random random, Plan composition, IBuilds? builds = null, bool hasFollowers = true) : IKeyLocations
 {
     private readonly List<(FollowedGroup To, byte[] Proposal)> _underWay = [];
     private readonly List<(PlanRun Run, RequestId Id, Action<Outcome> Check)> _awaited = [];
@@ -55,7 +55,7 @@ internal sealed class MovingStore(Random random, Plan composition, IBuilds? buil
     public FollowedGroup[] Groups { get; } =
     [
         .. composition.Followed[0].All.Holders.Append(new GroupId("other"))
-            .Select(id => new FollowedGroup(composition.Group(id)!, builds: builds)),
+            .Select(id => new FollowedGroup(composition.Group(id)!, builds: builds, hasFollowers: hasFollowers)),
     ];
 
     public Plan GatewayPlan { get; set; } = composition;
