@@ -133,7 +133,7 @@ internal interface IPaxosLogGrain : IGrainWithStringKey
     /// <summary>Computes a digest of a cut of the state. It is equal at all replicas. Asked only if all silos know levels.</summary>
     /// <param name="id">The id of the cut.</param>
     /// <returns>The digest; null if this replica has not executed the cut, or has dropped it.</returns>
-    [Alias("DigestCut"), ResponseTimeout("02:00:00")]
+    [Alias("DigestCut"), ResponseTimeout("1.00:00:00")]
     Task<string?> DigestCutAsync(string id);
 
     /// <summary>A cut is still needed, or not any more.</summary>

@@ -18,7 +18,7 @@ internal interface IRelayGrain : IGrainWithStringKey
     Task PingAsync(string? behind);
 
     /// <summary>Makes a call of a pinned grain. The time-out is that of the longest call between silos.</summary>
-    [Alias("Pass"), ResponseTimeout("00:05:00")]
+    [Alias("Pass"), ResponseTimeout("1.00:00:00")]
     Task<object?> PassAsync(GrainId target, GrainInterfaceType type, [Immutable] IInvokable call);
 
     [Alias("PassOneWay"), OneWay]
