@@ -1,4 +1,5 @@
 using System.Text;
+using Csmr.Replication.Ports;
 using Csmr.Storage.Format;
 
 namespace Csmr.Storage;
@@ -68,6 +69,20 @@ public sealed record JournalOptions
     /// <returns>Whether it has 1 to 255 bytes in UTF-8 and no control characters.</returns>
     internal static bool IsName(string? name) =>
         !string.IsNullOrWhiteSpace(name) && !name.Any(char.IsControl) && Encoding.UTF8.GetByteCount(name) <= NameBytesMax;
+
+    /// <summary>Checks that the journal can store some records, and read them again.</summary>
+    internal void RequireWritable(IReadOnlyList<JournalRecord> records)
+    {
+        for (var i = 0; i < records.Count; i++)
+        {
+            Invariant.Require(records[i].Kind is >= JournalRecordKind.Identity and <= JournalRecordKind.Removed, "J2");
+            if (records[i].Payload.Length is var bytes && bytes > PayloadBytesMax)
+            {
+                throw new ArgumentException(
+                    $"a payload of {bytes} bytes is larger than the {PayloadBytesMax} that fit into a segment", nameof(records));
+            }
+        }
+    }
 
     private static void Require(bool isRight, string option, string rule)
     {

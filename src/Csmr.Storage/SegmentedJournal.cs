@@ -126,7 +126,7 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
     /// <exception cref="ArgumentException">A payload is larger than <see cref="JournalOptions.PayloadBytesMax"/>; nothing was queued.</exception>
     public Task AppendAsync(GroupId group, IReadOnlyList<JournalRecord> records)
     {
-        RequireWritable(records);
+        _options.RequireWritable(records);
         Task durable;
         bool isAsleep, isInTurn;
         lock (_gate)
@@ -216,23 +216,8 @@ public sealed partial class SegmentedJournal : IJournal, IAsyncDisposable
     /// <summary>Writes a mark that all batches are flushed, when there is nothing else to write.</summary>
     internal void Mark() => Guard(_tail.Mark);
 
-    private static void RequireKind(in JournalRecord record) =>
-        Invariant.Require(record.Kind is >= JournalRecordKind.Identity and <= JournalRecordKind.Removed, "J2");
-
     // Under the gate.
     private bool HasQueued => _full.Count > 0 || _filling.RecordCount > 0 || _start > _announcedStart;
-
-    private void RequireWritable(IReadOnlyList<JournalRecord> records)
-    {
-        for (var i = 0; i < records.Count; i++)
-        {
-            RequireKind(records[i]);
-            if (records[i].Payload.Length > _options.PayloadBytesMax)
-            {
-                throw new ArgumentException($"a payload of {records[i].Payload.Length} bytes is larger than the {_options.PayloadBytesMax} that fit into a segment", nameof(records));
-            }
-        }
-    }
 
     // A signal costs a system call, so it is sent only if the writer waits. If several groups write alternately, the signal is queued after their work, so that one flush serves them all.
     private void WakeIf(bool isAsleep, bool isInTurn = false)
