@@ -18,6 +18,8 @@ internal sealed class PacedListeners(IOptions<SocketTransportOptions> options, I
     /// <summary>Puts it in the place of the web server's sockets. A transport that the application has chosen keeps its place.</summary>
     public static void Add(IServiceCollection services)
     {
+        // FS6: the default of 1 MiB for each connection would hold the bodies that wait for their room.
+        services.Configure<SocketTransportOptions>(static options => options.MaxReadBufferSize = 16 << 10);
         var paced = ServiceDescriptor.Singleton<IConnectionListenerFactory, PacedListeners>();
         var sockets = services.FirstOrDefault(static service =>
             service.ServiceType == typeof(IConnectionListenerFactory) && service.ImplementationType == typeof(SocketTransportFactory));

@@ -40,7 +40,7 @@ public sealed record RestOptions
     public int RequestsAtOnceMax { get; init; } = 4096;
 
     /// <summary>The memory for all large answers and pages of streams that clients have not read yet, in bytes.</summary>
-    internal long UnsentBytesMax { get; init; } = 64 << 20;
+    internal long UnsentBytesMax { get; init; } = Math.Min(64 << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16);
 
     /// <summary>The maximum number of requests of one client per second. Further ones get status 429. 0 disables the limit.</summary>
     public int RequestsPerSecondMax { get; init; }

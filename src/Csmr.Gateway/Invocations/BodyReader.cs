@@ -9,12 +9,16 @@ internal static class BodyReader
     // The buffer grows with the received data. Otherwise a caller could announce a large body, send nothing, and occupy the memory.
     private const int BufferBytesFirst = 4 << 10;
 
+    private const string NoRoom = "The bodies of running calls fill their share of the memory. This try was not executed. "
+        + "Send fewer large calls at once, or give the server more memory.";
+
     private static readonly byte[] NoArguments = "{}"u8.ToArray();
 
     /// <summary>Reads a body.</summary>
     /// <param name="request">The request.</param>
     /// <param name="bytesMax">The maximum size in bytes.</param>
     /// <returns>The body, or an empty JSON object if the body is empty; null if it is too large.</returns>
+    /// <exception cref="BadHttpRequestException">It cannot be read, or the server has no room for it at the moment.</exception>
     public static ValueTask<byte[]?> ReadAsync(HttpRequest request, int bytesMax)
     {
         if (request.ContentLength is 0)
@@ -22,11 +26,14 @@ internal static class BodyReader
             return new(NoArguments);
         }
 
-        return request.ContentLength > bytesMax ? new((byte[]?)null) : ReadAsync(request.BodyReader, bytesMax, request.HttpContext.RequestAborted);
+        return request.ContentLength > bytesMax ? new((byte[]?)null) : ReadPiecesAsync(request, bytesMax);
     }
 
-    private static async ValueTask<byte[]?> ReadAsync(PipeReader pipe, int bytesMax, CancellationToken aborted)
+    private static async ValueTask<byte[]?> ReadPiecesAsync(HttpRequest request, int bytesMax)
     {
+        var pipe = request.BodyReader;
+        var aborted = request.HttpContext.RequestAborted;
+        BodyRoom.Claim? claim = null;
         byte[] rented = [];
         var length = 0;
         try
@@ -39,6 +46,16 @@ internal static class BodyReader
                 {
                     pipe.AdvanceTo(piece.End);
                     return null;
+                }
+
+                if (length + piece.Length is > BodyRoom.SmallBytes and var received)
+                {
+                    claim ??= Claim(request);
+                    if (!await claim.TakeAsync(received, read.IsCompleted ? received : request.ContentLength ?? bytesMax, aborted))
+                    {
+                        pipe.AdvanceTo(piece.End);
+                        throw new BadHttpRequestException(NoRoom, StatusCodes.Status429TooManyRequests);
+                    }
                 }
 
                 if (length == 0 && read.IsCompleted)
@@ -66,6 +83,13 @@ internal static class BodyReader
                 ArrayPool<byte>.Shared.Return(rented);
             }
         }
+    }
+
+    private static BodyRoom.Claim Claim(HttpRequest request)
+    {
+        var claim = BodyRoom.OfProcess.Begin(request.Path.Value ?? "");
+        request.HttpContext.Response.RegisterForDispose(claim);
+        return claim;
     }
 
     private static async ValueTask<ReadResult> ReadPieceAsync(PipeReader pipe, CancellationToken aborted)

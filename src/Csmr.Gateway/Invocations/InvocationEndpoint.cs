@@ -87,7 +87,7 @@ internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions o
         };
     }
 
-    private Task AnswerAsync(HttpContext context, InvocationRequest request, InvocationReply reply)
+    private void DescribeCall(HttpContext context, InvocationRequest request, InvocationReply reply)
     {
         var response = context.Response;
         if (reply.IsReplayed)
@@ -116,7 +116,12 @@ internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions o
         {
             response.Headers[HeaderNames.AgeMs] = reply.AgeMs.ToString(CultureInfo.InvariantCulture);
         }
+    }
 
+    private Task AnswerAsync(HttpContext context, InvocationRequest request, InvocationReply reply)
+    {
+        var response = context.Response;
+        DescribeCall(context, request, reply);
         if (reply.Status != CallStatus.Done)
         {
             var problem = Problem.Of(request, reply);
@@ -128,6 +133,12 @@ internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions o
             }
 
             return ProblemWriter.WriteAsync(context, problem);
+        }
+
+        if (operation.Access == OperationAccess.Read && reply.Body.Length > UnsentAnswers.PieceBytes
+            && !GetUnsent(context).HasRoom(reply.Body.Length))
+        {
+            return ProblemWriter.WriteAsync(context, Problem.NoRoom("Answers that clients have not read yet fill their share of the memory."));
         }
 
         if (reply.RequestId.Length > 0)

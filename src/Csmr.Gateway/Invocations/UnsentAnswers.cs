@@ -45,6 +45,15 @@ internal sealed class UnsentAnswers(long bytesMax, TimeProvider clock) : IDispos
         }
     }
 
+    /// <summary>Whether <see cref="WriteAsync"/> would write an answer without ending the connection of a client that reads.</summary>
+    public bool HasRoom(int bytes)
+    {
+        lock (_lock)
+        {
+            return MakeRoom(bytes, 2 * bytesMax, SilenceWhenFull);
+        }
+    }
+
     /// <summary>Takes room for the page of a stream.</summary>
     /// <returns>The room; null if there is none, or other streams wait for it.</returns>
     public Share? TryTake(HttpContext context, int bytes)

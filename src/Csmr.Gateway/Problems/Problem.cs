@@ -29,6 +29,9 @@ internal readonly record struct Problem(ProblemType Type, string Detail)
     /// <summary>The time to wait before the next attempt; 0 if waiting does not help.</summary>
     public int RetryAfterMs { get; init; }
 
+    /// <summary>The gateway has no memory for a call at the moment, and has changed nothing.</summary>
+    public static Problem NoRoom(string detail) => new(ProblemTypes.Overloaded, detail) { RetryAfterMs = 1000 };
+
     /// <summary>The group's clock if the call had expired, in milliseconds since 1970-01-01 UTC; otherwise 0.</summary>
     public long GroupTimeMs { get; init; }
 

@@ -15,6 +15,11 @@ internal sealed partial class ProblemMiddleware(RequestDelegate next, ServedPlan
         {
             await next(context);
         }
+        catch (BadHttpRequestException exception) when (exception.StatusCode == StatusCodes.Status429TooManyRequests)
+        {
+            await AnswerAsync(context, Problem.NoRoom(exception.Message));
+            return;
+        }
         catch (BadHttpRequestException exception)
         {
             await AnswerAsync(context, new Problem(
