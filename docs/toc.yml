@@ -95,6 +95,7 @@
     - {name: Paxos, href: inside/paxos.md}
     - {name: Journal, href: inside/journal.md}
     - {name: States on disk, href: inside/tables.md}
+    - {name: Memory, href: inside/memory.md}
     - {name: Atomic calls, href: inside/multicast.md}
     - {name: The code of entities, href: inside/entity-code.md}
     - {name: The stored form of entities, href: inside/stored-entities.md}

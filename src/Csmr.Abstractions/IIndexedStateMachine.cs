@@ -6,6 +6,9 @@ internal interface IIndexedStateMachine
     /// <summary>Whether a call of the operation would wait. Replicas differ in this, so no log entry may ask it.</summary>
     bool IsBuilding(string operation);
 
+    /// <summary>IX6: tells why the index of the operation was given up; null if it was not. It is built again if there may be room.</summary>
+    string? FindObstacle(string operation);
+
     /// <summary>Marks this moment, and notes the changes of the indexes from now on. It changes no replicated state.</summary>
     IndexMark MarkIndexes();
 

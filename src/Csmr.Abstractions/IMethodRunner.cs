@@ -6,6 +6,9 @@ internal interface IMethodRunner
     /// <summary>The steps that run such methods.</summary>
     MachineDefinition Methods { get; }
 
+    /// <summary>FS4: counts the states, later calls and messages that calls have stored. Only its change within a call has a meaning.</summary>
+    long WrittenBytes { get; }
+
     /// <summary>Runs a method, and stores nothing. No state of this machine and no slot or time of its group decides the outcome.</summary>
     /// <param name="step">An operation of <see cref="Methods"/>. It has the other entities.</param>
     /// <param name="home">The taken entity that the step's key names.</param>

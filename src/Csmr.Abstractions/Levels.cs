@@ -280,4 +280,7 @@ public static class Levels
 
     /// <summary>A call that counts, lists or deletes keys of a store ends or refuses when it has read 256 MiB of values.</summary>
     public const int BoundsScans = 11;
+
+    /// <summary>A batch of commands ends when it has added a mebibyte to the memory. Its other commands are sent again.</summary>
+    public const int BoundsBatches = 11;
 }

@@ -69,7 +69,7 @@ internal static class CallIdentity
             return ("session", "A session is 32 hexadecimal digits, not all zero.");
         }
 
-        if (GatewaySession.IsOne(session))
+        if (GatewayMark.IsOn(session))
         {
             return ("session", "Sessions that begin with 67617465 are those of the servers: take another one.");
         }

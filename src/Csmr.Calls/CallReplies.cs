@@ -37,7 +37,7 @@ internal static class CallReplies
         + $"{(obstacle is null ? "" : $": {obstacle}")}. Call again when all servers run one build (csmr upgrade status).");
 
     public static CallReply StorageFull(string reason) =>
-        Overloaded($"{reason} This try was not executed. Reads and single deletions go on.", RetryLaterMs) with { Code = "storage-full" };
+        Overloaded($"{reason} This try was not executed.", RetryLaterMs) with { Code = "storage-full" };
 
     public static CallReply InvalidArgument(string code, string? argument, string message) =>
         NotDone(CallStatus.InvalidArgument, code, message) with { Argument = argument };

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Csmr.Replication.Machine;
 
 namespace Csmr.Calls;
 
@@ -8,9 +9,6 @@ namespace Csmr.Calls;
 /// </summary>
 internal sealed class GatewaySession
 {
-    // The ids of these sessions begin with this mark. Clients can read the ids in the answers, so a client's own session must not begin with it.
-    private const uint Mark = 0x67617465;
-
     private readonly Lock _lock = new();
     private readonly HashSet<long> _doneEarly = [];
     private long _first = 1;
@@ -18,10 +16,11 @@ internal sealed class GatewaySession
 
     /// <summary>The session. It is random, so that no other process has it.</summary>
     public SessionId Id { get; } = new(
-        ((ulong)Mark << 32) | BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)), BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
+        ((ulong)GatewayMark.Bits << 32) | BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
+        BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
 
-    /// <summary>Whether a session is a silo's own.</summary>
-    public static bool IsOne(SessionId session) => session.High >> 32 == Mark;
+    /// <summary>Whether the next call would acknowledge the answer to a call.</summary>
+    public bool Acknowledges(long sequence) => Interlocked.Read(ref _first) > sequence;
 
     /// <summary>Begins a call: gives its identity the next number of this session.</summary>
     public RequestIdentity Begin(in RequestIdentity identity)

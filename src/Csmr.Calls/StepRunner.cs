@@ -10,7 +10,9 @@ internal sealed class StepRunner(IGroups groups)
 {
     private readonly ClockSuggestions _clocks = new();
     private readonly TentativeRate _tentativeRate = new();
-    private readonly GatewaySession _session = new();
+
+    /// <summary>Numbers the calls that their clients cannot repeat. <see cref="RunAsync"/> ends a number that a call has already.</summary>
+    public GatewaySession Session { get; } = new();
 
     /// <summary>Refuses an atomic call that no group has got, because one of them is overloaded.</summary>
     public CallReply Refuse(Call call, GroupId overloaded)
@@ -41,9 +43,9 @@ internal sealed class StepRunner(IGroups groups)
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<CallReply> RunAsync(Call call)
     {
-        if (!call.Identity.IsRepeatable)
+        if (call.Identity.Session.IsNone)
         {
-            call.Identity = _session.Begin(call.Identity);
+            call.Identity = Session.Begin(call.Identity);
         }
 
         try
@@ -83,7 +85,7 @@ internal sealed class StepRunner(IGroups groups)
             // A number that never ends would keep all later answers at the groups.
             if (!call.Identity.IsRepeatable)
             {
-                _session.End(call.Identity.Sequence);
+                Session.End(call.Identity.Sequence);
             }
         }
     }
@@ -93,8 +95,8 @@ internal sealed class StepRunner(IGroups groups)
     {
         if (!call.Identity.IsRepeatable)
         {
-            call.Identity = _session.Begin(call.Identity);
-            _session.End(call.Identity.Sequence);
+            call.Identity = Session.Begin(call.Identity);
+            Session.End(call.Identity.Sequence);
         }
     }
 }

@@ -35,7 +35,7 @@ public sealed class WorkflowMachineType : IStateMachineType
 }
 
 internal sealed class WorkflowMachine(WorkflowSettings settings)
-    : IDivisibleStateMachine, ITimedStateMachine, IMessageSender, IMessageReceiver, IStreamedStateMachine
+    : IDivisibleStateMachine, ITimedStateMachine, IMessageSender, IMessageReceiver, IStreamedStateMachine, ISizedStateMachine
 {
     private WorkflowState _state = new();
     private int _level = Levels.RunsWorkflows;
@@ -43,6 +43,8 @@ internal sealed class WorkflowMachine(WorkflowSettings settings)
     public long DueAtMs => _state.Indexes.FindDueTime(settings.GetExpiryDelayMs(_state.Chosen));
 
     public Outbox Outbox => _state.Outbox;
+
+    public long DataBytes => _state.Bytes;
 
     public Outcome Apply(Invocation invocation, in ApplyContext context) => Apply(_state, invocation, context.TimeMs);
 

@@ -74,7 +74,6 @@ public sealed partial class ConventionTests
     /// <summary>A server may run in the user's own program. So each resource has an owner, and waits for no collection.</summary>
     [Fact]
     public void Sources_OfSrc_ForceNoCollection() => Offenders.None(ProjectFiles.Sources("src")
-        .Where(static file => file != "src/Csmr.Grains/Replicas/Room/MemoryLoop.cs")
         .Where(static file => ForcedCollection().IsMatch(File.ReadAllText(Repository.At(file)))));
 
     [GeneratedRegex(@"\bGC\s*\.\s*(?:Collect|WaitForPendingFinalizers)\s*\(|forceFullCollection:\s*true", RegexOptions.ExplicitCapture)]

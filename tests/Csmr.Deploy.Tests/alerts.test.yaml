@@ -201,12 +201,12 @@ tests:
         alertname: CsmrMemoryFills
         exp_alerts:
           - exp_labels: {severity: warning, namespace: shop, job: csmr, silo: n1}
-            exp_annotations: {summary: 'Server n1 holds 80% of the data that it may hold.'}
+            exp_annotations: {summary: 'A service has 80% of its share of the memory of server n1.'}
       - eval_time: 15m
         alertname: CsmrMemoryFull
         exp_alerts:
           - exp_labels: {severity: critical, namespace: shop, job: csmr, silo: n2}
-            exp_annotations: {summary: 'The memory of server n2 is full, so its groups refuse new data.'}
+            exp_annotations: {summary: 'A service has used up its share of the memory of server n2, and refuses calls.'}
 
   - name: the disk of one server fills, and that of another one is full
     interval: 1m

@@ -99,19 +99,22 @@ public sealed class FullServerTests(ITestOutputHelper output) : IDisposable
             Assert.Equal("", await CallAsync(http, "remember", new { key = "early" }, "first"));
             await FillAsync(http);
 
-            Assert.Equal("storage-full", await CallAsync(http, "append", new { entry = 1 }));
-            Assert.Equal("storage-full", await CallAsync(http, "enqueue", new { queue = "mail", body = 2 }));
-            Assert.Equal("storage-full", await CallAsync(http, "write", new { key = "other", chars = 10 }));
+            Assert.Equal("", await CallAsync(http, "append", new { entry = 1 }));
+            Assert.Equal("", await CallAsync(http, "enqueue", new { queue = "mail", body = 2 }));
             Assert.Equal("storage-full", await CallAsync(http, "remember", new { key = "late" }, "second"));
             Assert.Equal("", await CallAsync(http, "remember", new { key = "early" }, "first"));
             Assert.Equal("", await CallAsync(http, "get", new { key = "key-1" }));
+
+            var notes = 0;
+            await UntilAsync(async () => await CallAsync(http, "write", new { key = $"n{notes++}", chars = 500_000 }) == "storage-full");
+            Assert.Equal("storage-full", await CallAsync(http, "write", new { key = "other", chars = 10 }));
             Assert.Equal("", await CallAsync(http, "take", new { queue = "mail" }));
             Assert.Equal("storage-full", await CallAsync(http, "set", new { key = "note", chars = 11 }, "third"));
             Assert.Equal("storage-full", await CallAsync(http, "fill", new { note = "note", chars = 11 }));
             Assert.Equal("", await CallAsync(http, "fill", new { note = "note", chars = 9 }));
             Assert.Equal("", await CallAsync(http, "write", new { key = "note", chars = 5 }));
             Assert.Equal("", await CallAsync(http, "set", new { key = "note", chars = 0 }));
-            Assert.Matches("(?s)it refuses new data.*is full: its objects take", first.Output);
+            Assert.Matches("(?s)Service 'store' has .* % of its share.*is full for service 'store'. Its keys in memory", first.Output);
             Assert.Matches(@"csmr_memory_fill\{[^}]*\} 1\.", await http.GetStringAsync("/metrics", Cancellation));
             await first.KillAsync();
         }
@@ -277,20 +280,20 @@ public sealed class FullServerTests(ITestOutputHelper output) : IDisposable
         });
     }
 
-    /// <summary>Writes until the refusals last. A snapshot frees the memory of the log, so the first ones end again.</summary>
+    /// <summary>Writes until the store refuses it.</summary>
     private async Task FillAsync(HttpClient http)
     {
-        var doneAt = DateTime.UtcNow;
         await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => UntilAsync(async () =>
         {
             string code;
-            while ((code = await CallAsync(http, "put", new { key = $"key-{Interlocked.Increment(ref _keys)}", value = Large })) == "")
+            do
             {
-                doneAt = DateTime.UtcNow;
+                code = await CallAsync(http, "put", new { key = $"key-{Interlocked.Increment(ref _keys)}", value = Large });
             }
+            while (code == "");
 
             Assert.Equal("storage-full", code);
-            return DateTime.UtcNow - doneAt > TimeSpan.FromSeconds(12);
+            return true;
         })));
         output.WriteLine($"{_keys} keys were tried");
     }

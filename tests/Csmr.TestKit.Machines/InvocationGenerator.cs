@@ -153,10 +153,11 @@ public sealed class InvocationGenerator(MachineDefinition machine, int seed)
         return fitting.Length > 0 ? Pick(fitting) : new string('x', parameter.BytesMin ?? 0);
     }
 
-    // Lists and records come as their example says, since any JSON would not fit their type.
+    // Lists and records come as their example says, since any JSON would not fit their type. A list without one is empty.
     private string Json(ParameterDefinition parameter) => ReferenceEquals(parameter.Type, ValueType.Json)
         ? Pick(Jsons)
-        : parameter.Example ?? throw new InvalidOperationException($"Parameter '{parameter.Name}' needs an example.");
+        : parameter.Example ?? (parameter.Type.Element is null ? null : "[]")
+            ?? throw new InvalidOperationException($"Parameter '{parameter.Name}' needs an example.");
 
     private T Pick<T>(IReadOnlyList<T> items) => items[_random.Next(items.Count)];
 }

@@ -119,13 +119,13 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'Server {{ $labels.silo }} holds {{ $value | humanizePercentage }} of the data that it may hold.'
+          summary: 'A service has {{ $value | humanizePercentage }} of its share of the memory of server {{ $labels.silo }}.'
       - alert: CsmrMemoryFull
         expr: max by (namespace, job, silo) (csmr_memory_fill) >= 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'The memory of server {{ $labels.silo }} is full, so its groups refuse new data.'
+          summary: 'A service has used up its share of the memory of server {{ $labels.silo }}, and refuses calls.'
       - alert: CsmrDiskFills
         expr: max by (namespace, job, silo) (csmr_disk_fill) > 0.85
         for: 10m

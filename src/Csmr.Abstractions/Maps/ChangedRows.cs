@@ -1,6 +1,10 @@
 namespace Csmr.Maps;
 
-/// <summary>Changes in memory, over rows that never change. A read asks the changes first.</summary>
+/// <summary>Changes over rows that never change. A read asks the changes first.</summary>
+/// <remarks>
+/// These layers form a chain. The top one is in memory and takes the writes. Below it may be the changes that were spilled to disk, those
+/// of a snapshot that is being written, and those of failed ones. The last layer rests on the rows of the tables, or on nothing.
+/// </remarks>
 /// <param name="changes">New rows, and marks for the deleted rows of <paramref name="below"/>.</param>
 /// <param name="below">Null if all rows are among the changes.</param>
 internal sealed class ChangedRows(RowPages changes, FrozenRows? below) : ISortedRows
@@ -11,6 +15,19 @@ internal sealed class ChangedRows(RowPages changes, FrozenRows? below) : ISorted
 
     /// <summary>The rows of <see cref="Below"/> with smaller keys are deleted.</summary>
     public byte[] Floor { get; private set; } = [];
+
+    /// <summary>The changes of a layer that is on disk. Its <see cref="Changes"/> are empty, and it takes no writes.</summary>
+    public IRowsOnDisk? Spilled { get; private init; }
+
+    /// <summary>The rows below the last layer.</summary>
+    public ISortedRows? Bottom => Earlier is { } earlier ? earlier.Bottom : below?.Rows;
+
+    /// <summary>The rows of <see cref="Bottom"/> with smaller keys are deleted.</summary>
+    public byte[] BottomFloor => Larger(Floor, Earlier?.BottomFloor ?? []);
+
+    private ChangedRows? Earlier => below?.Rows as ChangedRows;
+
+    private ISortedRows Own => (ISortedRows?)Spilled ?? changes;
 
     public ChangedRows Copy() => new(changes.Copy(), below) { Floor = Floor };
 
@@ -23,10 +40,21 @@ internal sealed class ChangedRows(RowPages changes, FrozenRows? below) : ISorted
             older = earlier.Detach();
         }
 
-        return new ChangedRows(changes, older is null ? null : new FrozenRows(older)) { Floor = Floor };
+        return new ChangedRows(changes, older is null ? null : new FrozenRows(older)) { Floor = Floor, Spilled = Spilled };
     }
 
-    public bool TryGet(byte[] key, out MapRow row) => changes.TryGet(key, out row) ? !row.IsDeleted : TryGetBelow(key, out row);
+    /// <summary>TB11: returns the same rows, with these changes in a layer on disk.</summary>
+    public ChangedRows Spill(IMapTables tables)
+    {
+        // A floor hides rows of the earlier layer, so that must stay a layer of its own.
+        var earlier = Floor.Length == 0 ? Earlier : null;
+        var (rows, hasEarlier) = tables.Spill(changes, earlier?.Spilled);
+        var replaced = hasEarlier ? earlier! : this;
+        var layer = new ChangedRows(new RowPages(), replaced.Below) { Floor = replaced.Floor, Spilled = rows };
+        return new ChangedRows(new RowPages(), new FrozenRows(layer));
+    }
+
+    public bool TryGet(byte[] key, out MapRow row) => Own.TryGet(key, out row) ? !row.IsDeleted : TryGetBelow(key, out row);
 
     public bool TryGetBelow(byte[] key, out MapRow row)
     {
@@ -44,17 +72,21 @@ internal sealed class ChangedRows(RowPages changes, FrozenRows? below) : ISorted
     {
         if (below is null)
         {
-            return changes.List(from, to, isDescending);
+            return Spilled is null ? changes.List(from, to, isDescending) : SkipDeleted(Spilled.List(from, to, isDescending));
         }
 
         var older = below.Rows.List(Larger(from, Floor), to, isDescending);
-        return changes.IsEmpty ? older : Merge(changes.List(from, to, isDescending), older, isDescending ? -1 : 1);
+        return Spilled is null && changes.IsEmpty ? older : SkipDeleted(Merge(Own.List(from, to, isDescending), older, isDescending ? -1 : 1));
     }
+
+    /// <summary>Lists what all layers change in <see cref="Bottom"/>, with the marks of deleted rows.</summary>
+    public IEnumerable<MapRow> ListChanges(byte[] from) =>
+        Earlier is { } earlier ? Merge(Own.List(from), earlier.ListChanges(Larger(from, Floor)), direction: 1) : Own.List(from);
 
     /// <summary>TB3: returns the same rows, with the changes of failed snapshots among the own ones.</summary>
     public ChangedRows Flatten()
     {
-        if (below?.Rows is not ChangedRows earlier)
+        if (Earlier is not { Spilled: null } earlier)
         {
             return this;
         }
@@ -73,17 +105,26 @@ internal sealed class ChangedRows(RowPages changes, FrozenRows? below) : ISorted
 
     private static byte[] Larger(byte[] one, byte[] other) => one.AsSpan().SequenceCompareTo(other) >= 0 ? one : other;
 
-    private IEnumerable<MapRow> Merge(IEnumerable<MapRow> newer, IEnumerable<MapRow> older, int direction)
+    private static IEnumerable<MapRow> Merge(IEnumerable<MapRow> newer, IEnumerable<MapRow> older, int direction)
     {
         using var changed = newer.GetEnumerator();
         using var kept = older.GetEnumerator();
         var hasChanged = changed.MoveNext();
         var hasKept = kept.MoveNext();
-        var deleted = 0L;
         while (hasChanged || hasKept)
         {
             var order = !hasKept ? -1 : !hasChanged ? 1 : direction * changed.Current.Key.Span.SequenceCompareTo(kept.Current.Key.Span);
-            var row = order <= 0 ? changed.Current : kept.Current;
+            yield return order <= 0 ? changed.Current : kept.Current;
+            hasChanged = order <= 0 ? changed.MoveNext() : hasChanged;
+            hasKept = order >= 0 ? kept.MoveNext() : hasKept;
+        }
+    }
+
+    private IEnumerable<MapRow> SkipDeleted(IEnumerable<MapRow> rows)
+    {
+        var deleted = 0L;
+        foreach (var row in rows)
+        {
             if (row.IsDeleted)
             {
                 deleted++;
@@ -93,9 +134,6 @@ internal sealed class ChangedRows(RowPages changes, FrozenRows? below) : ISorted
                 EndRun(ref deleted);
                 yield return row;
             }
-
-            hasChanged = order <= 0 ? changed.MoveNext() : hasChanged;
-            hasKept = order >= 0 ? kept.MoveNext() : hasKept;
         }
 
         EndRun(ref deleted);
@@ -130,7 +168,7 @@ internal sealed class FrozenRows(ISortedRows rows)
     public IRowsOnDisk? OnDisk => _rows switch
     {
         IRowsOnDisk onDisk => onDisk,
-        ChangedRows changed => changed.Below?.OnDisk,
+        ChangedRows changed => changed.Below?.OnDisk ?? changed.Spilled,
         _ => null,
     };
 }

@@ -15,6 +15,14 @@ internal interface IMapTables
     /// <summary>Runs an action that writes to a draft, and repeats it while the disk is full.</summary>
     ISortedRows Retry(Func<ISortedRows> store);
 
+    /// <summary>
+    /// TB11: takes changes out of the memory before a snapshot does. They are part of no snapshot. It waits while the disk is full.
+    /// </summary>
+    /// <param name="changes">With the marks of deleted rows.</param>
+    /// <param name="earlier">The last result for the same map; null if the changes must not be added to that.</param>
+    /// <returns>Rows that list and find the marks too, and whether they include the earlier ones.</returns>
+    (IRowsOnDisk Rows, bool HasEarlier) Spill(RowPages changes, IRowsOnDisk? earlier);
+
     /// <summary>A scan has passed so many deleted rows in a row, which no snapshot has written yet. No answer depends on this.</summary>
     void NoteDeletedRun(long count);
 }

@@ -8,6 +8,7 @@ namespace Csmr.Maps;
 internal sealed class StoredMap
 {
     private ChangedRows _rows;
+    private Growth _growth;
 
     public StoredMap()
         : this(new RowPages(), count: 0)
@@ -30,6 +31,7 @@ internal sealed class StoredMap
         _rows = rows;
         Count = count;
         Bytes = bytes;
+        _growth = new Growth(ChangedBytes);
     }
 
     public long Count { get; private set; }
@@ -37,7 +39,7 @@ internal sealed class StoredMap
     /// <summary>About the size of all rows. No answer may depend on it.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The size of the rows that have changed since <see cref="Freeze"/>.</summary>
+    /// <summary>The size of the rows in memory that have changed since <see cref="Freeze"/>.</summary>
     public long ChangedBytes => _rows.Changes.Bytes;
 
     /// <summary>The rows at the last <see cref="Freeze"/>; null if there were none.</summary>
@@ -57,7 +59,11 @@ internal sealed class StoredMap
     }
 
     /// <summary>Ends the present changes, for the next snapshot of the tables. Only a map that was just frozen can be in a head.</summary>
-    public void Freeze() => _rows = new ChangedRows(new RowPages(), Count == 0 ? null : new FrozenRows(_rows));
+    public void Freeze()
+    {
+        _rows = new ChangedRows(new RowPages(), Count == 0 ? null : new FrozenRows(_rows));
+        _growth = default;
+    }
 
     public bool TryGet(byte[] key, out MapRow row) => _rows.TryGet(key, out row);
 
@@ -82,6 +88,8 @@ internal sealed class StoredMap
         {
             Note(-1, replaced.Bytes);
         }
+
+        SpillIfDue();
     }
 
     /// <summary>Adds a row that the map lacks. It reads nothing from the disk.</summary>
@@ -89,6 +97,7 @@ internal sealed class StoredMap
     {
         _rows.Changes.Set(key, MapRow.Plain, value);
         Note(1, MapRow.Measure(key.Length, value.Length));
+        SpillIfDue();
     }
 
     /// <summary>Removes a row, and returns its version; null if there was none.</summary>
@@ -102,6 +111,7 @@ internal sealed class StoredMap
         }
 
         Note(-1, removed.Bytes);
+        SpillIfDue();
         return removed.Version;
     }
 
@@ -110,6 +120,7 @@ internal sealed class StoredMap
     {
         _ = Frozen is null ? _rows.Changes.Remove(key) : _rows.Changes.Set(key, MapRow.Deleted, []);
         Note(-1, MapRow.Measure(key.Length, 0));
+        SpillIfDue();
     }
 
     /// <summary>Removes all rows in front of a key. It reads nothing from the disk, so the caller must say how many they are.</summary>
@@ -118,6 +129,14 @@ internal sealed class StoredMap
         _rows.RemoveBelow(key);
         Bytes = Frozen is null ? _rows.Changes.Bytes : (long)((double)Bytes * (Count - count) / Math.Max(Count, 1));
         Count -= count;
+    }
+
+    private void SpillIfDue()
+    {
+        if (_growth.Note(ChangedBytes) is { } tables)
+        {
+            _rows = _rows.Spill(tables);
+        }
     }
 
     private void Note(int rows, int bytes)

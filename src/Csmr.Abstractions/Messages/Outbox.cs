@@ -29,6 +29,9 @@ internal sealed class Outbox
 
     public int Count => _all.Count;
 
+    /// <summary>About the memory of the messages, with their places in the lists.</summary>
+    public long HeldBytes => _bytes + (400L * Count);
+
     public int WaitingCount => _waiting.Count;
 
     /// <summary>The earliest time at which a message is due; <see cref="long.MaxValue"/> if none waits.</summary>

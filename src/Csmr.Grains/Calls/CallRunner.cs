@@ -59,7 +59,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         _builds = new BuildCheck(groups, clock);
         _indexes = new IndexCheck(groups, clock);
         _indexReads = new IndexReads(groups, _steps, clock);
-        _room = new RoomCheck(groups, clock);
+        _room = new RoomCheck(groups, _steps.Session, clock);
         _offered = new OfferedPlan(plan, groups);
         _reads = new GroupReads(plan);
         _changes = new ChangeCalls(plan, groups, _levels, gate, clock);

@@ -45,6 +45,11 @@ internal sealed class IndexCheck(GroupClient groups, TimeProvider clock)
                 return result.Outcome is null && call.Deadline.IsOver ? CallReplies.NoLeader(group, result.Trouble) : null;
             }
 
+            if (IndexQuestion.FindObstacle(result.Outcome) is { } obstacle)
+            {
+                return CallReplies.StorageFull($"Group '{group}' has given up the index of '{operation}', because {obstacle}.");
+            }
+
             if (call.Deadline.Left <= Pause || call.Abandoned.IsCancellationRequested || groups.Stopping.IsCancellationRequested)
             {
                 return CallReplies.BuildsIndex(group, operation);

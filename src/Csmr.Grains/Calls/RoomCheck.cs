@@ -6,15 +6,19 @@ using Csmr.Replication.Machine;
 namespace Csmr.Grains.Calls;
 
 /// <summary>
-/// FS1: refuses a call that may add data to a full group, before any group gets it. A small call of one entity goes on with
+/// FS1: refuses a call that would add to what a group lacks room for, before any group gets it. A small call of one entity goes on with
 /// <see cref="Command.MustNotGrow"/> instead, because only its execution shows whether it adds data.
 /// </summary>
-internal sealed class RoomCheck(GroupClient groups, TimeProvider clock)
+/// <param name="session">The session of this gateway's calls without a key.</param>
+internal sealed class RoomCheck(GroupClient groups, GatewaySession session, TimeProvider clock)
 {
     // A call that its group refuses has taken room in the log.
     private const int TriedBytesMax = 1024;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    // The number of the last call that has gone to each group while that had too many open answers.
+    private readonly Dictionary<GroupConnection, long> _acknowledging = [];
 
     /// <summary>Finds a group's shortage. Before an old one refuses anything, the leader confirms it.</summary>
     public static async ValueTask<Shortage?> FindAsync(GroupConnection group)
@@ -30,19 +34,60 @@ internal sealed class RoomCheck(GroupClient groups, TimeProvider clock)
     /// <summary>Returns the refusal; null if the call may go on.</summary>
     public async ValueTask<CallReply?> RefuseAsync(Call call)
     {
-        if (call.Plan.Access == OperationAccess.Read)
+        // The answers of other reads are not kept.
+        if (call.Plan.Access == OperationAccess.Read && !AtomicCall.IsNeeded(call))
         {
             return null;
         }
 
         var steps = ListSteps(call);
-        Shortage? shortage = null;
-        var adding = call.Plan is { Service: WorkflowSteps.Service, Name: WorkflowSteps.AcceptData }
-            ? steps
-            : steps.Where(static step => RoomRules.MayAdd(step.Group.Group.Definition, step.Operation, step.Group.Leaders.Level));
-        foreach (var group in adding.Select(static step => step.Group).Distinct())
+        var shortages = new Dictionary<GroupConnection, Shortage>();
+        foreach (var group in steps.Select(static step => step.Group).Distinct())
         {
-            shortage = Shortage.Worse(shortage, await FindAsync(group));
+            if (await FindAsync(group) is { } found)
+            {
+                shortages[group] = found;
+            }
+        }
+
+        if (shortages.Count == 0)
+        {
+            return null;
+        }
+
+        if ((FindLackForCall(call, shortages.Values) ?? FindLackForData(call, steps, shortages)) is { } shortage)
+        {
+            return await IsKnownAsync(call, steps[0].Group) ? null : CallReplies.StorageFull(shortage.Reason);
+        }
+
+        var crowded = shortages.Where(one => !call.Identity.IsRepeatable && one.Value.Has(Lacks.OpenAnswers)).ToList();
+        return crowded.Count == 0 || TryToAcknowledge(call, crowded.ConvertAll(static one => one.Key))
+            ? null
+            : CallReplies.StorageFull(crowded[0].Value.Reason);
+    }
+
+    // Whatever its steps do, a call leaves its answer, and an atomic one is pending for a while.
+    private static Shortage? FindLackForCall(Call call, IEnumerable<Shortage> shortages)
+    {
+        var ofAnswer = !call.Identity.IsRepeatable ? Lacks.None
+            : RoomRules.ReplacesAnswers(call.Identity.ToCommand(0, [])) ? Lacks.Sessions
+            : Lacks.Keys;
+        var needs = ofAnswer | (AtomicCall.IsNeeded(call) ? Lacks.PendingCalls : Lacks.None);
+        return shortages.FirstOrDefault(shortage => (shortage.Lacks & needs) != Lacks.None);
+    }
+
+    private static Shortage? FindLackForData(
+        Call call, List<(GroupConnection Group, OperationDefinition Operation)> steps, Dictionary<GroupConnection, Shortage> shortages)
+    {
+        Shortage? shortage = null;
+        var isData = call.Plan is { Service: WorkflowSteps.Service, Name: WorkflowSteps.AcceptData };
+        foreach (var (group, operation) in steps)
+        {
+            var need = isData ? Lacks.Data : RoomRules.FindNeed(group.Group.Definition, operation, group.Leaders.Level);
+            if (need != Lacks.None && shortages.TryGetValue(group, out var found) && found.Has(need))
+            {
+                shortage = Shortage.Worse(shortage, found);
+            }
         }
 
         if (shortage is not null && CanBeTried(call, steps[0].Group))
@@ -53,12 +98,7 @@ internal sealed class RoomCheck(GroupClient groups, TimeProvider clock)
 
         // A deletion may come with an entry of an audit log, and the end of a job with its result.
         var frees = steps.Exists(static step => RoomRules.Frees(step.Group.Group.Definition, step.Operation));
-        if (shortage is null || (frees && !shortage.IsSevere) || await IsKnownAsync(call, steps[0].Group))
-        {
-            return null;
-        }
-
-        return CallReplies.StorageFull(shortage.Reason);
+        return frees && shortage is { IsSevere: false } ? null : shortage;
     }
 
     // The groups of an atomic call would keep the refusal as the answer of its idempotency key.
@@ -67,6 +107,24 @@ internal sealed class RoomCheck(GroupClient groups, TimeProvider clock)
         && !AtomicCall.IsNeeded(call)
         && RoomRules.CanForbidGrowth(group.Group.Definition, group.Leaders.Level)
         && call.Run.Call.Program.ToBytes().Length <= TriedBytesMax;
+
+    /// <summary>
+    /// Only a later call tells a group that it may drop open answers. So one call at a time goes on, if it acknowledges the last one.
+    /// </summary>
+    private bool TryToAcknowledge(Call call, List<GroupConnection> crowded)
+    {
+        lock (_acknowledging)
+        {
+            if (!crowded.TrueForAll(group => session.Acknowledges(_acknowledging.GetValueOrDefault(group))))
+            {
+                return false;
+            }
+
+            call.Identity = session.Begin(call.Identity);
+            crowded.ForEach(group => _acknowledging[group] = call.Identity.Sequence);
+            return true;
+        }
+    }
 
     private List<(GroupConnection Group, OperationDefinition Operation)> ListSteps(Call call)
     {

@@ -16,6 +16,8 @@ internal sealed class KnownShortage(TimeProvider clock)
 
     public Shortage? Last => _last?.Shortage;
 
+    public Lacks Lacks => Last?.Lacks ?? Lacks.None;
+
     /// <summary>Whether the shortage may have ended meanwhile.</summary>
     public bool IsStale => _last is { FreshUntil.IsOver: true };
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Csmr.Calls;
+using Csmr.Grains.Routing;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Grains.Groups;
@@ -38,6 +39,9 @@ internal sealed class PendingRequest(in Command command, ResultRetention retenti
 
     /// <summary>How it found its queue.</summary>
     public QueueLimit.Arrival Arrival { get; set; }
+
+    /// <summary>What its group was known to lack when it was admitted.</summary>
+    public Lacks KnownLacks { get; set; }
 
     /// <summary>Where it is in its trace.</summary>
     public ActivityContext Trace { get; } = CallTrace.Here;
@@ -142,6 +146,18 @@ internal sealed class PendingRequest(in Command command, ResultRetention retenti
     /// <param name="reply">The reply.</param>
     /// <param name="timeMs">The group's time, if it refused the command as expired.</param>
     public void Tell(in CommandReply reply, long timeMs = 0) => SetResult(GroupResult.Of(reply, timeMs));
+
+    /// <summary>Whether it was admitted before its group lacked room, or would time out if it waited as long again.</summary>
+    public bool MustBeShed(Lacks lacks, TimeProvider clock) => !KnownLacks.HasFlag(lacks) || clock.GetElapsedTime(Arrival.At) > deadline.Left;
+
+    /// <summary>Ends it as overloaded, unless a try may have been executed.</summary>
+    public void RefuseIfCertain()
+    {
+        if (!MayHaveRun)
+        {
+            EndOverloaded();
+        }
+    }
 
     /// <summary>The group has no room. To be called only while it is not sent, and if no try may have been executed.</summary>
     public void EndOverloaded()

@@ -62,6 +62,7 @@ internal sealed partial class RequestQueue(
             }
 
             request.Arrival = Limit.Arrive();
+            request.KnownLacks = leaders.Shortage.Lacks;
             _waiting.Enqueue(request);
             _open.Add(request);
             _waitingBytes += request.Bytes;
@@ -284,7 +285,13 @@ internal sealed partial class RequestQueue(
                     leaders.Shortage.Note(reply.Shortage);
                 }
 
-                Take(requests, leader, CommandBatch.ReadReplies(reply.Replies, requests.Count));
+                var replies = CommandBatch.ReadReplies(reply.Replies, requests.Count);
+                Take(requests, leader, replies);
+                if (Array.Exists(replies, static one => one.Kind == CommandReplyKind.Deferred))
+                {
+                    Shed(requests);
+                }
+
                 break;
             case GroupReplyKind.NotLeader:
                 MarkReturned(requests, isCertain: true);
@@ -292,7 +299,7 @@ internal sealed partial class RequestQueue(
                 break;
             case GroupReplyKind.Overloaded:
                 MarkReturned(requests, isCertain: true);
-                requests.ForEach(static request => RefuseIfCertain(request));
+                requests.ForEach(static request => request.RefuseIfCertain());
                 await Task.Delay(OverloadPause, clock);
                 break;
             default:
@@ -323,9 +330,9 @@ internal sealed partial class RequestQueue(
                 (awaited ??= []).Add(request);
                 request.Tentative?.Replies.GiveUp();
             }
-            else if (replies[i].Kind == CommandReplyKind.SendAgain)
+            else if (replies[i].Kind is CommandReplyKind.SendAgain or CommandReplyKind.Deferred)
             {
-                request.MarkReturned(isCertain: isRead);
+                request.MarkReturned(isCertain: isRead || replies[i].Kind == CommandReplyKind.Deferred);
             }
             else if (replies[i].Kind != CommandReplyKind.Expired)
             {
@@ -348,11 +355,16 @@ internal sealed partial class RequestQueue(
     private void Hold((TentativeReplies Replies, int Group) tentative, PendingRequest request, in CommandReply reply, KnownLeader leader) =>
         tentative.Replies.Add(tentative.Group, request, reply, () => AwaitSoon(request, leader));
 
-    private static void RefuseIfCertain(PendingRequest request)
+    // FS4: the group has executed only a part of a batch, so its commands cost much more than their size.
+    private void Shed(List<PendingRequest> deferred)
     {
-        if (!request.MayHaveRun)
+        var lacks = leaders.Shortage.Lacks;
+        lock (_lock)
         {
-            request.EndOverloaded();
+            foreach (var request in deferred.Concat(_waiting).Where(one => one.MustBeShed(lacks, clock)))
+            {
+                request.RefuseIfCertain();
+            }
         }
     }
 

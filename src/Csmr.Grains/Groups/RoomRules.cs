@@ -1,28 +1,34 @@
+using Csmr.Grains.Routing;
+using Csmr.Replication.Machine;
+
 namespace Csmr.Grains.Groups;
 
-/// <summary>FS1: what an operation does to the size of its group's state.</summary>
+/// <summary>FS1: what an operation does to the size of its group's state. An update adds data, unless it is known not to.</summary>
 internal static class RoomRules
 {
-    /// <summary>Whether it may store new data. The platform's other updates only change or end what is there.</summary>
-    public static bool MayAdd(MachineDefinition machine, OperationDefinition operation, int level)
+    // The answers that a session may leave unacknowledged.
+    private const int UnacknowledgedMax = 16;
+
+    /// <summary>Whether a command is of a session that acknowledges its answers, so that few of them are kept.</summary>
+    public static bool ReplacesAnswers(in Command command) =>
+        (command.IsCallerSession || command.AcknowledgedBelow > 0) && command.Id.Sequence - command.AcknowledgedBelow < UnacknowledgedMax;
+
+    /// <summary>Finds the lack at which a group refuses an operation; <see cref="Lacks.None"/> if it cannot make the state grow.</summary>
+    public static Lacks FindNeed(MachineDefinition machine, OperationDefinition operation, int level)
     {
         if (operation.Access == OperationAccess.Read || operation.ChangesNothing)
         {
-            return false;
+            return Lacks.None;
         }
 
         if (!machine.IsPartOfPlatform)
         {
-            return !operation.FreesRoom || CanForbidGrowth(machine, level);
+            return !operation.FreesRoom || CanForbidGrowth(machine, level) ? Lacks.Data : Lacks.None;
         }
 
-        return (machine.Name, NameOf(operation)) is ("kv", "put" or "put-many" or "cas" or "add")
-            or ("log", "append")
-            or ("queue", "enqueue")
-            or ("lock", "acquire" or "claim")
-            or ("registry", "register")
-            or ("schedule", "schedule")
-            or ("workflow", "start-workflow" or "raise-event");
+        return StoresResult(machine.Name, NameOf(operation)) ? Lacks.Results
+            : Frees(machine, operation) || KeepsSize(machine.Name, NameOf(operation)) ? Lacks.None
+            : Lacks.Data;
     }
 
     /// <summary>Whether its group can execute a call, and refuse it if it has added data. Code that may delete an entity may also fill it.</summary>
@@ -33,6 +39,23 @@ internal static class RoomRules
         ? NameOf(operation) is "delete" or "delete-many" or "delete-all" or "truncate" or "complete" or "complete-many" or "cancel"
             or "discard" or "purge" or "release" or "unregister" or "unschedule" or "purge-workflow"
         : operation.FreesRoom;
+
+    // It ends or stops work that has begun, and stores a result or a reason.
+    private static bool StoresResult(string machine, string operation) => (machine, operation)
+        is ("queue", "complete" or "complete-many" or "abandon")
+        or ("workflow", "take-work" or "release-work" or "finish-turn" or "finish-task" or WorkflowSteps.Accept
+            or "terminate-workflow" or "suspend-workflow" or "resume-workflow" or "rewind-workflow");
+
+    // It only changes the numbers and times of what is there.
+    private static bool KeepsSize(string machine, string operation) => (machine, operation)
+        is ("counter", "add")
+        or ("prng", "next")
+        or ("kv", "expire")
+        or ("lock", "renew")
+        or ("queue", "take" or "take-many" or "extend" or "redrive" or "redrive-all" or "drop-results")
+        or ("schedule", "take-run" or "extend-run" or "complete-run" or "abandon-run" or "plan-run" or "run-now"
+            or "pause-schedule" or "resume-schedule")
+        or ("workflow", "wake" or "configure");
 
     private static string NameOf(OperationDefinition operation) => operation.Replaces ?? operation.Name;
 }

@@ -1,4 +1,3 @@
-using Csmr.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Replication.Machine;
 
@@ -10,9 +9,6 @@ namespace Csmr.Grains.Replicas;
 /// </summary>
 internal static class AdmissionControl
 {
-    // The answers that a session may leave unacknowledged.
-    private const int UnacknowledgedMax = 16;
-
     private static readonly CommandReply Full = new(CommandReplyKind.SessionsFull, Slot.None, null);
 
     /// <summary>Proposes the admitted commands of a batch.</summary>
@@ -73,6 +69,5 @@ internal static class AdmissionControl
     }
 
     private static bool IsAlwaysAdmitted(Command command) =>
-        command.IsComposite || GatewaySession.IsOne(command.Id.Session)
-        || ((command.IsCallerSession || command.AcknowledgedBelow > 0) && command.Id.Sequence - command.AcknowledgedBelow < UnacknowledgedMax);
+        command.IsComposite || GatewayMark.IsOn(command.Id.Session) || RoomRules.ReplacesAnswers(command);
 }

@@ -18,7 +18,6 @@ internal sealed class ExecutionQueue(
     Action<Exception> fail, TimeProvider clock)
 {
     private const int DeliveriesPerBatchMax = 256;
-    private const long WaitingBytesMax = 64 << 20;
 
     // Leases expire without a write.
     private static readonly TimeSpan RecheckPause = TimeSpan.FromSeconds(1);
@@ -72,8 +71,11 @@ internal sealed class ExecutionQueue(
     /// <inheritdoc cref="ExecutionResult.ChangedBytes"/>
     public long? ChangedBytes { get; private set; }
 
-    /// <summary>TB6: whether so many entries wait that the replica should take no more.</summary>
-    public bool IsFarBehind => _waitingBytes >= WaitingBytesMax;
+    /// <summary>The size of the entries that wait.</summary>
+    public long WaitingBytes => _waitingBytes;
+
+    /// <summary>The size of all entries that it has given to the replica.</summary>
+    public long ExecutedBytes { get; private set; }
 
     /// <summary>The build that the replica lacks; null while it has a state.</summary>
     public string? MissingBuild { get; private set; }
@@ -86,6 +88,9 @@ internal sealed class ExecutionQueue(
 
     /// <inheritdoc cref="ExecutionResult.MessagesAtMs"/>
     public long MessagesAtMs { get; private set; } = long.MaxValue;
+
+    /// <inheritdoc cref="ExecutionResult.SweepAtMs"/>
+    public long SweepAtMs { get; private set; } = long.MaxValue;
 
     /// <summary>Whether it executes something, or needs ticks.</summary>
     public bool HasWork => _hasWaitingWriters || MissingBuild is not null || _deliveries.Count > 0 || _restore is not null || _isSending;
@@ -220,7 +225,9 @@ internal sealed class ExecutionQueue(
     private Delivery TakeDelivery()
     {
         var delivery = _deliveries.Dequeue();
-        _waitingBytes -= Measure(delivery);
+        var bytes = Measure(delivery);
+        _waitingBytes -= bytes;
+        ExecutedBytes += bytes;
         _taken++;
         return delivery;
     }
@@ -260,6 +267,7 @@ internal sealed class ExecutionQueue(
             ChangedBytes = result.ChangedBytes;
             TimeMs = result.TimeMs;
             MessagesAtMs = result.MessagesAtMs;
+            SweepAtMs = result.SweepAtMs;
             Oldest = result.Oldest;
             LastReset = result.LastReset;
             (AppliedUpTo, KeptBytes, DueAtMs, _hasWaitingWriters) = (result.AppliedUpTo, result.KeptBytes, result.DueAtMs, result.HasWaitingWriters);

@@ -148,6 +148,10 @@ internal sealed class ExecutionResult
     [field: NonSerialized]
     public long MessagesAtMs { get; set; } = long.MaxValue;
 
+    /// <inheritdoc cref="MemoryUsage.FindSweepTime"/>
+    [field: NonSerialized]
+    public long SweepAtMs { get; set; } = long.MaxValue;
+
     /// <summary>The arrival of the oldest pending atomic call, and of the oldest one that is not overdue; null if there is none.</summary>
     [field: NonSerialized]
     public (long? PendingMs, long? WaitMs) Oldest { get; set; }

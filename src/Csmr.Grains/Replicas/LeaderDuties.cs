@@ -9,11 +9,16 @@ namespace Csmr.Grains.Replicas;
 /// <param name="runner">Runs the background work of all of them.</param>
 internal sealed class LeaderDuties(ILogNode node, ExecutionQueue execution, ReplicaOptions options, DutyRunner runner)
 {
+    private Task _sweeping = Task.CompletedTask;
+
     public required ChannelSender Channels { get; init; }
 
     public required StuckWatch Stuck { get; init; }
 
     public required DueSender Due { get; init; }
+
+    /// <summary>FS1: proposes an empty batch, whose entry drops the answers that have expired.</summary>
+    public required Func<Task> Sweep { get; init; }
 
     public required MessageCourier Courier { get; init; }
 
@@ -34,6 +39,10 @@ internal sealed class LeaderDuties(ILogNode node, ExecutionQueue execution, Repl
         Courier.Tick(isLeading, node.TimeMs, execution.MessagesAtMs);
         Raiser.Tick();
         Switcher?.Tick();
+        if (isLeading && node.TimeMs >= execution.SweepAtMs && _sweeping.IsCompleted)
+        {
+            _sweeping = Sweep();
+        }
     }
 
     public void Stop()

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Csmr.Calls;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Replicas.Hangs;
@@ -21,11 +22,14 @@ namespace Csmr.Grains.Replicas;
 /// <summary>The replicas of this silo: their journals, snapshots and options, and those that have stopped. It makes sure that each starts once.</summary>
 internal sealed partial class LocalReplicas
 {
+    private static readonly TimeSpan PauseAfterFailedMove = TimeSpan.FromMinutes(1);
+
     private readonly ConcurrentDictionary<string, bool> _claimed = new(StringComparer.Ordinal);
     private readonly FormedGroups _formedInMemory = new(new Dictionary<string, long>(), static _ => { });
     private readonly ConcurrentDictionary<GroupId, LaneJournal> _laneJournals = new();
     private readonly TaskCompletionSource _admitted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentDictionary<GroupId, ReplicaStore> _stores = new();
+    private readonly Dictionary<GroupId, ReplicaMemory> _memories;
     private readonly ReplicaPorts _ports;
     private readonly TimeProvider _clock;
     private readonly ILogger<LocalReplicas> _logger;
@@ -40,9 +44,14 @@ internal sealed partial class LocalReplicas
     {
         Cuts = new CutStore(clock);
         Scans = new KeyScans(clock);
-        Memory = new ServerMemory(silo.Name, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, options.Value.MemoryFullPercent);
+        ServersInProcess = ports.HasAllNodes ? ports.Plan.Nodes.Count : 1;
+        var limitBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / ServersInProcess;
+        Memory = new ServerMemory(silo.Name, limitBytes, options.Value.MemoryFullPercent);
+        Places = new BatchPlaces(Memory, clock);
+        _memories = ports.Plan.Groups.ToDictionary(
+            static group => group.Id, group => new ReplicaMemory(Memory.Open(group.Service, group.Machine.Definition)));
         Disk = new ServerDisk(silo.Name);
-        Tables = new TablePlacement(options.Value.StateOnDisk, Memory, CountServers(ports));
+        Tables = new TablePlacement(options.Value.StateOnDisk, Memory, Math.Max(1, ports.Plan.Groups.Count));
         Verifications = new VerificationStore(clock);
         Counters = ports.Plan.Balance is { } balance && (balance.SpreadsLeaders || ports.Plan.Groups.Any(static group => group.IsSpare))
             ? ports.Plan.Groups.ToDictionary(static group => group.Id, static _ => new CallCounter())
@@ -95,7 +104,15 @@ internal sealed partial class LocalReplicas
 
     public IdleReplicas Idle { get; } = new();
 
+    /// <summary>The servers that share the memory of this process.</summary>
+    public int ServersInProcess { get; }
+
     public ServerMemory Memory { get; }
+
+    public BatchPlaces Places { get; }
+
+    /// <summary>TB6: the size of the entries that may wait for their execution at one replica. Then it takes no more.</summary>
+    public long WaitingBytesMax => Math.Min(64 << 20, Math.Max(2 << 20, Memory.LogBytesMax / Groups.Count));
 
     public ServerDisk Disk { get; }
 
@@ -149,6 +166,8 @@ internal sealed partial class LocalReplicas
     public ReplicaStore GetStore(GroupPlan group) =>
         _stores.GetOrAdd(group.Id, static (_, of) => of.Local.MakeStore(of.Group), (Local: this, Group: group));
 
+    public ReplicaMemory GetMemory(GroupPlan group) => _memories[group.Id];
+
     /// <summary>Gets the kept builds of a group; null if it has a built-in machine, or the host keeps none.</summary>
     public IBuilds? FindBuilds(GroupPlan group) => group.Build is null ? null : _ports.Builds?.Invoke(group);
 
@@ -189,7 +208,23 @@ internal sealed partial class LocalReplicas
         _ports.OnReplicaFormed?.Invoke(group);
     }
 
-    public void ReportMove(GroupId group) => LogMove(group.Name, Silo);
+    /// <summary>Creates the tables of a replica in memory; null if that fails. It uses the disk.</summary>
+    public ReplicaTables? TryMove(GroupPlan group)
+    {
+        var store = GetStore(group);
+        try
+        {
+            var tables = store.OpenTables();
+            LogMove(group.Id.Name, Silo);
+            return tables;
+        }
+        catch (TablesException cause)
+        {
+            store.NextMove = Deadline.After(PauseAfterFailedMove, _clock);
+            ReportFailedDuty(group.Id, "move to disk", cause);
+            return null;
+        }
+    }
 
     /// <summary>Reports that the data of a removed replica are deleted.</summary>
     public void ReportFreed(GroupId group, ReplicaId replica) => LogFreed(replica, group.Name, Silo);
@@ -252,12 +287,9 @@ internal sealed partial class LocalReplicas
     /// </summary>
     public long GetRetainedBytesMax(GroupPlan group)
     {
-        var shareOfMemory = group.Durability == Durability.Memory ? long.MaxValue : Memory.RetainedBytesMax / CountServers(_ports);
+        var shareOfMemory = group.Durability == Durability.Memory ? long.MaxValue : Memory.RetainedBytesMax;
         return Math.Min(Options.RetainedLogBytes, Math.Min(Options.RetainedLogsBytes, shareOfMemory) / Groups.Count);
     }
-
-    // The servers that share the memory of this process.
-    private static int CountServers(ReplicaPorts ports) => ports.HasAllNodes ? ports.Plan.Nodes.Count : 1;
 
     private ReplicaStore MakeStore(GroupPlan group)
     {

@@ -1,9 +1,11 @@
 using Csmr.Composition.Plans;
 using Csmr.Grains.Replicas.Hangs;
 using Csmr.Grains.Replicas.Preparing;
+using Csmr.Grains.Replicas.Room;
 using Csmr.Grains.Replicas.Tables;
 using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
+using Csmr.Maps;
 using Csmr.Replication.Changes;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Messages;
@@ -33,11 +35,14 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
     private GroupPlan _group = null!;
     private MachineFaults _faults = null!;
     private ReplicaStore _store = null!;
+    private ReplicaMemory _memory = null!;
+    private MachineRoom? _room;
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
         _group = local.ClaimExecution(this.GetPrimaryKeyString());
         _store = local.GetStore(_group);
+        _memory = local.GetMemory(_group);
         _running = local.Running.GetValueOrDefault(_group.Id);
         _faults = new MachineFaults(_group.Id.Name, local.Silo, logger) { SharedBy = local.HasAllNodes ? _group : null };
         Begin();
@@ -61,7 +66,9 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
 
             _expected?.Expect(work.Deliveries, work.Reads.Select(static read => read.Batch));
             using var cold = BeginToReadAhead(work);
+            var allocatedBytes = GC.GetAllocatedBytesForCurrentThread();
             Execute(work, result);
+            _memory.AllocatedBytes += GC.GetAllocatedBytesForCurrentThread() - allocatedBytes;
             _expected?.Clear();
             _store.Tables?.RequireIntact();
         }
@@ -92,6 +99,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
     private void Execute(ExecutionWork work, ExecutionResult result)
     {
         using HeldThreads.Scope? held = _running is null ? null : HeldThreads.Enter();
+        using var room = MapRoom.Enter(_room!);
         foreach (var token in work.CancelledWatches)
         {
             _watches.Remove(token);
@@ -158,7 +166,11 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         result.HasWaitingWriters = _watches.HasWaitingWriters;
         result.Build = (_machine.Code, _machine.Build is not null);
         result.Migration = MigrationStatus.Of(_machine.MeasureMigration());
-        result.ChangedBytes = _machine.HasMaps() ? _machine.MeasureChanges() : null;
+
+        var usage = MemoryUsage.Of(_machine);
+        _memory.Note(usage);
+        result.SweepAtMs = MemoryUsage.FindSweepTime(_machine);
+        result.ChangedBytes = _machine.HasMaps() ? usage.Rows : null;
     }
 
     public Task ResetAsync()
@@ -195,8 +207,11 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         }
     }
 
-    public Task<CapturedState> CaptureHeadAsync() =>
-        Task.FromResult(new CapturedState { Head = _machine.CaptureHead(), View = _machine.Capture() });
+    public Task<CapturedState> CaptureHeadAsync()
+    {
+        _memory.Freeze();
+        return Task.FromResult(new CapturedState { Head = _machine.CaptureHead(), View = _machine.Capture() });
+    }
 
     public Task<CapturedKeys> SurveyKeysAsync() => Task.FromResult(new CapturedKeys { Survey = _machine.SurveyKeys() });
 
@@ -208,16 +223,24 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
 
     private void Begin()
     {
-        Use(NewMachine());
+        Empty();
         (_waiters, _watches) = (new RequestWaiters(_machine, clock), new FootprintWatches(_machine, clock));
     }
 
     // FS1: the old state and the one of the snapshot may not fit into memory together.
     private void Forget(ExecutionResult result)
     {
-        Use(NewMachine());
+        Empty();
         _waiters.Use(_machine);
         _watches.Restore(_machine, result.Answers);
+    }
+
+    private void Empty()
+    {
+        _room?.End();
+        _room = new MachineRoom(_group, local, clock);
+        _memory.Clear();
+        Use(NewMachine());
     }
 
     private void Use(ReplicatedMachine machine) =>
@@ -234,6 +257,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
 
     private ReplicatedMachine Load(Slot slot)
     {
+        using var room = MapRoom.Enter(_room!);
         var machine = NewMachine();
         _store.Load(slot, machine);
         return machine;

@@ -22,6 +22,7 @@ internal sealed partial class RunningReplica
             Channels = new ChannelSender(_executor, groups, Trust, batch => _ = ProposeNowAsync(batch), runner, _clock),
             Stuck = new StuckWatch(_executor, _execution, _local.Options, notice => _ = ProposeNowAsync(notice)),
             Due = new DueSender(_executor.PackDueAsync, SendAsync, FindTimeIfDue, runner, _clock),
+            Sweep = SweepAsync,
             Courier = new MessageCourier(_executor, messages, runner, _clock),
             Raiser = new LevelRaiser(Node, _group, levels, _pending, Step, Now, _execution, runner),
             Switcher = hasBuilds ? new BuildSwitcher(Node, _group, _execution, _local, groups, grains, runner, _clock) : null,
@@ -29,6 +30,13 @@ internal sealed partial class RunningReplica
 
         Task<GroupResult> SendAsync(Command due, ResultRetention kept, TimeSpan limit) =>
             groups.SendOnceAsync(_group.Id, due with { MustNotGrow = _dueMustNotGrow }, kept, limit);
+    }
+
+    private Task<GroupReply> SweepAsync()
+    {
+        var writer = new WireWriter();
+        CommandBatch.Write([], writer);
+        return ProposeAsync(writer.ToArray());
     }
 
     // FS1: a user's code may add data in a later call. The platform's machines only end what has expired, and plan runs.

@@ -83,6 +83,7 @@ internal sealed partial class RunningReplica
             Hangs = Hangs,
             CatchUp = _catchUp,
         };
+        _snapshots.NotePlace();
         Room = new ReplicaRoom(node, local.Silo, _peers, () => _snapshots.Room, clock);
         _execution.FindShortage = () => Room.Shortage;
         _transfer = new SnapshotTransfer(group, local, _peers, Step, _snapshots.Request) { MaySend = Trust.MaySend };
@@ -158,10 +159,8 @@ internal sealed partial class RunningReplica
 
     public Task<GroupReply> ProposeAsync(byte[] batch) =>
         Trust.Refuses(batch) ? Task.FromResult(GroupReply.Overloaded)
-        : _execution.KeptBytes >= _local.Options.KeptBytesMax && !ReplicatedMachine.IsChannelBatch(batch)
-            ? AdmissionControl.ProposeAsync(
-                batch, Waits.AwaitAsync, ProposeNowAsync, TimeSpan.FromMilliseconds(_local.Options.RepetitionPatienceMs), _clock)
-            : ProposeNowAsync(batch);
+        : ReplicatedMachine.IsChannelBatch(batch) ? ProposeNowAsync(batch)
+        : _local.Places.ProposeAsync(_group.Service, batch, () => _isServing && _snapshots.IsBehind, AdmitAsync);
 
     public Task<GroupReply> ReadAsync(byte[] batch) =>
         _reads.ReadAsync(batch, isStale: false, allowed => SubmitAsync(allowed, static (node, token, _, _) => node.Read(token)));
@@ -264,7 +263,7 @@ internal sealed partial class RunningReplica
             {
                 node.Tick(Now());
                 _catchUp.Tick(isBusy: _execution.HasWork || !_snapshots.Taking.IsCompleted);
-                node.NoteLag(_execution.IsFarBehind && IsOnDisk && Hangs.Own is null);
+                node.NoteLag(_execution.WaitingBytes >= _local.WaitingBytesMax && IsOnDisk && Hangs.Own is null);
                 _snapshots.Tick(_pace.IsIdle);
             });
             Step(TickParts);
@@ -340,6 +339,11 @@ internal sealed partial class RunningReplica
         _local.Cuts.Expire();
         _pace.OnTick(HasWork);
     }
+
+    private Task<GroupReply> AdmitAsync(byte[] batch) => _execution.KeptBytes < _local.Options.KeptBytesMax
+        ? ProposeNowAsync(batch)
+        : AdmissionControl.ProposeAsync(
+            batch, Waits.AwaitAsync, ProposeNowAsync, TimeSpan.FromMilliseconds(_local.Options.RepetitionPatienceMs), _clock);
 
     private Task<GroupReply> ProposeNowAsync(byte[] batch) =>
         SubmitAsync(batch, static (node, token, batch, now) => node.Propose(token, batch, now));

@@ -118,8 +118,8 @@ internal sealed record ServerOptions
     public int SnapshotJournalPercent { get; init; } = DefaultSnapshotJournalPercent;
 
     [Flag("memory-full-percent", "PERCENT", Min = 0, Max = 90, Page = "docs/operate/failures.md")]
-    [Description("The live objects at which a server refuses new data, as a share of .NET's limit: {range}, and 0 for never. Above 40, "
-        + "a full server may lack the memory to start again")]
+    [Description("The budget for the data, kept answers and pending calls of a server, as a share of .NET's limit: {range}, and 0 for "
+        + "no limit. Above 40, a full server may lack the memory to start again")]
     public int MemoryFullPercent { get; init; } = DefaultMemoryFullPercent;
 
     [Flag("state-on-disk", "WHEN", Page = "docs/operate/sizing.md")]

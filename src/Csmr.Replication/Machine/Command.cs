@@ -208,6 +208,9 @@ public enum CommandReplyKind : byte
 
     /// <summary>The command's messages have no room, or it must not add data. It has changed nothing and is not remembered, so it can be sent again.</summary>
     OutboxFull = 12,
+
+    /// <summary>Earlier commands of its batch have used up the batch's memory (FS4). This try is not executed: send it again.</summary>
+    Deferred = 13,
 }
 
 /// <summary>A group's answer to one command or read.</summary>

@@ -166,7 +166,7 @@ public static class CommandBatch
     internal static CommandReplyKind ReadKind(ref WireReader reader)
     {
         var kind = (CommandReplyKind)reader.Byte();
-        return kind <= CommandReplyKind.OutboxFull ? kind : throw new WireFormatException($"unknown kind of reply {(byte)kind}");
+        return kind <= CommandReplyKind.Deferred ? kind : throw new WireFormatException($"unknown kind of reply {(byte)kind}");
     }
 
     private static WireReader Open(ReadOnlyMemory<byte> bytes)

@@ -42,6 +42,9 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         set => _transfer.Identity = value;
     }
 
+    /// <summary>Counts what calls have stored in entities. Only its change is the same at every replica.</summary>
+    public long WrittenBytes { get; private set; }
+
     public WriteHistory Writes { get; } = new();
 
     private FollowedKeys Followed => field ??= new(self, Writes, Locations, _reader, _images);
@@ -181,6 +184,8 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     private Outcome Apply(ReadOnlyMemory<byte> packed, IStateMachine machine, GroupId original, Invocation call, in ApplyContext context)
     {
         var followed = Followed.Begin(machine);
+        var entities = machine as IMethodRunner;
+        var writtenBefore = entities?.WrittenBytes;
         try
         {
             var entry = ToEntry(context);
@@ -190,11 +195,12 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
                 return Prepared.Apply(packed, machine, call, entry);
             }
 
-            using var running = AwaitsIndex(machine, call) ? null : Running?.Enter(call, packed);
+            using var running = IndexQuestion.IsAwaited(machine, call) ? null : Running?.Enter(call, packed);
             return isDelivery ? Deliver(machine, call, entry) : machine.Apply(call, entry);
         }
         finally
         {
+            WrittenBytes += entities?.WrittenBytes - writtenBefore ?? 0;
             Followed.End(followed, original);
         }
     }
@@ -204,10 +210,6 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         Prepared?.DropAll();
         return new MessageSteps(this, machine, context).Execute(step);
     }
-
-    // Such a query is slow, but does not hang. A replica that hangs drops its state, and would begin the index again.
-    private static bool AwaitsIndex(IStateMachine machine, Invocation call) =>
-        call.Operation.Access == OperationAccess.Read && machine is IIndexedStateMachine indexed && indexed.IsBuilding(call.Operation.Name);
 
     public ApplyContext ToEntry(in ApplyContext at) => factory.Definition.IsEntity ? at with { Group = self, Level = factory.Level } : at;
 

@@ -12,11 +12,20 @@ public static class IndexQuestion
 
     public static bool IsBuilding(Outcome? answer) => answer is { IsDone: true, IsNegative: false };
 
+    /// <summary>Why the replica has given the index up; null if it has not.</summary>
+    public static string? FindObstacle(Outcome? answer) => answer is { IsDone: true, Fields: [_, var reason] } ? reason.AsString() : null;
+
+    // Such a query is slow, but does not hang. A replica that hangs drops its state, and would begin the index again.
+    internal static bool IsAwaited(IStateMachine machine, Invocation call) =>
+        call.Operation.Access == OperationAccess.Read && machine is IIndexedStateMachine indexed && indexed.IsBuilding(call.Operation.Name);
+
     internal static bool IsPacked(ReadOnlySpan<byte> packed) => packed.StartsWith(Name);
 
     internal static Outcome Answer(ReadOnlySpan<byte> packed, IEnumerable<IStateMachine> machines)
     {
         var operation = Encoding.UTF8.GetString(packed[Name.Length..]);
-        return Outcome.Done(Value.Of(machines.OfType<IIndexedStateMachine>().Any(machine => machine.IsBuilding(operation))));
+        var building = machines.OfType<IIndexedStateMachine>().Where(machine => machine.IsBuilding(operation)).ToList();
+        var obstacle = building.ConvertAll(machine => machine.FindObstacle(operation)).Find(static reason => reason is not null);
+        return obstacle is null ? Outcome.Done(Value.Of(building.Count > 0)) : Outcome.Done(Value.Of(true), Value.Of(obstacle));
     }
 }

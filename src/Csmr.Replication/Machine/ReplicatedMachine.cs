@@ -118,6 +118,10 @@ public sealed class ReplicatedMachine
 
     internal Executor Executor => _executor;
 
+    internal SessionTable Sessions => _sessions;
+
+    internal AtomicMulticast Multicast => _multicast;
+
     private ReadExecutor Reads => field ??= new ReadExecutor(_executor);
 
     internal IEnumerable<SavedState> UndecidedSteps => _multicast.Pending.SelectMany(static call => call.Images);
@@ -184,7 +188,7 @@ public sealed class ReplicatedMachine
             }
             else
             {
-                Submit(proposal, replies is not null);
+                BatchRun.Submit(this, ReceivedBatches.UnpackCommands(proposal, Level), replies is null ? null : _writer);
             }
 
             replies?.Add(_writer.ToArray());
@@ -350,20 +354,6 @@ public sealed class ReplicatedMachine
         _factory.Raise(Level, MachineVersion);
         _sessions.Level = Level;
         _executor.Raise(before);
-    }
-
-    private void Submit(ReadOnlyMemory<byte> proposal, bool isAwaited)
-    {
-        var commands = ReceivedBatches.UnpackCommands(proposal, Level);
-        _sessions.Prefetch(commands);
-        foreach (var command in commands)
-        {
-            var reply = _multicast.Submit(command);
-            if (isAwaited)
-            {
-                CommandBatch.WriteReply(_writer.Length > AnswerBytesMax ? SendAgain : reply, _writer);
-            }
-        }
     }
 
     private void TakeNotice(ReadOnlyMemory<byte> proposal)

@@ -9,8 +9,11 @@ internal readonly record struct KeptResult(ulong Fingerprint, CommandReply Reply
 {
     private const int ShortBytesMax = 1024;
 
-    /// <summary>The memory of a long answer, in bytes; 0 for a short one.</summary>
-    public int LongBytes
+    // The result, its outcome and its fields.
+    private const int OtherBytes = 200;
+
+    /// <summary>About its memory. <c>Long</c> is that of the fields of a long answer, and 0 for a short one.</summary>
+    public (int All, int Long) Bytes
     {
         get
         {
@@ -25,7 +28,7 @@ internal readonly record struct KeptResult(ulong Fingerprint, CommandReply Reply
                 };
             }
 
-            return bytes > ShortBytesMax ? bytes : 0;
+            return (OtherBytes + bytes + TextBytes.Of(Reply.Outcome?.Message), bytes > ShortBytesMax ? bytes : 0);
         }
     }
 

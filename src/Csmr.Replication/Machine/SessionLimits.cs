@@ -26,6 +26,9 @@ public sealed record SessionLimits
     /// </summary>
     public long LongBytesMax { get; init; } = 512 << 20;
 
+    /// <summary>What one batch may add: long answers, pending operations, and the entities that it writes (<see cref="BatchRun"/>).</summary>
+    public long BatchBytesMax { get; init; } = 1 << 20;
+
     /// <summary>
     /// The longest time between a request's entry and its expiry, in milliseconds. The group refuses requests with a later expiry. The limit is an hour above the one that gateways
     /// set, because callers' clocks may differ from the group's.

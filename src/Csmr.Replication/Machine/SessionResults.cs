@@ -16,8 +16,11 @@ internal sealed class SessionResults
     /// <summary>The memory of long results, in bytes. The number of results limits the others.</summary>
     public long LongBytes { get; private set; }
 
+    /// <summary>About the memory of all results, in bytes.</summary>
+    public long Bytes { get; private set; }
+
     /// <summary>A copy that may be changed, at once.</summary>
-    public SessionResults Copy() => new() { _many = _many?.Copy(), _id = _id, _one = _one, LongBytes = LongBytes };
+    public SessionResults Copy() => new() { _many = _many?.Copy(), _id = _id, _one = _one, LongBytes = LongBytes, Bytes = Bytes };
 
     /// <summary>Finds the result of a request.</summary>
     public bool TryGet((long Sequence, int Step) id, out KeptResult kept)
@@ -35,10 +38,14 @@ internal sealed class SessionResults
     /// <summary>Keeps the result of a request.</summary>
     public void Set((long Sequence, int Step) id, KeptResult kept)
     {
-        var bytes = kept.LongBytes;
-        LongBytes += bytes + LongBytes > 0 && TryGet(id, out var before) ? bytes - before.LongBytes : bytes;
+        CountBytes(kept, sign: 1);
         if (_many is null && (_one is null || _id == id))
         {
+            if (_one is { } replaced)
+            {
+                CountBytes(replaced, sign: -1);
+            }
+
             (_id, _one) = (id, kept);
             return;
         }
@@ -50,7 +57,10 @@ internal sealed class SessionResults
             _one = null;
         }
 
-        _many.Set(id, kept);
+        if (_many.Set(id, kept, out var before))
+        {
+            CountBytes(before, sign: -1);
+        }
     }
 
     /// <summary>Drops all results below a sequence.</summary>
@@ -58,17 +68,24 @@ internal sealed class SessionResults
     {
         if (_many is null)
         {
-            (_one, LongBytes) = _id.Sequence < sequence ? (null, 0) : (_one, LongBytes);
+            (_one, LongBytes, Bytes) = _id.Sequence < sequence ? (null, 0, 0) : (_one, LongBytes, Bytes);
             return;
         }
 
         while (_many.TryFirst(out var first, out var kept) && first.Sequence < sequence)
         {
-            LongBytes -= kept.LongBytes;
+            CountBytes(kept, sign: -1);
             _many.Remove(first);
         }
     }
 
     /// <summary>All results, in order.</summary>
     public IEnumerable<KeyValuePair<(long Sequence, int Step), KeptResult>> All() => _many?.All() ?? (_one is null ? [] : [KeyValuePair.Create(_id, _one.Value)]);
+
+    private void CountBytes(in KeptResult kept, int sign)
+    {
+        var bytes = kept.Bytes;
+        Bytes += sign * bytes.All;
+        LongBytes += sign * bytes.Long;
+    }
 }

@@ -9,6 +9,10 @@ namespace Csmr.Replication.Machine;
 /// </summary>
 internal sealed class SessionTable(SessionLimits limits)
 {
+    // Without their results.
+    private const int SingleBytes = 96;
+    private const int SessionBytes = 200;
+
     // A session is in one of the two tables. Most sessions are idempotency keys, which have a single request.
     private readonly SingleResults _singles = new();
     private readonly OrderedMap<SessionId, Session> _sessions = new();
@@ -17,6 +21,7 @@ internal sealed class SessionTable(SessionLimits limits)
     // Each session with several requests is queued once, at its expiry or earlier.
     private readonly PriorityQueue<SessionId, long> _expiries = new();
     private int _results;
+    private long _callerBytes;
 
     // Sessions with this owner are in no captured view and can be changed in place.
     private object _owner = new();
@@ -32,6 +37,15 @@ internal sealed class SessionTable(SessionLimits limits)
 
     /// <summary>The memory that long answers take, in bytes.</summary>
     public long LongBytes { get; private set; }
+
+    /// <summary>About the memory of the answers that are kept for idempotency keys and for the sessions of clients.</summary>
+    public long CallerBytes => _callerBytes + ((long)SingleBytes * _singles.Count) + ((long)SessionBytes * _sessions.Count);
+
+    /// <summary>About the memory of the other answers. Each stays until its gateway acknowledges it.</summary>
+    public long GatewayBytes { get; private set; }
+
+    /// <summary>No answer expires before this time.</summary>
+    public long FirstExpiryMs => Math.Min(_singles.FirstExpiryMs, _expiries.TryPeek(out _, out var expiryMs) ? expiryMs : long.MaxValue);
 
     /// <summary>
     /// Looks the sessions of the next commands up in advance, so that the processor loads many of them into its caches at once, before <see cref="IsNew"/>
@@ -138,11 +152,10 @@ internal sealed class SessionTable(SessionLimits limits)
             session.ExpiresAtMs = command.ExpiresAtMs;
         }
 
-        var (count, bytes) = (session.Results.Count, session.Results.LongBytes);
+        Count(command.Id.Session, session, sign: -1);
         session.Results.Set((command.Id.Sequence, command.Id.Step), kept);
         session.Acknowledge(command.AcknowledgedBelow);
-        _results += session.Results.Count - count;
-        LongBytes += session.Results.LongBytes - bytes;
+        Count(command.Id.Session, session, sign: 1);
     }
 
     /// <summary>Drops the sessions whose time is over.</summary>
@@ -159,8 +172,7 @@ internal sealed class SessionTable(SessionLimits limits)
             }
             else if (_sessions.Remove(id, out session))
             {
-                _results -= session.Results.Count;
-                LongBytes -= session.Results.LongBytes;
+                Count(id, session, sign: -1);
             }
         }
     }
@@ -184,8 +196,10 @@ internal sealed class SessionTable(SessionLimits limits)
             {
                 if (kept.Erase(last) is { } erased)
                 {
-                    GetWritable(id).Results.Set(request, erased);
-                    LongBytes -= kept.LongBytes;
+                    var writable = GetWritable(id);
+                    Count(id, writable, sign: -1);
+                    writable.Results.Set(request, erased);
+                    Count(id, writable, sign: 1);
                 }
             }
         }
@@ -214,18 +228,17 @@ internal sealed class SessionTable(SessionLimits limits)
                 && SingleResult.TryMake(new RequestId(id, sequence, step), session.AcknowledgedBelow, session.ExpiresAtMs, kept, _writer, out var single))
             {
                 _singles.TryAdd(id, single);
+                _results++;
             }
             else
             {
                 _sessions.Set(id, session);
+                Count(id, session, sign: 1);
                 if (session.ExpiresAtMs > 0)
                 {
                     _expiries.Enqueue(id, session.ExpiresAtMs);
                 }
             }
-
-            _results += session.Results.Count;
-            LongBytes += session.Results.LongBytes;
         }
     }
 
@@ -239,6 +252,20 @@ internal sealed class SessionTable(SessionLimits limits)
         }
 
         return hash;
+    }
+
+    private void Count(SessionId id, Session session, int sign)
+    {
+        _results += sign * session.Results.Count;
+        LongBytes += sign * session.Results.LongBytes;
+        if (GatewayMark.IsOn(id))
+        {
+            GatewayBytes += sign * session.Results.Bytes;
+        }
+        else
+        {
+            _callerBytes += sign * session.Results.Bytes;
+        }
     }
 
     // A restore may have undone the effect, so a repetition must not rely on the old answer.
@@ -269,6 +296,8 @@ internal sealed class SessionTable(SessionLimits limits)
             else if (_singles.Remove(id, out var single))
             {
                 session = single.ToSession(_owner);
+                _results--;
+                Count(id, session, sign: 1);
                 _expiries.Enqueue(id, session.ExpiresAtMs);
             }
             else

@@ -35,6 +35,9 @@ internal sealed class SingleResults
     /// <summary>The number of sessions.</summary>
     public int Count { get; private set; }
 
+    /// <summary>No session expires before this time.</summary>
+    public long FirstExpiryMs => _expiryQueue.TryPeek(out _, out var expiryMs) ? expiryMs : long.MaxValue;
+
     /// <summary>Finds the result of a session.</summary>
     /// <returns>Whether there is anything.</returns>
     public bool TryGet(SessionId id, out SingleResult single)

@@ -36,7 +36,7 @@ internal sealed class HeadWriter(ITableBatch batch, MapNumbers numbers, int part
         }
 
         // A copy may rest on rows that the tables have changed since. Two maps may rest on the same rows. These get a new number.
-        var named = changes?.Below?.Rows is TableRows below && numbers.IsNewest(below) && !_named.ContainsKey(below.Map)
+        var named = changes?.Bottom is TableRows below && numbers.IsNewest(below) && !_named.ContainsKey(below.Map)
             ? new NamedMap(below.Map, map, changes, isDerived)
             : new NamedMap(numbers.Add(isDraft: false), map, Changes: null, isDerived);
         _named.Add(named.Number, named);

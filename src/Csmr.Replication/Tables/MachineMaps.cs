@@ -14,16 +14,6 @@ public static class MachineMaps
     public static MachineView CaptureHead(this ReplicatedMachine machine) =>
         machine.Capture(static one => (one as IStoredStateMachine)?.CaptureHead() ?? one.Capture());
 
-    /// <summary>Measures the rows that have changed since the last head. Before the first one, these are all rows.</summary>
-    public static long MeasureChanges(this ReplicatedMachine machine)
-    {
-        var executor = machine.Executor;
-        var bytes = Measure(executor.OwnMachine) + Measure(executor.Transfer.StagedMachine);
-        return executor.Locations.IsEmpty ? bytes : bytes + executor.Locations.ReceivedMachines.Sum(Measure);
-
-        static long Measure(IStateMachine? one) => (one as IStoredStateMachine)?.ChangedBytes ?? 0;
-    }
-
     /// <summary>Finds the rows that the next entries and reads will ask the disk for, as far as their keys tell.</summary>
     public static ColdRows FindColdRows(
         this ReplicatedMachine machine, IEnumerable<Delivery> deliveries, IEnumerable<byte[]> reads, ViewLeases views)

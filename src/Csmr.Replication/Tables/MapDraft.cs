@@ -41,6 +41,16 @@ internal sealed class MapDraft(ReplicaTables owner, ITables tables, MapNumbers n
         return numbers.SetNewest(new TableRows(owner, view, _map));
     }
 
+    /// <summary>Gives the last result of <see cref="Store"/> to the live state. It stays readable while the draft gets more rows.</summary>
+    public void HandOver()
+    {
+        views.HandOver(_view);
+        _view = null;
+    }
+
+    /// <summary>Ends a draft that no head will name, after <see cref="HandOver"/>.</summary>
+    public void Abandon() => numbers.CloseDraft(_map, mark: 0);
+
     public void Dispose()
     {
         EndBatch();

@@ -16,11 +16,12 @@ public sealed class ReplicaTables : IMapTables
     private readonly ITables _tables;
     private readonly ViewLeases _views;
     private readonly MapNumbers _numbers;
+    private readonly Spills _spills;
     private readonly PassedDeletions _passed = new();
     private volatile TableCatalog? _catalog;
     private volatile WholeSnapshot? _whole;
     private volatile bool _hasOlderViews;
-    private volatile bool _isRetrying;
+    private int _pausing;
     private uint _headPartsMax;
 
     /// <summary>Reads the catalog of tables that were just opened.</summary>
@@ -33,6 +34,7 @@ public sealed class ReplicaTables : IMapTables
         Cache = cache;
         _catalog = view.Find(TableKeys.Catalog) is { } packed ? TableCatalog.Read(packed) : null;
         _numbers = new MapNumbers(view, _catalog?.Maps ?? []);
+        _spills = new Spills(this, BeginDraft);
         _whole = _catalog is null || _numbers.HasDrafts ? null : new WholeSnapshot(_catalog.Slot, views.Generation);
         _headPartsMax = _catalog?.HeadParts ?? 0;
     }
@@ -43,13 +45,13 @@ public sealed class ReplicaTables : IMapTables
     public TableCatalog? Catalog => _catalog;
 
     /// <summary>Whether the state has rows that the last snapshot did not know, such as those of a new index.</summary>
-    public bool AwaitsSnapshot => _numbers.HasClosedDrafts || _hasOlderViews;
+    public bool AwaitsSnapshot => _numbers.HasClosedDrafts || _hasOlderViews || _spills.HasAny;
 
     /// <summary>Whether scans keep passing deletions that are still in memory. The next snapshot moves them to the tables.</summary>
     public bool HasSlowChanges => _passed.AreTooMany;
 
     /// <summary>Whether a load or an index is writing rows, and the disk takes them.</summary>
-    public bool IsFillingDraft => _numbers.HasOpenDrafts && !_isRetrying;
+    public bool IsFillingDraft => _numbers.HasOpenDrafts && Volatile.Read(ref _pausing) == 0;
 
     /// <summary>The value for <see cref="Save"/>. Take it before the state is captured.</summary>
     public long Mark => _views.Mark;
@@ -100,6 +102,7 @@ public sealed class ReplicaTables : IMapTables
     public TableCatalog Save(MachineView head, long mark)
     {
         RequireIntact();
+        _spills.Close();
         using var batch = _tables.BeginBatch();
         var output = new HeadWriter(batch, _numbers, PieceBytesMax);
         head.Write(output);
@@ -130,7 +133,9 @@ public sealed class ReplicaTables : IMapTables
     public long? FindGenerationAfter(Slot slot) =>
         _whole is { } whole && whole.Slot >= slot && !_numbers.HasDrafts ? whole.Generation : null;
 
-    IMapDraft IMapTables.Draft() => new MapDraft(this, _tables, _numbers, _views);
+    IMapDraft IMapTables.Draft() => BeginDraft();
+
+    (IRowsOnDisk Rows, bool HasEarlier) IMapTables.Spill(RowPages changes, IRowsOnDisk? earlier) => _spills.Add(changes, earlier);
 
     IDisposable IMapTables.Lease(string holder) => _views.Lease(holder);
 
@@ -142,14 +147,13 @@ public sealed class ReplicaTables : IMapTables
         {
             try
             {
-                var rows = store();
-                _isRetrying = false;
-                return rows;
+                return store();
             }
             catch (TablesException) when (_tables.Failure is null)
             {
-                _isRetrying = true;
+                Interlocked.Increment(ref _pausing);
                 _tables.Pause();
+                Interlocked.Decrement(ref _pausing);
             }
         }
     }
@@ -167,16 +171,18 @@ public sealed class ReplicaTables : IMapTables
 
     private static void Write(NamedMap named, RowWriter writer)
     {
-        if (named.Changes is { Floor.Length: > 0 } truncated)
+        if (named.Changes is { BottomFloor: { Length: > 0 } floor })
         {
-            writer.Batch.DeleteRange(TableKeys.Of(named.Number), TableKeys.Of(named.Number, truncated.Floor));
+            writer.Batch.DeleteRange(TableKeys.Of(named.Number), TableKeys.Of(named.Number, floor));
         }
 
-        foreach (var row in named.Changes?.Changes.List([]) ?? named.Map.List([]))
+        foreach (var row in named.Changes?.ListChanges([]) ?? named.Map.List([]))
         {
             writer.Write(named.Number, row.Key.Span, row.Version, row.Value.Span);
         }
     }
+
+    private MapDraft BeginDraft() => new(this, _tables, _numbers, _views);
 
     private void Finish(TableCatalog catalog, IEnumerable<NamedMap> maps, uint[] deleted, long mark)
     {

@@ -22,7 +22,8 @@ public sealed class KvMachineType : IStateMachineType, IRowStore
         KvRows.TryMakeUpdate(row, replaces, settings, out update);
 }
 
-internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMachine, IFollowableStore, IStoredStateMachine
+internal sealed partial class KvMachine(long valueBytesMax)
+    : IDivisibleStateMachine, IFollowableStore, IStoredStateMachine, ISizedStateMachine
 {
     private KvState _state = new();
     private int _version = MachineDefinition.FirstVersion;
@@ -37,6 +38,8 @@ internal sealed partial class KvMachine(long valueBytesMax) : IDivisibleStateMac
     public StoredMap Map => _state.Entries.Map;
 
     public long ChangedBytes => Map.ChangedBytes;
+
+    public long DataBytes => _state.Expiries.Bytes;
 
     /// <summary>The last assigned version. It never goes back.</summary>
     public long Revision

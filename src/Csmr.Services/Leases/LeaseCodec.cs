@@ -9,7 +9,9 @@ namespace Csmr.Services.Leases;
 /// <typeparam name="TContent">The content of a key in addition to its lease.</typeparam>
 /// <param name="write">Writes the content.</param>
 /// <param name="read">Reads the content.</param>
-internal sealed class LeaseCodec<TContent>(Action<WireWriter, TContent> write, LeaseCodec<TContent>.Reader read)
+/// <param name="measure">Estimates the memory of the content.</param>
+internal sealed class LeaseCodec<TContent>(
+    Action<WireWriter, TContent> write, LeaseCodec<TContent>.Reader read, Func<TContent, int> measure)
 {
     private const byte TimelessFormat = 1;
     private const byte TimedFormat = 2;
@@ -78,7 +80,7 @@ internal sealed class LeaseCodec<TContent>(Action<WireWriter, TContent> write, L
             format is TimelessFormat or TimedFormat || (format == Format && keepsSeconds),
             $"format {format} of a snapshot is unknown; this program reads formats {TimelessFormat} and {(keepsSeconds ? Format : TimedFormat)}");
         var nowMs = format == TimelessFormat ? 0 : format == TimedFormat ? SnapshotFormat.Positive(ref reader) : SnapshotFormat.NotNegative(ref reader);
-        var state = new LeaseState<TContent>(SnapshotFormat.NotNegative(ref reader), keepsSeconds);
+        var state = new LeaseState<TContent>(measure, SnapshotFormat.NotNegative(ref reader), keepsSeconds);
         state.Advance(nowMs);
         string? previous = null;
         for (var left = reader.Count(4); left > 0; left--)

@@ -23,14 +23,22 @@ internal sealed class LeaseState<TContent>
 {
     // More than one at a time, so that keys are removed at least as fast as they are added.
     private const int ForgottenMax = 4;
+    private const int OtherBytes = 160;
+
+    private readonly Func<TContent, int> _measure;
 
     private OrderedMap<OrdinalKey, Leased<TContent>> _held = new();
     private OrderedMap<(long ExpiresAtMs, OrdinalKey Key), bool> _byExpiry = new();
 
     /// <summary>Creates a state without leases.</summary>
+    /// <param name="measure">Estimates the memory of a key's content.</param>
     /// <param name="lastToken">The last assigned token.</param>
     /// <param name="keepsSeconds">See <see cref="KeepsSeconds"/>.</param>
-    public LeaseState(long lastToken = 0, bool keepsSeconds = false) => (LastToken, KeepsSeconds) = (lastToken, keepsSeconds);
+    public LeaseState(Func<TContent, int> measure, long lastToken = 0, bool keepsSeconds = false) =>
+        (_measure, LastToken, KeepsSeconds) = (measure, lastToken, keepsSeconds);
+
+    /// <summary>About the memory of all leases.</summary>
+    public long Bytes { get; private set; }
 
     /// <summary>Whether the state stores the length of leases (<see cref="Levels.LeasesKeepLength"/>).</summary>
     public bool KeepsSeconds { get; private set; }
@@ -57,7 +65,8 @@ internal sealed class LeaseState<TContent>
             .TakeWhile(pair => pair.Key.Text.StartsWith(prefix, StringComparison.Ordinal));
 
     /// <summary>Copies the state in constant time.</summary>
-    public LeaseState<TContent> Copy() => new(LastToken, KeepsSeconds) { NowMs = NowMs, _held = _held.Copy(), _byExpiry = _byExpiry.Copy() };
+    public LeaseState<TContent> Copy() =>
+        new(_measure, LastToken, KeepsSeconds) { NowMs = NowMs, Bytes = Bytes, _held = _held.Copy(), _byExpiry = _byExpiry.Copy() };
 
     /// <summary>Changes the machine's version.</summary>
     public void Raise(int version) => KeepsSeconds = version >= Levels.LeasesKeepLength;
@@ -95,6 +104,7 @@ internal sealed class LeaseState<TContent>
     /// <summary>Adds or changes a leased key.</summary>
     public void Set(string key, Leased<TContent> held)
     {
+        Bytes += Measure(key, held);
         if (_held.Set(key, held, out var previous))
         {
             Unindex(key, previous);
@@ -122,10 +132,14 @@ internal sealed class LeaseState<TContent>
         var ends = expiring.Select(static pair => (pair.Value.ExpiresAtMs!.Value, pair.Key));
         Invariant.Require(_byExpiry.HasExactly(ends), "the leases with an end are sorted by it");
         Invariant.Require(_held.All().All(pair => pair.Value.Token <= LastToken), "the next token is new");
+        Invariant.Require(Bytes == _held.All().Sum(pair => Measure(pair.Key.Text, pair.Value)), "the memory is counted");
     }
+
+    private long Measure(string key, Leased<TContent> held) => OtherBytes + TextBytes.Of(key) + _measure(held.Content);
 
     private void Unindex(string key, Leased<TContent> held)
     {
+        Bytes -= Measure(key, held);
         if (held.ExpiresAtMs is { } expiresAtMs)
         {
             _byExpiry.Remove((expiresAtMs, key));

@@ -23,13 +23,20 @@ internal readonly record struct LockContent(string? Owner, ImmutableArray<Leased
             writer.Value(Value.Of(claim.Owner));
             writer.VarUInt((ulong)claim.Places);
         },
-        static (ref reader) => new Claim(ToOwner(reader.Value()), SnapshotFormat.Positive(ref reader)));
+        static (ref reader) => new Claim(ToOwner(reader.Value()), SnapshotFormat.Positive(ref reader)),
+        Measure);
 
     /// <summary>The codec of the first version, which knows no claims.</summary>
-    public static LeaseCodec<LockContent> FirstCodec { get; } = new(Write, static (ref reader) => new LockContent(ToOwner(reader.Value()), []));
+    public static LeaseCodec<LockContent> FirstCodec { get; } =
+        new(Write, static (ref reader) => new LockContent(ToOwner(reader.Value()), []), Measure);
 
     /// <summary>The codec since <see cref="Levels.LocksHaveClaims"/>. In the place of the owner, a lock with claims has their number and then each of them.</summary>
-    public static LeaseCodec<LockContent> Codec { get; } = new(Write, Read);
+    public static LeaseCodec<LockContent> Codec { get; } = new(Write, Read, Measure);
+
+    /// <summary>Estimates the memory of a lock's holders.</summary>
+    public static int Measure(LockContent content) => TextBytes.Of(content.Owner) + content.Claims.Sum(static one => Measure(one.Content));
+
+    private static int Measure(Claim claim) => 88 + TextBytes.Of(claim.Owner);
 
     private static void Write(WireWriter writer, LockContent content)
     {

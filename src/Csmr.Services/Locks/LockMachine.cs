@@ -13,12 +13,14 @@ public sealed class LockMachineType : IStateMachineType
     public IStateMachine Create(MachineSettings settings) => new LockMachine(settings[LockOperations.LeaseSecondsDefault].AsLong());
 }
 
-internal sealed class LockMachine(long leaseSecondsDefault) : IDivisibleStateMachine, IStreamedStateMachine
+internal sealed class LockMachine(long leaseSecondsDefault) : IDivisibleStateMachine, IStreamedStateMachine, ISizedStateMachine
 {
     private LeaseCodec<LockContent> _codec = LockContent.FirstCodec;
     private bool _keepsOldEnds;
 
-    public LeaseState<LockContent> State { get; private set; } = new();
+    public LeaseState<LockContent> State { get; private set; } = new(LockContent.Measure);
+
+    public long DataBytes => State.Bytes;
 
     public long LeaseSecondsDefault => leaseSecondsDefault;
 

@@ -37,4 +37,7 @@ internal sealed record Job(long Number, byte[] Body, string? Id)
     public string? Trace { get; init; }
 
     public string State => IsDone ? "done" : Token > 0 ? "taken" : UntilMs > 0 ? "delayed" : "ready";
+
+    /// <summary>About its memory, with its places in the lists of its queue. A take does not change it.</summary>
+    public int Bytes => 320 + Body.Length + TextBytes.Of(Id) + TextBytes.Of(OrderKey) + TextBytes.Of(Reason) + TextBytes.Of(Trace);
 }

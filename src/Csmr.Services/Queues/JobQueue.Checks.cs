@@ -11,6 +11,7 @@ internal sealed partial class JobQueue
         var withId = Jobs.Concat(Dead).Where(static job => job.Id is not null);
         Invariant.Require(_byId.HasExactly(withId.Select(static job => ((OrdinalKey)job.Id!, job.Number))), "each id names its one job");
         Invariant.Require(Settings == OwnSettings.Over(defaults), "the queue's own settings go before the defaults");
+        Invariant.Require(Bytes == Jobs.Concat(Dead).Concat(Results).Sum(static job => (long)job.Bytes), "the memory is counted");
         CheckAlive();
         CheckDead();
         CheckResults();

@@ -18,6 +18,12 @@ internal sealed partial class JobQueue
     /// <summary>The time under which <see cref="QueueState"/> has noted this queue.</summary>
     public long NotedEndMs { get; set; } = long.MaxValue;
 
+    /// <summary>About the memory of its jobs and results.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>The memory that its <see cref="QueueState"/> has counted for it.</summary>
+    public long NotedBytes { get; set; }
+
     public Job? FindResult(long number) => _results.TryGet(number, out var job) ? job : null;
 
     /// <summary>Stores a result. If the queue has too many, it drops the one that would expire first.</summary>
@@ -30,6 +36,7 @@ internal sealed partial class JobQueue
 
         Changed?.Add(done.Number);
         _results.Set(done.Number, done);
+        Bytes += done.Bytes;
         _resultEnds.Set((done.UntilMs, done.Number), true);
     }
 
@@ -53,6 +60,7 @@ internal sealed partial class JobQueue
         {
             Changed?.Add(number);
             _resultEnds.Remove((done.UntilMs, number));
+            Bytes -= done.Bytes;
         }
     }
 }

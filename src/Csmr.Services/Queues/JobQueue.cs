@@ -94,6 +94,8 @@ internal sealed partial class JobQueue(QueueSettings defaults)
         _settings = _settings,
         TakenCount = TakenCount,
         NotedEndMs = NotedEndMs,
+        Bytes = Bytes,
+        NotedBytes = NotedBytes,
     };
 
     /// <summary>Returns the jobs after a number that are not dead, sorted by number.</summary>
@@ -238,6 +240,7 @@ internal sealed partial class JobQueue(QueueSettings defaults)
         Job[] taken = [.. _timed.All().Select(timed => GetJob(timed.Key.Number)).Where(static job => job.Token > 0)];
         Changed?.UnionWith(Jobs.Select(static job => job.Number));
         (_jobs, _ready, _timed, _byId, _byAge, TakenCount) = (new(), new(), new(), new(), new(), 0);
+        Bytes = Results.Sum(static done => (long)done.Bytes);
         Array.ForEach(taken, Add);
         foreach (var job in Dead)
         {
@@ -351,6 +354,7 @@ internal sealed partial class JobQueue(QueueSettings defaults)
 
     private void Register(Job job)
     {
+        Bytes += job.Bytes;
         if (job.Id is not null)
         {
             _byId.Set(job.Id, job.Number);
@@ -359,6 +363,7 @@ internal sealed partial class JobQueue(QueueSettings defaults)
 
     private void Unregister(Job job)
     {
+        Bytes -= job.Bytes;
         if (job.Id is not null)
         {
             _byId.Remove(job.Id);

@@ -16,12 +16,14 @@ public sealed class QueueMachineType : IStateMachineType
 
 internal sealed class QueueMachine(MachineSettings settings)
     : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IAgingStateMachine, IMeasuredStateMachine, IMessageReceiver,
-        IStreamedStateMachine
+        IStreamedStateMachine, ISizedStateMachine
 {
     // In the copy that Save makes: the queue whose changes are recorded.
     private JobQueue? _tried;
 
     public QueueState State { get; private set; } = new();
+
+    public long DataBytes => State.Bytes;
 
     public int Version { get; private set; } = MachineDefinition.FirstVersion;
 

@@ -5,6 +5,9 @@ namespace Csmr.Services.Queues;
 /// <param name="keepsMore">See <see cref="KeepsMore"/>.</param>
 internal sealed class QueueState(long lastNumber = 0, bool keepsMore = false)
 {
+    // The lists of a queue without jobs.
+    private const int QueueBytes = 3000;
+
     private OrderedMap<OrdinalKey, JobQueue> _queues = new();
     private OrderedMap<(long AtMs, OrdinalKey Queue), bool> _resultEnds = new();
 
@@ -18,6 +21,9 @@ internal sealed class QueueState(long lastNumber = 0, bool keepsMore = false)
 
     /// <summary>The number of non-empty queues.</summary>
     public int Count => _queues.Count;
+
+    /// <summary>About the memory of all queues.</summary>
+    public long Bytes { get; private set; }
 
     /// <summary>The non-empty queues, sorted by name.</summary>
     public IEnumerable<KeyValuePair<OrdinalKey, JobQueue>> Queues => _queues.All();
@@ -63,7 +69,7 @@ internal sealed class QueueState(long lastNumber = 0, bool keepsMore = false)
     public QueueState Copy()
     {
         _owner = new object();
-        return new QueueState(LastNumber, KeepsMore) { _queues = _queues.Copy(), _resultEnds = _resultEnds.Copy() };
+        return new QueueState(LastNumber, KeepsMore) { _queues = _queues.Copy(), _resultEnds = _resultEnds.Copy(), Bytes = Bytes };
     }
 
     /// <summary>Returns a queue for reading it; null if it is empty.</summary>
@@ -89,7 +95,9 @@ internal sealed class QueueState(long lastNumber = 0, bool keepsMore = false)
     public void Add(string name, JobQueue queue)
     {
         queue.Owner = _owner;
-        _queues.Set(name, queue);
+        Bytes -= _queues.Set(name, queue, out var former) ? former.NotedBytes : 0;
+        queue.NotedBytes = Measure(name, queue);
+        Bytes += queue.NotedBytes;
     }
 
     public void Remove(string name)
@@ -97,6 +105,7 @@ internal sealed class QueueState(long lastNumber = 0, bool keepsMore = false)
         if (_queues.Remove(name, out var queue))
         {
             _resultEnds.Remove((queue.NotedEndMs, name));
+            Bytes -= queue.NotedBytes;
         }
     }
 
@@ -110,6 +119,8 @@ internal sealed class QueueState(long lastNumber = 0, bool keepsMore = false)
         }
 
         queue.Dropped = queue.HasNoJobs ? 0 : queue.Dropped;
+        Bytes += Measure(name, queue) - queue.NotedBytes;
+        queue.NotedBytes = Measure(name, queue);
         if (queue.NotedEndMs != queue.FirstEndMs)
         {
             _resultEnds.Remove((queue.NotedEndMs, name));
@@ -126,6 +137,7 @@ internal sealed class QueueState(long lastNumber = 0, bool keepsMore = false)
     {
         var ends = Queues.Select(static pair => (AtMs: pair.Value.FirstEndMs, pair.Key)).Where(static end => end.AtMs < long.MaxValue);
         Invariant.Require(_resultEnds.HasExactly(ends), "the first end of each queue is noted");
+        Invariant.Require(Bytes == Queues.Sum(static pair => Measure(pair.Key.Text, pair.Value)), "the memory is counted");
         foreach (var (_, queue) in Queues)
         {
             var jobs = queue.Jobs.Concat(queue.Dead).Concat(queue.Results);
@@ -135,4 +147,6 @@ internal sealed class QueueState(long lastNumber = 0, bool keepsMore = false)
             queue.CheckIndexes();
         }
     }
+
+    private static long Measure(string name, JobQueue queue) => QueueBytes + TextBytes.Of(name) + queue.Bytes;
 }

@@ -14,11 +14,15 @@ public sealed class RegistryMachineType : IStateMachineType
         new RegistryMachine(settings[RegistryOperations.LeaseSecondsDefault].AsLong(), settings[RegistryOperations.ValueBytesMax].AsLong());
 }
 
-internal sealed class RegistryMachine(long leaseSecondsDefault, long valueBytesMax) : IDivisibleStateMachine, IStreamedStateMachine
+internal sealed class RegistryMachine(long leaseSecondsDefault, long valueBytesMax)
+    : IDivisibleStateMachine, IStreamedStateMachine, ISizedStateMachine
 {
-    private static readonly LeaseCodec<byte[]> Codec = new(static (writer, value) => writer.Bytes(value), static (ref WireReader reader) => reader.Bytes().ToArray());
+    private static readonly LeaseCodec<byte[]> Codec = new(
+        static (writer, value) => writer.Bytes(value), static (ref WireReader reader) => reader.Bytes().ToArray(), Measure);
 
-    private LeaseState<byte[]> _state = new();
+    private LeaseState<byte[]> _state = new(Measure);
+
+    public long DataBytes => _state.Bytes;
 
     public long ValueBytesMax => valueBytesMax;
 
@@ -60,4 +64,6 @@ internal sealed class RegistryMachine(long leaseSecondsDefault, long valueBytesM
         _state.Set(key, held);
         return held.ExpiresAtMs!.Value;
     }
+
+    private static int Measure(byte[] value) => value.Length;
 }

@@ -14,9 +14,11 @@ public sealed class ScheduleMachineType : IStateMachineType
 
 /// <summary>The leader computes the time of each run in <see cref="FindDue"/>. Replicas only store it, because their time zone data may differ.</summary>
 internal sealed class ScheduleMachine
-    : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IMeasuredStateMachine, IStreamedStateMachine
+    : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IMeasuredStateMachine, IStreamedStateMachine, ISizedStateMachine
 {
     public ScheduleState State { get; private set; } = new();
+
+    public long DataBytes => State.Bytes;
 
     public int Version { get; private set; } = MachineDefinition.FirstVersion;
 

@@ -5,6 +5,8 @@ namespace Csmr.Services.Schedules;
 /// <summary>The schedules by queue and name, and the last token.</summary>
 internal sealed class ScheduleState
 {
+    private const int OtherBytes = 320;
+
     private OrderedMap<(OrdinalKey Queue, OrdinalKey Name), Schedule> _schedules = new();
     private OrderedMap<(OrdinalKey Queue, long AtMs, OrdinalKey Name), Schedule> _toTake = new();
     private OrderedMap<(long AtMs, OrdinalKey Queue, OrdinalKey Name), Schedule> _toPlan = new();
@@ -15,12 +17,22 @@ internal sealed class ScheduleState
 
     public int Count => _schedules.Count;
 
+    /// <summary>About the memory of all schedules.</summary>
+    public long Bytes { get; private set; }
+
     /// <summary>The earliest <see cref="GetPlanTime"/>.</summary>
     public long FirstPlanAtMs => _toPlan.TryFirst(out var first, out _) ? first.AtMs : long.MaxValue;
 
     /// <summary>Copies the state in constant time.</summary>
-    public ScheduleState Copy() =>
-        new() { LastToken = LastToken, _schedules = _schedules.Copy(), _toTake = _toTake.Copy(), _toPlan = _toPlan.Copy(), _skipsLateAttempts = _skipsLateAttempts };
+    public ScheduleState Copy() => new()
+    {
+        LastToken = LastToken,
+        Bytes = Bytes,
+        _schedules = _schedules.Copy(),
+        _toTake = _toTake.Copy(),
+        _toPlan = _toPlan.Copy(),
+        _skipsLateAttempts = _skipsLateAttempts,
+    };
 
     /// <summary>Changes the machine's version.</summary>
     public void Raise(int version)
@@ -78,6 +90,7 @@ internal sealed class ScheduleState
         {
             _toTake.Remove((queue, former.ReadyAtMs, name));
             _toPlan.Remove((GetPlanTime(former), queue, name));
+            Bytes -= Measure(queue, name, former);
         }
 
         if (schedule is not null)
@@ -85,6 +98,10 @@ internal sealed class ScheduleState
             _schedules.Set((queue, name), schedule);
             _toTake.Set((queue, schedule.ReadyAtMs, name), schedule);
             _toPlan.Set((GetPlanTime(schedule), queue, name), schedule);
+            Bytes += Measure(queue, name, schedule);
         }
     }
+
+    private static int Measure(string queue, string name, Schedule schedule) =>
+        OtherBytes + TextBytes.Of(queue) + TextBytes.Of(name) + TextBytes.Of(schedule.Cron) + TextBytes.Of(schedule.Body);
 }

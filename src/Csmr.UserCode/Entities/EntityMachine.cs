@@ -22,7 +22,7 @@ namespace Csmr.UserCode.Entities;
 internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     : IDivisibleStateMachine, ITimedStateMachine, IFollowableStore, IHeirStateMachine, IParallelStateMachine,
         IIndexedStateMachine, ILeveledStateMachine, IMessageSender, IMessageReceiver, IRetryingMachine, IMethodRunner, IMigratingMachine,
-        IStoredStateMachine
+        IStoredStateMachine, ISizedStateMachine
 {
     // A later call that throws is tried again after 1, 2, 4 … seconds, and then each 68 minutes. A new build may mend it.
     private const int RetryDoublingsMax = 12;
@@ -58,6 +58,10 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     public MachineDefinition Methods => type.Joined.Steps;
 
     public long ChangedBytes => _store.ChangedBytes + Queries.ChangedBytes;
+
+    public long WrittenBytes => _store.WrittenBytes;
+
+    public long DataBytes => _store.LaterCalls.Bytes;
 
     private StoreQueries Queries => _queries ??= type.Queries.Over(_store.States);
 
@@ -157,6 +161,8 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public bool IsBuilding(string operation) => Queries.IsBuilding(operation);
 
+    public string? FindObstacle(string operation) => Queries.FindObstacle(operation);
+
     public IndexMark MarkIndexes() => Queries.Mark();
 
     public bool HasKeptAnswer(Invocation query, IndexMark since) => Queries.HasKeptAnswer(query, since);
@@ -220,7 +226,12 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         Outbox.RemoveAfter(key, 0);
     }
 
-    public void Succeed(IStateMachine former) => _store.Succeed(((EntityMachine)former)._store);
+    public void Succeed(IStateMachine former)
+    {
+        var machine = (EntityMachine)former;
+        machine._queries?.StopBuilding();
+        _store.Succeed(machine._store);
+    }
 
     public ReadOnlyMemory<byte> Save(Invocation invocation, in ApplyContext context)
     {
@@ -265,6 +276,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     {
         if (former is EntityMachine machine)
         {
+            machine._queries?.StopBuilding();
             Use(machine._store.Copy(), machine._queries?.Copy());
         }
 

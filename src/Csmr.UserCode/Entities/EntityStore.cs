@@ -49,6 +49,9 @@ internal sealed class EntityStore
     /// <inheritdoc cref="IStoredStateMachine.ChangedBytes"/>
     public long ChangedBytes => States.ChangedBytes + _notes.ChangedBytes;
 
+    /// <inheritdoc cref="IMethodRunner.WrittenBytes"/>
+    public long WrittenBytes { get; private set; }
+
     public static EntityStore Read(ref WireReader reader)
     {
         var outbox = new Outbox();
@@ -118,16 +121,19 @@ internal sealed class EntityStore
         {
             States.Write(key, json.ToArray(), expiry: null, nowMs: 0);
             SetNotes(key, notes);
+            WrittenBytes += json.Length + notes.Length;
         }
 
         if (!laterCalls.SequenceEqual(LaterCalls.Find(key)))
         {
+            WrittenBytes += laterCalls.Sum(static call => call.Bytes);
             LaterCalls.Set(key, laterCalls);
         }
 
         for (var i = 0; i < change.Messages.Count; i++)
         {
             Outbox.Add(new StoredMessage(key, ++States.Revision, nowMs, change.Messages[i]));
+            WrittenBytes += change.Messages[i].Bytes;
         }
     }
 

@@ -24,6 +24,9 @@ internal sealed record LaterCall(long Id, long AtMs, string Method, (string Name
 /// <summary>The later calls of all entities of a machine. Those of a key are sorted by time, then by number.</summary>
 internal sealed class LaterCalls
 {
+    private const int KeyBytes = 120;
+    private const int CallBytes = 200;
+
     private OrderedMap<OrdinalKey, LaterCall[]> _byKey = new();
     private OrderedMap<(long AtMs, OrdinalKey Key), long> _firsts = new();
 
@@ -31,6 +34,9 @@ internal sealed class LaterCalls
 
     /// <summary>The calls that have failed, and wait for a retry.</summary>
     public long FailingCount { get; private set; }
+
+    /// <summary>About their memory.</summary>
+    public long Bytes { get; private set; }
 
     public static void Write(LaterCall[] calls, WireWriter writer)
     {
@@ -96,7 +102,7 @@ internal sealed class LaterCalls
     }
 
     /// <summary>Copies them in constant time.</summary>
-    public LaterCalls Copy() => new() { _byKey = _byKey.Copy(), _firsts = _firsts.Copy(), FailingCount = FailingCount };
+    public LaterCalls Copy() => new() { _byKey = _byKey.Copy(), _firsts = _firsts.Copy(), FailingCount = FailingCount, Bytes = Bytes };
 
     /// <summary>Returns the calls of a key. Do not change the array.</summary>
     public LaterCall[] Find(string key) => _byKey.Count > 0 && _byKey.TryGet(key, out var calls) ? calls : [];
@@ -129,6 +135,7 @@ internal sealed class LaterCalls
         {
             _firsts.Remove((former[0].AtMs, key));
             FailingCount -= former.Count(static call => call.Failures > 0);
+            Bytes -= Measure(key, former);
         }
 
         if (calls.OrderBy(static call => (call.AtMs, call.Id)).ToArray() is [var first, ..] sorted)
@@ -136,6 +143,10 @@ internal sealed class LaterCalls
             _byKey.Set(key, sorted);
             _firsts.Set((first.AtMs, key), first.Id);
             FailingCount += sorted.Count(static call => call.Failures > 0);
+            Bytes += Measure(key, sorted);
         }
     }
+
+    private static long Measure(string key, LaterCall[] calls) =>
+        KeyBytes + TextBytes.Of(key) + calls.Sum(static call => CallBytes + call.Bytes);
 }

@@ -1,49 +1,76 @@
+using Csmr.Maps;
 using Csmr.Services.KeyValue;
 
 namespace Csmr.UserCode.Indexes;
 
 /// <summary>
-/// IX1: the entries of one index for the states of one store. It is no replicated state. Another thread builds it from a copy of the store,
-/// and then makes up for the writes that came meanwhile. Only the store's thread may call it.
+/// IX1: the entries of one index for the states of one store. It is no replicated state. An <see cref="IndexBuilder"/> makes them if the
+/// replica has none. Only the store's thread may call it.
 /// </summary>
-internal sealed class StoreIndex(DeclaredIndex declared, IEntrySet entries)
+internal sealed class StoreIndex
 {
-    private const int RangeEntries = 512;
+    public const int RangeEntries = 512;
 
-    private readonly EntryMaker _before = new(declared);
-    private readonly EntryMaker _after = new(declared);
-    private readonly Lock _lock = new();
+    private readonly KvMachine _states;
+    private readonly TaskScheduler _scheduler;
+    private readonly EntryMaker _before;
+    private readonly EntryMaker _after;
+    private IndexBuilder? _builder;
+    private IEntrySet _entries = new EntryTree();
+    private Growth _growth;
 
-    // The writes that the building thread has not seen yet. The entries belong to that thread until this is null.
-    private volatile List<(byte[] Removed, byte[] Added)>? _missed;
-    private volatile bool _isFilled;
-    private Task _building = Task.CompletedTask;
-    private IEntrySet _entries = entries;
-
-    public DeclaredIndex Declared { get; } = declared;
-
-    public bool IsBuilding => !_isFilled && !_building.IsCompleted;
-
-    public static StoreIndex Build(DeclaredIndex declared, KvMachine states, TaskScheduler scheduler)
+    /// <summary>Takes the entries, or begins to build them if they are null.</summary>
+    public StoreIndex(DeclaredIndex declared, KvMachine states, IEntrySet? entries, TaskScheduler scheduler)
     {
-        var index = new StoreIndex(declared, new EntryTree());
-        if (states.CopyEntries() is { Count: > 0 } copy)
+        Declared = declared;
+        _states = states;
+        _scheduler = scheduler;
+        _before = new EntryMaker(declared);
+        _after = new EntryMaker(declared);
+        if (entries is null)
         {
-            var lease = copy.Map.Lease("a new index");
-            index._missed = [];
-            index._building = Task.Factory.StartNew(
-                () => index.Fill(copy, lease), CancellationToken.None, TaskCreationOptions.LongRunning, scheduler);
+            Build(isAwaited: false);
         }
-
-        return index;
+        else
+        {
+            Use(entries);
+        }
     }
 
-    /// <summary>IX2: waits until the index is built, because no answer may depend on the speed of a replica.</summary>
+    public DeclaredIndex Declared { get; }
+
+    /// <summary>Whether it has no entries yet. Its builder may have given up.</summary>
+    public bool IsBuilding => _builder is { IsDone: false };
+
+    /// <summary>IX6: tells why the builder has given up; null if it has not. It begins again if there may be room by now.</summary>
+    public string? FindObstacle()
+    {
+        if (_builder is { MayRetry: true })
+        {
+            Build(isAwaited: false);
+        }
+
+        return _builder?.Obstacle;
+    }
+
+    /// <summary>Ends a builder, because another machine replaces this one.</summary>
+    public void StopBuilding() => _builder?.Stop("another build or a restore has replaced it");
+
+    /// <summary>IX2: waits until the index is built, because no answer may depend on the speed or the room of a replica.</summary>
     public IEntrySet WaitForEntries()
     {
-#pragma warning disable VSTHRD002 // The task has a thread of its own.
-        _building.GetAwaiter().GetResult();
-#pragma warning restore VSTHRD002
+        while (_builder is not null)
+        {
+            if (_builder.Wait() is { } built)
+            {
+                Use(built);
+            }
+            else
+            {
+                Build(isAwaited: true);
+            }
+        }
+
         return _entries;
     }
 
@@ -89,61 +116,35 @@ internal sealed class StoreIndex(DeclaredIndex declared, IEntrySet entries)
     {
         changes.Note(this, removed);
         changes.Note(this, added);
-        if (_missed is null || !TryLeaveToBuilder(removed, added))
+        if (_builder?.TryTake(removed, added) == true)
         {
-            _entries.Replace(removed, added);
+            return;
+        }
+
+        WaitForEntries().Replace(removed, added);
+
+        // TB11: a map spills by itself.
+        if (_entries is EntryTree tree && _growth.Note(tree.ChangedBytes) is { } tables)
+        {
+            using var sink = new EntrySink(static () => [], static () => { }) { Tree = tree };
+            sink.MoveTo(tables);
+            Use(sink.Finish());
         }
     }
 
-    private bool TryLeaveToBuilder(ReadOnlySpan<byte> removed, ReadOnlySpan<byte> added)
+    private void Build(bool isAwaited)
     {
-        lock (_lock)
+        Use(new EntryTree());
+        if (_states.CopyEntries() is { Count: > 0 } copy)
         {
-            _missed?.Add((removed.ToArray(), added.ToArray()));
-            return _missed is not null;
+            _builder = new IndexBuilder(Declared, copy, _scheduler, isAwaited);
         }
     }
 
-    private void Fill(KvPages states, IDisposable? lease)
+    private void Use(IEntrySet entries)
     {
-        using var reading = lease;
-        using var runs = states.Map.Frozen?.OnDisk is { } onDisk ? new EntryRuns(onDisk.Tables, () => TakeMissed(mayEnd: false)) : null;
-        Action<ReadOnlySpan<byte>> add = runs is null ? entry => _entries.Replace([], entry) : runs.Add;
-        var maker = new EntryMaker(Declared);
-        foreach (var state in states.From(""))
-        {
-            maker.Scan(state.Value.Span);
-            if (Declared.ListAt < 0)
-            {
-                add(maker.Make(state.Key, state.Value.Span));
-            }
-            else
-            {
-                maker.MakeForItems(state.Key, state.Value.Span).ForEach(entry => add(entry));
-            }
-        }
-
-        if (runs is not null)
-        {
-            _entries = StoredEntries.Of(runs.Finish(), RangeEntries);
-        }
-
-        while (TakeMissed(mayEnd: true) is { Count: > 0 } writes)
-        {
-            writes.ForEach(write => _entries.Replace(write.Removed, write.Added));
-        }
-
-        // TB9: before the drafts are closed. The next snapshot deletes a closed draft and releases its view, unless it names the index.
-        _isFilled = true;
-    }
-
-    private List<(byte[] Removed, byte[] Added)> TakeMissed(bool mayEnd)
-    {
-        lock (_lock)
-        {
-            var writes = _missed!;
-            _missed = writes.Count == 0 && mayEnd ? null : [];
-            return writes;
-        }
+        _builder = null;
+        _entries = entries;
+        _growth = new Growth(entries.ChangedBytes);
     }
 }

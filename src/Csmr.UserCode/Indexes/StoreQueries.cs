@@ -28,9 +28,7 @@ internal sealed class StoreQueries : IKvObserver
         _states = states;
 
         // Most builds change no index, and their queries go on without a pause.
-        _indexes = Array.ConvertAll(queries.Indexes, one => derived?.Find(one.Index) is { } entries
-            ? new StoreIndex(one.Index, entries)
-            : StoreIndex.Build(one.Index, states, queries.Scheduler));
+        _indexes = Array.ConvertAll(queries.Indexes, one => new StoreIndex(one.Index, states, derived?.Find(one.Index), queries.Scheduler));
         _passed = derived?.Passed ?? MigrationCounts.Of(states);
         Migration = queries.LastMigration > 0 ? new MigrationProgress(states, _passed, queries.LastMigration) : null;
         states.Observe(this);
@@ -71,6 +69,12 @@ internal sealed class StoreQueries : IKvObserver
     /// <inheritdoc cref="IIndexedStateMachine.IsBuilding"/>
     public bool IsBuilding(string operation) =>
         _queries.FindIndex(operation) is { } at && (_indexes[at].IsBuilding || (AwaitsMigration(at) && Migration!.IsDue));
+
+    /// <inheritdoc cref="IIndexedStateMachine.FindObstacle"/>
+    public string? FindObstacle(string operation) => _queries.FindIndex(operation) is { } at ? _indexes[at].FindObstacle() : null;
+
+    /// <inheritdoc cref="StoreIndex.StopBuilding"/>
+    public void StopBuilding() => Array.ForEach(_indexes, static index => index.StopBuilding());
 
     /// <inheritdoc cref="IIndexedStateMachine.MarkIndexes"/>
     public IndexMark Mark() => _changes.Mark();

@@ -8,6 +8,9 @@ internal sealed class WorkflowState
 {
     private const int NumberBitsPerMs = 10;
 
+    // The objects of a row, and its places in the indexes.
+    private const int OtherBytes = 240;
+
     private OrderedMap<RowKey, Row> _rows = new();
 
     public RowIndexes Indexes { get; private init; } = new();
@@ -23,6 +26,9 @@ internal sealed class WorkflowState
 
     public int Count => _rows.Count;
 
+    /// <summary>About the memory of all rows.</summary>
+    public long Bytes { get; private set; }
+
     /// <summary>Returns about the time at which a number was drawn.</summary>
     public static long ToTimeMs(long number) => number >> NumberBitsPerMs;
 
@@ -33,8 +39,15 @@ internal sealed class WorkflowState
     public long NextNumber(long nowMs) => LastNumber = Math.Max(LastNumber + 1, nowMs << NumberBitsPerMs);
 
     /// <summary>Copies it in constant time.</summary>
-    public WorkflowState Copy() =>
-        new() { _rows = _rows.Copy(), Indexes = Indexes.Copy(), Outbox = Outbox.Copy(), LastNumber = LastNumber, Chosen = Chosen };
+    public WorkflowState Copy() => new()
+    {
+        _rows = _rows.Copy(),
+        Indexes = Indexes.Copy(),
+        Outbox = Outbox.Copy(),
+        LastNumber = LastNumber,
+        Chosen = Chosen,
+        Bytes = Bytes,
+    };
 
     public Row? Find(RowKey rowKey) => _rows.TryGet(rowKey, out var row) ? row : null;
 
@@ -55,6 +68,7 @@ internal sealed class WorkflowState
         Row? before;
         _ = row is null ? _rows.Remove(rowKey, out before) : _rows.Set(rowKey, row, out before);
         Indexes.Change(rowKey, before, row);
+        Bytes += Measure(rowKey, row) - Measure(rowKey, before);
         Replaced?.Add((rowKey, before));
     }
 
@@ -86,4 +100,12 @@ internal sealed class WorkflowState
     /// <summary>Finds the event that has started an instance. It is the second one of the history, or still in the inbox.</summary>
     public WorkflowEvent GetStart(string key) => WorkflowEvent.Read(
         ((EventRow?)Find(new RowKey(key, Table.History, 1)) ?? List<EventRow>(key, Table.Inbox).First().Row).Json);
+
+    private static int Measure(RowKey rowKey, Row? row) => row is null ? 0 : OtherBytes + TextBytes.Of(rowKey.Key) + row switch
+    {
+        EventRow happened => happened.Json.Length,
+        WorkRow work => work.Event.Length + TextBytes.Of(work.Failed?.Reason),
+        InstanceRow instance => TextBytes.Of(instance.Name) + TextBytes.Of(instance.CustomStatus) + TextBytes.Of(instance.Span),
+        _ => 0,
+    };
 }

@@ -123,7 +123,7 @@ public sealed class CallRunnerTests : IDisposable
         await InvokeAsync("get", """{"key": "a"}""", "key");
         await InvokeAsync("get", """{"key": "a"}""", "key", expiresAtMs: 5);
         Assert.Equal(2, _commands.Select(static command => command.Id).Distinct().Count());
-        Assert.All(_commands, static command => Assert.True(GatewaySession.IsOne(command.Id.Session) && command.ExpiresAtMs > TimeMs));
+        Assert.All(_commands, static command => Assert.True(GatewayMark.IsOn(command.Id.Session) && command.ExpiresAtMs > TimeMs));
     }
 
     /// <summary>A silo that stops waits for the calls of Orleans clients, and whoever has a call under way wants an answer.</summary>

@@ -8,6 +8,7 @@ using Csmr.Grains.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Routing;
+using Csmr.Replication.Machine;
 using Csmr.Replication.Ports;
 using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -117,14 +118,30 @@ internal sealed class ClockedGateway : IDisposable
 
         public int Level { get; set; } = Levels.Newest;
 
+        public Shortage? Shortage { get; set; }
+
         public int Batches => Volatile.Read(ref _batches);
 
         public int Watches => Volatile.Read(ref _watches);
 
         private long NowMs => clock.GetUtcNow().ToUnixTimeMilliseconds();
 
-        public override Task<ReplicaStatus> StatusAsync(bool withDigest) =>
-            Task.FromResult(new ReplicaStatus { Replica = 0, Role = "leader", IsServing = true, Level = Level, TimeMs = NowMs });
+        public override Task<ReplicaStatus> StatusAsync(bool withDigest) => Task.FromResult(
+            new ReplicaStatus { Replica = 0, Role = "leader", IsServing = true, Level = Level, TimeMs = NowMs, Shortage = Shortage });
+
+        public override Task<GroupReply> AwaitAsync(byte[] ids)
+        {
+            lock (_lock)
+            {
+                var writer = new WireWriter();
+                foreach (var id in CommandBatch.ReadIds(ids))
+                {
+                    CommandBatch.WriteReply(group.Machine.Find(id) ?? CommandReply.Of(CommandReplyKind.SendAgain), writer);
+                }
+
+                return Task.FromResult(GroupReply.Answered(writer.ToArray(), NowMs));
+            }
+        }
 
         public override Task<GroupReply> ProposeAsync(byte[] batch) =>
             Delayed?.TrySetResult(batch) == true ? throw new TimeoutException() : AnswerAsync(() => Apply(batch));
@@ -155,7 +172,7 @@ internal sealed class ClockedGateway : IDisposable
             lock (_lock)
             {
                 group.Advance(NowMs);
-                var (reply, isSendAgain) = (GroupReply.Answered(execute(), NowMs), IsSendAgain);
+                var (reply, isSendAgain) = (GroupReply.Answered(execute(), NowMs) with { Shortage = Shortage }, IsSendAgain);
                 _batches++;
                 return isSendAgain ? new TaskCompletionSource<GroupReply>().Task : Task.FromResult(reply);
             }

@@ -26,7 +26,7 @@ internal abstract class FakeReplica : IPaxosLogGrain
 
     public Task<GroupReply> ReadStaleAsync(byte[] batch, int ageMsMax) => throw new NotSupportedException();
 
-    public Task<GroupReply> AwaitAsync(byte[] ids) => throw new NotSupportedException();
+    public virtual Task<GroupReply> AwaitAsync(byte[] ids) => throw new NotSupportedException();
 
     public virtual Task<GroupReply> WatchAsync(byte[] watch) => throw new NotSupportedException();
 

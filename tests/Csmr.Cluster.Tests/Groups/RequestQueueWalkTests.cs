@@ -13,7 +13,7 @@ public sealed class RequestQueueWalkTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     private static readonly CommandReplyKind[] Kinds =
-        [CommandReplyKind.Executed, CommandReplyKind.Executed, CommandReplyKind.SendAgain, CommandReplyKind.Waiting];
+        [CommandReplyKind.Executed, CommandReplyKind.Executed, CommandReplyKind.SendAgain, CommandReplyKind.Waiting, CommandReplyKind.Deferred];
 
     private readonly HeldLeader _leader = new();
     private readonly RequestQueue _queue;

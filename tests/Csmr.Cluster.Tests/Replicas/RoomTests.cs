@@ -10,37 +10,26 @@ public sealed class RoomTests
 {
     private const long Mib = 1 << 20;
 
-    /// <summary>If this fails for a new update, decide whether a full server may execute it.</summary>
-    [Fact]
-    public void Updates_OfTheShippedMachines_ThatAFullServerExecutes_AreKnown()
+    /// <summary>A new update is refused by a full server. If this fails, make sure that the update cannot add data.</summary>
+    [Theory]
+    [InlineData(
+        "None",
+        "counter.add kv.delete kv.delete-all kv.delete-all-v3 kv.delete-many kv.expire lock.release lock.renew log.truncate prng.next "
+        + "queue.cancel queue.discard queue.drop-results queue.extend queue.purge queue.redrive queue.redrive-all queue.redrive-all-v3 "
+        + "queue.take queue.take-many registry.unregister schedule.abandon-run schedule.complete-run "
+        + "schedule.extend-run schedule.pause-schedule schedule.plan-run schedule.resume-schedule schedule.run-now schedule.take-run "
+        + "schedule.unschedule")]
+    [InlineData("Results", "queue.abandon queue.complete queue.complete-many")]
+    public void Updates_OfTheShippedMachines_ThatAFullServerExecutes_AreKnown(string need, string known)
     {
         var executed =
             from machine in ShippedMachines.Catalog.Machines.Select(static one => one.Definition)
             from operation in machine.Operations
             where operation is { Access: OperationAccess.Update, ChangesNothing: false }
-            where !RoomRules.MayAdd(machine, operation, Levels.Newest)
+            where RoomRules.FindNeed(machine, operation, Levels.Newest) == Enum.Parse<Lacks>(need)
             select $"{machine.Name}.{operation.Name}";
 
-        const string Known = "counter.add kv.delete kv.delete-all kv.delete-all-v3 kv.delete-many kv.expire kv.touch lock.release "
-            + "lock.renew log.truncate prng.next queue.abandon queue.cancel queue.complete queue.complete-many queue.configure-queue "
-            + "queue.discard queue.drop-results queue.extend queue.purge queue.redrive queue.redrive-all queue.redrive-all-v3 "
-            + "queue.set-limits queue.take queue.take-many registry.unregister schedule.abandon-run schedule.complete-run "
-            + "schedule.extend-run schedule.pause-schedule schedule.plan-run schedule.resume-schedule schedule.run-now "
-            + "schedule.take-run schedule.unschedule";
-        Assert.Equal(Known.Split(' '), executed.Distinct().Order(StringComparer.Ordinal));
-    }
-
-    [Theory]
-    [InlineData(35, 349, null)]
-    [InlineData(35, 350, false)]
-    [InlineData(35, 400, true)]
-    [InlineData(0, 999, null)]
-    public void Memory_IsFullFromItsShareOn_AndSevereAboveIt(int percent, int liveMib, bool? isSevere)
-    {
-        var memory = new ServerMemory("n1", 1000 * Mib, percent);
-        memory.Note(liveMib * Mib);
-
-        Assert.Equal(isSevere, memory.Shortage?.IsSevere);
+        Assert.Equal(known.Split(' '), executed.Distinct().Order(StringComparer.Ordinal));
     }
 
     [Theory]

@@ -27,14 +27,45 @@ public sealed class TablePlacementTests
     }
 
     [Fact]
-    public void State_OfAServerThatIsNearlyFull_MovesEarlier()
+    public void State_MakesWayForWhatCannotMove_ButKeepsTheShareOfChanges()
     {
         var placement = Place(StateOnDisk.Auto);
-        placement.Note(A, 50, isOnDisk: false);
-        _memory.Note(319);
+        placement.Note(A, 100, isOnDisk: false);
+        _memory.Used[MemoryUse.KeptAnswers] = 299;
         Assert.False(placement.MustMove(A));
-        _memory.Note(320);
+        _memory.Used[MemoryUse.KeptAnswers] = 300;
         Assert.True(placement.MustMove(A));
+
+        placement.Note(A, 49, isOnDisk: false);
+        _memory.Used[MemoryUse.KeptAnswers] = 400;
+        Assert.False(placement.MustMove(A));
+    }
+
+    [Theory]
+    [InlineData("Changes", 99, 25, false)]
+    [InlineData("Changes", 100, 25, true)]
+    [InlineData("Changes", 100, 24, false)]
+    [InlineData("Rows", 209, 25, false)]
+    [InlineData("Rows", 210, 25, true)]
+    [InlineData("Data", 800, 800, false)]
+    public void Map_Spills_IfItsKindOfRowsIsAboveItsShareByThatOfChanges(string kind, long all, long own, bool spills)
+    {
+        var use = Enum.Parse<MemoryUse>(kind);
+        _memory.Used[use] = all;
+
+        Assert.Equal(spills, Place(StateOnDisk.Auto).MustSpill(use, own));
+    }
+
+    [Fact]
+    public void NewIndex_GoesToDisk_WhenItHasTheShareOfStatesTogetherWithThem()
+    {
+        var placement = Place(StateOnDisk.Auto);
+        _memory.Used[MemoryUse.Rows] = 100;
+        _memory.Used[MemoryUse.NewIndexes] = 59;
+        Assert.False(placement.MustBuildOnDisk(MemoryUse.Rows, 59));
+        _memory.Used[MemoryUse.NewIndexes] = 60;
+        Assert.True(placement.MustBuildOnDisk(MemoryUse.Rows, 60));
+        Assert.False(placement.MustBuildOnDisk(MemoryUse.Data, 60));
     }
 
     [Fact]
@@ -58,5 +89,5 @@ public sealed class TablePlacementTests
         Assert.True(Place(StateOnDisk.Always).MustLoadToDisk(C, 1));
     }
 
-    private TablePlacement Place(StateOnDisk rule) => new(rule, _memory, servers: 1);
+    private TablePlacement Place(StateOnDisk rule) => new(rule, _memory, groups: 1);
 }

@@ -105,7 +105,7 @@ public sealed class ReleasedReplayTests(ITestOutputHelper output)
                 .Select(static code => $"Refused {code}"),
             .. Enum.GetNames<CommandReplyKind>().Except([nameof(CommandReplyKind.SendAgain), nameof(CommandReplyKind.Tentative)])
                 .Where(kind => kind != nameof(CommandReplyKind.Blocked) || release.Level >= Levels.GivesCallsUp)
-                .Where(static kind => kind != nameof(CommandReplyKind.OutboxFull))
+                .Where(static kind => kind is not (nameof(CommandReplyKind.OutboxFull) or nameof(CommandReplyKind.Deferred)))
                 .Select(static kind => $"reply {kind}"),
             "cut", "restored", "moved", "members changed", "damaged", "Refused keys-moved", "Refused restore.not-staged", "Refused restore.bad-state", "Refused step.overflow", "Fault bad-invocation",
             .. release.Level > Levels.First ? OfLevel7 : [],

@@ -158,7 +158,7 @@ public sealed class LockTests
     [Fact]
     public void Leases_ThatAreOver_AreForgottenAFewAtATime()
     {
-        var state = new LeaseState<string>();
+        var state = new LeaseState<string>(static text => text.Length);
         for (var i = 0; i < 100; i++)
         {
             state.Set($"key {i}", new Leased<string>("x", state.NextToken(), i + 1));

@@ -1,3 +1,4 @@
+using Csmr.Maps;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
@@ -7,7 +8,7 @@ namespace Csmr.Unit.Tests.Tables;
 
 /// <summary>
 /// A replica that moves to a simulated disk, beside one in memory that gives the right answers. Its snapshots are written late, or fail. It
-/// crashes, and its reads fail. It keeps only the log behind its last snapshot, as a server does.
+/// spills in the middle of calls, it crashes, and its reads fail. It keeps only the log behind its last snapshot, as a server does.
 /// </summary>
 /// <param name="create">Makes a machine in its first state.</param>
 internal sealed class DiskReplica(Func<ReplicatedMachine> create, int seed)
@@ -110,7 +111,11 @@ internal sealed class DiskReplica(Func<ReplicatedMachine> create, int seed)
         {
             var replies = new List<byte[]>();
             Machine.FindColdRows([new Delivery(slot, entry, [])], [], _views).Read();
-            Machine.Apply(slot, entry, replies);
+            using (MapRoom.Enter(new ScarceRoom(Tables, _random, Seen)))
+            {
+                Machine.Apply(slot, entry, replies);
+            }
+
             Machine.TakeCuts();
             Tables.RequireIntact();
             Assert.True(expected.Select(Convert.ToHexString).SequenceEqual(replies.Select(Convert.ToHexString)), $"TB4, TB5: slot {slot}");

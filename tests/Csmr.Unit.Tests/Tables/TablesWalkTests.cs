@@ -19,7 +19,7 @@ public sealed class TablesWalkTests
 
     [Fact]
     public void ReplicaOnDisk_AfterEachTrouble_AnswersAsOneInMemory() => Assert.Equal(
-        ["crashed", "failed read", "failed snapshot", "received", "restored", "saved"],
+        ["crashed", "failed read", "failed snapshot", "received", "restored", "saved", "spilled"],
         FurtherSeeds.Run(Enumerable.Range(1, 8), Walk).SelectMany(static seen => seen).Distinct().Order(StringComparer.Ordinal));
 
     [Fact]
@@ -33,13 +33,13 @@ public sealed class TablesWalkTests
         var (machine, disk, tables) = FillStore();
         var written = disk.WrittenBytes;
         Submit(machine, "put", Value.Of("key-7"), Value.OfJson("8"u8.ToArray()));
-        Assert.InRange(machine.MeasureChanges(), 1, 100);
+        Assert.InRange(MemoryUsage.Of(machine).Rows, 1, 100);
 
         var catalog = tables.Save(machine.CaptureHead(), tables.Mark);
 
         Assert.InRange(disk.WrittenBytes - written, catalog.HeadBytes, 2 * catalog.HeadBytes);
         Assert.InRange(catalog.StateBytes, 100_000, 120_000);
-        Assert.Equal(0, machine.MeasureChanges());
+        Assert.Equal(0, MemoryUsage.Of(machine).Rows);
         disk.ReadsLeft = 0;
         Assert.Throws<TablesException>(() => Submit(machine, "get", Value.Of("key-7")));
     }

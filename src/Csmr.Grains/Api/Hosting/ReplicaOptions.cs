@@ -99,7 +99,7 @@ public sealed class ReplicaOptions
     /// <summary>The same, in percent of all snapshots of its silo. The larger size counts.</summary>
     public int SnapshotJournalPercent { get; set; } = 100;
 
-    /// <summary>The live objects at which the server refuses new data, in percent of .NET's limit; 0 for never.</summary>
+    /// <summary>The budget for what the services of this server hold, in percent of .NET's limit; 0 for none.</summary>
     public int MemoryFullPercent { get; set; } = 35;
 
     /// <summary>When a replica of <c>kv</c>, entities or <c>log</c> moves its state to disk.</summary>

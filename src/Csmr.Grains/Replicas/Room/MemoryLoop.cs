@@ -1,40 +1,38 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using System.Text.Json;
 using Microsoft.Extensions.Logging;
 
 namespace Csmr.Grains.Replicas.Room;
 
-/// <summary>
-/// Measures the live objects of the process for <see cref="ServerMemory"/>. Only a full collection tells them from garbage. So the loop
-/// asks for one in the background, but only while objects and garbage together could fill the server or its disk.
-/// </summary>
+/// <summary>Reports <see cref="ServerMemory"/> in the log and in metrics, and tells it the results of full collections of garbage.</summary>
 internal sealed partial class MemoryLoop(LocalReplicas local, LoopContext context, ILogger<MemoryLoop> logger)
     : BackgroundLoop("memory", OnFailure.Retry(TimeSpan.FromSeconds(1)), context)
 {
     private const double WarningFill = 0.7;
 
-    // Its collections take a tenth of the time at most, unless the heap grows by this share of the limit meanwhile.
-    private const int PausesPerCollection = 10;
-    private const double QuickGrowth = 0.03;
+    // Logs, caches, running calls and the runtime take this part of the limit. The budget leaves room for them.
+    private const int UsualInLimit = 4;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan PauseNearFull = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan CollectionPauseMin = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CollectionCounts = TimeSpan.FromSeconds(30);
     private static readonly Meter Meter = new(GrainMeter.Name);
     private static readonly ConcurrentDictionary<string, ServerMemory> Watched = new(StringComparer.Ordinal);
 
+    // The services that were reported, and whether they were full.
+    private readonly Dictionary<ServiceMemory, bool> _reported = [];
     private long _collection;
-    private long _heapAfterCollection;
     private long _collectedAt;
-    private long? _askedAt;
-    private TimeSpan _collectionPause = CollectionPauseMin;
-    private bool _hasWarned;
 
-    static MemoryLoop() => Meter.CreateObservableGauge(
-        "csmr.memory.fill",
-        static () => Watched.Select(static one => new Measurement<double>(one.Value.Fill, new KeyValuePair<string, object?>("silo", one.Key))),
-        unit: null,
-        "The live objects of a server with replicas, as a share of what it may hold. From 1 on, it refuses new data");
+    static MemoryLoop()
+    {
+        Meter.CreateObservableGauge(
+            "csmr.memory.fill",
+            static () => Watched.Select(static one => new Measurement<double>(one.Value.Fill, Tag("silo", one.Key))),
+            unit: null,
+            "The memory of a server's fullest service, as a share of what that may hold. From 1 on, the service refuses calls");
+        Meter.CreateObservableGauge("csmr.memory.used", MeasureUses, "By", "The memory that a service holds at a server, for one use");
+    }
 
     private ServerMemory Memory => local.Memory;
 
@@ -42,87 +40,80 @@ internal sealed partial class MemoryLoop(LocalReplicas local, LoopContext contex
     {
         Watched.TryAdd(local.Silo, Memory);
         ReadLastCollection();
-        var heap = GC.GetTotalMemory(forceFullCollection: false);
-        if (_askedAt is null && NeedsCollection(heap))
+        foreach (var service in Memory.Services)
         {
-            _askedAt = Clock.GetTimestamp();
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+            Report(service);
         }
 
-        var isNear = Memory.Shortage is null && heap >= WarningFill * Memory.FullBytes;
-        return Task.FromResult<TimeSpan?>(isNear || _askedAt is not null ? PauseNearFull : Pause);
+        return Task.FromResult<TimeSpan?>(Pause);
     }
 
     protected override void OnEnded() => Watched.TryRemove(KeyValuePair.Create(local.Silo, Memory));
 
-    private bool NeedsCollection(long heap)
-    {
-        // FS3: the methods of entities may make much state of a small log.
-        if (heap - _heapAfterCollection >= local.Disk.GrowthBytesMax && local.Disk.RoomBytes < Memory.FullBytes)
-        {
-            return true;
-        }
+    private static KeyValuePair<string, object?> Tag(string name, string value) => new(name, value);
 
-        if (heap < Memory.FullBytes && Memory.Shortage is null)
-        {
-            return false;
-        }
-
-        return heap - _heapAfterCollection >= QuickGrowth * Memory.LimitBytes || Clock.GetElapsedTime(_collectedAt) >= _collectionPause;
-    }
+    private static IEnumerable<Measurement<long>> MeasureUses() =>
+        from server in Watched.Values
+        from service in server.Services
+        from use in MemoryAccount.Uses
+        let name = JsonNamingPolicy.KebabCaseLower.ConvertName(use.ToString())
+        select new Measurement<long>(service.Measure(use), Tag("silo", server.Silo), Tag("service", service.Name), Tag("use", name));
 
     private void ReadLastCollection()
     {
         var blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking);
         var background = GC.GetGCMemoryInfo(GCKind.Background);
         var last = blocking.Index > background.Index ? blocking : background;
-        if (last.Index <= _collection)
+        if (last.Index > _collection)
         {
-            return;
-        }
+            _collection = last.Index;
+            _collectedAt = Clock.GetTimestamp();
 
-        _collection = last.Index;
-        _collectedAt = Clock.GetTimestamp();
-        _heapAfterCollection = GC.GetTotalMemory(forceFullCollection: false);
-        if (_askedAt is { } askedAt)
+            // A snapshot may hold a second copy of a state. That is no growth.
+            var explained = (Memory.Used.AllBytes * (local.Snapshots.IsBusy ? 2 : 1)) + (Memory.LimitBytes / UsualInLimit);
+            var estimated = Memory.Services.Where(static one => one.IsEstimated).Sum(static one => one.Used[MemoryUse.Data]);
+            Memory.Uncounted.Note(last.PromotedBytes / local.ServersInProcess, explained, estimated);
+        }
+        else if (Clock.GetElapsedTime(_collectedAt) >= CollectionCounts)
         {
-            var pause = PausesPerCollection * Clock.GetElapsedTime(askedAt);
-            _collectionPause = pause > CollectionPauseMin ? pause : CollectionPauseMin;
-            _askedAt = null;
+            Memory.Uncounted.Expire();
         }
-
-        Note(last.PromotedBytes);
     }
 
-    private void Note(long liveBytes)
+    // A service near its share comes and goes. So it has room again only well below it.
+    private void Report(ServiceMemory service)
     {
-        var wasFull = Memory.Shortage is not null;
-        Memory.Note(liveBytes);
-        if (Memory.Shortage is { } shortage && !wasFull)
+        var fill = service.Fill;
+        var isReported = _reported.TryGetValue(service, out var wasFull);
+        if (!wasFull && service.Shortage is { } shortage)
         {
+            _reported[service] = true;
             LogFull(shortage.Reason);
         }
-        else if (Memory.Shortage is null && wasFull)
+        else if (wasFull && fill < WarningFill)
         {
-            LogRoom(local.Silo);
+            _reported[service] = false;
+            LogRoom(local.Silo, service.Name);
         }
-        else if (Memory.Fill >= WarningFill && !_hasWarned)
+        else if (!isReported && fill >= WarningFill)
         {
-            LogFilling(local.Silo, liveBytes >> 20, Memory.FullBytes >> 20);
+            _reported[service] = false;
+            LogFilling(service.Name, (int)(100 * fill), local.Silo);
         }
-
-        // The log of a replica comes and goes, so a fill near the mark would warn at each snapshot.
-        _hasWarned = Memory.Fill >= (_hasWarned ? WarningFill / 2 : WarningFill);
+        else if (fill < WarningFill / 2)
+        {
+            _reported.Remove(service);
+        }
     }
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "The objects of {Silo} take {Mib} MiB. At {FullMib} MiB it refuses new data (docs/operate/failures.md)")]
-    private partial void LogFilling(string silo, long mib, long fullMib);
+        Message = "Service '{Service}' has {Percent} % of its share of the memory of {Silo}. At 100 % it refuses calls (docs/operate/failures.md)")]
+    private partial void LogFilling(string service, int percent, string silo);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Reason} Its groups refuse new data, unless an upgrade is not finished")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Reason} The service refuses calls that add to that")]
     private partial void LogFull(string reason);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "The memory of {Silo} has room again")]
-    private partial void LogRoom(string silo);
+    [LoggerMessage(Level = LogLevel.Information, Message = "The memory of {Silo} has room again for service '{Service}'")]
+    private partial void LogRoom(string silo, string service);
 }

@@ -9,6 +9,9 @@ internal readonly record struct RoomReport(Shortage? Memory, Shortage? Disk)
 {
     public bool HasRoom => Memory is null && Disk is null;
 
+    /// <summary>Whether a snapshot may show that deletions have made room.</summary>
+    public bool NeedsSnapshots => Disk is not null || Memory?.Has(Lacks.Data) == true;
+
     /// <summary>FS3: finds the shortage of a group in which no majority both runs and has room on its disks.</summary>
     /// <param name="voters">The report of each voting replica; null for one that is down.</param>
     public static Shortage? JudgeDisks(IReadOnlyList<RoomReport?> voters)
@@ -26,5 +29,6 @@ internal readonly record struct RoomReport(Shortage? Memory, Shortage? Disk)
         return reasons.Length > 0 ? new Shortage(string.Join(' ', reasons) + advice, isSevere) : null;
     }
 
-    public bool IsAsGraveAs(RoomReport other) => Memory?.IsSevere == other.Memory?.IsSevere && Disk?.IsSevere == other.Disk?.IsSevere;
+    public bool IsAsGraveAs(RoomReport other) =>
+        (Memory?.IsSevere, Memory?.Lacks) == (other.Memory?.IsSevere, other.Memory?.Lacks) && Disk?.IsSevere == other.Disk?.IsSevere;
 }

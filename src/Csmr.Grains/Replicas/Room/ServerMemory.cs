@@ -1,55 +1,69 @@
-using Csmr.Grains.Routing;
+using System.Collections.Concurrent;
 
 namespace Csmr.Grains.Replicas.Room;
 
 /// <summary>
-/// FS1: how full the memory of this server is. A snapshot under writes may need a second copy of the state, so the server is full long
-/// before its limit. <see cref="MemoryLoop"/> measures it. Thread-safe.
+/// FS1: the budget of this server's memory (docs/inside/memory.md). A snapshot under writes may need a second copy of the state, so the
+/// budget is much smaller than the limit. Each replica counts what it holds, and <see cref="ServiceMemory"/> refuses calls. Thread-safe.
 /// </summary>
-/// <param name="fullPercent">The share of the limit at which it is full; 0 for never.</param>
+/// <param name="fullPercent">The budget as a share of the limit; 0 for none.</param>
 internal sealed class ServerMemory(string silo, long limitBytes, int fullPercent)
 {
-    private const int SevereAbovePercent = 5;
-
     // A start holds the whole log too.
     private const int LogsInLimit = 8;
 
     // No deletion frees the entries that are kept for followers. So they must never fill a server.
     private const int RetainedLogsInLimit = 32;
 
-    private long _liveBytes;
-    private volatile Shortage? _shortage;
+    private const int ChangesInLimit = 16;
 
-    /// <summary>The most that .NET gives to objects.</summary>
+    private readonly ConcurrentDictionary<string, ServiceMemory> _services = new(StringComparer.Ordinal);
+    private volatile ServiceMemory[] _listed = [];
+
+    public string Silo => silo;
+
+    /// <summary>The most that .NET gives to the objects of this server.</summary>
     public long LimitBytes => limitBytes;
 
-    public long FullBytes => fullPercent == 0 ? long.MaxValue : limitBytes / 100 * fullPercent;
+    public bool HasBudget => fullPercent > 0;
+
+    public long BudgetBytes => HasBudget ? limitBytes / 100 * fullPercent : limitBytes;
 
     /// <summary>The size of a replica's log at which it takes a snapshot at the latest.</summary>
-    public long LogBytesMax => fullPercent == 0 ? long.MaxValue : limitBytes / LogsInLimit;
+    public long LogBytesMax => HasBudget ? limitBytes / LogsInLimit : long.MaxValue;
 
-    /// <summary>The most bytes of executed entries that all replicas of this process keep in memory.</summary>
+    /// <summary>The most bytes of executed entries that all replicas of this server keep in memory.</summary>
     public long RetainedBytesMax => limitBytes / RetainedLogsInLimit;
 
-    /// <summary>The objects that the last full collection has left.</summary>
-    public long LiveBytes => Interlocked.Read(ref _liveBytes);
+    /// <summary>The part of the budget that rows never give up. At this size, the changes of replicas on disk are written.</summary>
+    public long ChangedBytesMax => limitBytes / ChangesInLimit;
 
-    /// <summary>From 1 on, the server is full.</summary>
-    public double Fill => (double)LiveBytes / FullBytes;
+    /// <summary>What all services hold.</summary>
+    public MemoryAccount Used { get; } = new(sum: null);
 
-    public Shortage? Shortage => _shortage;
+    public UncountedMemory Uncounted { get; } = new();
 
-    public void Note(long liveBytes)
+    public IReadOnlyList<ServiceMemory> Services => _listed;
+
+    /// <summary>What the other uses leave of the budget for rows that can move to disk.</summary>
+    public long RoomForRows => BudgetBytes - (Used.AllBytes - RowBytes) - Uncounted.Bytes;
+
+    /// <summary>What is left of the budget, if the rows make way. It may be negative.</summary>
+    public long FreeBytes => RoomForRows - Math.Min(RowBytes, ChangedBytesMax);
+
+    /// <summary>The largest <see cref="ServiceMemory.Fill"/>.</summary>
+    public double Fill => _listed.Select(static service => service.Fill).DefaultIfEmpty().Max();
+
+    private long RowBytes => Used[MemoryUse.Rows] + Used[MemoryUse.Changes];
+
+    /// <summary>Returns the memory of a service, which all its groups share.</summary>
+    public ServiceMemory Open(string service, MachineDefinition machine)
     {
-        Interlocked.Exchange(ref _liveBytes, liveBytes);
-        if (liveBytes < FullBytes)
+        lock (_services)
         {
-            _shortage = null;
-            return;
+            var opened = _services.GetOrAdd(service, name => new ServiceMemory(this, name, machine));
+            _listed = [.. _services.Values];
+            return opened;
         }
-
-        var reason = $"The memory of {silo} is full: its objects take {liveBytes >> 20} MiB, and {FullBytes >> 20} MiB are allowed. "
-            + "Delete data, or give the server more memory.";
-        _shortage = new Shortage(reason, IsSevere: liveBytes >= FullBytes + (limitBytes / 100 * SevereAbovePercent));
     }
 }

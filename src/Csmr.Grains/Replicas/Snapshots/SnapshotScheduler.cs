@@ -40,11 +40,14 @@ internal sealed class SnapshotScheduler(
     // While it is full, a replica spends a tenth of its time at most on snapshots.
     private const int PausesPerSnapshot = 10;
 
+    private const int LogsBeforeWait = 2;
+
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan PauseWhileFull = TimeSpan.FromSeconds(2);
 
     private readonly IJournal _journal = local.GetJournal(group);
     private readonly ReplicaStore _store = local.GetStore(group);
+    private readonly ReplicaMemory _memory = local.GetMemory(group);
     private readonly TableSnapshots _tables = new(node, group, local, clock);
     private readonly Slot _chosenAtStart = node.Status.ChosenUpTo;
     private long _ticks;
@@ -53,7 +56,7 @@ internal sealed class SnapshotScheduler(
     private int _failures;
     private Deadline _nextTry;
     private Deadline _nextWhileFull;
-    private long _liveBytesAtSnapshot = long.MaxValue;
+    private long _heldBytesAtSnapshot = long.MaxValue;
     private Shortage? _ofState;
     private Slot _requested;
     private Slot _dropped;
@@ -71,7 +74,10 @@ internal sealed class SnapshotScheduler(
     public BuildWatch? Builds { get; set; }
 
     /// <summary>Why this replica can take no more data. A witness has no state in memory.</summary>
-    public RoomReport Room => new(executor is null ? null : Shortage.Worse(local.Memory.Shortage, _ofState), Disk?.Shortage);
+    public RoomReport Room => new(executor is null ? null : Shortage.Worse(_memory.Service.Shortage, _ofState), Disk?.Shortage);
+
+    /// <summary>FS5: whether the log has grown to twice its size while snapshots are written. A start must hold all of it in memory.</summary>
+    public bool IsBehind => HasWork && _failures == 0 && _journal.HeldBytes(group.Id) / LogsBeforeWait >= local.Memory.LogBytesMax;
 
     /// <summary>Completes when no snapshot is being taken.</summary>
     public Task Taking { get; private set; } = Task.CompletedTask;
@@ -81,6 +87,9 @@ internal sealed class SnapshotScheduler(
 
     // Until the upgrade is finished, the old release must be able to load each snapshot.
     private bool IsLoadedWhole => group.Machine.Definition.IsLoadedWhole || node.InForce.Level < Levels.StreamsSnapshots;
+
+    private MachineEstimate? Estimate =>
+        field ??= executor is not null && _memory.Service.IsEstimated ? new MachineEstimate(_memory, local.Memory, execution) : null;
 
     private bool IsRequested => _requested > Slot.None && _tables.MayCopy;
 
@@ -101,6 +110,9 @@ internal sealed class SnapshotScheduler(
         _requested = atLeast > _requested ? atLeast : _requested;
         return _tables.NoteRequest();
     }
+
+    /// <inheritdoc cref="TableSnapshots.NotePlace"/>
+    public void NotePlace() => _tables.NotePlace();
 
     /// <summary>Checks from time to time whether a snapshot is due.</summary>
     /// <param name="isIdle">Whether ticks are rare. The journal grows all the same, by the records of other groups.</param>
@@ -123,6 +135,7 @@ internal sealed class SnapshotScheduler(
         _tables.Tick(execution.ChangedBytes, hasExecuted: execution.AppliedUpTo > newest.Number);
         _requested = _requested <= _store.Files.Find(group.Id)?.Slot || _tables.HasNoRequest ? Slot.None : _requested;
         var size = MeasureState(stored);
+        Estimate?.Update(size.Snapshot);
         _ofState = IsLoadedWhole ? size.FindShortage(group.Id) : null;
         local.Snapshots.NoteGrowth(group.Id, Disk is null ? 0 : size.Growth);
         if (!Taking.IsCompleted || !_nextTry.IsOver)
@@ -141,8 +154,8 @@ internal sealed class SnapshotScheduler(
         var isDue = Math.Max(_journal.HeldBytes(group.Id), entries * EntryBytes) >= ComputeDueBytes() || _journal.HoldsRetired(group.Id);
 
         // A snapshot frees the room of the log, and shows what deletions have freed.
-        var hasGrown = (IsLoadedWhole && size.NeedsSnapshot) || size.Growth >= Disk?.GrowthBytesMax;
-        var needsRoom = entries > 0 && (hasGrown || (!Room.HasRoom && _nextWhileFull.IsOver));
+        var hasGrown = (IsLoadedWhole && size.NeedsSnapshot) || size.Growth >= Disk?.GrowthBytesMax || Estimate?.NeedsSnapshot == true;
+        var needsRoom = entries > 0 && (hasGrown || (Room.NeedsSnapshots && _nextWhileFull.IsOver));
         var isAwaited = IsRequested || Builds is { AwaitsSnapshot: true } || needsRoom || _tables.IsDue;
         _isWanted = isDue || (isAwaited && !node.HasDroppedState);
         if (_isWanted)
@@ -207,21 +220,20 @@ internal sealed class SnapshotScheduler(
     // The log bounds what callers have sent. The memory also shows what the methods of entities have made of it.
     private StateSize MeasureState(StoredSnapshot? newest)
     {
-        var live = local.Memory.LiveBytes;
-        if (live > 0)
-        {
-            _liveBytesAtSnapshot = Math.Min(_liveBytesAtSnapshot, live);
-        }
-
+        var held = MeasureMemory();
+        _heldBytesAtSnapshot = Math.Min(_heldBytesAtSnapshot, held);
         var hasChanged = execution.AppliedUpTo > (newest?.Slot.Number ?? 0);
-        var growth = hasChanged ? Math.Max(_journal.HeldBytes(group.Id), live - _liveBytesAtSnapshot) : 0;
+        var growth = hasChanged ? Math.Max(_journal.HeldBytes(group.Id), held - _heldBytesAtSnapshot) : 0;
         return new StateSize(newest?.FileBytes ?? 0, growth);
     }
+
+    private long MeasureMemory() => local.Memory.Used.AllBytes + local.Memory.Uncounted.Bytes;
 
     private async Task TakeAsync(Slot atLeast, Slot newest)
     {
         var begun = clock.GetTimestamp();
-        var liveBytes = local.Memory.LiveBytes;
+        var heldBytes = MeasureMemory();
+        var estimateMark = Estimate?.Mark ?? default;
         try
         {
             var tables = await _tables.OpenAsync();
@@ -248,7 +260,8 @@ internal sealed class SnapshotScheduler(
             local.Snapshots.NoteGrowth(group.Id, 0);
             _hasTaken = true;
             _failures = 0;
-            _liveBytesAtSnapshot = liveBytes;
+            _heldBytesAtSnapshot = heldBytes;
+            Estimate?.NoteSnapshot(estimateMark);
             _nextWhileFull = Deadline.After(PauseWhileFull + (PausesPerSnapshot * clock.GetElapsedTime(begun)), clock);
             CatchUp?.UpdateKeptBytes();
             step(node => node.Compact(saved.Slot));

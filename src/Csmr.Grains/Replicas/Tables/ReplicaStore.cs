@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
@@ -21,7 +22,10 @@ internal sealed class ReplicaStore(
 
     public ViewLeases Views => views;
 
-    public bool CanHaveTables => folder is not null;
+    /// <summary>No move to disk is tried before this time, because the last one has failed.</summary>
+    public Deadline NextMove { get; set; }
+
+    public bool MayMove => folder is not null && NextMove.IsOver;
 
     /// <summary>Null while the replica is in memory.</summary>
     public ReplicaTables? Tables => _tables;
@@ -149,7 +153,7 @@ internal sealed class ReplicaStore(
     {
         var wasOnDisk = _tables?.Catalog is not null;
         var configuration = ReadStart(snapshot).Configuration;
-        var mayMove = CanHaveTables && !configuration.IsEmpty && placement.Allows(GroupConfiguration.Read(configuration));
+        var mayMove = MayMove && !configuration.IsEmpty && placement.Allows(GroupConfiguration.Read(configuration));
         var goesToDisk = wasOnDisk || (mayMove && placement.MustLoadToDisk(group, snapshot.FileBytes));
         lock (_lock)
         {

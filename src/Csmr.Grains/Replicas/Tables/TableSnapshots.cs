@@ -1,5 +1,6 @@
 using Csmr.Calls;
 using Csmr.Composition.Plans;
+using Csmr.Grains.Replicas.Room;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
@@ -18,7 +19,7 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
     private static readonly TimeSpan RequestLife = TimeSpan.FromSeconds(10);
 
     private readonly ReplicaStore _store = local.GetStore(group);
-    private Deadline _nextMove;
+    private readonly ReplicaMemory _memory = local.GetMemory(group);
     private Deadline _nextCopy;
     private Deadline _nextRelease;
     private Deadline _nextTidy;
@@ -42,12 +43,18 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
 
     private bool IsReadyToCopy => _store.Copying.IsCompleted && _nextCopy.IsOver;
 
+    /// <summary>Tells the replica's account where its rows are, and whether they can move.</summary>
+    public void NotePlace() => _memory.RowUse = _store.Tables is not null ? MemoryUse.Changes
+        : _store.MayMove && local.Tables.Allows(node.InForce) ? MemoryUse.Rows
+        : MemoryUse.Data;
+
     /// <summary>Looks at the tables.</summary>
     /// <param name="changedBytes">See <see cref="ExecutionResult.ChangedBytes"/>.</param>
     /// <param name="hasExecuted">Whether the replica has executed entries since its last snapshot.</param>
     /// <exception cref="TablesException">TB5: another thread has failed to read them.</exception>
     public void Tick(long? changedBytes, bool hasExecuted)
     {
+        NotePlace();
         if (_store.Tables is { } tables)
         {
             tables.RequireIntact();
@@ -61,7 +68,7 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
         }
         else if (changedBytes is { } bytes)
         {
-            var mayMove = _store.CanHaveTables && _nextMove.IsOver && local.Tables.Allows(node.InForce);
+            var mayMove = _memory.RowUse == MemoryUse.Rows;
             local.Tables.Note(group.Id, mayMove ? bytes : 0, isOnDisk: false);
             _isMoving = mayMove && local.Tables.MustMove(group.Id);
             IsDue = _isMoving;
@@ -93,15 +100,7 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
 
         try
         {
-            var tables = await LongWork.RunAsync(_store.OpenTables);
-            local.ReportMove(group.Id);
-            return tables;
-        }
-        catch (TablesException cause)
-        {
-            _nextMove = Deadline.After(PauseAfterFailure, clock);
-            local.ReportFailedDuty(group.Id, "move to disk", cause);
-            return null;
+            return await LongWork.RunAsync(() => local.TryMove(group));
         }
         finally
         {
@@ -110,8 +109,12 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
         }
     }
 
-    public Task<StoredSnapshot> SaveAsync(ReplicaTables tables, MachineView head, long mark) =>
-        LongWork.RunAsync(() => _store.Save(tables, head, mark));
+    public async Task<StoredSnapshot> SaveAsync(ReplicaTables tables, MachineView head, long mark)
+    {
+        var saved = await LongWork.RunAsync(() => _store.Save(tables, head, mark));
+        _memory.DropFrozen();
+        return saved;
+    }
 
     /// <summary>TB7: begins to write a file for a peer. The tables must have its slot, or a start would load the file.</summary>
     public void Copy(MachineView view)

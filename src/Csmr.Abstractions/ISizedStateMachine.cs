@@ -1,0 +1,8 @@
+namespace Csmr;
+
+/// <summary>FS1: a machine of the platform that counts the memory of what it has beside the rows of maps and its messages.</summary>
+internal interface ISizedStateMachine
+{
+    /// <summary>An estimate. Replicas may differ in it, so no answer may depend on it.</summary>
+    long DataBytes { get; }
+}

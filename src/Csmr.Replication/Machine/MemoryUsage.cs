@@ -1,0 +1,42 @@
+using Csmr.Maps;
+using Csmr.Messages;
+
+namespace Csmr.Replication.Machine;
+
+/// <summary>About the memory that a replica's state takes, in bytes. It is no replicated state, and no answer may depend on it.</summary>
+/// <param name="Rows">The rows of maps that have changed since the last head. Before the first one, these are all rows.</param>
+/// <param name="Data">What a machine of the platform has beside rows and messages: jobs, leases, expiry times, later calls.</param>
+/// <param name="Messages">The messages in outboxes.</param>
+/// <param name="KeptAnswers">The answers for idempotency keys and for the sessions of clients.</param>
+/// <param name="OpenAnswers">The answers that gateways have not acknowledged yet.</param>
+/// <param name="PendingCalls">Atomic calls that have not ended, and the commands that wait for them.</param>
+public readonly record struct MemoryUsage(long Rows, long Data, long Messages, long KeptAnswers, long OpenAnswers, long PendingCalls)
+{
+    private const int SweptBytesMin = 64 << 10;
+    private const int SweepPauseMs = 5000;
+
+    /// <summary>Measures a replica. It only adds up counters.</summary>
+    public static MemoryUsage Of(ReplicatedMachine machine)
+    {
+        var executor = machine.Executor;
+        var usage = new MemoryUsage(0, 0, 0, machine.Sessions.CallerBytes, machine.Sessions.GatewayBytes, machine.PendingBytes);
+        usage = usage.Add(executor.OwnMachine).Add(executor.Transfer.StagedMachine);
+        return executor.Locations.IsEmpty ? usage : executor.Locations.ReceivedMachines.Aggregate(usage, static (sum, one) => sum.Add(one));
+    }
+
+    /// <summary>
+    /// Finds the time at which an empty entry would free memory; <see cref="long.MaxValue"/> if it is not worth one. Only an entry drops
+    /// the answers that have expired, and a group that refuses all calls gets none.
+    /// </summary>
+    public static long FindSweepTime(ReplicatedMachine machine) =>
+        machine.Sessions.CallerBytes + machine.Sessions.GatewayBytes < SweptBytesMin
+            ? long.MaxValue
+            : Math.Max(machine.Sessions.FirstExpiryMs, machine.TimeMs + SweepPauseMs);
+
+    private MemoryUsage Add(IStateMachine? machine) => this with
+    {
+        Rows = Rows + ((machine as IStoredStateMachine)?.ChangedBytes ?? 0),
+        Data = Data + ((machine as ISizedStateMachine)?.DataBytes ?? 0),
+        Messages = Messages + ((machine as IMessageSender)?.Outbox.HeldBytes ?? 0),
+    };
+}
