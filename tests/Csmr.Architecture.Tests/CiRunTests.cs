@@ -5,9 +5,9 @@ namespace Csmr.Architecture.Tests;
 /// <summary><c>.ci/run</c> in a repository of its own, whose <c>scripts/test</c> only prints its arguments.</summary>
 public sealed class CiRunTests
 {
-    private const string First = "lint chaos clients console defects seeds system upgrade";
+    private const string First = "lint chaos clients console defects memory seeds system upgrade";
     private const string Second = "lint packages pods seeds silos site surroundings system";
-    private const string All = "lint chaos clients console defects older packages pods seeds silos site surroundings system upgrade";
+    private const string All = "lint chaos clients console defects memory older packages pods seeds silos site surroundings system upgrade";
 
     private const string Script = """
         set -e

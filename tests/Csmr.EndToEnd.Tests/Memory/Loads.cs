@@ -1,0 +1,240 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Csmr.Harness;
+using Csmr.Services;
+using Csmr.TestKit.Machines;
+
+namespace Csmr.EndToEnd.Tests.Memory;
+
+/// <summary>Ordinary kinds of work, each larger than the heap of a <see cref="SmallCluster"/>. A seed draws their sizes.</summary>
+internal sealed class Loads(SmallCluster cluster, Random random, Action<string> log)
+{
+    private const int Mib = 1 << 20;
+
+    // Each load that is not refused would take more than the whole heap.
+    private const long FloodBytes = 500L * Mib;
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    /// <summary>Small calls change large entities: all at once, by messages, in pairs, and while a replica is down.</summary>
+    public async Task ChangeLargeEntitiesAsync()
+    {
+        var chars = Draw("chars of a page", 400_000, 900_000);
+        var pages = (int)(FloodBytes / chars);
+        var views = new int[pages];
+        await RunAsync(pages, clients: 4, page => cluster.RequireAsync("pages/write", new { key = $"p{page}", chars }));
+
+        await RunAsync(pages, clients: pages, ViewAsync);
+        await RunAsync(pages / 2, Draw("clients of pairs", 100, 300), async pair =>
+        {
+            var answer = await cluster.CallAsync("desk/view-both", new { one = $"p{2 * pair}", other = $"p{(2 * pair) + 1}" });
+            Count(answer, 2 * pair);
+            Count(answer, (2 * pair) + 1);
+        });
+        await RunAsync(pages, clients: pages, page => cluster.CallAsync("pages/show", new { key = $"p{page}" }));
+
+        var absent = cluster.Cluster.Servers[$"n{Draw("the absent server", 1, 3)}"];
+        cluster.RequireRunning();
+        Assert.Equal(0, await absent.TerminateAsync());
+        await RunAsync(pages, Draw("clients", 16, 64), ViewAsync);
+        await cluster.RestartAsync(absent.Name);
+
+        var greeted = Math.Min(pages, Draw("messages", 200, 256));
+        await cluster.RequireAsync("pages/greet", new { key = "greeter", pages = greeted });
+        await RunAsync(pages, clients: 4, async page =>
+        {
+            var expected = views[page] + (page < greeted ? 1 : 0);
+            await Wait.SparinglyAsync(Data.DataCluster.Limit, async () => await CountViewsAsync(page) >= expected, Cancellation);
+            Assert.Equal(expected, await CountViewsAsync(page));
+        });
+
+        async Task ViewAsync(int page) => Count(await cluster.CallAsync("pages/view", new { key = $"p{page}" }), page);
+
+        void Count(Answer answer, int page)
+        {
+            Assert.True(answer.IsDone || answer.IsRefused, $"{answer.Body}");
+            Interlocked.Add(ref views[page], answer.IsDone ? 1 : 0);
+        }
+
+        async Task<int> CountViewsAsync(int page) =>
+            (await cluster.RequireAsync("pages/count-views", new { key = $"p{page}" })).GetProperty("result").GetInt32();
+    }
+
+    /// <summary>Updates return long answers: all at once without keys, and then each with a new key.</summary>
+    public async Task KeepAnswersAsync()
+    {
+        const int Pages = 64;
+        var chars = Draw("chars of an answer", 50_000, 500_000);
+        await RunAsync(Pages, clients: 4, page => cluster.RequireAsync("pages/write", new { key = $"e{page}", chars }));
+        await RunAsync(2000, Draw("clients without keys", 500, 1500), call => cluster.CallAsync("pages/echo", new { key = $"e{call % Pages}" }));
+
+        // No further call acknowledges the last answers, so they must expire.
+        Assert.True(await Wait.SparinglyAsync(
+            Data.DataCluster.Limit, async () => await cluster.ReadUsedBytesAsync("pages", "open-answers") < 4 * Mib, Cancellation));
+        await FloodAsync("pages/echo", chars, static call => new { key = $"e{call % Pages}" }, "kept answers", hasKeys: true);
+        Assert.InRange(await cluster.ReadUsedBytesAsync("pages", "kept-answers"), 50 * Mib, 200 * Mib);
+        await cluster.RequireTextAsync("/v1/overview", "Its kept answers for idempotency keys take");
+        await cluster.RequireAsync("pages/view", new { key = "e0" });
+    }
+
+    /// <summary>Keys on disk get expiry times, which stay in memory.</summary>
+    public async Task ExpireKeysAsync()
+    {
+        const int KeysInCall = 256;
+        var chars = Draw("chars of a key", 900, 1000);
+        var keys = (int)(FloodBytes * 2 / 3 / (2 * chars)) / KeysInCall * KeysInCall;
+        var seconds = Draw("seconds to live", 3600, 86_400);
+        await RunAsync(keys / KeysInCall, clients: 4, call => cluster.RequireAsync(
+            "kvs/put-many", new { items = Enumerable.Range(call * KeysInCall, KeysInCall).Select(key => new { key = Name(key), value = 1 }) }));
+
+        await FloodAsync("kvs/touch", FloodBytes / keys, key => new { key = Name(key), ttlSeconds = seconds }, "expiry times");
+        await cluster.RequireAsync("kvs/delete", new { key = Name(0) });
+
+        string Name(int key) => $"{key:D8}".PadRight(chars, 'k');
+    }
+
+    /// <summary>Each machine that stays in memory is filled, one after the other.</summary>
+    public async Task FillMachinesAsync()
+    {
+        var body = new string('b', Draw("chars of a body", 30_000, 60_000));
+        (string Operation, Func<int, object> Arguments, string Use)[] floods =
+        [
+            ("queues/enqueue", call => new { queue = $"q{call % 7}", body }, "jobs"),
+            ("registrys/register", call => new { key = $"r{call}", value = body, leaseSeconds = 3600 }, "leases"),
+            ("schedules/schedule", call => new { queue = "q", name = $"s{call}", cron = "0 0 1 1 *", body }, "schedules"),
+            ("workflows/start-workflow", call => new { key = $"w{call}", name = "Wait", input = body }, "workflows"),
+            ("pages/remind", call => new { key = $"r{call}", chars = body.Length }, "later calls"),
+            ("pages/tell", call => new { key = $"t{call}", chars = body.Length }, "later calls"),
+        ];
+        random.Shuffle(floods.AsSpan(..5));
+        foreach (var (operation, arguments, use) in floods)
+        {
+            await FloodAsync(operation, body.Length, arguments, use);
+        }
+
+        var job = await cluster.RequireAsync("queues/take", new { queue = "q0" });
+        await cluster.RequireAsync("queues/complete", new { queue = "q0", job = job.GetProperty("result"), token = job.GetProperty("token") });
+    }
+
+    /// <summary>Messages wait, because their receiver fails.</summary>
+    public Task FillOutboxesAsync()
+    {
+        var chars = Draw("chars of a message", 30_000, 60_000);
+        return FloodAsync("pages/tell", chars, call => new { key = $"t{call}", chars }, "waiting messages");
+    }
+
+    /// <summary>Many clients send large bodies at once.</summary>
+    public Task SendLargeBodiesAsync()
+    {
+        var entry = new string('e', Draw("chars of an entry", 200_000, 900_000));
+        return RunAsync((int)(FloodBytes / entry.Length), Draw("clients", 300, 1000), async call =>
+        {
+            var answer = await (call % 2 == 0
+                ? cluster.CallAsync("logs/append", new { entry })
+                : cluster.CallAsync("kvs/put", new { key = $"b{call}", value = entry }));
+            Assert.True(answer.IsDone || answer.IsRefused, $"{answer.Body}");
+        });
+    }
+
+    /// <summary>An import has rows for all groups in each of its calls.</summary>
+    public async Task ImportAsync()
+    {
+        var text = new string('i', Draw("chars of a row", 2000, 4000));
+        var file = cluster.Cluster.Sub("pages.csv");
+        await File.WriteAllLinesAsync(file, ["key,text", .. Enumerable.Range(0, 2000).Select(row => $"i{row},{text}")], Cancellation);
+        await cluster.Cluster.CsmrAsync("import", "pages", file);
+        Assert.Equal(text, (await cluster.RequireAsync("pages/show", new { key = "i1999" })).GetProperty("result").GetString());
+    }
+
+    /// <summary>A new build has indexes that are much larger than their entities.</summary>
+    public async Task BuildIndexesAsync()
+    {
+        var tags = Draw("items of a list", 50, 100);
+        var chars = Draw("chars of a key", 300, 600);
+        var posts = (int)(FloodBytes * 3 / 4 / tags / chars);
+        await RunAsync(posts, clients: 32, post =>
+            cluster.RequireAsync("posts/publish", new { key = $"{post}".PadRight(chars, 'p'), author = $"a{post % 100}", tags }));
+
+        var small = Draw("further indexes", 0, 1) == 1 ? "[Index(nameof(Year))]" : "";
+        cluster.RequireRunning();
+        await cluster.Cluster.RollOutAsync(SmallCluster.Entities.Replace("/* indexes */", $"[Index(nameof(Tags), nameof(Author))] {small}"));
+
+        var count = await cluster.Cluster.Client.InvokeAsync(
+            "count-post-by-tags", new { tags = 0 }, new() { Timeout = Data.DataCluster.Limit }, Cancellation);
+        Assert.Equal(posts, count.Result.GetInt32());
+    }
+
+    /// <summary>All operations of all machines get random arguments, with and without keys.</summary>
+    public async Task CallAllOperationsAsync()
+    {
+        var calls = new List<(string Operation, Dictionary<string, object?> Arguments, bool HasKey)>();
+        var large = new string('v', Draw("chars of a value", 1000, 60_000));
+        foreach (var machine in SmallCluster.Machines.Select(static name => Machine(name)))
+        {
+            var generator = new InvocationGenerator(machine, random.Next());
+            foreach (var operation in machine.Operations.Where(static one => !one.IsInternal).SelectMany(static one => Enumerable.Repeat(one, 20)))
+            {
+                var call = generator.Next(operation);
+                var arguments = operation.Parameters.Index().Where(one => !call[one.Index].IsNull).ToDictionary(
+                    static one => one.Item.Name, one => one.Item.Type == ValueType.Json && random.Next(2) == 0 ? large : ToJson(call[one.Index]));
+                calls.Add(($"{machine.Name}s/{operation.Replaces ?? operation.Name}", arguments, random.Next(2) == 0));
+            }
+        }
+
+        var shuffled = calls.ToArray();
+        random.Shuffle(shuffled);
+        var done = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
+        await RunAsync(shuffled.Length, Draw("clients", 16, 256), async at =>
+        {
+            if ((await cluster.CallAsync(shuffled[at].Operation, shuffled[at].Arguments, shuffled[at].HasKey)).IsDone)
+            {
+                done[shuffled[at].Operation] = true;
+            }
+        });
+        log($"never done: {string.Join(' ', calls.Select(static call => call.Operation).Except(done.Keys))}");
+        Assert.All(SmallCluster.Machines, machine => Assert.Contains(done.Keys, one => one.StartsWith(machine, StringComparison.Ordinal)));
+    }
+
+    private static MachineDefinition Machine(string name) =>
+        (ShippedMachines.Catalog.Find(name) ?? new Csmr.Workflows.WorkflowMachineType()).Definition;
+
+    private static object? ToJson(Value value) => value.Kind switch
+    {
+        ValueKind.Json => JsonElement.Parse(value.AsJson()),
+        ValueKind.Long => value.AsLong(),
+        ValueKind.Bool => value.AsBool(),
+        _ => value.ToString(),
+    };
+
+    private static Task RunAsync(int calls, int clients, Func<int, Task> call) => Parallel.ForAsync(
+        0, calls, new ParallelOptions { MaxDegreeOfParallelism = clients, CancellationToken = Cancellation }, (at, _) => new(call(at)));
+
+    private int Draw(string name, int min, int max)
+    {
+        var drawn = random.Next(min, max + 1);
+        log($"{DateTime.UtcNow:T} {name}: {drawn}");
+        return drawn;
+    }
+
+    /// <summary>Calls until the service is full. Then another service must still take calls, and the refusal must name the cause.</summary>
+    /// <param name="bytes">What each call adds.</param>
+    private async Task FloodAsync(string operation, long bytes, Func<int, object> arguments, string use, bool hasKeys = false)
+    {
+        string? refusal = null;
+        await RunAsync((int)(FloodBytes / bytes), Draw($"clients of {operation}", 2, 200), async call =>
+        {
+            while (refusal is null && await cluster.CallAsync(operation, arguments(call), hasKeys) is { IsDone: false } answer)
+            {
+                Assert.True(answer.IsRefused, $"{answer.Body}");
+                refusal ??= answer.IsFull ? answer.Detail : null;
+            }
+        });
+
+        log(refusal ?? "no refusal");
+        cluster.RequireRunning();
+        var cause = $"is full for service '{operation.Split('/')[0]}'. Its [a-z ]*{use}";
+        Assert.Matches(cause, refusal);
+        await cluster.RequireTextAsync("/v1/groups", cause);
+        Assert.True((await cluster.CallAsync("bystander/put", new { key = "a", value = 1 }, hasKey: true)).IsDone);
+    }
+}

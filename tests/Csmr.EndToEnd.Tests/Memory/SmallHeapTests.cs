@@ -1,0 +1,57 @@
+using System.Globalization;
+
+namespace Csmr.EndToEnd.Tests.Memory;
+
+/// <summary>
+/// No accepted work stops a server (docs/inside/memory.md). Each load is larger than the heaps of the servers. Each call is answered or
+/// gets 429, no replica stops, and all servers start again.
+/// </summary>
+[Collection(AloneCollection.Name)]
+[Trait("Long", "memory")]
+public sealed class SmallHeapTests(ITestOutputHelper output)
+{
+    [Fact]
+    public Task SmallCalls_OnLargeEntities_AreExecutedOnce() => RunAsync(1, 4, static loads => loads.ChangeLargeEntitiesAsync());
+
+    [Fact]
+    public Task Import_IntoManyGroups_IsDone() => RunAsync(32, 48, static loads => loads.ImportAsync());
+
+    [Fact]
+    public Task NewIndexes_AreBuiltOnDisk() => RunAsync(1, 1, static loads => loads.BuildIndexesAsync());
+
+    [Fact]
+    public Task KeptAnswers_RefuseOnlyFurtherKeys() => RunAsync(2, 32, static loads => loads.KeepAnswersAsync());
+
+    [Fact]
+    public Task ExpiryTimes_RefuseOnlyTheirStore() => RunAsync(1, 1, static loads => loads.ExpireKeysAsync());
+
+    [Fact]
+    public Task WaitingMessages_RefuseOnlyTheirSenders() => RunAsync(4, 16, static loads => loads.FillOutboxesAsync());
+
+    [Fact]
+    public Task Server_ThatAllMachinesHaveFilled_TakesEachKindOfCall() => RunAsync(1, 8, static async loads =>
+    {
+        await loads.CallAllOperationsAsync();
+        await loads.FillMachinesAsync();
+        await loads.SendLargeBodiesAsync();
+        await loads.CallAllOperationsAsync();
+    });
+
+    private async Task RunAsync(int groupsMin, int groupsMax, Func<Loads, Task> work)
+    {
+        var seed = long.Parse(Environment.GetEnvironmentVariable("TEST_SEED") ?? "1", CultureInfo.InvariantCulture);
+        var random = new Random(unchecked((int)seed));
+        var groups = random.Next(groupsMin, groupsMax + 1);
+        output.WriteLine($"seed {seed}, {groups} groups");
+        await using var cluster = await SmallCluster.StartAsync(groups);
+
+        await work(new Loads(cluster, random, output.WriteLine));
+
+        output.WriteLine($"{DateTime.UtcNow:T} refused: {cluster.Refusals}");
+        await cluster.RestartAsync($"n{random.Next(1, 4)}");
+        await cluster.RestartAsync("n1", "n2", "n3");
+        await cluster.RequireAsync("bystander/put", new { key = "a", value = 2 });
+        await cluster.Cluster.CsmrAsync("verify");
+        cluster.RequireRunning();
+    }
+}
