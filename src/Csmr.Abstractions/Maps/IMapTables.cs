@@ -51,6 +51,10 @@ internal interface IStoredStateMachine : IStreamedStateMachine
     /// <summary>The size of the rows that the next snapshot would move to the tables.</summary>
     long ChangedBytes { get; }
 
+    /// <summary>The size of the rows of all maps in its snapshots, wherever they are. Indexes do not count.</summary>
+    /// <remarks>Each machine must give it. The default only lets the assemblies of release 1.3.0 load.</remarks>
+    long RowBytes => 0;
+
     /// <summary>Freezes all maps, and then captures the state for a head (<see cref="MapCodec"/>).</summary>
     IStateView CaptureHead();
 

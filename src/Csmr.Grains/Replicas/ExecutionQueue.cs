@@ -71,6 +71,9 @@ internal sealed class ExecutionQueue(
     /// <inheritdoc cref="ExecutionResult.ChangedBytes"/>
     public long? ChangedBytes { get; private set; }
 
+    /// <inheritdoc cref="ExecutionResult.RowBytes"/>
+    public long RowBytes { get; private set; }
+
     /// <summary>The size of the entries that wait.</summary>
     public long WaitingBytes => _waitingBytes;
 
@@ -265,6 +268,7 @@ internal sealed class ExecutionQueue(
             MissingBuild = result.MissingBuild;
             Migration = result.Migration;
             ChangedBytes = result.ChangedBytes;
+            RowBytes = result.RowBytes;
             TimeMs = result.TimeMs;
             MessagesAtMs = result.MessagesAtMs;
             SweepAtMs = result.SweepAtMs;

@@ -176,6 +176,10 @@ internal sealed class ExecutionResult
     [field: NonSerialized]
     public long? ChangedBytes { get; set; }
 
+    /// <inheritdoc cref="Replication.Tables.MachineMaps.MeasureRows"/>
+    [field: NonSerialized]
+    public long RowBytes { get; set; }
+
     /// <summary>The build that the work needed and the server lacks. The state is gone then, and only the answers count.</summary>
     [field: NonSerialized]
     public string? MissingBuild { get; set; }

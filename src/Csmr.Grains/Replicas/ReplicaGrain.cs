@@ -165,6 +165,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         result.KeptBytes = _machine.KeptBytes;
         result.HasWaitingWriters = _watches.HasWaitingWriters;
         result.Build = (_machine.Code, _machine.Build is not null);
+        result.RowBytes = _machine.MeasureRows();
         result.Migration = MigrationStatus.Of(_machine.MeasureMigration());
 
         var usage = MemoryUsage.Of(_machine);

@@ -14,6 +14,16 @@ public static class MachineMaps
     public static MachineView CaptureHead(this ReplicatedMachine machine) =>
         machine.Capture(static one => (one as IStoredStateMachine)?.CaptureHead() ?? one.Capture());
 
+    /// <summary>Measures all rows, as <see cref="TableCatalog.RowBytes"/> would after a snapshot.</summary>
+    public static long MeasureRows(this ReplicatedMachine machine)
+    {
+        var executor = machine.Executor;
+        var bytes = Measure(executor.OwnMachine) + Measure(executor.Transfer.StagedMachine);
+        return executor.Locations.IsEmpty ? bytes : bytes + executor.Locations.ReceivedMachines.Sum(Measure);
+
+        static long Measure(IStateMachine? one) => (one as IStoredStateMachine)?.RowBytes ?? 0;
+    }
+
     /// <summary>Finds the rows that the next entries and reads will ask the disk for, as far as their keys tell.</summary>
     public static ColdRows FindColdRows(
         this ReplicatedMachine machine, IEnumerable<Delivery> deliveries, IEnumerable<byte[]> reads, ViewLeases views)

@@ -9,10 +9,22 @@ public sealed record TableCatalog(Slot Slot, long HeadBytes, long StateBytes, lo
 {
     private const byte Format = 1;
 
+    private const long FreedBytesMin = 16L << 20;
+    private const int FreedPartsInState = 8;
+
+    /// <summary>About the size of its rows, without those of indexes.</summary>
+    public long RowBytes => StateBytes - HeadBytes;
+
     internal uint HeadParts { get; init; }
 
     /// <summary>The maps that the head names.</summary>
     internal IReadOnlyList<uint> Maps { get; init; } = [];
+
+    /// <summary>
+    /// Whether a state with rows of this size has lost so much that a snapshot is due. Deletions hardly grow the log or the changes, and
+    /// no compaction frees their rows before a snapshot has written them.
+    /// </summary>
+    public bool IsMuchLargerThan(long rowBytes) => RowBytes - rowBytes >= Math.Max(FreedBytesMin, StateBytes / FreedPartsInState);
 
     internal static TableCatalog Read(ReadOnlyMemory<byte> bytes)
     {

@@ -39,6 +39,8 @@ internal sealed partial class KvMachine(long valueBytesMax)
 
     public long ChangedBytes => Map.ChangedBytes;
 
+    public long RowBytes => Map.Bytes;
+
     public long DataBytes => _state.Expiries.Bytes;
 
     /// <summary>The last assigned version. It never goes back.</summary>

@@ -27,6 +27,8 @@ internal sealed class RecordLogMachine(long entryBytesMax) : IItemizedStateMachi
 
     public long ChangedBytes => _state.Entries.ChangedBytes;
 
+    public long RowBytes => _state.Entries.Bytes;
+
     public Outcome Apply(Invocation invocation, in ApplyContext context) => RecordLogOperations.Table.Apply(this, invocation, context);
 
     public Footprint FootprintOf(Invocation invocation) =>

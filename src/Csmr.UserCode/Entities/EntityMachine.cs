@@ -59,6 +59,8 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public long ChangedBytes => _store.ChangedBytes + Queries.ChangedBytes;
 
+    public long RowBytes => _store.RowBytes;
+
     public long WrittenBytes => _store.WrittenBytes;
 
     public long DataBytes => _store.LaterCalls.Bytes;

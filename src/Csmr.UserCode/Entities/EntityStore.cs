@@ -49,6 +49,9 @@ internal sealed class EntityStore
     /// <inheritdoc cref="IStoredStateMachine.ChangedBytes"/>
     public long ChangedBytes => States.ChangedBytes + _notes.ChangedBytes;
 
+    /// <inheritdoc cref="IStoredStateMachine.RowBytes"/>
+    public long RowBytes => States.RowBytes + _notes.Bytes;
+
     /// <inheritdoc cref="IMethodRunner.WrittenBytes"/>
     public long WrittenBytes { get; private set; }
 

@@ -19,7 +19,7 @@ internal sealed class DiskReplica(Func<ReplicatedMachine> create, int seed)
     private ViewLeases _views = IgnoreLeaks();
     private MemoryTables _disk = new();
     private ReplicaTables? _tables;
-    private (MachineView Head, long Mark)? _captured;
+    private (MachineView Head, long Mark, long RowBytes)? _captured;
 
     // A copy that outlives snapshots, as that of a backup does, and the digest that it must have.
     private (MachineView View, ViewLease Lease, ulong Digest)? _held;
@@ -152,17 +152,18 @@ internal sealed class DiskReplica(Func<ReplicatedMachine> create, int seed)
     private void Capture()
     {
         var mark = Tables.Mark;
-        _captured = (Machine.CaptureHead(), mark);
+        _captured = (Machine.CaptureHead(), mark, Machine.MeasureRows());
     }
 
     private void Write(MemoryTables.BatchFault fault)
     {
-        var (head, mark) = _captured!.Value;
+        var (head, mark, rowBytes) = _captured!.Value;
         _captured = null;
         _disk.NextBatch = fault;
         try
         {
-            Tables.Save(head, mark);
+            // If the tables had rows that the replica does not measure, a snapshot would always be due.
+            Assert.Equal(rowBytes, Tables.Save(head, mark).RowBytes);
         }
         catch (TablesException) when (_disk.Failure is null)
         {

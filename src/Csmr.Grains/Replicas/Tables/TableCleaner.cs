@@ -12,7 +12,9 @@ internal sealed class TableCleaner(ViewLeases views, TimeProvider clock, Action<
 {
     // Files take less than the rows, because they are compressed.
     private const int FilesPerRowsMax = 2;
-    private const long WasteBytesMin = 256L << 20;
+
+    // It counts for each replica, and a server may have hundreds.
+    private const long WasteBytesMin = 16L << 20;
 
     // Compactions for room, and those for scans, each take a tenth of the time at most.
     private const int PausesPerCompaction = 10;

@@ -50,9 +50,10 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
 
     /// <summary>Looks at the tables.</summary>
     /// <param name="changedBytes">See <see cref="ExecutionResult.ChangedBytes"/>.</param>
+    /// <param name="rowBytes">See <see cref="ExecutionResult.RowBytes"/>.</param>
     /// <param name="hasExecuted">Whether the replica has executed entries since its last snapshot.</param>
     /// <exception cref="TablesException">TB5: another thread has failed to read them.</exception>
-    public void Tick(long? changedBytes, bool hasExecuted)
+    public void Tick(long? changedBytes, long rowBytes, bool hasExecuted)
     {
         NotePlace();
         if (_store.Tables is { } tables)
@@ -60,8 +61,8 @@ internal sealed class TableSnapshots(ILogNode node, GroupPlan group, LocalReplic
             tables.RequireIntact();
             local.Tables.Note(group.Id, hasExecuted ? changedBytes ?? 0 : 0, isOnDisk: true);
             _isMoving = false;
-            var slowsScans = hasExecuted && tables.HasSlowChanges;
-            IsDue = tables.Catalog is null || tables.AwaitsSnapshot || slowsScans || local.Tables.MustWriteChanges(group.Id);
+            var hasDeleted = hasExecuted && (tables.HasSlowChanges || tables.Catalog?.IsMuchLargerThan(rowBytes) == true);
+            IsDue = tables.Catalog is null || tables.AwaitsSnapshot || hasDeleted || local.Tables.MustWriteChanges(group.Id);
             _store.CompactSlowRange(tables);
             ReleaseFiles(tables.Catalog);
             Tidy();
