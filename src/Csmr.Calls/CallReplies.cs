@@ -258,7 +258,7 @@ internal static class CallReplies
 
     private static CallReply NoRoom() => Overloaded(Outbox.NoRoom.Message, RetryLaterMs) with { Code = Outbox.Full };
 
-    private static CallReply Overloaded(string message, int retryAfterMs = RetrySoonMs) =>
+    public static CallReply Overloaded(string message, int retryAfterMs = RetrySoonMs) =>
         NotDone(CallStatus.Overloaded, "overloaded", message) with { RetryAfterMs = retryAfterMs };
 
     private static CallReply Unavailable(string message, int retryAfterMs = RetryLaterMs) =>

@@ -10,11 +10,12 @@ public sealed class AllocationTests
 
     /// <summary>With the smaller batches, an append often begins in one batch and fails in the next.</summary>
     [Theory]
-    [InlineData(1 << 20)]
-    [InlineData(4096)]
-    public void FailedAllocation_InAnyRecord_LeavesAJournalWithWholeAppends(int batchBytes)
+    [InlineData(1 << 20, 20)]
+    [InlineData(4096, 20)]
+    [InlineData(1 << 16, 200, Traits = ["Long", "memory"])]
+    public void FailedAllocation_InAnyRecord_LeavesAJournalWithWholeAppends(int batchBytes, int seeds)
     {
-        for (var seed = 0; seed < 20; seed++)
+        for (var seed = 0; seed < seeds; seed++)
         {
             for (var failAt = 1; failAt <= Appends; failAt++)
             {

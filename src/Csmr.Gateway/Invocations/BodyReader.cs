@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Csmr.Grains.Routing;
 
 namespace Csmr.Gateway.Invocations;
 
@@ -8,9 +9,6 @@ internal static class BodyReader
 {
     // The buffer grows with the received data. Otherwise a caller could announce a large body, send nothing, and occupy the memory.
     private const int BufferBytesFirst = 4 << 10;
-
-    private const string NoRoom = "The bodies of running calls fill their share of the memory. This try was not executed. "
-        + "Send fewer large calls at once, or give the server more memory.";
 
     private static readonly byte[] NoArguments = "{}"u8.ToArray();
 
@@ -54,7 +52,7 @@ internal static class BodyReader
                     if (!await claim.TakeAsync(received, read.IsCompleted ? received : request.ContentLength ?? bytesMax, aborted))
                     {
                         pipe.AdvanceTo(piece.End);
-                        throw new BadHttpRequestException(NoRoom, StatusCodes.Status429TooManyRequests);
+                        throw new BadHttpRequestException(BodyRoom.Refusal, StatusCodes.Status429TooManyRequests);
                     }
                 }
 
@@ -87,7 +85,7 @@ internal static class BodyReader
 
     private static BodyRoom.Claim Claim(HttpRequest request)
     {
-        var claim = BodyRoom.OfProcess.Begin(request.Path.Value ?? "");
+        var claim = BodyRoom.OfRequests.Begin(request.Path.Value ?? "");
         request.HttpContext.Response.RegisterForDispose(claim);
         return claim;
     }

@@ -174,6 +174,12 @@ internal sealed class CallRunner : IInvoker, IServiceReader
             return Report(call.Plan, _steps.Refuse(call, overloaded), begunAt, span);
         }
 
+        using var body = request.Arguments.Length > BodyRoom.SmallBytes ? BodyRoom.OfCalls.Begin(call.Plan.UniqueName) : null;
+        if (body?.TryTake(request.Arguments.Length) == false)
+        {
+            return Report(call.Plan, CallReplies.Overloaded(BodyRoom.Refusal), begunAt, span);
+        }
+
         if (LevelCheck.IsNeeded(call.Plan) && await _levels.RefuseAsync(call) is { } refusal)
         {
             return Report(call.Plan, refusal, begunAt, span);

@@ -1,4 +1,4 @@
-using Csmr.Gateway.Invocations;
+using Csmr.Grains.Routing;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Csmr.Cluster.Tests.Gateway;

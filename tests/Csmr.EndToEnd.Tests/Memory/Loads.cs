@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using Csmr.Client;
 using Csmr.Harness;
 using Csmr.Services;
 using Csmr.TestKit.Machines;
@@ -134,6 +135,23 @@ internal sealed class Loads(SmallCluster cluster, Random random, Action<string> 
                 : cluster.CallAsync("kvs/put", new { key = $"b{call}", value = entry }));
             Assert.True(answer.IsDone || answer.IsRefused, $"{answer.Body}");
         });
+    }
+
+    /// <summary>An Orleans client sends large calls at once. Its retries may end with the refusal too.</summary>
+    public async Task SendLargeArgumentsAsync()
+    {
+        var value = new string('o', Draw("chars of an argument", 200_000, 900_000));
+        var gateway = cluster.Cluster.Servers["gw1"].OrleansGateway;
+        var options = new CsmrClientOptions { ClusterId = "small", Gateways = [gateway], Timeout = Data.DataCluster.Limit };
+        await using var client = await CsmrClient.ConnectAsync(options, Cancellation);
+        await RunAsync((int)(FloodBytes / value.Length), Draw("calls at once", 300, 1000), async call =>
+        {
+            var failure = await Record.ExceptionAsync(() => PutAsync($"o{call}"));
+            Assert.True(failure is null or CsmrException { Status: CallStatus.Overloaded }, $"{failure}");
+        });
+        await PutAsync("last");
+
+        Task PutAsync(string key) => client.InvokeAsync("put", new { key, value }, new() { Service = "kvs" }, Cancellation);
     }
 
     /// <summary>An import has rows for all groups in each of its calls.</summary>

@@ -11,8 +11,8 @@ using Csmr.Harness.Clusters;
 namespace Csmr.EndToEnd.Tests.Memory;
 
 /// <summary>
-/// Three replicas and a gateway with heaps of 384 MiB and default flags, with a service for each machine. It sends each call once, and
-/// fails if the call gets neither an answer nor status 429.
+/// Three replicas and a gateway with heaps of 384 MiB, and a service for each machine. Two replicas are on disk from the start, and the
+/// third has default flags. It sends each call once, and fails if the call gets neither an answer nor status 429.
 /// </summary>
 internal sealed class SmallCluster : IAsyncDisposable
 {
@@ -56,7 +56,7 @@ internal sealed class SmallCluster : IAsyncDisposable
         }
         """;
 
-    private const string HeapLimit = "0x18000000";
+    public const string HeapLimit = "0x18000000";
 
     // The four servers and their clients share few processors. A call that hangs still fails.
     private const string TimeoutMs = "60000";
@@ -77,12 +77,17 @@ internal sealed class SmallCluster : IAsyncDisposable
     /// <summary>The services with machines of the platform, by their machines.</summary>
     public static IReadOnlyList<string> Machines { get; } = ["kv", "log", "queue", "schedule", "lock", "registry", "counter", "prng", "workflow"];
 
+    public static long Seed { get; } = long.Parse(Environment.GetEnvironmentVariable("TEST_SEED") ?? "1", CultureInfo.InvariantCulture);
+
     public DataCluster Cluster => _cluster;
 
     /// <summary>How many calls have got 429, by its code.</summary>
     public string Refusals => string.Join(", ", _refusals.Select(static one => $"{one.Value} {one.Key}"));
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    /// <summary>Returns the numbers of <see cref="Seed"/>.</summary>
+    public static Random CreateRandom() => new(unchecked((int)Seed));
 
     /// <summary>Starts the servers.</summary>
     /// <param name="groups">The partitions of the service <c>pages</c>.</param>

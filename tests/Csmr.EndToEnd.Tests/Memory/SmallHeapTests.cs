@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Csmr.EndToEnd.Tests.Memory;
 
 /// <summary>
@@ -15,6 +13,10 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
 
     [Fact]
     public Task Import_IntoManyGroups_IsDone() => RunAsync(32, 48, static loads => loads.ImportAsync());
+
+    [Fact]
+    public Task LargeCalls_OfAnOrleansClient_AreDoneOrRefused() =>
+        RunAsync(1, 1, static loads => loads.SendLargeArgumentsAsync());
 
     [Fact]
     public Task NewIndexes_AreBuiltOnDisk() => RunAsync(1, 1, static loads => loads.BuildIndexesAsync());
@@ -39,10 +41,9 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
 
     private async Task RunAsync(int groupsMin, int groupsMax, Func<Loads, Task> work)
     {
-        var seed = long.Parse(Environment.GetEnvironmentVariable("TEST_SEED") ?? "1", CultureInfo.InvariantCulture);
-        var random = new Random(unchecked((int)seed));
+        var random = SmallCluster.CreateRandom();
         var groups = random.Next(groupsMin, groupsMax + 1);
-        output.WriteLine($"seed {seed}, {groups} groups");
+        output.WriteLine($"seed {SmallCluster.Seed}, {groups} groups");
         await using var cluster = await SmallCluster.StartAsync(groups);
 
         await work(new Loads(cluster, random, output.WriteLine));

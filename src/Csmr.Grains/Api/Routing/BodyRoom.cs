@@ -1,19 +1,25 @@
-namespace Csmr.Gateway.Invocations;
+namespace Csmr.Grains.Routing;
 
 /// <summary>
 /// FS6: bounds the large bodies of all requests that this process is serving. A call holds several copies of its body until it is answered.
-/// A request waits for its room before it is read, so the network holds it meanwhile. Thread-safe.
+/// A REST request waits for its room before it is read, so the network holds it meanwhile. Other calls have arrived whole, and are refused
+/// at once. Thread-safe.
 /// </summary>
 /// <remarks>
 /// One route gets four times what it leaves free, so calls to a group that is down cannot take all room. A body that arrives slowly keeps
 /// only the room for the part that has come, if another one needs the rest.
 /// </remarks>
-internal sealed class BodyRoom(long bytesMax, TimeProvider clock)
+/// <param name="bytesMax">The size of all bodies.</param>
+/// <param name="clock">The time.</param>
+public sealed class BodyRoom(long bytesMax, TimeProvider clock)
 {
     /// <summary>A smaller body does not count. The limit of requests at once bounds those.</summary>
     public const int SmallBytes = 4 << 10;
 
-    private const int BodiesInLimit = 32;
+    /// <summary>Why a call is refused.</summary>
+    public const string Refusal = "The bodies of running calls fill their share of the memory. This try was not executed. "
+        + "Send fewer large calls at once, or give the server more memory.";
+
     private const int TimesFree = 4;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -25,9 +31,15 @@ internal sealed class BodyRoom(long bytesMax, TimeProvider clock)
     private readonly Dictionary<string, long> _byRoute = new(StringComparer.Ordinal);
     private long _bytes;
 
-    public static BodyRoom OfProcess { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / BodiesInLimit, TimeProvider.System);
+    /// <summary>The room of REST requests.</summary>
+    public static BodyRoom OfRequests { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32, TimeProvider.System);
+
+    /// <summary>The room of the arguments of calls from all interfaces. It is larger, so a request that has waited for its room fits.</summary>
+    internal static BodyRoom OfCalls { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16, TimeProvider.System);
 
     /// <summary>Begins to count a body.</summary>
+    /// <param name="route">The route or operation.</param>
+    /// <returns>Its claim, which has no room yet.</returns>
     public Claim Begin(string route) => new(this, route, clock);
 
     private bool TryResize(Claim claim, long bytes)
@@ -75,45 +87,64 @@ internal sealed class BodyRoom(long bytesMax, TimeProvider clock)
     }
 
     /// <summary>The room of one body, until it is disposed.</summary>
-    internal sealed class Claim(BodyRoom room, string route, TimeProvider clock) : IDisposable
+    public sealed class Claim : IDisposable
     {
+        private readonly BodyRoom _room;
+        private readonly TimeProvider _clock;
         private long _grantedAt;
 
-        public string Route => route;
+        internal Claim(BodyRoom room, string route, TimeProvider clock)
+        {
+            _room = room;
+            _clock = clock;
+            Route = route;
+        }
+
+        internal string Route { get; }
 
         /// <summary>The room that it has. Only its <see cref="BodyRoom"/> sets it.</summary>
-        public long Bytes { get; set; }
+        internal long Bytes { get; set; }
 
-        public long ReceivedBytes { get; private set; }
+        internal long ReceivedBytes { get; private set; }
 
-        public bool IsSlow => clock.GetElapsedTime(_grantedAt) >= SlowAfter;
+        internal bool IsSlow => _clock.GetElapsedTime(_grantedAt) >= SlowAfter;
 
         /// <summary>Waits until the body has room for what has come.</summary>
+        /// <param name="receivedBytes">What has come.</param>
         /// <param name="expectedBytes">The size of the whole body, or the most that it may have.</param>
+        /// <param name="aborted">Ends the wait.</param>
         /// <returns>Whether it has got the room in time.</returns>
         public async ValueTask<bool> TakeAsync(long receivedBytes, long expectedBytes, CancellationToken aborted)
         {
-            var begunAt = clock.GetTimestamp();
+            var begunAt = _clock.GetTimestamp();
             while (receivedBytes > Bytes || expectedBytes < Bytes)
             {
-                _grantedAt = ReceivedBytes == 0 ? clock.GetTimestamp() : _grantedAt;
-                if (room.TryResize(this, expectedBytes))
+                _grantedAt = ReceivedBytes == 0 ? _clock.GetTimestamp() : _grantedAt;
+                if (_room.TryResize(this, expectedBytes))
                 {
                     break;
                 }
 
-                if (clock.GetElapsedTime(begunAt) >= Patience)
+                if (_clock.GetElapsedTime(begunAt) >= Patience)
                 {
                     return false;
                 }
 
-                await Task.Delay(Pause, clock, aborted);
+                await Task.Delay(Pause, _clock, aborted);
             }
 
             ReceivedBytes = receivedBytes;
             return true;
         }
 
-        public void Dispose() => room.TryResize(this, 0);
+        /// <inheritdoc/>
+        public void Dispose() => _room.TryResize(this, 0);
+
+        /// <summary>Takes the room for a body that has arrived, if there is some now.</summary>
+        internal bool TryTake(long bytes)
+        {
+            ReceivedBytes = bytes;
+            return _room.TryResize(this, bytes);
+        }
     }
 }
