@@ -5,4 +5,7 @@ internal interface ISizedStateMachine
 {
     /// <summary>An estimate. Replicas may differ in it, so no answer may depend on it.</summary>
     long DataBytes { get; }
+
+    /// <summary>FS7: about the most that a step with one key may read or write. Replicas may differ in it too.</summary>
+    long LargestRowBytes => 0;
 }

@@ -14,6 +14,10 @@ internal static class KeyLists
     /// <summary>The approximate maximum size of a page in bytes. A single item may be larger.</summary>
     public const int PageBytesMax = 1 << 20;
 
+    // The parts of a page together, and the least of each.
+    private const int PartsBytesMax = 4 << 20;
+    private const int PartBytesMin = 128 << 10;
+
     // The machine has checked the depth of each value.
     private static readonly JsonDocumentOptions AnyDepth = new() { MaxDepth = int.MaxValue };
 
@@ -43,9 +47,13 @@ internal static class KeyLists
         return (list.EndList().ToValue(), end);
     }
 
+    /// <summary>FS4: the size of one group's page. Each group keeps its page as an answer, though the merged one uses little of it.</summary>
+    public static int GetPageBytes(in ApplyContext context) =>
+        Math.Clamp(PartsBytesMax / Math.Max(1, context.Parts), PartBytesMin, PageBytesMax);
+
     /// <summary>Whether a page with some items ends in front of the item that would bring it to a size.</summary>
-    public static bool IsFull(int count, Value limit, int bytes) =>
-        count == (limit.Kind == ValueKind.Long ? limit.AsLong() : LimitDefault) || (count > 0 && bytes > PageBytesMax);
+    public static bool IsFull(int count, Value limit, int bytes, int bytesMax = PageBytesMax) =>
+        count == (limit.Kind == ValueKind.Long ? limit.AsLong() : LimitDefault) || (count > 0 && bytes > bytesMax);
 
     /// <summary>Finds the smallest of some keys; null if there is none.</summary>
     public static Value FindFirst(IEnumerable<Value> keys) =>

@@ -283,4 +283,7 @@ public static class Levels
 
     /// <summary>A batch of commands ends when it has added a mebibyte to the memory. Its other commands are sent again.</summary>
     public const int BoundsBatches = 11;
+
+    /// <summary>The groups of an atomic call share the bytes of a page.</summary>
+    public const int SharesPages = 11;
 }

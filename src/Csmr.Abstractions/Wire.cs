@@ -68,6 +68,21 @@ public sealed class WireWriter : IBufferWriter<byte>
     /// <returns>The bytes.</returns>
     public byte[] ToArray() => Written.ToArray();
 
+    /// <summary>Returns the bytes, and does what <see cref="Release"/> does.</summary>
+    internal byte[] Take()
+    {
+        var bytes = ToArray();
+        Release();
+        return bytes;
+    }
+
+    /// <summary>Clears it, and gives up a large buffer. Each group has its own writers, and no budget counts them.</summary>
+    internal void Release()
+    {
+        _buffer = _buffer.Length > SpareBytesMax ? new byte[4096] : _buffer;
+        Clear();
+    }
+
     /// <summary>Copies the written bytes and ends the use of a writer that <see cref="Begin"/> returned.</summary>
     /// <returns>The bytes.</returns>
     public byte[] Finish()

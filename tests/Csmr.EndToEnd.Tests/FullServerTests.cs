@@ -114,7 +114,7 @@ public sealed class FullServerTests(ITestOutputHelper output) : IDisposable
             Assert.Equal("", await CallAsync(http, "fill", new { note = "note", chars = 9 }));
             Assert.Equal("", await CallAsync(http, "write", new { key = "note", chars = 5 }));
             Assert.Equal("", await CallAsync(http, "set", new { key = "note", chars = 0 }));
-            Assert.Matches("(?s)Service 'store' has .* % of its share.*is full for service 'store'. Its keys in memory", first.Output);
+            Assert.Matches("(?s)Service 'store' has .* % of its share.*is full for service 'store'. The keys in memory", first.Output);
             Assert.Matches(@"csmr_memory_fill\{[^}]*\} 1\.", await http.GetStringAsync("/metrics", Cancellation));
             await first.KillAsync();
         }

@@ -9,6 +9,7 @@ internal sealed class StoredMap
 {
     private ChangedRows _rows;
     private Growth _growth;
+    private int _largestBytes;
 
     public StoredMap()
         : this(new RowPages(), count: 0)
@@ -38,6 +39,9 @@ internal sealed class StoredMap
 
     /// <summary>About the size of all rows. No answer may depend on it.</summary>
     public long Bytes { get; private set; }
+
+    /// <summary>The size of the largest row that this map has got, and at least the average one. No answer may depend on it.</summary>
+    public long LargestBytes => Math.Max(_largestBytes, Bytes / Math.Max(1, Count));
 
     /// <summary>The size of the rows in memory that have changed since <see cref="Freeze"/>.</summary>
     public long ChangedBytes => _rows.Changes.Bytes;
@@ -141,6 +145,7 @@ internal sealed class StoredMap
 
     private void Note(int rows, int bytes)
     {
+        _largestBytes = Math.Max(_largestBytes, bytes);
         Count += rows;
         Bytes = Math.Max(0, Bytes + (rows * bytes));
     }

@@ -31,6 +31,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     private readonly IndexCheck _indexes;
     private readonly IndexReads _indexReads;
     private readonly RoomCheck _room;
+    private readonly WideCalls _wideCalls;
     private readonly OfferedPlan _offered;
     private readonly GroupReads _reads;
     private readonly ChangeCalls _changes;
@@ -60,6 +61,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         _indexes = new IndexCheck(groups, clock);
         _indexReads = new IndexReads(groups, _steps, clock);
         _room = new RoomCheck(groups, _steps.Session, clock);
+        _wideCalls = new WideCalls(groups, clock);
         _offered = new OfferedPlan(plan, groups);
         _reads = new GroupReads(plan);
         _changes = new ChangeCalls(plan, groups, _levels, gate, clock);
@@ -183,6 +185,13 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         if (LevelCheck.IsNeeded(call.Plan) && await _levels.RefuseAsync(call) is { } refusal)
         {
             return Report(call.Plan, refusal, begunAt, span);
+        }
+
+        var needed = _wideCalls.CountPlaces(call);
+        using var places = needed > 0 ? await _wideCalls.TakeAsync(call, needed) : default(CallPlaces.Taken);
+        if (places is null)
+        {
+            return Report(call.Plan, WideCalls.Refusal, begunAt, span);
         }
 
         var reply = (_builds.IsNeeded ? await _builds.RefuseAsync(call) : null)

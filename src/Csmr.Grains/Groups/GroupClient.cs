@@ -36,7 +36,7 @@ internal sealed class GroupClient : IGroups, IDisposable
             return new GroupConnection(
                 group,
                 new LeaderFinder(group, nodes, silos, grains, options.Value, clock),
-                new StaleReads(group.Id, nodes, silos, grains, options.Value, clock),
+                new StaleReads(group, nodes, silos, grains, options.Value, clock),
                 locations,
                 scheduler,
                 options.Value,

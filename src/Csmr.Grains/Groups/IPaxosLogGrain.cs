@@ -190,6 +190,10 @@ internal sealed record GroupReply(
     [Id(6)]
     public Shortage? Shortage { get; init; }
 
+    /// <summary>With an answer: about the size of the group's largest value or entity.</summary>
+    [Id(7)]
+    public long LargestRow { get; init; }
+
     /// <summary>Too much is waiting.</summary>
     public static GroupReply Overloaded { get; } = new(GroupReplyKind.Overloaded, []);
 

@@ -5,7 +5,8 @@ namespace Csmr.Grains.Groups;
 
 /// <summary>The replica that this silo takes for a group's leader.</summary>
 #pragma warning disable CA1001 // A source without a timer or a wait handle needs no disposal.
-internal sealed class KnownLeader(string node, IPaxosLogGrain grain, string? ballot, GatewayOptions options, TimeProvider clock)
+internal sealed class KnownLeader(
+    string service, string node, IPaxosLogGrain grain, string? ballot, GatewayOptions options, TimeProvider clock)
 #pragma warning restore CA1001
 {
     private const int SlownessMax = 8;
@@ -52,8 +53,15 @@ internal sealed class KnownLeader(string node, IPaxosLogGrain grain, string? bal
     }
 
     /// <summary>Waits for the answer to a batch of reads. A slow read gets more time, because each repetition would be as slow.</summary>
-    public async Task<GroupReply> WaitForReadsAsync(Task<GroupReply> asked, TimeSpan patience)
+    public async Task<GroupReply> ReadAsync(byte[] batch, TimeSpan patience)
     {
+        using var place = await CallPlaces.OfReads.TakeAsync((service, Node), places: 1, patience, clock);
+        if (place is null)
+        {
+            return GroupReply.Overloaded;
+        }
+
+        var asked = Grain.ReadAsync(batch);
         Task<GroupReply> wait;
         do
         {

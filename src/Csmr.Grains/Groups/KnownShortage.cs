@@ -18,8 +18,25 @@ internal sealed class KnownShortage(TimeProvider clock)
 
     public Lacks Lacks => Last?.Lacks ?? Lacks.None;
 
+    /// <inheritdoc cref="ReplicaStatus.LargestRow"/>
+    public long LargestRow { get; private set; }
+
     /// <summary>Whether the shortage may have ended meanwhile.</summary>
     public bool IsStale => _last is { FreshUntil.IsOver: true };
+
+    /// <summary>Takes the answer to commands, or their refusal.</summary>
+    public void Note(GroupReply reply)
+    {
+        if (reply.Kind == GroupReplyKind.Answered)
+        {
+            LargestRow = reply.LargestRow;
+        }
+
+        if (reply.Kind == GroupReplyKind.Answered || reply.Shortage is not null)
+        {
+            Note(reply.Shortage);
+        }
+    }
 
     public void Note(Shortage? shortage)
     {
@@ -37,6 +54,7 @@ internal sealed class KnownShortage(TimeProvider clock)
     {
         if (status.IsServing)
         {
+            LargestRow = status.LargestRow;
             Note(status.Shortage);
         }
     }

@@ -217,7 +217,7 @@ internal sealed class LeaderFinder
     }
 
     private KnownLeader? Connect(string node) => Array.Find(_candidates, candidate => candidate.Node == node) is { } found
-        ? new KnownLeader(node, found.Grain, ballot: null, _options, _clock)
+        ? new KnownLeader(_group.Service, node, found.Grain, ballot: null, _options, _clock)
         : null;
 
     // At a server that is short of processor time, all answers are late. It must stay ready, or the others would get its load too.
@@ -345,7 +345,7 @@ internal sealed class LeaderFinder
             }
 
             former = _former;
-            leader = IsIt(instead) ? instead! : IsIt(former) ? former! : new KnownLeader(node, grain, status.Promised, _options, _clock);
+            leader = IsIt(instead) ? instead! : IsIt(former) ? former! : new(_group.Service, node, grain, status.Promised, _options, _clock);
             leader.Note(status);
             (_known, _former) = (leader, null);
         }

@@ -254,7 +254,7 @@ internal sealed partial class RequestQueue(
             batch.AskedAt = clock.GetTimestamp();
             sending = leader.Begin(packed.Length);
             var reply = isRead
-                ? await leader.WaitForReadsAsync(leader.Grain.ReadAsync(packed), sending.Patience)
+                ? await leader.ReadAsync(packed, sending.Patience)
                 : await leader.Grain.ProposeAsync(packed).WaitAsync(sending.Patience, clock, leader.Lost);
             batch.AskedAt = long.MaxValue;
             leader.End(sending, isLate: false);
@@ -282,12 +282,12 @@ internal sealed partial class RequestQueue(
                 {
                     time.Learn(reply.TimeMs);
                     _hasManyResults = reply.HasManyResults;
-                    leaders.Shortage.Note(reply.Shortage);
+                    leaders.Shortage.Note(reply);
                 }
 
                 var replies = CommandBatch.ReadReplies(reply.Replies, requests.Count);
                 Take(requests, leader, replies);
-                if (Array.Exists(replies, static one => one.Kind == CommandReplyKind.Deferred))
+                if (Array.Exists(replies, IsDeferred))
                 {
                     Shed(requests);
                 }
@@ -300,6 +300,8 @@ internal sealed partial class RequestQueue(
             case GroupReplyKind.Overloaded:
                 MarkReturned(requests, isCertain: true);
                 requests.ForEach(static request => request.RefuseIfCertain());
+                leaders.Shortage.Note(reply);
+                Shed(requests);
                 await Task.Delay(OverloadPause, clock);
                 break;
             default:
@@ -332,7 +334,7 @@ internal sealed partial class RequestQueue(
             }
             else if (replies[i].Kind is CommandReplyKind.SendAgain or CommandReplyKind.Deferred)
             {
-                request.MarkReturned(isCertain: isRead || replies[i].Kind == CommandReplyKind.Deferred);
+                request.MarkReturned(isCertain: IsDeferred(replies[i]));
             }
             else if (replies[i].Kind != CommandReplyKind.Expired)
             {
@@ -355,10 +357,12 @@ internal sealed partial class RequestQueue(
     private void Hold((TentativeReplies Replies, int Group) tentative, PendingRequest request, in CommandReply reply, KnownLeader leader) =>
         tentative.Replies.Add(tentative.Group, request, reply, () => AwaitSoon(request, leader));
 
-    // FS4: the group has executed only a part of a batch, so its commands cost much more than their size.
+    private bool IsDeferred(CommandReply reply) => reply.Kind == (isRead ? CommandReplyKind.SendAgain : CommandReplyKind.Deferred);
+
+    // FS4: the group has executed only a part of a batch, so its requests cost much more than their size.
     private void Shed(List<PendingRequest> deferred)
     {
-        var lacks = leaders.Shortage.Lacks;
+        var lacks = isRead ? default : leaders.Shortage.Lacks;
         lock (_lock)
         {
             foreach (var request in deferred.Concat(_waiting).Where(one => one.MustBeShed(lacks, clock)))

@@ -25,26 +25,26 @@ internal sealed class SentBatch(RequestQueue queue)
 
     public byte[] PackReads()
     {
-        _reads.Clear();
         foreach (var request in _requests)
         {
             _reads.Add(request.Command.Invocation);
         }
 
         CommandBatch.WriteReads(_reads, _writer);
-        return _writer.ToArray();
+        _reads.Clear();
+        return _writer.Take();
     }
 
     public byte[] PackCommands(long nowMs, bool hasManyResults)
     {
-        _commands.Clear();
         foreach (var request in _requests)
         {
             _commands.Add(request.Stamp(nowMs, hasManyResults));
         }
 
         CommandBatch.Write(_commands, _writer);
-        return _writer.ToArray();
+        _commands.Clear();
+        return _writer.Take();
     }
 
     /// <summary>The batch is sent, and other queues wait until its requests have returned.</summary>

@@ -20,6 +20,9 @@ internal sealed class StaleReadQueue(string node, IPaxosLogGrain replica, Gatewa
     /// <summary>The replica's node.</summary>
     public string Node => node;
 
+    /// <summary>The service of its group.</summary>
+    public string Service { get; init; } = "";
+
     /// <summary>How many reads wait here at this moment.</summary>
     public int Waiting => _waiting.Count;
 
@@ -108,6 +111,12 @@ internal sealed class StaleReadQueue(string node, IPaxosLogGrain replica, Gatewa
         {
             var writer = new WireWriter();
             CommandBatch.WriteReads([.. batch.Select(static read => (ReadOnlyMemory<byte>)read.Invocation)], writer);
+            using var place = await CallPlaces.OfReads.TakeAsync((Service, node), places: 1, options.ProbeTimeout, clock);
+            if (place is null)
+            {
+                return default;
+            }
+
             var reply = await replica.ReadStaleAsync(writer.ToArray(), batch.Max(static read => read.AgeMsMax))
                 .WaitAsync(options.ProbeTimeout, clock);
             if (reply.Kind == GroupReplyKind.Answered)

@@ -1,4 +1,5 @@
 using Csmr.Calls;
+using Csmr.Composition.Plans;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Silos;
 
@@ -9,12 +10,17 @@ namespace Csmr.Grains.Groups;
 /// batches cost more than one. Silos choose different replicas. If many reads wait, the other replicas get their share.
 /// </summary>
 internal sealed class StaleReads(
-    GroupId group, IEnumerable<string> nodes, SiloMap silos, IGrainFactory grains, GatewayOptions options, TimeProvider clock)
+    GroupPlan group, IEnumerable<string> nodes, SiloMap silos, IGrainFactory grains, GatewayOptions options, TimeProvider clock)
 {
     private const int ManyReads = 64;
 
     private readonly StaleReadQueue[] _lines =
-        [.. nodes.Select(node => new StaleReadQueue(node, grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, group)), options, clock))];
+    [
+        .. nodes.Select(node => new StaleReadQueue(node, grains.GetGrain<IPaxosLogGrain>(ReplicaKey.Of(node, group.Id)), options, clock)
+        {
+            Service = group.Service,
+        }),
+    ];
 
     private readonly int _home = Random.Shared.Next(short.MaxValue);
 

@@ -92,6 +92,9 @@ internal sealed class ExecutionQueue(
     /// <inheritdoc cref="ExecutionResult.MessagesAtMs"/>
     public long MessagesAtMs { get; private set; } = long.MaxValue;
 
+    /// <inheritdoc cref="ExecutionResult.LargestRow"/>
+    public long LargestRow { get; private set; }
+
     /// <inheritdoc cref="ExecutionResult.SweepAtMs"/>
     public long SweepAtMs { get; private set; } = long.MaxValue;
 
@@ -272,6 +275,7 @@ internal sealed class ExecutionQueue(
             TimeMs = result.TimeMs;
             MessagesAtMs = result.MessagesAtMs;
             SweepAtMs = result.SweepAtMs;
+            LargestRow = result.LargestRow;
             Oldest = result.Oldest;
             LastReset = result.LastReset;
             (AppliedUpTo, KeptBytes, DueAtMs, _hasWaitingWriters) = (result.AppliedUpTo, result.KeptBytes, result.DueAtMs, result.HasWaitingWriters);
@@ -280,7 +284,7 @@ internal sealed class ExecutionQueue(
             foreach (var (token, replies) in result.Answers)
             {
                 var reply = IsWrong() ? GroupReply.LeadershipLost : GroupReply.Answered(replies, result.TimeMs, result.HasManyResults);
-                pending.Complete(token, shortage is null ? reply : reply with { Shortage = shortage });
+                pending.Complete(token, reply with { Shortage = shortage, LargestRow = LargestRow });
             }
 
             if (MissingBuild is not null)

@@ -152,6 +152,10 @@ internal sealed class ExecutionResult
     [field: NonSerialized]
     public long SweepAtMs { get; set; } = long.MaxValue;
 
+    /// <inheritdoc cref="MemoryUsage.LargestRow"/>
+    [field: NonSerialized]
+    public long LargestRow { get; set; }
+
     /// <summary>The arrival of the oldest pending atomic call, and of the oldest one that is not overdue; null if there is none.</summary>
     [field: NonSerialized]
     public (long? PendingMs, long? WaitMs) Oldest { get; set; }

@@ -170,6 +170,7 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
 
         var usage = MemoryUsage.Of(_machine);
         _memory.Note(usage);
+        result.LargestRow = usage.LargestRow;
         result.SweepAtMs = MemoryUsage.FindSweepTime(_machine);
         result.ChangedBytes = _machine.HasMaps() ? usage.Rows : null;
     }
@@ -252,7 +253,9 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         var machine = new ReplicatedMachine(_group.Machine, _group.Settings, _group.Id, language, local.FindBuilds(_group));
         (machine.Failed, machine.Counter) = (_faults.Note, local.Counters.GetValueOrDefault(_group.Id));
         _running?.Watch(machine);
-        machine.Writes.Changes = _group.IsFollowed ? new ChangeHistory() : null;
+        machine.Writes.Changes = _group.IsFollowed
+            ? ChangeHistory.Share(local.Memory.LimitBytes, Math.Max(1, local.Groups.Count(static group => group.IsFollowed)))
+            : null;
         return machine;
     }
 

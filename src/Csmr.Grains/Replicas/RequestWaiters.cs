@@ -93,7 +93,7 @@ internal sealed class RequestWaiters(ReplicatedMachine machine, TimeProvider clo
             CommandBatch.WriteReply(reply ?? CommandReply.Of(CommandReplyKind.SendAgain), _writer);
         }
 
-        answers.Add((waiter.Token, _writer.ToArray()));
+        answers.Add((waiter.Token, _writer.Take()));
     }
 
     // The gateway has given up. Without an answer, the question would stay in memory until this replica stops.

@@ -301,6 +301,7 @@ internal sealed partial class RunningReplica
         AwaitsReset = Node.Status.IsServing && AwaitsReset,
         PackedSuspicion = Trust.Packed,
         Shortage = Room.Shortage,
+        LargestRow = _execution.LargestRow,
         Stuck = _duties.Stuck.Stuck,
         Hang = Hangs.Own,
         LongCalls = Hangs.LongCalls,
@@ -340,8 +341,8 @@ internal sealed partial class RunningReplica
         _pace.OnTick(HasWork);
     }
 
-    private Task<GroupReply> AdmitAsync(byte[] batch) => _execution.KeptBytes < _local.Options.KeptBytesMax
-        ? ProposeNowAsync(batch)
+    private Task<GroupReply> AdmitAsync(byte[] batch) => _isServing && Room.Warn() is { } warning ? Task.FromResult(warning)
+        : _execution.KeptBytes < _local.Options.KeptBytesMax ? ProposeNowAsync(batch)
         : AdmissionControl.ProposeAsync(
             batch, Waits.AwaitAsync, ProposeNowAsync, TimeSpan.FromMilliseconds(_local.Options.RepetitionPatienceMs), _clock);
 

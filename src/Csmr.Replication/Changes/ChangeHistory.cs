@@ -6,9 +6,11 @@ namespace Csmr.Replication.Changes;
 /// The latest changes of a group. They are no replicated state: each replica makes them from the entries that it executes, and keeps as many as it has room for. They are packed into
 /// blocks, so the garbage collector has little to look at. Not thread-safe.
 /// </summary>
-public sealed class ChangeHistory(int bytesMax = 16 << 20)
+public sealed class ChangeHistory(int bytesMax = ChangeHistory.BytesMax)
 {
+    private const int BytesMax = 16 << 20;
     private const int BlockBytes = 8 << 10;
+    private const int HistoriesInLimit = 16;
 
     private readonly WireWriter _writer = new();
     private readonly List<Block> _blocks = [];
@@ -20,6 +22,12 @@ public sealed class ChangeHistory(int bytesMax = 16 << 20)
 
     /// <summary>The position up to which the changes are known.</summary>
     public ChangePosition End { get; private set; }
+
+    /// <summary>Makes one of the histories that share a part of a server's memory.</summary>
+    /// <param name="limitBytes">All memory of the server.</param>
+    /// <param name="histories">Their number.</param>
+    public static ChangeHistory Share(long limitBytes, int histories) =>
+        new((int)Math.Min(BytesMax, limitBytes / HistoriesInLimit / histories));
 
     /// <summary>Forgets all changes, and goes on from a position.</summary>
     public void Restart(ChangePosition position)
@@ -150,7 +158,6 @@ public sealed class ChangeHistory(int bytesMax = 16 << 20)
             return;
         }
 
-        _writer.Clear();
         position.Write(_writer);
         change.Write(_writer);
         if (_blocks is not [.., var block] || block.Length + _writer.Length > block.Bytes.Length)
@@ -161,6 +168,7 @@ public sealed class ChangeHistory(int bytesMax = 16 << 20)
 
         _writer.Written.CopyTo(block.Bytes.AsSpan(block.Length));
         (block.Length, block.Last) = (block.Length + _writer.Length, position);
+        _writer.Release();
         while (_bytes > bytesMax && _blocks.Count > 1)
         {
             (_start, _bytes) = (_blocks[0].Last, _bytes - _blocks[0].Bytes.Length);

@@ -15,6 +15,9 @@ public readonly record struct MemoryUsage(long Rows, long Data, long Messages, l
     private const int SweptBytesMin = 64 << 10;
     private const int SweepPauseMs = 5000;
 
+    /// <summary>About the size of the largest value or entity.</summary>
+    public long LargestRow { get; init; }
+
     /// <summary>Measures a replica. It only adds up counters.</summary>
     public static MemoryUsage Of(ReplicatedMachine machine)
     {
@@ -38,5 +41,6 @@ public readonly record struct MemoryUsage(long Rows, long Data, long Messages, l
         Rows = Rows + ((machine as IStoredStateMachine)?.ChangedBytes ?? 0),
         Data = Data + ((machine as ISizedStateMachine)?.DataBytes ?? 0),
         Messages = Messages + ((machine as IMessageSender)?.Outbox.HeldBytes ?? 0),
+        LargestRow = Math.Max(LargestRow, (machine as ISizedStateMachine)?.LargestRowBytes ?? 0),
     };
 }

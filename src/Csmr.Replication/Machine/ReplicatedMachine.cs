@@ -191,7 +191,7 @@ public sealed class ReplicatedMachine
                 BatchRun.Submit(this, ReceivedBatches.UnpackCommands(proposal, Level), replies is null ? null : _writer);
             }
 
-            replies?.Add(_writer.ToArray());
+            replies?.Add(_writer.Take());
         }
 
         if (_executor.TakeErased() is var erased && erased != Slot.None)
@@ -218,7 +218,7 @@ public sealed class ReplicatedMachine
             CommandBatch.WriteReply(reply, _writer);
         }
 
-        return _writer.ToArray();
+        return _writer.Take();
     }
 
     /// <summary>The state that a waiting call watches: its footprint, or everything if it is a hint.</summary>

@@ -51,6 +51,7 @@ internal readonly struct SingleResult
         CommandBatch.WriteReply(kept.Reply, writer);
         if (writer.Length > ReplyBytesMax)
         {
+            writer.Release();
             return false;
         }
 

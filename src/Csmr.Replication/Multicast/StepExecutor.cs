@@ -61,7 +61,8 @@ internal sealed class StepExecutor(
                 composite.StepsAtMs = entry.TimeMs;
             }
 
-            return Execute(composite.Command, step.Invocation, moves.Contains(composite), composite.StepsAtMs);
+            var parts = sessions.Level >= Levels.SharesPages ? composite.Call.Destinations.Count : 0;
+            return Execute(composite.Command, step.Invocation, moves.Contains(composite), composite.StepsAtMs, parts);
         }
 
         // P2: the key was unknown when the group agreed to take part only if it depends on an earlier step.
@@ -70,14 +71,14 @@ internal sealed class StepExecutor(
             TransferOperations.KeysMoved, $"The key hangs on an earlier step, and lives in another group than '{originalGroup}' now.");
     }
 
-    public Outcome Execute(in Command command, ReadOnlyMemory<byte> invocation, bool isMove = false, long stepsAtMs = 0)
+    public Outcome Execute(in Command command, ReadOnlyMemory<byte> invocation, bool isMove = false, long stepsAtMs = 0, int parts = 0)
     {
         if (!isMove && MoveGuard.IsMoveStep(invocation))
         {
             return MoveOutsideOperation;
         }
 
-        var outcome = executor.Execute(invocation, entry.GetContext(command) with { StepsAtMs = stepsAtMs }, isRead: false);
+        var outcome = executor.Execute(invocation, entry.GetContext(command) with { StepsAtMs = stepsAtMs, Parts = parts }, isRead: false);
         if (executor.TakeStateReplaced())
         {
             sessions.OnStateReplaced(entry.Slot, command.Id);

@@ -43,6 +43,8 @@ internal sealed partial class KvMachine(long valueBytesMax)
 
     public long DataBytes => _state.Expiries.Bytes;
 
+    public long LargestRowBytes => Map.LargestBytes;
+
     /// <summary>The last assigned version. It never goes back.</summary>
     public long Revision
     {

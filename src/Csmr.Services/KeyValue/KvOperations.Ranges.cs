@@ -56,7 +56,7 @@ internal static partial class KvOperations
     })
     {
         Footprint = ReadRange,
-        Apply = static (store, call, at) => List(store, call, at.TimeMs, withValues: true),
+        Apply = static (store, call, at) => List(store, call, at, withValues: true),
     };
 
     private static Operation<KvMachine> Keys => new(Range.Definition with
@@ -69,21 +69,22 @@ internal static partial class KvOperations
     })
     {
         Footprint = ReadRange,
-        Apply = static (store, call, at) => List(store, call, at.TimeMs, withValues: false),
+        Apply = static (store, call, at) => List(store, call, at, withValues: false),
     };
 
-    private static Outcome List(KvMachine store, Invocation call, long nowMs, bool withValues)
+    private static Outcome List(KvMachine store, Invocation call, in ApplyContext at, bool withValues)
     {
         var limit = call.Limit(LimitMax) ?? KeyLists.LimitDefault;
         var items = new JsonBuilder().BeginList();
         var next = Value.Null;
         var count = 0;
         var readBytes = 0L;
-        foreach (var entry in store.ListKeys(ToRange(call), nowMs))
+        var bytesMax = KeyLists.GetPageBytes(at);
+        foreach (var entry in store.ListKeys(ToRange(call), at.TimeMs))
         {
             var key = entry.Key;
             if (count == limit || readBytes >= store.ScanBytesMax
-                || (count > 0 && items.Length + (withValues ? entry.Value.Length : 0) > AnswerBytesMax))
+                || (count > 0 && items.Length + (withValues ? entry.Value.Length : 0) > bytesMax))
             {
                 next = Value.Of(key);
                 break;

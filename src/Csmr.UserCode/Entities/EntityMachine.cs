@@ -65,6 +65,8 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
 
     public long DataBytes => _store.LaterCalls.Bytes;
 
+    public long LargestRowBytes => _store.States.LargestRowBytes;
+
     private StoreQueries Queries => _queries ??= type.Queries.Over(_store.States);
 
     /// <summary>Makes a machine without entities.</summary>

@@ -21,10 +21,10 @@ internal sealed class IndexQuery(IndexOperations operations, IEntrySet entries, 
 
     private long Limit => call.Limit(IndexOperations.LimitMax) ?? KeyLists.LimitDefault;
 
-    public Outcome Answer()
+    public Outcome Answer(int pageBytes)
     {
         Filter();
-        return _refusal ?? RefuseIncomplete() ?? (IsPage ? List() : Outcome.Done(Value.Of(Count())));
+        return _refusal ?? RefuseIncomplete() ?? (IsPage ? List(pageBytes) : Outcome.Done(Value.Of(Count())));
     }
 
     /// <summary>
@@ -127,7 +127,7 @@ internal sealed class IndexQuery(IndexOperations operations, IEntrySet entries, 
         }
     }
 
-    private Outcome List()
+    private Outcome List(int pageBytes)
     {
         var limit = Value.Of(Limit);
         var items = new JsonBuilder().BeginList();
@@ -137,7 +137,7 @@ internal sealed class IndexQuery(IndexOperations operations, IEntrySet entries, 
         {
             var entry = new IndexEntry(bytes.Span);
             var state = call.Operation.Name == operations.Read.Name ? ReadState(entry.ReadKey()) : [];
-            if (KeyLists.IsFull(count, limit, items.Length + (state.IsEmpty ? entry.Values.Length : state.Length)))
+            if (KeyLists.IsFull(count, limit, items.Length + (state.IsEmpty ? entry.Values.Length : state.Length), pageBytes))
             {
                 return Outcome.Done(items.EndList().ToValue(), Value.Of(cursor));
             }

@@ -61,7 +61,7 @@ internal sealed class StoreQueries : IKvObserver
     public Outcome Apply(Invocation query, in ApplyContext context) =>
         _queries.FindIndex(query.Operation.Name) is not { } at ? _states.Apply(ToStore(query), context)
         : AwaitsMigration(at) ? NotMigrated
-        : Begin(at, query).Answer();
+        : Begin(at, query).Answer(KeyLists.GetPageBytes(context));
 
     public Footprint FootprintOf(Invocation query) =>
         _queries.FindIndex(query.Operation.Name) is null ? _states.FootprintOf(ToStore(query)) : AllKeys;

@@ -98,7 +98,7 @@ public sealed class LateAnswerTests
     public void Leader_HasMuchToDoOrIsLate_AnswersHaveMoreTime()
     {
         var leader = new KnownLeader(
-            "n1", new BusyLeader(), "3.0", new GatewayOptions { TryTimeoutMs = 1000, TryBytesPerMs = 10 }, TimeProvider.System);
+            "store", "n1", new BusyLeader(), "3.0", new GatewayOptions { TryTimeoutMs = 1000, TryBytesPerMs = 10 }, TimeProvider.System);
         var large = leader.Begin(50_000);
         var small = leader.Begin(0);
         Assert.Equal((TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(6)), (large.Patience, small.Patience));

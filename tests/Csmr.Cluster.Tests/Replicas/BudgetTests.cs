@@ -46,13 +46,24 @@ public sealed class BudgetTests
 
         Assert.Equal(Lacks.Keys, texts.Shortage?.Lacks);
         Assert.StartsWith(
-            "The memory of n1 is full for service 'texts'. Its kept answers for idempotency keys take 330 MiB, and 304 MiB are allowed.",
+            "The memory of n1 is full for service 'texts'. The kept answers for idempotency keys of this service take 330 MiB, and 304 MiB",
             texts.Shortage?.Reason,
             StringComparison.Ordinal);
         Assert.Null(store.Shortage);
 
         store.Used[MemoryUse.Data] = 60 * Mib;
-        Assert.EndsWith("for idempotency keys of service 'texts' take 330 MiB.", store.Shortage?.Reason, StringComparison.Ordinal);
+        Assert.Contains("for idempotency keys of service 'texts' take 330 MiB.", store.Shortage?.Reason, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(99, "")]
+    [InlineData(100, "OpenAnswers")]
+    public void OpenAnswers_TakeAQuarterOfTheBudgetAtMost(int mib, string lacks)
+    {
+        var store = Open("store", "kv");
+        store.Used[MemoryUse.OpenAnswers] = mib * Mib;
+
+        Assert.Equal(lacks, store.Shortage?.Lacks.ToString() ?? "");
     }
 
     [Fact]
@@ -120,7 +131,7 @@ public sealed class BudgetTests
 
         Collect();
         Assert.NotNull(own.Shortage);
-        Assert.EndsWith("The data of service 'own' take 400 MiB.", jobs.Shortage?.Reason, StringComparison.Ordinal);
+        Assert.Contains("The data of service 'own' take 400 MiB.", jobs.Shortage?.Reason, StringComparison.Ordinal);
 
         _server.Uncounted.Expire();
         Assert.Equal((true, false), (own.Shortage is not null, jobs.Shortage is not null));
@@ -138,7 +149,7 @@ public sealed class BudgetTests
         _server.Uncounted.Note(liveBytes: 700 * Mib, explainedBytes: 350 * Mib, estimatedBytes: 0);
         _server.Uncounted.Note(liveBytes: 700 * Mib, explainedBytes: 350 * Mib, estimatedBytes: 0);
 
-        Assert.EndsWith("Other objects of the process take 350 MiB.", jobs.Shortage?.Reason, StringComparison.Ordinal);
+        Assert.Contains("Other objects of the process take 350 MiB.", jobs.Shortage?.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -74,7 +74,7 @@ internal sealed class Loads(SmallCluster cluster, Random random, Action<string> 
             Data.DataCluster.Limit, async () => await cluster.ReadUsedBytesAsync("pages", "open-answers") < 4 * Mib, Cancellation));
         await FloodAsync("pages/echo", chars, static call => new { key = $"e{call % Pages}" }, "kept answers", hasKeys: true);
         Assert.InRange(await cluster.ReadUsedBytesAsync("pages", "kept-answers"), 50 * Mib, 200 * Mib);
-        await cluster.RequireTextAsync("/v1/overview", "Its kept answers for idempotency keys take");
+        await cluster.RequireTextAsync("/v1/overview", "kept answers for idempotency keys of this service take");
         await cluster.RequireAsync("pages/view", new { key = "e0" });
     }
 
@@ -152,6 +152,28 @@ internal sealed class Loads(SmallCluster cluster, Random random, Action<string> 
         await PutAsync("last");
 
         Task PutAsync(string key) => client.InvokeAsync("put", new { key, value }, new() { Service = "kvs" }, Cancellation);
+    }
+
+    /// <summary>Many clients read pages and large values from all groups of a store, whose changes are kept for followers.</summary>
+    public async Task ReadManyGroupsAsync()
+    {
+        const int Keys = 3000;
+        const int LargeKeys = 100;
+        var value = new string('s', Draw("chars of a value", 20_000, 50_000));
+        await RunAsync((int)(FloodBytes / value.Length), clients: 16, call =>
+            cluster.RequireAsync("wide/put", new { key = $"s{call % Keys}", value }));
+        await RunAsync(calls: 200, Draw("clients of pages", 16, 200), _ => ReadAsync("wide/range", new { }));
+
+        var large = new string('l', Draw("chars of a large value", 400_000, 900_000));
+        await RunAsync(LargeKeys, clients: 4, key => cluster.RequireAsync("wide/put", new { key = $"l{key}", value = large }));
+        await RunAsync(calls: 1500, Draw("clients of values", 500, 1000), call => ReadAsync("wide/get", new { key = $"l{call % LargeKeys}" }));
+        await RunAsync(calls: 16, clients: 16, _ => ReadAsync("wide/range", new { }));
+
+        async Task ReadAsync(string operation, object arguments)
+        {
+            var answer = await cluster.CallAsync(operation, arguments);
+            Assert.True(answer.IsDone || answer.IsRefused, $"{answer.Body}");
+        }
     }
 
     /// <summary>An import has rows for all groups in each of its calls.</summary>
@@ -250,7 +272,7 @@ internal sealed class Loads(SmallCluster cluster, Random random, Action<string> 
 
         log(refusal ?? "no refusal");
         cluster.RequireRunning();
-        var cause = $"is full for service '{operation.Split('/')[0]}'. Its [a-z ]*{use}";
+        var cause = $"is full for service '{operation.Split('/')[0]}'[^\"]* The [a-z ]*{use}[a-z ]* of this service take";
         Assert.Matches(cause, refusal);
         await cluster.RequireTextAsync("/v1/groups", cause);
         Assert.True((await cluster.CallAsync("bystander/put", new { key = "a", value = 1 }, hasKey: true)).IsDone);

@@ -91,7 +91,8 @@ internal sealed class SmallCluster : IAsyncDisposable
 
     /// <summary>Starts the servers.</summary>
     /// <param name="groups">The partitions of the service <c>pages</c>.</param>
-    public static async Task<SmallCluster> StartAsync(int groups)
+    /// <param name="wideGroups">Those of the store <c>wide</c>.</param>
+    public static async Task<SmallCluster> StartAsync(int groups, int wideGroups)
     {
         var manifest = $$"""
             apiVersion: csmr/v3
@@ -99,11 +100,13 @@ internal sealed class SmallCluster : IAsyncDisposable
             metadata: {name: small}
             services:
               pages: {machine: page, partitions: {hash: {groups: {{groups}} } } }
+              wide: {machine: kv, partitions: {hash: {groups: {{wideGroups}} } } }
               walls: {machine: wall}
               posts: {machine: post}
               bystander: {machine: kv}
               {{string.Join("\n  ", Machines.Select(static name => $"{name}s: {{machine: {name}}}"))}}
-            expose: [pages, desk, posts, bystander, {{string.Join(", ", Machines.Select(static name => $"{name}s"))}}]
+            changes: [wide]
+            expose: [pages, wide, desk, posts, bystander, {{string.Join(", ", Machines.Select(static name => $"{name}s"))}}]
             """;
         return new SmallCluster(await DataCluster.StartAsync(manifest, Entities, static options =>
         {

@@ -9,7 +9,7 @@ namespace Csmr.EndToEnd.Tests.Memory;
 public sealed class SmallHeapTests(ITestOutputHelper output)
 {
     [Fact]
-    public Task SmallCalls_OnLargeEntities_AreExecutedOnce() => RunAsync(1, 4, static loads => loads.ChangeLargeEntitiesAsync());
+    public Task SmallCalls_OnLargeEntities_AreExecutedOnce() => RunAsync(1, 32, static loads => loads.ChangeLargeEntitiesAsync());
 
     [Fact]
     public Task Import_IntoManyGroups_IsDone() => RunAsync(32, 48, static loads => loads.ImportAsync());
@@ -17,6 +17,9 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     [Fact]
     public Task LargeCalls_OfAnOrleansClient_AreDoneOrRefused() =>
         RunAsync(1, 1, static loads => loads.SendLargeArgumentsAsync());
+
+    [Fact]
+    public Task Reads_OfManyGroups_AreDoneOrRefused() => RunAsync(24, 48, static loads => loads.ReadManyGroupsAsync(), isWide: true);
 
     [Fact]
     public Task NewIndexes_AreBuiltOnDisk() => RunAsync(1, 1, static loads => loads.BuildIndexesAsync());
@@ -39,12 +42,12 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
         await loads.CallAllOperationsAsync();
     });
 
-    private async Task RunAsync(int groupsMin, int groupsMax, Func<Loads, Task> work)
+    private async Task RunAsync(int groupsMin, int groupsMax, Func<Loads, Task> work, bool isWide = false)
     {
         var random = SmallCluster.CreateRandom();
         var groups = random.Next(groupsMin, groupsMax + 1);
         output.WriteLine($"seed {SmallCluster.Seed}, {groups} groups");
-        await using var cluster = await SmallCluster.StartAsync(groups);
+        await using var cluster = await SmallCluster.StartAsync(isWide ? 1 : groups, wideGroups: isWide ? groups : 1);
 
         await work(new Loads(cluster, random, output.WriteLine));
 

@@ -54,6 +54,7 @@ public sealed class BatchRunTests
         Submit(machine, [Call("show", 0), Call("show", 1) with { Id = ofGateway }]);
 
         var usage = MemoryUsage.Of(machine);
+        Assert.InRange(usage.LargestRow, Chars, Chars + 100);
         Assert.InRange(usage.KeptAnswers, 2 * Chars, 3 * Chars);
         Assert.InRange(usage.OpenAnswers, 2 * Chars, 3 * Chars);
 

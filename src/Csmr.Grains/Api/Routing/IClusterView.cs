@@ -278,6 +278,10 @@ public sealed record ReplicaStatus
     [Id(45)]
     internal Shortage? Shortage { get; init; }
 
+    /// <summary>About the size of its largest value or entity.</summary>
+    [Id(48)]
+    internal long LargestRow { get; init; }
+
     /// <summary>Its <see cref="Suspicion"/>; null if the group's replicas have never differed.</summary>
     [Id(44)]
     internal byte[]? PackedSuspicion { get; init; }

@@ -22,7 +22,7 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
 
     private readonly FrozenDictionary<GroupId, GroupFeed> _feeds =
         plan.Groups.Where(static group => group.IsFollowed).ToFrozenDictionary(static group => group.Id, group =>
-            new GroupFeed(group.Id, plan.Followed[0].FollowsMoves, groups, clock));
+            new GroupFeed(group.Id, plan.Followed[0].FollowsMoves, plan.Groups.Count(static one => one.IsFollowed), groups, clock));
 
     private readonly VerdictWait _verdicts = new(groups, clock);
 

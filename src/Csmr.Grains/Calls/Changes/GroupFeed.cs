@@ -8,7 +8,8 @@ namespace Csmr.Grains.Calls.Changes;
 /// This silo's copy of the latest changes of one group. While clients wait for changes, the silo reads them from the leader once for all of them. A change wakes only the clients whose
 /// prefix it has. Thread-safe.
 /// </summary>
-internal sealed class GroupFeed(GroupId group, bool followsMoves, GroupClient groups, TimeProvider clock)
+/// <param name="feeds">The feeds of this silo, which share its memory.</param>
+internal sealed class GroupFeed(GroupId group, bool followsMoves, int feeds, GroupClient groups, TimeProvider clock)
 {
     private static readonly TimeSpan ReadLimit = TimeSpan.FromSeconds(5);
 
@@ -137,7 +138,7 @@ internal sealed class GroupFeed(GroupId group, bool followsMoves, GroupClient gr
             {
                 // The copy has a gap. Each client asks the leader, which knows what the client has missed.
                 WakeAll();
-                _history = page is null ? null : new ChangeHistory();
+                _history = page is null ? null : ChangeHistory.Share(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, feeds);
                 _history?.Restart(page!.End);
                 return;
             }

@@ -1,4 +1,5 @@
 using Csmr.Calls;
+using Csmr.Grains.Groups;
 using Csmr.Grains.Routing;
 using Csmr.Replication.Paxos;
 
@@ -16,9 +17,14 @@ internal sealed class ReplicaRoom(ILogNode node, string silo, PeerLinks peers, F
     // A replica that is down or removed holds nothing up.
     private static readonly TimeSpan ReportLife = TimeSpan.FromSeconds(10);
 
+    // The batches that a gateway has sent before it hears of a lack arrive within this time.
+    private static readonly TimeSpan WarningTime = TimeSpan.FromMilliseconds(200);
+
     private readonly Dictionary<string, (RoomReport Report, Deadline End)> _ofPeers = new(StringComparer.Ordinal);
     private RoomReport _reported;
     private Deadline _nextReport;
+    private Lacks _warnedOf;
+    private Deadline _warningEnd;
 
     /// <summary>The worst shortage of the group; null if it has room.</summary>
     public Shortage? Shortage
@@ -35,6 +41,19 @@ internal sealed class ReplicaRoom(ILogNode node, string silo, PeerLinks peers, F
             var voters = node.Configuration.Members.Where(static member => !member.IsLearner);
             return Shortage.Worse(ofMemory, RoomReport.JudgeDisks([.. voters.Select(member => FindReport(member, own))]));
         }
+    }
+
+    /// <summary>
+    /// FS4: refuses batches for a moment when the service has begun to lack room for answers. A gateway knows only what each group has told
+    /// it, so the first batches of all other groups would still add theirs.
+    /// </summary>
+    public GroupReply? Warn()
+    {
+        var shortage = Shortage;
+        var lacks = (shortage?.Lacks ?? Lacks.None) & (Lacks.Keys | Lacks.Sessions | Lacks.OpenAnswers);
+        _warningEnd = _warnedOf.HasFlag(lacks) ? _warningEnd : Deadline.After(WarningTime, clock);
+        _warnedOf = lacks;
+        return lacks == Lacks.None || _warningEnd.IsOver ? null : GroupReply.Overloaded with { Shortage = shortage };
     }
 
     public void NotePeer(string peer, RoomReport report)

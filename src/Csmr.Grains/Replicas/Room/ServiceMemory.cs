@@ -13,6 +13,9 @@ internal sealed class ServiceMemory(ServerMemory server, string name, MachineDef
 {
     private const int TimesFree = 4;
 
+    // Open answers and pending calls come and go within milliseconds, so rows cannot make way for them in time. They have copies too.
+    private const int BriefPoolsInBudget = 4;
+
     // Each later mark pretends that the budget is larger by this part.
     private const int MarksInBudget = 8;
 
@@ -70,7 +73,7 @@ internal sealed class ServiceMemory(ServerMemory server, string name, MachineDef
     private (Lacks Lacks, bool IsSevere) FindLacks()
     {
         // Most servers are far from full: even all their bytes in one pool would not fill it.
-        if (!server.HasBudget || (server.Uncounted.IsNone && server.Used.AllBytes < server.BudgetBytes / 2))
+        if (!server.HasBudget || (server.Uncounted.IsNone && server.Used.AllBytes < server.BudgetBytes / BriefPoolsInBudget))
         {
             return default;
         }
@@ -98,16 +101,18 @@ internal sealed class ServiceMemory(ServerMemory server, string name, MachineDef
         var counted = pool.Uses.Sum(use => Used[use]) + Math.Min(Measure(pool) - pool.Uses.Sum(use => Used[use]), server.Uncounted.Bytes);
         var room = counted + server.FreeBytes + (mark * budget / MarksInBudget);
         var small = budget / SmallPoolsInBudget / server.Services.Count;
-        return Math.Max(room / (TimesFree + 1) * TimesFree, Math.Max(1, small * (mark + 1)));
+        var isBrief = pool.Uses is [MemoryUse.OpenAnswers or MemoryUse.PendingCalls];
+        var share = Math.Min(room / (TimesFree + 1) * TimesFree, isBrief ? budget / BriefPoolsInBudget : room);
+        return Math.Max(share, Math.Max(1, small * (mark + 1)));
     }
 
     private string Describe(Lacks lacks)
     {
         var full = Pools.Where(pool => lacks.HasFlag(pool.Marks[0])).ToList();
         var parts = full.Select(pool =>
-            $"Its {string.Join(" and ", pool.Uses.Where(use => Measure(use) > 0).Select(NameOf))} take {ToMib(Measure(pool))}, "
-            + $"and {ToMib(ComputeShare(pool, mark: 0))} are allowed. {pool.Advice}");
-        return $"The memory of {server.Silo} is full for service '{name}'. {string.Join(' ', parts)}{DescribeLargest(full)}";
+            $"The {string.Join(" and ", pool.Uses.Where(use => Measure(use) > 0).Select(NameOf))} of this service "
+            + $"take {ToMib(Measure(pool))}, and {ToMib(ComputeShare(pool, mark: 0))} are allowed. {pool.Advice}");
+        return $"The memory of {server.Silo} is full for service '{name}'. {DescribeLargest(full)}{string.Join(' ', parts)}";
     }
 
     // A small pool is full only because another one has taken the room.
@@ -118,9 +123,9 @@ internal sealed class ServiceMemory(ServerMemory server, string name, MachineDef
             .SelectMany(static one => Pools.SelectMany(static pool => pool.Uses).Select(use => (Service: one, Use: use)))
             .MaxBy(static one => one.Service.Measure(one.Use));
         var bytes = service.Measure(use);
-        return server.Uncounted.Bytes > Math.Max(bytes, ownBytes) ? $" Other objects of the process take {ToMib(server.Uncounted.Bytes)}."
+        return server.Uncounted.Bytes > Math.Max(bytes, ownBytes) ? $"Other objects of the process take {ToMib(server.Uncounted.Bytes)}. "
             : bytes > ownBytes && (service != this || !full.Exists(pool => pool.Uses.Contains(use)))
-                ? $" The {service.NameOf(use)} of service '{service.Name}' take {ToMib(bytes)}."
+                ? $"The {service.NameOf(use)} of service '{service.Name}' take {ToMib(bytes)}. "
             : "";
     }
 

@@ -27,8 +27,9 @@ internal sealed class TablePlacement(StateOnDisk rule, ServerMemory memory, int 
     /// <inheritdoc cref="Maps.IIndexRoom.RunBytes"/>
     public long RunBytes => Math.Max(RunBytesMin, ChangedBytesMax / RunsPerBuilder / Math.Max(1, Volatile.Read(ref _builders)));
 
-    // The states make way for what cannot move to disk.
-    private long StateBytesMax => Math.Clamp(memory.RoomForRows, ChangedBytesMax, memory.LimitBytes / StatesInLimit);
+    // The states make way for what cannot move to disk, and for the changes of those that have moved.
+    private long StateBytesMax =>
+        Math.Clamp(memory.RoomForRows - (2 * memory.Used[MemoryUse.Changes]), ChangedBytesMax, memory.LimitBytes / StatesInLimit);
 
     private long ChangedBytesMax => memory.ChangedBytesMax;
 

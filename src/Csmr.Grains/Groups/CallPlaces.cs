@@ -1,0 +1,77 @@
+using System.Collections.Concurrent;
+using Csmr.Calls;
+
+namespace Csmr.Grains.Groups;
+
+/// <summary>
+/// FS7: limits the calls that this process has under way, if their cost is not known before their answer. Each counts with the most that
+/// it may cost. Calls wait for their places in the order of arrival. Thread-safe.
+/// </summary>
+/// <param name="placesMax">The places of each owner. So a service or a server that does not answer holds up no other.</param>
+internal sealed class CallPlaces(int placesMax)
+{
+    private static readonly long LimitBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+
+    private readonly ConcurrentDictionary<(string Service, string Node), Line> _lines = new();
+
+    /// <summary>For batches of reads, by their service and server. Each may bring 3 MiB, which are copied twice.</summary>
+    public static CallPlaces OfReads { get; } = new((int)Math.Max(4, LimitBytes / (96 << 20)));
+
+    /// <summary>For calls over several groups, by their service. A place stands for a mebibyte.</summary>
+    public static CallPlaces OfWideCalls { get; } = new((int)Math.Max(16, LimitBytes / (8 << 20)));
+
+    /// <summary>Waits for places; null if they do not come in time. A call that needs more than there are takes all.</summary>
+    public async ValueTask<Taken?> TakeAsync((string Service, string Node) owner, int places, TimeSpan patience, TimeProvider clock)
+    {
+        var deadline = Deadline.After(patience, clock);
+        var line = _lines.GetOrAdd(owner, static (_, count) => new Line(new SemaphoreSlim(1), new SemaphoreSlim(count)), placesMax);
+        var needed = Math.Min(places, placesMax);
+
+        // One call at a time gathers its places, or two could each hold a part.
+        if (!await WaitAsync(line.Turn, deadline, clock))
+        {
+            return null;
+        }
+
+        var taken = 0;
+        while (taken < needed && await WaitAsync(line.Free, deadline, clock))
+        {
+            taken++;
+        }
+
+        line.Turn.Release();
+        if (taken < needed)
+        {
+            new Taken(line.Free, taken).Dispose();
+            return null;
+        }
+
+        return new Taken(line.Free, taken);
+    }
+
+    private static async ValueTask<bool> WaitAsync(SemaphoreSlim semaphore, Deadline deadline, TimeProvider clock)
+    {
+        using var ended = new CancellationTokenSource();
+        var waiting = semaphore.WaitAsync(ended.Token);
+        await waiting.WaitAsync(deadline.Left, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // The place may still come while the wait is given up.
+        await ended.CancelAsync();
+        await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return waiting.IsCompletedSuccessfully;
+    }
+
+    /// <summary>Places until they are disposed.</summary>
+    internal readonly struct Taken(SemaphoreSlim free, int count) : IDisposable
+    {
+        public void Dispose()
+        {
+            if (count > 0)
+            {
+                free.Release(count);
+            }
+        }
+    }
+
+    private sealed record Line(SemaphoreSlim Turn, SemaphoreSlim Free);
+}

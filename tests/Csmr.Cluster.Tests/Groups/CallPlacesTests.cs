@@ -1,0 +1,42 @@
+using Csmr.Grains.Groups;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Csmr.Cluster.Tests.Groups;
+
+/// <summary>FS7, with four places for each owner.</summary>
+public sealed class CallPlacesTests
+{
+    private readonly CallPlaces _places = new(placesMax: 4);
+    private readonly FakeTimeProvider _clock = new();
+
+    [Fact]
+    public async Task WideRead_WaitsForAllPlaces_AndIsNotOvertaken()
+    {
+        var first = await TakeAsync(1);
+        var wide = TakeAsync(64);
+        var narrow = TakeAsync(1);
+        Assert.NotNull(await TakeAsync(4, "other"));
+
+        first!.Value.Dispose();
+        var all = await wide;
+        Assert.False(narrow.IsCompleted);
+
+        all!.Value.Dispose();
+        Assert.NotNull(await narrow);
+    }
+
+    [Fact]
+    public async Task Read_ThatGivesUp_ReturnsWhatItHasGathered()
+    {
+        Assert.NotNull(await TakeAsync(1));
+
+        var wide = TakeAsync(4);
+        _clock.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Null(await wide);
+        Assert.NotNull(await TakeAsync(3));
+    }
+
+    private Task<CallPlaces.Taken?> TakeAsync(int places, string service = "store") =>
+        _places.TakeAsync((service, "n1"), places, TimeSpan.FromSeconds(1), _clock).AsTask();
+}
