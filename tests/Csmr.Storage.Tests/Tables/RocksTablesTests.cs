@@ -209,8 +209,8 @@ public sealed class RocksTablesTests : IDisposable
 
         tables.Compact();
         Assert.Equal(Bytes(Secret), view.Find(Bytes(Secret)));
-        view.Dispose();
         Assert.NotEmpty(FileSearch.Find(_real.Directory, Secret));
+        view.Dispose();
         tables.Compact();
 
         Assert.Empty(FileSearch.Find(_real.Directory, Secret));
