@@ -144,7 +144,7 @@ public sealed class Meter : IDisposable
 
     internal void CheckOutput(long bytes)
     {
-        if (bytes > MeterLimits.OutputBytesMax && _limits is not null)
+        if (bytes > _limits?.OutputBytes)
         {
             End(Limit.Output);
         }

@@ -28,9 +28,6 @@ internal sealed record MeterLimits(long Steps, long Bytes)
     /// <summary>The most methods that run inside each other.</summary>
     public const int DepthMax = 100_000;
 
-    /// <summary>The most bytes of a result. Orleans sends no message above 100 MB.</summary>
-    public const int OutputBytesMax = 64 << 20;
-
     private const int OrdinaryDepth = 500;
 
     // Only the pages that a call uses take memory.
@@ -38,6 +35,12 @@ internal sealed record MeterLimits(long Steps, long Bytes)
 
     /// <summary>Whether all replicas run the call. A gateway checks arguments alone, so time-outs of .NET may end that.</summary>
     public bool IsReplicated { get; init; } = true;
+
+    /// <summary>The most bytes of a result. On its way to the caller it is copied several times, and that must fit into a small heap.</summary>
+    public int OutputBytes { get; private init; } = 16 << 20;
+
+    /// <summary>Returns the limits for the log entries of a level.</summary>
+    public MeterLimits AsOf(int level) => level < Levels.BoundsResults ? this with { OutputBytes = 64 << 20 } : this;
 
     public static MeterLimits Of(Type entity)
     {

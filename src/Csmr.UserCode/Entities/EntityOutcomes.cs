@@ -58,7 +58,7 @@ internal static class EntityOutcomes
             $"{method} makes an array, a text or a collection of more than {limits.Bytes} bytes. Nothing was changed. "
             + "Limit its size, or raise BytesMax of [Entity]."),
         Limit.Output => Outcome.Refused(
-            TooLarge, $"The result or the state of {method} has more than {MeterLimits.OutputBytesMax} bytes. Return the data in pages."),
+            TooLarge, $"The result or the state of {method} has more than {limits.OutputBytes} bytes. Return the data in pages."),
         _ => Outcome.Fault(
             "entity.too-deep",
             $"{method} nests more than {MeterLimits.DepthMax} calls, or fills its stack. Nothing was changed. "

@@ -47,7 +47,7 @@ internal abstract class UserCall(MeterLimits limits, int level)
         {
             Limit.None => failure,
             Limit.Shared => EntityOutcomes.LosesValue(Exact.DescribeChange(Shared!.Changed!)),
-            _ => EntityOutcomes.MeetsLimit(limit, Title, limits),
+            _ => EntityOutcomes.MeetsLimit(limit, Title, limits.AsOf(level)),
         };
     }
 
@@ -72,7 +72,7 @@ internal abstract class UserCall(MeterLimits limits, int level)
         var before = steps?.Value ?? 0;
         try
         {
-            return limits.Run(Attempt, steps, out failure);
+            return limits.AsOf(level).Run(Attempt, steps, out failure);
         }
         finally
         {

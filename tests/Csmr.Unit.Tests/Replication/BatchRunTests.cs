@@ -35,6 +35,12 @@ public sealed class BatchRunTests
         Assert.Equal(leader.Digest(), restored.Digest());
     }
 
+    [Theory]
+    [InlineData(Levels.BoundsResults, "entity.too-large")]
+    [InlineData(Levels.BoundsResults - 1, "")]
+    public void Result_OfTwentyMegabytes_IsRefused_ButOlderEntriesKeepIt(int level, string code) =>
+        Assert.Equal(code, Apply(Fill(level), [Call("render", 0)])[0].Outcome!.Code);
+
     [Fact]
     public void Batch_ThatIsSentAgain_GoesOn_AndExecutesEachCommandOnce()
     {
@@ -111,5 +117,7 @@ public sealed class BatchRunTests
         public string Show() => Text;
 
         public int Keep() => Views;
+
+        public string Render() => Text.PadRight(20_000_000);
     }
 }
