@@ -49,6 +49,18 @@ public sealed class IncrementalBackupTests
     }
 
     [Fact]
+    public async Task Base_BehindTheTwoNewestWholeBackups_StaysWhileAKeptOneNeedsIt()
+    {
+        CheckpointPart[] parts = [.. Pack(0, 1, Enumerable.Range(0, 1000).Select(static number => Item($"k{number:d4}", 0)))];
+        for (var hour = 0; hour <= 48; hour += 12)
+        {
+            await MakeAsync(_store, "n1", hour, parts, keep: 4);
+        }
+
+        Assert.Equal([48, 36, 24, 12, 0], (await _store.ListAsync(Cancellation)).Select(static one => (one.DueAt - Start).TotalHours));
+    }
+
+    [Fact]
     public async Task Backup_OfAnyTwoStates_ComesBackAsItWas()
     {
         for (var seed = 1; seed <= 200; seed++)
