@@ -598,7 +598,7 @@ metadata:
     app.kubernetes.io/component: replica
   annotations:
     # Tells the next upgrade whether it replaces the pods.
-    checksum/pod: "57ef41994d58e6f7e744485256d9d581fd9576d09bfeb545d301101c8bcd1d6d"
+    checksum/pod: "64b35f13c4c853fc962f50422cce1d7648aec95daa24e938b9b168af598587c3"
 spec:
   serviceName: csmr-replica
   replicas: 3

@@ -764,7 +764,7 @@ metadata:
     app.kubernetes.io/component: replica
   annotations:
     # Tells the next upgrade whether it replaces the pods.
-    checksum/pod: "d3de4695b82e8f60a8398e3912370eb327bd0aacafa5ffb63e08c7f411902168"
+    checksum/pod: "7ddb465a92cdd24dd11d1840efc4adf722b07ceeab039a08f89f16fd4c635e41"
 spec:
   serviceName: csmr-replica
   replicas: 3
