@@ -25,6 +25,8 @@ internal sealed class SentBatch(RequestQueue queue)
 
     public byte[] PackReads()
     {
+        // An earlier try may have run out of memory here. Its rest would shift the answers of this one.
+        _reads.Clear();
         foreach (var request in _requests)
         {
             _reads.Add(request.Command.Invocation);
@@ -37,6 +39,7 @@ internal sealed class SentBatch(RequestQueue queue)
 
     public byte[] PackCommands(long nowMs, bool hasManyResults)
     {
+        _commands.Clear();
         foreach (var request in _requests)
         {
             _commands.Add(request.Stamp(nowMs, hasManyResults));

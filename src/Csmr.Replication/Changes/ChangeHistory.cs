@@ -158,6 +158,7 @@ public sealed class ChangeHistory(int bytesMax = ChangeHistory.BytesMax)
             return;
         }
 
+        _writer.Clear();
         position.Write(_writer);
         change.Write(_writer);
         if (_blocks is not [.., var block] || block.Length + _writer.Length > block.Bytes.Length)
