@@ -27,6 +27,9 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
 
     public bool IsExplained => isExplained;
 
+    /// <inheritdoc cref="StepSight.FindHidden"/>
+    public bool[]? Hidden { get; init; }
+
     /// <summary>If the client cannot repeat the call, <see cref="StepRunner"/> adds a number of the gateway's session.</summary>
     public required RequestIdentity Identity { get; set; }
 
@@ -69,6 +72,7 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
     {
         Identity = Identity with { FirstStep = Identity.IsRepeatable ? number * plan.Steps.Count : 0 },
         Deadline = Deadline,
+        Hidden = Hidden,
         Abandoned = Abandoned,
         Try = new WaitingTry(waitWhile),
     };

@@ -11,6 +11,8 @@ internal sealed class CallBinder(Plan plan, IKeyLocations? locations, CallLimits
 {
     private readonly OperationIndex _operations = new(plan);
 
+    private readonly StepSight _sight = new(plan);
+
     private readonly TransactionCompiler? _transactions = plan.AllowsTransactions ? new TransactionCompiler(plan) : null;
 
     /// <summary>The level that this server has agreed to; null for the newest one.</summary>
@@ -83,6 +85,7 @@ internal sealed class CallBinder(Plan plan, IKeyLocations? locations, CallLimits
             call = new Call(operation, new PlanRun(operation, given, locations), request.IsExplained, clock)
             {
                 Identity = identity,
+                Hidden = request.MayCall is { } mayCall ? _sight.FindHidden(operation, mayCall) : null,
                 AgeMsMax = request.AgeMsMax,
                 Deadline = Deadline.After(request.Timeout, clock),
                 Abandoned = gone,

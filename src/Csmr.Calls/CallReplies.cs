@@ -94,7 +94,7 @@ internal static class CallReplies
             {
                 RequestId = call.Identity.Text,
                 IsReplayed = true,
-                Steps = StepReplies.Of(call),
+                Steps = StepReplies.Of(call, isWhole: true),
             };
         }
 
@@ -105,7 +105,7 @@ internal static class CallReplies
         {
             RequestId = call.Identity.Text,
             IsReplayed = call.IsReplayed,
-            Steps = StepReplies.Of(call),
+            Steps = StepReplies.Of(call, isWhole: outcome.IsDone || !call.HasEffects),
             AgeMs = call.AgeMs,
             IsUnwanted = call.Try?.IsUnwanted(call, outcome, reply.Body) ?? false,
         };
@@ -129,7 +129,7 @@ internal static class CallReplies
         return reply with
         {
             RequestId = call.Identity.Text,
-            Steps = StepReplies.Of(call, rest: "not-done", sent: isKnown ? "not-done" : "unknown"),
+            Steps = StepReplies.Of(call, reply.Certainty == Certainty.NotDone, rest: "not-done", sent: isKnown ? "not-done" : "unknown"),
             GroupTimeMs = reply.Status == CallStatus.Expired ? result.ExpiredAtMs : 0,
             MayStampAgain = reply.Status == CallStatus.Expired && !call.HasEffects,
         };
@@ -154,7 +154,7 @@ internal static class CallReplies
         return reply with
         {
             RequestId = call.Identity.Text,
-            Steps = StepReplies.Of(call, rest: reply.Certainty == Certainty.NotDone ? "not-done" : "unknown"),
+            Steps = StepReplies.Of(call, isWhole: true, rest: reply.Certainty == Certainty.NotDone ? "not-done" : "unknown"),
             GroupTimeMs = reply.Status == CallStatus.Expired ? results.Max(static result => result.ExpiredAtMs) : 0,
             MayStampAgain = reply.Status == CallStatus.Expired && !isOpen,
         };
@@ -173,7 +173,7 @@ internal static class CallReplies
             : NamedCalls.IsRefusal(outcome) && !call.HasEffects ? CallStatus.UnknownOperation : CallStatus.Refused,
         call.HasEffects || outcome.Code == ProgramRun.UndoFailed ? Certainty.Done : Certainty.NotDone,
         NamedRefusals.GetCode(call.Run.Ending, outcome),
-        StepReplies.MessageOf(call.Plan, call.Run.Ending, outcome) + StepReplies.DescribeTold(call));
+        StepReplies.DescribeFailure(call, outcome) + StepReplies.DescribeTold(call));
 
     private static CallReply Judge(Call call, in GroupResult result, bool changesNothing)
     {

@@ -1,3 +1,5 @@
+using Csmr.Composition.Plans;
+
 namespace Csmr.Calls;
 
 /// <summary>A call as its client has sent it, over any protocol. <c>InvocationRequest</c> explains the members.</summary>
@@ -7,6 +9,9 @@ internal readonly record struct CallRequest(string Operation, byte[] Arguments)
 
     /// <summary>The owner of the idempotency key; null if the gateway does not tell callers apart.</summary>
     public string? Caller { get; init; }
+
+    /// <summary>The caller's rights, for <see cref="StepSight"/>; null if it may see all steps.</summary>
+    public Func<OperationPlan, bool>? MayCall { get; init; }
 
     public string? IdempotencyKey { get; init; }
 

@@ -4,6 +4,7 @@ using Csmr.Composition.Explaining;
 using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
+using Csmr.Messages;
 
 namespace Csmr.Calls;
 
@@ -14,9 +15,10 @@ internal static class StepReplies
 
     /// <summary>Makes one entry for each step, but none for items of a list that the client has not given.</summary>
     /// <param name="call">The call.</param>
+    /// <param name="isWhole">Whether all steps have had their effect or none. Else the caller needs the states of hidden steps too.</param>
     /// <param name="rest">The state of steps that the run has not reached.</param>
     /// <param name="sent">The state of a step that was sent and not answered.</param>
-    public static StepReply[] Of(Call call, string rest = "not-reached", string sent = "unknown")
+    public static StepReply[] Of(Call call, bool isWhole, string rest = "not-reached", string sent = "unknown")
     {
         var replies = new StepReply[call.Plan.Steps.Count];
         var (count, told) = (0, FindTold(call));
@@ -38,6 +40,12 @@ internal static class StepReplies
                 StepState.Sent => sent,
                 _ => trace.EndedBy is null ? rest : "not-reached",
             };
+            if (call.Hidden?[i] == true)
+            {
+                replies[count++] = Hide(call, i, trace, isWhole ? null : state, told?.GetValueOrDefault(i));
+                continue;
+            }
+
             replies[count++] = call.IsExplained
                 ? Explain(call, i, trace, state, told?.GetValueOrDefault(i))
                 : new StepReply
@@ -52,6 +60,22 @@ internal static class StepReplies
         }
 
         return count == replies.Length ? replies : replies[..count];
+    }
+
+    /// <summary>The sentence of a call's refusal or fault. That of a hidden step may quote its state or its arguments.</summary>
+    public static string DescribeFailure(Call call, Outcome failed)
+    {
+        var step = call.Run.Ending;
+        if (call.Hidden is not { } hidden || NamedCalls.IsRefusal(failed) || Outbox.IsNoRoom(failed)
+            || (step is not null && !hidden[call.Plan.Steps.Index().First(one => one.Item.Id == step.Id).Index]))
+        {
+            return MessageOf(call.Plan, step, failed);
+        }
+
+        var code = NamedRefusals.GetCode(step, failed);
+        var meaning = step?.Operation.Refusals.FirstOrDefault(declared => declared.Code == code)?.Summary;
+        var subject = step is null ? "The call" : $"Step '{step.Id}'";
+        return $"{subject} {(failed.Kind == OutcomeKind.Refused ? "was refused" : "failed")} ({code}). {meaning}".TrimEnd();
     }
 
     /// <summary>The sentence of a refusal or fault. Groups do not know how the manifest writes the condition of a step.</summary>
@@ -77,11 +101,29 @@ internal static class StepReplies
         || (plan.Steps.Count > 1 && plan.ApiVersion.Has(Levels.StepsNameRefusals) && !plan.IsSpread && !IsMethod(plan, step));
 
     // The author of a C# method has written no steps.
-    private static bool IsMethod(OperationPlan plan, StepPlan step) => step.Operation.PassesStates && step.Id == plan.Name;
+    public static bool IsMethod(OperationPlan plan, StepPlan step) => step.Operation.PassesStates && step.Id == plan.Name;
 
     // Several steps can be refused. The code shows the one whose refusal is the answer.
     private static string FindEndingCode(Call call, StepPlan step, Outcome refusal) =>
         IsNamed(call.Plan, step) && ReferenceEquals(call.Run.Ending, step) ? NamedRefusals.GetCode(step, refusal) : "";
+
+    // A transaction tells only the answers of calls that its caller has written. A key from another step shows in the step's group.
+    private static StepReply Hide(Call call, int index, in StepTrace trace, string? state, byte[]? told)
+    {
+        var step = call.Plan.Steps[index];
+        var ending = call.Run.Ending?.Id == step.Id ? trace.Outcome : null;
+        var showsPlace = step.When is null && step.Arguments.All(static argument => argument.IsKnownAtStart());
+        return new StepReply
+        {
+            Step = trace.Step,
+            Group = showsPlace ? trace.Group?.Name ?? "" : "",
+            Slot = showsPlace ? call.GetSlot(index) : 0,
+            State = ending is null ? state ?? "hidden" : ending.Kind == OutcomeKind.Refused ? "refused" : "fault",
+            Call = call.IsExplained ? $"{step.Service}.{step.Operation.Name}" : "",
+            Answer = told ?? [],
+            Code = ending is null ? "" : NamedRefusals.GetCode(step, ending),
+        };
+    }
 
     private static StepReply Explain(Call call, int index, in StepTrace trace, string state, byte[]? told)
     {

@@ -4,6 +4,7 @@ using Csmr.Client.Hosting;
 using Csmr.Hosting.Applications;
 using Csmr.Hosting.Options;
 using Csmr.Hosting.Silos;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -39,6 +40,8 @@ public static class CsmrApplicationExtensions
         services.AddOptions<HostOptions>().PostConfigure<ServerOptions>(AddDrainTime);
         ApplicationTelemetry.Add(services);
         services.AddSingleton<ApplicationServer>();
+        services.AddSingleton<OpenRoutes>();
+        services.AddSingleton<IStartupFilter>(static provider => provider.GetRequiredService<OpenRoutes>());
 
         // The first service starts first, and stops last.
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(static host => host.GetRequiredService<ApplicationServer>()));

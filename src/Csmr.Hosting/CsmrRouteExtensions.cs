@@ -12,8 +12,9 @@ namespace Microsoft.AspNetCore.Builder;
 public static class CsmrRouteExtensions
 {
     /// <summary>
-    /// Offers each exposed operation as <c>POST {prefix}/v1/{operation}</c>, with the headers and answers of REST. A caller must be
-    /// logged in, unless you add <c>AllowAnonymous</c>. The console and the administration stay on the server's own port.
+    /// Offers exposed operations as <c>POST {prefix}/v1/{operation}</c>, with the headers and answers of REST. The application
+    /// starts only if you name the operations, require a policy, or add <c>AllowAnonymous</c>. Without that last one, a caller must be
+    /// logged in. The console and the administration stay on the server's own port.
     /// </summary>
     /// <param name="routes">The application, or a group of its routes.</param>
     /// <param name="prefix">The beginning of the paths, such as <c>/staff</c>.</param>
@@ -32,6 +33,11 @@ public static class CsmrRouteExtensions
         server.WhenStarted(silos => offered.Open(silos.Settings[0].Plan, silos.Settings[0].Rest, silos.Services));
         var group = routes.MapGroup(prefix);
         offered.Map(group);
+        if (options.Operations is null)
+        {
+            routes.ServiceProvider.GetRequiredService<OpenRoutes>().Watch(group);
+        }
+
         return group;
     }
 }

@@ -6,7 +6,10 @@ namespace Csmr.Hosting;
 /// <summary>The options of <c>MapCsmr</c>.</summary>
 public sealed class CsmrRouteOptions
 {
-    /// <summary>The operations that are offered, as <c>service.operation</c> or <c>service.*</c>. Null offers all exposed ones.</summary>
+    /// <summary>
+    /// The operations that are offered, as <c>service.operation</c> or <c>service.*</c>. Null means <c>service.*</c> for each service.
+    /// The generated reads of entities, such as <c>list-account</c>, are offered only by their names.
+    /// </summary>
     public IReadOnlyList<string>? Operations { get; set; }
 
     /// <summary>

@@ -8,7 +8,11 @@ public sealed record OperationsAnswer(
     [property: Description("The composition's name.")] string Composition,
     [property: Description("The manifest's version.")] long Version,
     [property: Description("True if all gateways take an idempotency key with a sequence number; else missing.")] bool? NumberedKeys,
-    [property: Description("The operations, sorted by name."), JsonRequired] IReadOnlyList<OperationAnswer> Operations);
+    [property: Description("The operations, sorted by name."), JsonRequired] IReadOnlyList<OperationAnswer> Operations)
+{
+    [Description("True if there are further operations, which the caller may not call; else missing.")]
+    public bool? Partial { get; init; }
+}
 
 [Description("An operation that clients can call.")]
 public sealed record OperationAnswer(
@@ -27,7 +31,11 @@ public sealed record OperationAnswer(
     [property: Description("Its arguments."), JsonRequired] IReadOnlyList<Declaration> Arguments,
     [property: Description("The fields of its answer; the first is `result`."), JsonRequired] IReadOnlyList<Declaration> Answer,
     [property: Description("The possible refusals."), JsonRequired] IReadOnlyList<DeclaredRefusal> Refusals,
-    [property: Description("Its steps, in the plan's order.")] IReadOnlyList<DeclaredStep> Steps);
+    [property: Description("Its steps, in the plan's order.")] IReadOnlyList<DeclaredStep> Steps)
+{
+    [Description("In a partial list: the entities of the operation's service. Missing if it has none.")]
+    public IReadOnlyList<string>? Entities { get; init; }
+}
 
 [Description("A declared argument or field.")]
 public sealed record Declaration(

@@ -7,13 +7,17 @@ namespace Csmr.Cli.Calls;
 /// <summary>The operations of a running cluster, sorted by name.</summary>
 internal sealed record OperationCatalog(IReadOnlyList<CallableOperation> Operations)
 {
+    /// <summary>Whether the cluster has further operations, which the caller may not call.</summary>
+    private bool IsPartial { get; init; }
+
     /// <summary>Asks a gateway. The catalog is null if the request failed.</summary>
     public static async Task<(GatewayAnswer Answer, OperationCatalog? Catalog)> LoadAsync(
         Screen screen, string url, TimeSpan limit, CancellationToken cancellation)
     {
         var request = GatewayRequest.Get("/v1/operations") with { Limit = limit };
         var (answer, all) = await Gateway.AskAsync<OperationsAnswer>(screen, url, request, cancellation);
-        return (answer, all is null ? null : new([.. all.Operations.Select(static operation => new CallableOperation(operation))]));
+        CallableOperation[] operations = [.. all?.Operations.Select(static operation => new CallableOperation(operation)) ?? []];
+        return (answer, all is null ? null : new(operations) { IsPartial = all.Partial == true });
     }
 
     /// <summary>Finds an operation.</summary>
@@ -38,6 +42,12 @@ internal sealed record OperationCatalog(IReadOnlyList<CallableOperation> Operati
 
     private string Explain(string name, string? service)
     {
+        if (IsPartial && !Operations.Any(operation => operation.Name == name))
+        {
+            var granted = Operations.Select(static operation => operation.Name).Distinct(StringComparer.Ordinal);
+            return $"the cluster has no operation '{name}' that this key or token may call; {Suggestion.Among(name, "there are", granted)}";
+        }
+
         var services = Operations.Select(static operation => operation.Service).Distinct(StringComparer.Ordinal);
         if (service is not null && !services.Contains(service, StringComparer.Ordinal))
         {

@@ -15,6 +15,7 @@ public sealed class StepReply
     /// <summary>
     /// The step's state: <c>done</c>, <c>refused</c>, <c>fault</c>, <c>skipped</c> (its condition did not hold), <c>not-reached</c> (an
     /// earlier step ended the operation), <c>undone</c> (it was rolled back, because another step ended the operation), <c>not-done</c> (the call stopped before it) or <c>unknown</c>.
+    /// It is <c>hidden</c> if the caller may not call the step itself.
     /// </summary>
     public required string State { get; init; }
 

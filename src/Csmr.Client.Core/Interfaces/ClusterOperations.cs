@@ -16,6 +16,9 @@ internal sealed class ClusterOperations(Func<Task<byte[]>> describe, TimeSpan ti
     /// <summary>The operations by their names, as they were last loaded; null if they are not.</summary>
     public ILookup<string, DescribedOperation>? Known => _known;
 
+    /// <summary>Whether the cluster has further operations, which this client may not call.</summary>
+    public bool IsPartial { get; private set; }
+
     /// <summary>Asks a gateway, until one answers or the time of a call is over.</summary>
     /// <returns>The operations; null if the gateway does not show them to this client.</returns>
     public async Task<ILookup<string, DescribedOperation>?> LoadAsync(CallOptions? options, CancellationToken cancellationToken)
@@ -62,9 +65,10 @@ internal sealed class ClusterOperations(Func<Task<byte[]>> describe, TimeSpan ti
 
     private async Task<ILookup<string, DescribedOperation>> ReadAsync()
     {
-        var json = JsonElement.Parse(await describe().ConfigureAwait(false)).GetProperty("operations");
-        var loaded =
-            json.Deserialize<DescribedOperation[]>(JsonArguments.Options)!.ToLookup(static one => one.Name, StringComparer.Ordinal);
+        var json = JsonElement.Parse(await describe().ConfigureAwait(false));
+        IsPartial = json.TryGetProperty("partial", out _);
+        var loaded = json.GetProperty("operations").Deserialize<DescribedOperation[]>(JsonArguments.Options)!
+            .ToLookup(static one => one.Name, StringComparer.Ordinal);
         _known = loaded.Count > 0 ? loaded : null;
         return loaded;
     }
@@ -74,6 +78,9 @@ internal sealed class ClusterOperations(Func<Task<byte[]>> describe, TimeSpan ti
 internal sealed record DescribedOperation(
     string Name, string Service, string? Removed, DescribedValue[] Arguments, DescribedValue[] Answer, DescribedRefusal[]? Refusals = null)
 {
+    /// <summary>The entities of its service; null unless the list is partial.</summary>
+    public string[]? Entities { get; init; }
+
     /// <summary>Whether it runs a method of a user's class. Each of those declares this refusal.</summary>
     public bool IsOfClass => Array.Exists(Refusals ?? [], static refusal => refusal.Code == "entity.invalid-argument");
 }

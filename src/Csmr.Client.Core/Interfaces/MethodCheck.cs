@@ -23,7 +23,7 @@ internal sealed class MethodCheck
         OperationMethod method, string? service, string name, ILookup<string, DescribedOperation> operations, JsonSerializerOptions format)
     {
         (_format, Operations) = (format, operations);
-        if (Find(service ?? FindService(method.Class), name) is { } operation)
+        if (Find(service ?? FindService(method.Class), name, method.Class) is { } operation)
         {
             Service = operation.Service;
             CheckArguments(method, operation);
@@ -73,15 +73,18 @@ internal sealed class MethodCheck
     /// <summary>Finds the only service of a class. That of an entity has its read, and that of operations has the class's name.</summary>
     private string? FindService(string? owner)
     {
-        var named = Operations.SelectMany(static all => all).Where(one => one.Service == owner);
+        var named = Operations.SelectMany(static all => all).Where(one => one.Service == owner || one.Entities?.Contains(owner) == true);
         var own = owner is null ? [] : Operations.Contains($"read-{owner}") ? Operations[$"read-{owner}"] : named;
         return own.Select(static one => one.Service).Distinct().ToArray() is [var only] ? only : null;
     }
 
-    private DescribedOperation? Find(string? service, string name)
+    private DescribedOperation? Find(string? service, string name, string? owner)
     {
+        // A partial list may lack the class's own service. A method of that name in another entity must not take its place.
         var everywhere = Operations.SelectMany(static named => named).ToArray();
-        var all = Array.FindAll(everywhere, one => service is null || one.Service == service);
+        var all = Array.FindAll(everywhere, one => service is null
+            ? owner is null || one.Entities?.Contains(owner) != false
+            : one.Service == service);
         var found = Array.FindAll(all, one => one.Name == name);
         var offered = Array.FindAll(found, static one => one.Removed is null);
         if (offered is [var only])
@@ -92,7 +95,8 @@ internal sealed class MethodCheck
         _problems.Add(
             offered.Length > 1 ? $"Several services have it: {List(offered.Select(static one => one.Service))}. Name one of them."
             : found.Length > 0 ? $"It was removed: {found[0].Removed}"
-            : all.Length == 0 ? $"The cluster has no service '{service}'. It has {List(everywhere.Select(static one => one.Service))}."
+            : all.Length == 0
+                ? $"The cluster has no service '{service ?? owner}'. It has {List(everywhere.Select(static one => one.Service))}."
             : Operations[name].Any() ? $"Service '{service}' lacks it. Service '{Operations[name].First().Service}' has it."
             : "There is no such operation. Rename the method, or give it [CsmrName]. The operations are "
                 + $"{List(all.Where(static one => one.Removed is null).Select(static one => one.Name))}.");

@@ -143,8 +143,14 @@ internal class OperationProxy : DispatchProxy, IServiceProvider
 
         // The cluster may have got a new manifest.
         var loaded = await cluster.LoadAsync(options, cancellationToken).ConfigureAwait(false);
-        var check = loaded is null ? null : Check(cluster, loaded, method, service);
-        return check?.Problem is { } problem ? throw new CsmrInvalidCallException(Mismatch, problem) : check;
+        if (loaded is null || (cluster.IsPartial && !loaded[GetName(method)].Any(one => service is null || one.Service == service)))
+        {
+            // The gateway refuses the call, and names the missing grant.
+            return null;
+        }
+
+        var check = Check(cluster, loaded, method, service);
+        return check.Problem is { } problem ? throw new CsmrInvalidCallException(Mismatch, problem) : check;
     }
 
     private MethodCheck Check(

@@ -165,7 +165,7 @@ internal sealed class AccessFile
             string[] grants = [.. PartialEntries.GetTexts(entry.Value, "call")], named = [.. PartialEntries.GetTexts(entry.Value, "administer")];
             operations.UnionWith(_plan.Operations
                 .Where(operation => before.Operations.Contains(operation.UniqueName)
-                    && grants.Any(grant => grant == operation.Name || grant == operation.FullName || grant == $"{operation.Service}.*"))
+                    && grants.Any(grant => grant == operation.Name || Grants.Covers(_plan, grant, operation)))
                 .Select(static operation => operation.UniqueName));
             allowed.UnionWith(before.Areas.Where(area => Array.Exists(named, name => PartialEntries.IsMeant(name, area))));
         }
@@ -200,7 +200,7 @@ internal sealed class AccessFile
         }
         else
         {
-            return ofService.Where(operation => parts[1] == "*" || parts[1] == operation.Name).Select(static one => one.UniqueName);
+            return ofService.Where(operation => Grants.Covers(_plan, grant.Value, operation)).Select(static one => one.UniqueName);
         }
 
         return [];

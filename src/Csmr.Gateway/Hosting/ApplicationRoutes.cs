@@ -12,7 +12,7 @@ using Microsoft.AspNetCore.Authorization;
 namespace Csmr.Gateway.Hosting;
 
 /// <summary>Serves operations in the web server of an application, for the users of its login.</summary>
-/// <param name="grants">The offered operations, written as in an access file; null for all.</param>
+/// <param name="grants">The offered operations, written as in an access file; null for <c>service.*</c> of each service.</param>
 /// <param name="identify">Returns the id of a user; null if the user has none.</param>
 public sealed class ApplicationRoutes(IReadOnlyList<string>? grants, Func<ClaimsPrincipal, string?> identify)
 {
@@ -34,7 +34,7 @@ public sealed class ApplicationRoutes(IReadOnlyList<string>? grants, Func<Claims
     public void Open(Plan plan, RestOptions options, IServiceProvider silo)
     {
         var invoker = silo.GetRequiredService<IInvoker>();
-        var offered = grants?.SelectMany(grant => FindGranted(plan, grant)) ?? plan.Operations;
+        var offered = grants?.SelectMany(grant => FindGranted(plan, grant)) ?? plan.Operations.Where(one => !Grants.ShowsStates(plan, one));
         Role[] roles = [new("", offered.Select(static one => one.UniqueName).ToHashSet(StringComparer.Ordinal), new HashSet<string>())];
         var unsent = silo.GetService<UnsentAnswers>() ?? new UnsentAnswers(options.UnsentBytesMax, TimeProvider.System);
         var endpoints = new OperationEndpoints(plan, options, invoker, silo.GetRequiredService<ILogger<InvocationEndpoint>>(), audit: null)
@@ -46,7 +46,7 @@ public sealed class ApplicationRoutes(IReadOnlyList<string>? grants, Func<Claims
                 context.Features.Set(unsent);
                 return HttpMethods.IsPost(context.Request.Method)
                     ? CallAsync(context, plan, endpoints)
-                    : JsonAnswer.WriteAsync(context, invoker.Describe());
+                    : JsonAnswer.WriteAsync(context, context.Limit(plan, invoker.Describe()));
             },
             options);
         var log = silo.GetRequiredService<ILogger<ProblemMiddleware>>();
@@ -55,7 +55,7 @@ public sealed class ApplicationRoutes(IReadOnlyList<string>? grants, Func<Claims
 
     private static OperationPlan[] FindGranted(Plan plan, string grant)
     {
-        OperationPlan[] granted = [.. plan.Operations.Where(operation => grant == operation.FullName || grant == $"{operation.Service}.*")];
+        OperationPlan[] granted = [.. plan.Operations.Where(operation => Grants.Covers(plan, grant, operation))];
         if (granted.Length > 0)
         {
             return granted;
@@ -71,7 +71,7 @@ public sealed class ApplicationRoutes(IReadOnlyList<string>? grants, Func<Claims
         var service = (string?)context.GetRouteValue(ServiceValue);
         if (endpoints[service is null ? $"/v1/{name}" : $"/v1/services/{service}/{name}"].FirstOrDefault() is not { } endpoint)
         {
-            await ProblemWriter.WriteAsync(context, Problem.OfUnknownOperation(plan, service, name));
+            await ProblemWriter.WriteAsync(context, Problem.OfUnknownOperation(context.Limit(plan), service, name));
         }
         else if (!await AccessMiddleware.TryRefuseAsync(context, endpoint.Metadata.GetOrderedMetadata<OperationPlan>(), audit: null))
         {

@@ -32,8 +32,10 @@ internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions o
                 return;
             }
 
-            var caller = context.Features.Get<CallerIdentity>()?.Principal?.Id;
-            await AnswerAsync(context, invocation, await invoker.InvokeAsync(invocation, caller, context.RequestAborted));
+            var reply = context.FindLimitedCaller() is { } limited
+                ? await invoker.InvokeAsync(invocation, limited.Id, limited.MayCall, context.RequestAborted)
+                : await invoker.InvokeAsync(invocation, context.Features.Get<CallerIdentity>()?.Principal?.Id, context.RequestAborted);
+            await AnswerAsync(context, invocation, reply);
         }
     }
 

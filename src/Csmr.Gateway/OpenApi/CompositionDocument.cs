@@ -2,24 +2,22 @@ using System.Globalization;
 using Csmr.Composition.Plans;
 using Csmr.Gateway.Hosting;
 using Csmr.Gateway.Invocations;
-using Csmr.Grains.Upgrades;
 using Microsoft.OpenApi;
 using Swashbuckle.AspNetCore.SwaggerGen;
 
 namespace Csmr.Gateway.OpenApi;
 
 /// <summary>Creates the OpenAPI document from the current plan. The routes are created at run time, so no methods describe them.</summary>
-/// <param name="served">The plan.</param>
+/// <param name="shown">The plan.</param>
 /// <param name="options">The limits for the descriptions.</param>
-/// <param name="upgrades">Knows the enabled operations; empty if all operations are enabled.</param>
-internal sealed class CompositionDocument(ServedPlan served, RestOptions options, IEnumerable<IClusterUpgrade> upgrades) : IDocumentFilter
+internal sealed class CompositionDocument(ShownPlan shown, RestOptions options) : IDocumentFilter
 {
     /// <summary>The document's name in its path.</summary>
     public const string Name = "v1";
 
     public void Apply(OpenApiDocument swaggerDoc, DocumentFilterContext context)
     {
-        var plan = upgrades.FirstOrDefault()?.Offered ?? served.Plan;
+        var plan = shown.Plan!;
         swaggerDoc.Info = CreateInfo(plan, options);
 
         // Relative to the document's address, because a proxy may serve the gateway below a path of its own.
@@ -70,4 +68,10 @@ internal sealed class CompositionDocument(ServedPlan served, RestOptions options
         tags.Add(new OpenApiTag { Name = StatusPaths.HealthTag, Description = "Health checks for an orchestrator." });
         return tags;
     }
+}
+
+/// <summary>The plan of the document that is being made. The generator passes no arguments to its filters.</summary>
+internal sealed class ShownPlan
+{
+    public Plan? Plan { get; set; }
 }

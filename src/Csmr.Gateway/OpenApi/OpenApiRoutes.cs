@@ -14,8 +14,11 @@ internal static class OpenApiRoutes
 {
     public const string Path = $"/openapi/{CompositionDocument.Name}.json";
 
+    private const int KeptDocumentsMax = 8;
+
     public static void AddServices(IServiceCollection services)
     {
+        services.AddSingleton<ShownPlan>();
         services.AddEndpointsApiExplorer();
         services.AddSwaggerGen(generator =>
         {
@@ -31,17 +34,27 @@ internal static class OpenApiRoutes
     {
         var provider = app.Services.GetRequiredService<ISwaggerProvider>();
         var upgrade = app.Services.GetService<IClusterUpgrade>();
+        var served = app.Services.GetRequiredService<ServedPlan>();
+        var shown = app.Services.GetRequiredService<ShownPlan>();
         var gate = new Lock();
-        var (shown, text) = (-1, Array.Empty<byte>());
+        var texts = new Dictionary<string, byte[]>(StringComparer.Ordinal);
         app.MapRead(Path, context =>
         {
-            // After an upgrade, more operations are enabled. Then the document must be created again.
-            var operations = upgrade?.Offered.Operations.Count ?? 0;
+            // The operations differ between callers, and an upgrade enables more of them.
+            var plan = context.Limit(upgrade?.Offered ?? served.Plan);
+            var operations = string.Join(' ', plan.Operations.Select(static operation => operation.FullName));
             lock (gate)
             {
-                if (shown != operations)
+                if (!texts.TryGetValue(operations, out var text))
                 {
-                    (shown, text) = (operations, Write(provider.GetSwagger(CompositionDocument.Name)));
+                    if (texts.Count == KeptDocumentsMax)
+                    {
+                        texts.Clear();
+                    }
+
+                    shown.Plan = plan;
+                    text = Write(provider.GetSwagger(CompositionDocument.Name));
+                    texts.Add(operations, text);
                 }
 
                 return JsonAnswer.WriteAsync(context, text);

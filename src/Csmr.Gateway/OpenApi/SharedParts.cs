@@ -182,7 +182,8 @@ internal static class SharedParts
         Properties = new Dictionary<string, IOpenApiSchema>(StringComparer.Ordinal)
         {
             ["step"] = Text("The step."),
-            ["state"] = Text($"The step's state: {Listed(["done", "refused", "fault", "skipped", "not-reached", "undone", "not-done", "unknown"])}."),
+            ["state"] = Text("The step's state: "
+                + $"{Listed(["done", "refused", "fault", "skipped", "not-reached", "undone", "not-done", "unknown", "hidden"])}."),
             ["call"] = Text("The called operation: `service.operation`."),
             ["group"] = Text("The group of the step."),
             ["answer"] = new OpenApiSchema { Type = JsonSchemaType.Object, Description = "The step's answer: `result`, and the further fields." },

@@ -1,4 +1,5 @@
 using Csmr.Composition.Plans;
+using Csmr.Gateway.Access;
 using Csmr.Gateway.Hosting;
 
 namespace Csmr.Gateway.Problems;
@@ -82,8 +83,8 @@ internal sealed partial class ProblemMiddleware(RequestDelegate next, ServedPlan
         {
             _ when path.Contains("//", StringComparison.Ordinal) => new Problem(
                 type, $"The path '{Problem.Shown(path)}' contains two slashes in a row. Remove the slash at the end of the server's address, or add the missing name between them."),
-            ["v1", var operation] => Problem.OfUnknownOperation(served.Plan, null, operation),
-            ["v1", "services", var service, var operation] => Problem.OfUnknownOperation(served.Plan, service, operation),
+            ["v1", var operation] => Problem.OfUnknownOperation(context.Limit(served.Plan), null, operation),
+            ["v1", "services", var service, var operation] => Problem.OfUnknownOperation(context.Limit(served.Plan), service, operation),
             _ => new Problem(type, type.Meaning),
         };
     }

@@ -14,7 +14,7 @@ internal static class OperationRoutes
     public static void Map(IEndpointRouteBuilder routes, Plan plan, IInvoker invoker)
     {
         var index = new OperationIndex(plan);
-        routes.MapRead(ListPath, context => JsonAnswer.WriteAsync(context, invoker.Describe())).RequirePrincipal();
+        routes.MapRead(ListPath, context => JsonAnswer.WriteAsync(context, context.Limit(plan, invoker.Describe()))).RequirePrincipal();
         routes.MapRead("/v1/operations/{operation}/replicas", context => AnswerReplicasAsync(context, index)).RequirePrincipal();
     }
 
@@ -24,7 +24,14 @@ internal static class OperationRoutes
         var operation = index.Find(name);
         if (operation is null)
         {
-            return ProblemWriter.WriteAsync(context, Problem.OfUnknownOperation(index.Plan, service: null, name));
+            return ProblemWriter.WriteAsync(context, Problem.OfUnknownOperation(context.Limit(index.Plan), service: null, name));
+        }
+
+        if (context.FindLimitedCaller() is { } caller && !caller.MayCall(operation) && !caller.MayAdminister(AdministrationArea.Status))
+        {
+            var needed = $"call {operation.FullName}, or administer {AdministrationArea.Status}";
+            var audit = context.RequestServices.GetService<AuditLog>();
+            return AccessMiddleware.RefuseAsync(context, AccessMiddleware.CreateRefusal(caller, needed), needed, audit);
         }
 
         if (operation.RemovedReason is { } reason)

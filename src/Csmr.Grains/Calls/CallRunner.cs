@@ -84,18 +84,24 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         InvocationRequest request, string? caller = null, CancellationToken cancellationToken = default) =>
         request.Operation == ChangeRequest.OperationName
             ? new(ReadChangesAsync(request, cancellationToken))
-            : InvokeAsync(_binder, request, caller, cancellationToken);
+            : InvokeAsync(_binder, request, caller, mayCall: null, cancellationToken);
+
+    public ValueTask<InvocationReply> InvokeAsync(
+        InvocationRequest request, string caller, Func<OperationPlan, bool> mayCall, CancellationToken cancellationToken) =>
+        request.Operation == ChangeRequest.OperationName
+            ? new(ReadChangesAsync(request, cancellationToken))
+            : InvokeAsync(_binder, request, caller, mayCall, cancellationToken);
 
     /// <summary>Executes one of the operations that a binder knows. Unknown names are not measured: each would be a series.</summary>
     public ValueTask<InvocationReply> InvokeAsync(
-        CallBinder binder, InvocationRequest request, string? caller, CancellationToken cancellationToken) =>
+        CallBinder binder, InvocationRequest request, string? caller, Func<OperationPlan, bool>? mayCall, CancellationToken gone) =>
         binder.TryFind(request.ToCallRequest(caller, _options), out var operation, out var refusal)
-            ? BeginAsync(binder, operation.WithoutSpares(_isNew), request, caller, cancellationToken)
+            ? BeginAsync(binder, operation.WithoutSpares(_isNew), request, caller, mayCall, gone)
             : new(refusal.ToInvocationReply());
 
     /// <summary>Executes an operation that the gateway has made for this call.</summary>
     public ValueTask<InvocationReply> InvokeAsync(OperationPlan operation, InvocationRequest request, string? caller) =>
-        BeginAsync(_binder, operation, request, caller, CancellationToken.None);
+        BeginAsync(_binder, operation, request, caller, mayCall: null, CancellationToken.None);
 
     public ValueTask<InvocationReply> ReadAsync(
         GroupId group, string operation, byte[] arguments, GroupId? at, CancellationToken cancellationToken = default)
@@ -108,9 +114,10 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         // The console tries the newest operation first, so it needs a quick refusal.
         var wanted = read.Steps[0].Operation;
         var since = wanted.Level > Levels.First ? wanted.Level : wanted.Since;
+        var request = new InvocationRequest { Operation = operation, Arguments = arguments };
         return _levels.IsBelow(group, wanted)
             ? new(CallReplies.NotEnabled(operation, $"level {since}").ToInvocationReply())
-            : BeginAsync(_binder, read, new() { Operation = operation, Arguments = arguments }, caller: null, cancellationToken);
+            : BeginAsync(_binder, read, request, caller: null, mayCall: null, cancellationToken);
     }
 
     /// <summary>Measures the queues that may have changed. These reads do not count as calls.</summary>
@@ -147,12 +154,18 @@ internal sealed class CallRunner : IInvoker, IServiceReader
     }
 
     private ValueTask<InvocationReply> BeginAsync(
-        CallBinder binder, OperationPlan operation, InvocationRequest request, string? caller, CancellationToken cancellationToken)
+        CallBinder binder,
+        OperationPlan operation,
+        InvocationRequest request,
+        string? caller,
+        Func<OperationPlan, bool>? mayCall,
+        CancellationToken cancellationToken)
     {
         // If an Orleans client gives up a wait, the try under way still ends. The client hears what the try took, and gives it back.
         var abandoned = request is { WaitWhile: not null, Caller: not null } ? CancellationToken.None : cancellationToken;
         var begunAt = _clock.GetTimestamp();
-        if (!binder.TryBind(operation, request.ToCallRequest(caller, _options), abandoned, out var call, out var refusal))
+        var asked = request.ToCallRequest(caller, _options) with { MayCall = mayCall };
+        if (!binder.TryBind(operation, asked, abandoned, out var call, out var refusal))
         {
             using var span = CallTrace.StartCall(operation, request.TraceParent);
             return new(Report(operation, refusal, begunAt, span));

@@ -39,7 +39,7 @@ internal sealed class WorkflowHost(
             Arguments = arguments,
             WaitWhile = waits ? AnswerTag.None : null,
         };
-        var reply = await calls.InvokeAsync(_binding!.Binder, request, caller: null, cancellationToken);
+        var reply = await calls.InvokeAsync(_binding!.Binder, request, caller: null, mayCall: null, cancellationToken);
         if (reply.Status == CallStatus.Done)
         {
             return new CallResult(reply.Body.AsSpan());

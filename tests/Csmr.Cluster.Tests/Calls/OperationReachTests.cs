@@ -82,7 +82,7 @@ public sealed class OperationReachTests(OperationReachTests.Served served) : ICl
         files.Write($$$"""
             apiVersion: csmr/v1
             kind: Access
-            roles: {pumping: {call: [pumps.pump]}, looking: {call: [tanks.*]}}
+            roles: {pumping: {call: [pumps.pump]}, looking: {call: [tanks.*, tanks.read-tank]}}
             principals:
               shop: {roles: [pumping], keys: [{sha256: {{{AccessFiles.HashOf(files.Shop)}}}}]}
               watcher: {roles: [looking], keys: [{sha256: {{{AccessFiles.HashOf(files.Watcher)}}}}]}

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using Csmr.Client;
 using Csmr.Composition.Json;
+using Csmr.Composition.Plans;
 using Csmr.Grains.Calls;
 using Csmr.Grains.Routing;
 using Csmr.Services;
@@ -50,6 +51,10 @@ internal sealed class FakeProxy : IProxyGrain, IInvoker
     public Task<byte[]> DescribeAsync() => Task.FromResult(((IInvoker)this).Describe());
 
     ValueTask<InvocationReply> IInvoker.InvokeAsync(InvocationRequest request, string? caller, CancellationToken cancellationToken) => new(InvokeAsync(request).WaitAsync(cancellationToken));
+
+    ValueTask<InvocationReply> IInvoker.InvokeAsync(
+        InvocationRequest request, string caller, Func<OperationPlan, bool> mayCall, CancellationToken cancellationToken) =>
+        ((IInvoker)this).InvokeAsync(request, caller, cancellationToken);
 
     IChangeReader? IInvoker.TryFollowChanges() => null;
 

@@ -24,6 +24,10 @@ internal sealed class FakeInvoker(Plan plan) : IInvoker
     /// <summary>What to answer to calls whose arguments fit; the operation's example where null.</summary>
     public Func<InvocationRequest, InvocationReply>? Answer { get; set; }
 
+    public ValueTask<InvocationReply> InvokeAsync(
+        InvocationRequest request, string caller, Func<OperationPlan, bool> mayCall, CancellationToken cancellationToken) =>
+        InvokeAsync(request, caller, cancellationToken);
+
     public ValueTask<InvocationReply> InvokeAsync(InvocationRequest request, string? caller = null, CancellationToken cancellationToken = default)
     {
         Requests.Enqueue(request);

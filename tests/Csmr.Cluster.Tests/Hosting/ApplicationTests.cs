@@ -38,6 +38,8 @@ public sealed class ApplicationTests(TeamApplication team) : IClassFixture<TeamA
     [InlineData("/staff/v1/visit", HttpStatusCode.Forbidden, "Set IdentifyUser", "User: nameless")]
     [InlineData("/staff/v1/count", HttpStatusCode.Forbidden, "must send Content-Type", "User: anna", "Sec-Fetch-Site: cross-site")]
     [InlineData("/staff/v1/vist", HttpStatusCode.NotFound, "visit", "User: anna")]
+    [InlineData("/staff/v1/list-visit-count", HttpStatusCode.Forbidden, "visits.list-visit-count", "User: anna")]
+    [InlineData("/all/v1/read-visit-count", HttpStatusCode.Forbidden, "visits.read-visit-count")]
     [InlineData("/guests/v1/COUNT", HttpStatusCode.Forbidden, "store.count")]
     [InlineData("/guests/v1/services/store/count", HttpStatusCode.Forbidden, "store.count", "User: anna")]
     public async Task Call_ThatIsNotOffered_IsRefused(string path, HttpStatusCode status, string detail, params string[] headers)

@@ -75,7 +75,8 @@ public sealed class TeamApplication : IAsyncLifetime
         var visits = _app.Services.GetRequiredService<IVisits>();
         _app.MapPost("/pages/{page}", (string page) => visits.VisitAsync(page));
         _app.MapHealthChecks("/health");
-        _app.MapCsmr("/staff");
+        _app.MapCsmr("/staff", static routes => routes.Operations = ["visits.*", "store.*"]);
+        _app.MapCsmr("/all").AllowAnonymous();
         _app.MapCsmr("/guests", static routes => routes.Operations = ["store.get"]).AllowAnonymous();
         await _app.StartAsync();
         Http.BaseAddress = new Uri(_app.Urls.Single());

@@ -1,4 +1,5 @@
 using Csmr.Client;
+using Csmr.Composition.Plans;
 
 namespace Csmr.Grains.Routing;
 
@@ -13,6 +14,15 @@ public interface IInvoker
     /// <param name="cancellationToken">The caller does not wait any more. A request that was sent may still be executed.</param>
     /// <returns>The answer, at the latest when the call's time is over.</returns>
     ValueTask<InvocationReply> InvokeAsync(InvocationRequest request, string? caller = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Executes one operation for a caller with limited rights. The answer hides the steps that it may not call itself.</summary>
+    /// <param name="request">The call. The caller may make it.</param>
+    /// <param name="caller">The owner of the idempotency key.</param>
+    /// <param name="mayCall">Whether the caller may call an exposed operation.</param>
+    /// <param name="cancellationToken">The caller does not wait any more.</param>
+    /// <returns>The answer.</returns>
+    ValueTask<InvocationReply> InvokeAsync(
+        InvocationRequest request, string caller, Func<OperationPlan, bool> mayCall, CancellationToken cancellationToken);
 
     /// <summary>The operations that clients see, as the JSON of <c>GET /v1/operations</c>. The array is shared: do not change it.</summary>
     /// <returns>UTF-8 text.</returns>
