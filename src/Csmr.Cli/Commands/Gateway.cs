@@ -9,6 +9,7 @@ using System.Text.Json;
 using Csmr.Administration.Status;
 using Csmr.Cli.Calls;
 using Csmr.Client.Security;
+using Csmr.Storage.Files;
 
 namespace Csmr.Cli.Commands;
 
@@ -137,7 +138,7 @@ internal static class Gateway
         try
         {
             GatewayAnswer answer;
-            await using (var output = File.Create(part))
+            await using (var output = PrivateFiles.Create(part))
             {
                 answer = await UseAsync(screen, url, CreateRequest(HttpMethod.Get, path), Timeout.InfiniteTimeSpan, isRead: true, async response =>
                 {

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Csmr.Cli.Commands;
 using Csmr.Replication.Ports;
 using Csmr.Storage.Checkpoints;
+using Csmr.Storage.Files;
 using Csmr.UserCode.Rows;
 
 namespace Csmr.Cli.Rows;
@@ -30,10 +31,13 @@ internal sealed class ExportCommand(Screen screen)
         return command;
     }
 
-    // Whoever could not read the replaced file cannot read this one.
+    // A file that replaces another one keeps its rights.
     private static FileStream Create(string path, string replaced, FileOptions options)
     {
-        var stream = new FileStream(path, FileMode.Create, FileAccess.ReadWrite, FileShare.None, 1 << 16, options);
+        var stream = PrivateFiles.Open(path, new FileStreamOptions
+        {
+            Mode = FileMode.Create, Access = FileAccess.ReadWrite, Share = FileShare.None, BufferSize = 1 << 16, Options = options,
+        });
         if (!OperatingSystem.IsWindows() && File.Exists(replaced))
         {
             File.SetUnixFileMode(stream.SafeFileHandle, File.GetUnixFileMode(replaced));

@@ -38,7 +38,16 @@ internal sealed partial class AuditLog : IDisposable
             try
             {
                 // Without a buffer, each line is in the file as soon as it is written.
-                _file = new FileStream(path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+                var options = new FileStreamOptions
+                {
+                    Mode = FileMode.Append, Access = FileAccess.Write, Share = FileShare.ReadWrite | FileShare.Delete, BufferSize = 0,
+                };
+                if (!OperatingSystem.IsWindows())
+                {
+                    options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+                }
+
+                _file = new FileStream(path, options);
             }
             catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
             {

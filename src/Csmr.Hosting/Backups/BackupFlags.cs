@@ -5,6 +5,7 @@ using Csmr.Hosting.Options;
 using Csmr.Replication.Ports;
 using Csmr.Services.Schedules;
 using Csmr.Storage.Backups;
+using Csmr.Storage.Files;
 
 namespace Csmr.Hosting.Backups;
 
@@ -95,7 +96,13 @@ internal sealed record BackupFlags
             return options;
         }
 
-        var target = Target is null ? null : Open($"{Target.TrimEnd('/')}/{GetFolder(cluster)}");
+        var own = Target is null ? null : $"{Target.TrimEnd('/')}/{GetFolder(cluster)}";
+        if (own is not null && !S3Access.IsBucket(own))
+        {
+            PrivateFiles.Close(own, BackupStore.NamePattern);
+        }
+
+        var target = own is null ? null : Open(own);
         var (source, id) = RestoreFrom switch
         {
             null or Wait => (null, null),

@@ -8,6 +8,7 @@ using Csmr.Hosting.Options;
 using Csmr.Replication.Paxos;
 using Csmr.Replication.Ports;
 using Csmr.Storage;
+using Csmr.Storage.Files;
 using Csmr.Storage.Recovery;
 using Csmr.Storage.Snapshots;
 using Csmr.Storage.Tables;
@@ -91,6 +92,7 @@ internal sealed class NodeStorage(SiloSettings settings) : IAsyncDisposable
             MarksFirstStart = true,
             OnWarning = warn,
         });
+        PrivateFiles.Close(directory);
         KeepLevelOfGroups(_journal);
         _formed = FormedGroupsFile.Open(directory);
         _history = OpenHistory(directory);

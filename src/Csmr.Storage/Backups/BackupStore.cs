@@ -24,6 +24,9 @@ public sealed class BackupStore(IBackupFolder folder) : IBackupStore
     /// <summary>The same for an incremental backup.</summary>
     public const string ChangesExtension = BackupName.Changes;
 
+    /// <summary>Fits the name of each file of a backup, which begins with its day and time.</summary>
+    public const string NamePattern = "????????-??????-*";
+
     // The base keeps data that were deleted since, and the changes grow.
     private static readonly TimeSpan BaseAgeMax = TimeSpan.FromDays(1);
 

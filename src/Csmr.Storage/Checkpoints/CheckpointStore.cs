@@ -49,7 +49,12 @@ public sealed class CheckpointStore : ICheckpointStore, IDisposable
     /// <param name="path">The directory; created when missing.</param>
     /// <returns>The store.</returns>
     /// <exception cref="DataDirectoryException">Another process has it, or it cannot be used.</exception>
-    public static CheckpointStore Open(string path) => Open(RealFileSystem.OfThisSystem, path);
+    public static CheckpointStore Open(string path)
+    {
+        var store = Open(RealFileSystem.OfThisSystem, path);
+        PrivateFiles.Close(path, $"*{Published}");
+        return store;
+    }
 
     /// <summary>Opens a directory of any file system.</summary>
     internal static CheckpointStore Open(IFileSystem files, string path)

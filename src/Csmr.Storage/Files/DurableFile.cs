@@ -16,7 +16,7 @@ public static class DurableFile
     {
         ArgumentNullException.ThrowIfNull(write);
         var next = path + ".new";
-        using (var file = File.Create(next))
+        using (var file = PrivateFiles.Create(next))
         {
             write(file);
             file.Flush();

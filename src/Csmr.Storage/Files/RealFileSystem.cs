@@ -28,7 +28,7 @@ internal abstract class RealFileSystem : IFileSystem
 
         foreach (var directory in missing)
         {
-            Directory.CreateDirectory(directory);
+            PrivateFiles.CreateFolder(directory);
             SyncDirectory(Path.GetDirectoryName(directory)!);
         }
     }
@@ -67,10 +67,18 @@ internal abstract class RealFileSystem : IFileSystem
     private static string GetParent(string directory, string path) => Path.GetDirectoryName(directory)
         ?? throw new DataDirectoryException(DataDirectoryProblem.NotADirectory, path, $"there is no drive {directory}; name a directory");
 
-    private sealed class RealFile(RealFileSystem system, string path, FileMode mode, FileAccess access = FileAccess.ReadWrite)
-        : IJournalFile
+    private sealed class RealFile : IJournalFile
     {
-        private readonly SafeFileHandle _handle = File.OpenHandle(path, mode, access, ShareAll);
+        private readonly RealFileSystem _system;
+        private readonly FileStream _file;
+        private readonly SafeFileHandle _handle;
+
+        public RealFile(RealFileSystem system, string path, FileMode mode, FileAccess access = FileAccess.ReadWrite)
+        {
+            _system = system;
+            _file = PrivateFiles.Open(path, new FileStreamOptions { Mode = mode, Access = access, Share = ShareAll, BufferSize = 0 });
+            _handle = _file.SafeFileHandle;
+        }
 
         public long LengthBytes => RandomAccess.GetLength(_handle);
 
@@ -94,8 +102,8 @@ internal abstract class RealFileSystem : IFileSystem
         // RandomAccess.Write goes on after a short write and throws on every error (shown by a test with a preloaded library).
         public void Write(ReadOnlySpan<byte> bytes, long offset) => RandomAccess.Write(_handle, bytes, offset);
 
-        public void Sync() => system.SyncContent(_handle, path);
+        public void Sync() => _system.SyncContent(_handle, _file.Name);
 
-        public void Dispose() => _handle.Dispose();
+        public void Dispose() => _file.Dispose();
     }
 }

@@ -170,7 +170,8 @@ internal sealed class TableFolder(string path, Lazy<RocksOptions> options, Func<
     {
         try
         {
-            File.WriteAllBytes(file, bytes);
+            using var written = PrivateFiles.Create(file);
+            written.Write(bytes);
             return true;
         }
         catch (IOException cause)
