@@ -42,5 +42,12 @@ internal sealed class Browser : IAsyncDisposable
         return page;
     }
 
+    /// <summary>The second click of a double click, at the place of the first one. The page may have changed between them.</summary>
+    public static async Task ClickAgainAsync(IPage page)
+    {
+        await page.Mouse.DownAsync(new MouseDownOptions { ClickCount = 2 });
+        await page.Mouse.UpAsync(new MouseUpOptions { ClickCount = 2 });
+    }
+
     public async ValueTask DisposeAsync() => await Task.WhenAll(_profiles.Select(static profile => profile.CloseAsync()));
 }

@@ -97,6 +97,31 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
 
     [Fact]
     [Trait("Long", "system")]
+    public async Task Call_SubmittedAgain_IsDoneOnce_UntilTheUserAsksForAnother()
+    {
+        await CallAsync("put", new { key = "clicker", value = 10 });
+        var page = await surroundings.OpenAsync("#/composition/transfer", []);
+        var requests = 0;
+        page.Request += (_, request) => requests += request.Method == "POST" ? 1 : 0;
+        var answer = Assertions.Expect(page.Locator(".answer"));
+        await FillAsync(page, ("from", "clicker"), ("to", "receiver"), ("amount", "1"));
+
+        await page.ClickAsync("text=Call and change data");
+        await answer.ToContainTextAsync("\"from\": 9");
+        await Browser.ClickAgainAsync(page);
+        await page.PressAsync("form input >> nth=0", "Enter");
+        await answer.ToContainTextAsync("It was not done again.");
+        await answer.ToContainTextAsync("\"from\": 9");
+
+        await page.DblClickAsync("text=Do it once more");
+        await answer.ToContainTextAsync("\"from\": 8");
+        Assert.Equal(8, (await CallAsync("get", new { key = "clicker" })).GetProperty("result").GetInt32());
+        Assert.Equal(3, requests);
+        await page.Context.CloseAsync();
+    }
+
+    [Fact]
+    [Trait("Long", "system")]
     public async Task Data_OfUsers_AreShownAsText_AndNothingUnseenIsOverwritten()
     {
         await CallAsync("put", new { key = Hostile, value = Hostile });

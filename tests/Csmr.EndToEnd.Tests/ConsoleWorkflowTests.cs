@@ -70,7 +70,13 @@ public sealed class ConsoleWorkflowTests
         await Expect(page.Locator(".instances tbody th")).ToHaveTextAsync(["lonely"]);
         await RequireAccessibleAsync(page);
         await page.ClickAsync("tbody a");
+        var resumed = 0;
+        page.Request += (_, request) => resumed += request.Url.EndsWith("/resume", StringComparison.Ordinal) ? 1 : 0;
+        await page.ClickAsync("button:text-is('Suspend')");
+        await page.HoverAsync("button:text-is('Resume'):enabled");
+        await Browser.ClickAgainAsync(page);
         await ConfirmAsync(page, "Terminate");
+        Assert.Equal(0, resumed);
         await Expect(page.Locator(".top p")).ToHaveTextAsync("Unknown, terminated");
         await page.ClickAsync("nav >> text=Overview");
         await Expect(page.Locator("h1")).ToHaveTextAsync("Everything works", Patient);

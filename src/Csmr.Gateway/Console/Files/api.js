@@ -108,9 +108,10 @@ export const newKey = () => `console-${crypto.getRandomValues(new BigUint64Array
 /**
  * Calls an operation. While its outcome is unknown, the call is sent again with the same key, so it is executed once at most.
  * @param {string} path @param {string} body @param {() => boolean} goesOn is called after each try with an unknown outcome
+ * @param {string} [key] the idempotency key
  */
-export async function call(path, body, goesOn) {
-  const headers = { 'Content-Type': 'application/json', 'Idempotency-Key': newKey() };
+export async function call(path, body, goesOn, key = newKey()) {
+  const headers = { 'Content-Type': 'application/json', 'Idempotency-Key': key };
   for (let tries = 1; ; tries++) {
     try {
       return await send(path, { method: 'POST', headers, body });

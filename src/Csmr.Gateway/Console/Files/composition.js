@@ -1,7 +1,7 @@
 // The page Composition: the operations, the picture, and a form that calls the chosen one. A call shows what each of its steps did, and where.
 import { html, live, nothing } from './lit.js';
 import { makeAddress } from './address.js';
-import { Poll, call, read, readAllGroups, uniqueName } from './api.js';
+import { Poll, call, newKey, read, readAllGroups, uniqueName } from './api.js';
 import { parse, show, showName, visible } from './json.js';
 import { Part, count, head, setTitle } from './parts.js';
 import './picture.js';
@@ -56,6 +56,9 @@ class Composition extends Part {
     me: { attribute: false }, address: { attribute: false }, operations: { state: true }, composition: { state: true }, groups: { state: true },
     filter: { state: true }, fault: { state: true }, call: { state: true }, isUnfolded: { state: true }, heading: { state: true },
   };
+
+  /** The last call that may have changed something: its operation, its body and its idempotency key. */
+  #sent;
 
   constructor() {
     super();
@@ -166,7 +169,9 @@ class Composition extends Part {
       <div><h2 class="name">${uniqueName(operation)}</h2><p class="quiet">${operation.summary}</p></div>
       ${operation.arguments.map(argument => this.#field(operation, argument))}
       ${this.fault ? html`<p class="bad" role="alert">${this.fault}</p>` : nothing}
-      <button class=${look} ?disabled=${this.call?.isOpen}>${verb}</button>
+      <div class="actions"><button class=${look} ?disabled=${this.call?.isOpen}>${verb}</button>
+        ${this.#sent?.operation === operation && !this.call?.isOpen && !operation.changesNothing
+          ? html`<button type="button" @click=${() => this.#run(operation, true)}>Do it once more</button>` : nothing}</div>
     </form>`;
   }
 
@@ -194,8 +199,11 @@ class Composition extends Part {
     return `{${given.map(([argument, text]) => `${JSON.stringify(argument.name)}:${toJson(argument, text)}`).join(',')}}`;
   }
 
-  /** Calls the operation. If no answer comes, the same call with the same key is sent again until it is known whether it was done. */
-  async #run(operation) {
+  /**
+   * Calls the operation. If no answer comes, the same call with the same key is sent again until it is known whether it was done.
+   * The form keeps that key while its input stays, so a second submit shows the first answer.
+   */
+  async #run(operation, isAnother = false) {
     let body;
     try {
       [body, this.fault] = [this.#body(operation), undefined];
@@ -204,6 +212,8 @@ class Composition extends Part {
       return;
     }
 
+    const isSame = !isAnother && !operation.changesNothing && this.#sent?.operation === operation && this.#sent.body === body;
+    const sent = this.#sent = isSame ? this.#sent : { operation, body, key: newKey() };
     const made = { operation, isOpen: true, tries: 0 };
     this.call = made;
     try {
@@ -211,12 +221,15 @@ class Composition extends Part {
         made.tries++;
         this.requestUpdate();
         return this.isConnected && this.call === made;
-      });
+      }, sent.key);
       const { steps, ...result } = parse(await answer.text());
       const times = Object.fromEntries([...(answer.headers.get('Server-Timing') ?? '').matchAll(/\bs(\d+);dur=([\d.]+)/g)].map(([, step, ms]) => [step - 1, ms]));
-      Object.assign(made, { isOpen: false, result, steps, times });
+      Object.assign(made, { isOpen: false, result, steps, times, isReplayed: isSame && answer.headers.has('Idempotency-Replayed') });
     } catch (cause) {
       Object.assign(made, { isOpen: false, cause, steps: cause.body?.steps });
+      if (cause.body?.outcome === 'not-done' && !made.tries && !isSame && this.#sent === sent) {
+        this.#sent = undefined;
+      }
     }
 
     this.requestUpdate();
@@ -251,6 +264,7 @@ class Composition extends Part {
       ${cause ? html`<h2 class="bad">${outcomes[cause.body?.outcome] ?? (cause.status < 500 ? 'Not done' : outcomes.unknown)}</h2>
         <p>${visible(cause.message)}</p>${cause.body?.code ? html`<p class="quiet code">${cause.body.code}</p>` : nothing}`
         : html`<h2>Answer</h2><pre>${show(call.result)}</pre>`}
+      ${call.isReplayed ? html`<p class="quiet note">This call was done before. It was not done again.</p>` : nothing}
       ${call.steps?.length ? html`<h2>What each step did</h2><ol class="steps">${call.steps.map((step, i) => html`<li>
         <b class="number">${i + 1}</b><span class="code" title=${step.step}>${step.call ?? step.step}</span><span class=${['refused', 'faulted'].includes(step.state) ? 'bad' : 'quiet'}>${states[step.state] ?? step.state}</span>
         ${call.times?.[i] && longest ? html`<progress max=${longest} value=${call.times[i]} aria-hidden="true"></progress>` : nothing}

@@ -6,6 +6,7 @@ import { Part, head, setCluster } from './parts.js';
 import { showWorkflows } from './workflows.js';
 import './composition.js';
 import './data.js';
+import './once.js';
 import './operate.js';
 import './overview.js';
 
