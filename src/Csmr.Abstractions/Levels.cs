@@ -275,6 +275,9 @@ public static class Levels
     /// <summary>A large backup in a bucket has several files. Older programs cannot restore it.</summary>
     public const int DividesBackups = 11;
 
+    /// <summary>The rules of a method's parameters hold if other code calls it. A step can check a computed value before it runs.</summary>
+    public const int HoldsRules = 11;
+
     /// <summary>A group gets only its own steps of a large atomic call, and only the results that these need.</summary>
     public const int SplitsCalls = 11;
 

@@ -81,7 +81,9 @@ internal sealed class CallBinder(Plan plan, IKeyLocations? locations, CallLimits
         }
         else
         {
-            var given = Level?.Current.Level < Levels.KeepsValuesWhole ? GivenNull.Remove(arguments) : arguments;
+            var level = Level?.Current.Level ?? Levels.Newest;
+            operation = operation.AsOf(level);
+            var given = level < Levels.KeepsValuesWhole ? GivenNull.Remove(arguments) : arguments;
             call = new Call(operation, new PlanRun(operation, given, locations), request.IsExplained, clock)
             {
                 Identity = identity,

@@ -48,16 +48,6 @@ internal sealed class NullFacts
         _ => false,
     };
 
-    /// <summary>Whether a condition that is true compares a value with another one. Its author has then considered the value.</summary>
-    public bool IsCompared(Expression expression) => _true.SelectMany(ExpressionExtensions.All).Any(part => part switch
-    {
-        ComparisonExpression comparison => comparison.Left.IsSameAs(expression) || comparison.Right.IsSameAs(expression),
-        EqualsExpression equal => (equal.Left.IsSameAs(expression) && !IsNull(equal.Right)) || (equal.Right.IsSameAs(expression) && !IsNull(equal.Left)),
-        _ => false,
-    });
-
-    private static bool IsNull(Expression expression) => expression is ConstantExpression { Constant.IsNull: true };
-
     /// <summary>Whether a choice belongs to a partitioned service. Exactly one of these choices applies.</summary>
     private static bool IsPartition(Expression choice) => choice is WhenExpression { Condition: PartitionExpression };
 

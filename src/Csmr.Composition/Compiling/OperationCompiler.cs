@@ -31,6 +31,19 @@ internal sealed class OperationCompiler(CompilationContext context, CompiledServ
         }
 
         var declared = node.Arguments?.Select(static argument => argument.Parameter) ?? inherited?.Parameters ?? [];
+        var plan = Compile(node, inherited, declared);
+        if (plan is null || node.Arguments is not null)
+        {
+            return plan;
+        }
+
+        // A caller must not get the impression that an inherited argument, such as an expected version, has counted.
+        var used = UnusedArguments.ListUsed(plan);
+        return used.Count == plan.Parameters.Count ? plan : Compile(node, inherited, declared.Where(one => used.Contains(one.Name)));
+    }
+
+    private OperationPlan? Compile(OperationNode node, OperationPlan? inherited, IEnumerable<ParameterDefinition> declared)
+    {
         var scope = new StepScope(
             [.. declared.OrderBy(static parameter => parameter.IsOptional)], [.. node.Steps.Select(static step => step.Id.Value)])
         {
@@ -57,8 +70,15 @@ internal sealed class OperationCompiler(CompilationContext context, CompiledServ
             }
         }
 
-        var answer = Answer(node, scope);
-        var plan = isWhole && answer is not null ? Finish(node, scope, answer, inherited, promise) : null;
+        Expression[] referred = [.. scope.Referred];
+        if (Answer(node, scope) is not { } answer || !isWhole)
+        {
+            return null;
+        }
+
+        var unseen = new UnseenConditions(scope, nodes, referred) { Outputs = answer.Outputs };
+        scope.Replace(promise.RollsStepsBack ? unseen.Require() : unseen.StopBehind());
+        var plan = Finish(node, scope, answer, inherited, promise);
         return plan is not null && new UndoChecks(context.Version, _findings).Check(plan, nodes) ? plan : null;
     }
 
@@ -96,7 +116,7 @@ internal sealed class OperationCompiler(CompilationContext context, CompiledServ
 
     private OperationPlan? Finish(OperationNode node, StepScope scope, StepAnswer answer, OperationPlan? inherited, OperationPromise promise)
     {
-        var expressions = scope.Steps.SelectMany(static step => step.Arguments.Concat(((Expression?[])[step.When, step.Require]).OfType<Expression>())).Concat(answer.Outputs);
+        var expressions = scope.Steps.SelectMany(static step => step.Expressions).Concat(answer.Outputs);
         if (expressions.SelectMany(ExpressionExtensions.All).Take(ExpressionsMax + 1).Count() > ExpressionsMax || expressions.Any(static expression => expression.IsDeeperThan(DepthMax)))
         {
             _findings.Add(
@@ -104,7 +124,6 @@ internal sealed class OperationCompiler(CompilationContext context, CompiledServ
             return null;
         }
 
-        WarnOfUnused(node, expressions);
         if (NarrowParameters(node, scope) is not { } parameters)
         {
             return null;
@@ -125,6 +144,7 @@ internal sealed class OperationCompiler(CompilationContext context, CompiledServ
             Steps = scope.Steps,
             Return = isPlain ? null : answer.Outputs,
         };
+        UnusedArguments.Check(node, plan, _findings);
         return FailingSteps.Mark(plan with { Example = ExampleAnswer.Of(plan) }, context);
     }
 
@@ -143,17 +163,6 @@ internal sealed class OperationCompiler(CompilationContext context, CompiledServ
         }
 
         return new OperationPromise(consistency, UndoRule.Keep);
-    }
-
-    private void WarnOfUnused(OperationNode node, IEnumerable<Expression> expressions)
-    {
-        var used = expressions.SelectMany(ExpressionExtensions.All).OfType<ArgumentExpression>().Select(static argument => argument.Index).ToHashSet();
-        var names = (node.Arguments ?? []).OrderBy(static argument => argument.Parameter.IsOptional).ToArray();
-        foreach (var (argument, _) in names.Select(static (argument, index) => (argument, index)).Where(pair => !used.Contains(pair.index)))
-        {
-            _findings.Add(
-                FindingCodes.UnusedArgument, argument.Position, $"argument '{argument.Parameter.Name}' is neither used by a step nor returned", "use it or remove it");
-        }
     }
 
     /// <summary>Returns the parameters with the additional bounds of the steps' parameters that receive their values.</summary>

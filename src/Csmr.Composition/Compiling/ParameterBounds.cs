@@ -25,12 +25,12 @@ internal static class ParameterBounds
         Example = own.Example ?? (IsWithin(other.Example, own) ? other.Example : null),
     };
 
-    /// <summary>Returns the parameters of an operation with only those integer bounds that come from state machines. Only these are checked at run time.</summary>
+    /// <summary>Returns the parameters of an operation with only those bounds that come from state machines. Its steps check these.</summary>
     /// <param name="plan">The operation.</param>
     /// <returns>The parameters, in order.</returns>
     public static IReadOnlyList<ParameterDefinition> FromMachines(OperationPlan plan)
     {
-        var parameters = plan.Parameters.Select(RemoveIntegerBounds).ToArray();
+        var parameters = plan.Parameters.Select(RemoveBounds).ToArray();
         foreach (var step in plan.Steps)
         {
             foreach (var passed in step.Arguments.Zip(step.Operation.Parameters, PassedValue.Of).SelectMany(static values => values))
@@ -41,10 +41,6 @@ internal static class ParameterBounds
 
         return parameters;
     }
-
-    /// <summary>Whether a parameter accepts fewer integers than another one.</summary>
-    public static bool IsNarrower(ParameterDefinition parameter, ParameterDefinition other) =>
-        parameter.Minimum > (other.Minimum ?? long.MinValue) || parameter.Maximum < (other.Maximum ?? long.MaxValue);
 
     /// <summary>Whether the bounds allow any value.</summary>
     public static bool HasValue(ParameterDefinition parameter) =>
@@ -65,8 +61,15 @@ internal static class ParameterBounds
         !long.TryParse(example, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
         || !(number < parameter.Minimum || number > parameter.Maximum);
 
-    private static ParameterDefinition RemoveIntegerBounds(ParameterDefinition parameter) =>
-        parameter with { Minimum = null, Maximum = null, Items = [.. parameter.Items.Select(RemoveIntegerBounds)] };
+    private static ParameterDefinition RemoveBounds(ParameterDefinition parameter) =>
+        parameter with
+        {
+            Minimum = null,
+            Maximum = null,
+            BytesMin = null,
+            BytesMax = null,
+            Items = [.. parameter.Items.Select(RemoveBounds)],
+        };
 
     private static long? Larger(long? left, long? right) => left is null || right is null ? left ?? right : Math.Max(left.Value, right.Value);
 

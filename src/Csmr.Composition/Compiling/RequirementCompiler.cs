@@ -19,7 +19,8 @@ internal sealed class RequirementCompiler(StepScope scope, OperationPromise prom
     /// <returns>Whether nothing was wrong.</returns>
     public bool Compile(StepNode step, OperationPlan callee)
     {
-        if (step.Require is null)
+        // An operation that keeps its steps can say only this: go on after each answer.
+        if (step.Require is null || (step.Require is YamlScalar { Bool: true } && !promise.RollsStepsBack))
         {
             return true;
         }

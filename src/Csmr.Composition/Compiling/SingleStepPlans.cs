@@ -44,7 +44,7 @@ public static class SingleStepPlans
 
     /// <summary>Whether a plan has a single step that receives the client's arguments unchanged and whose answer is returned unchanged.</summary>
     internal static bool IsPlain(OperationPlan plan) =>
-        plan is { Return: null, Steps: [{ When: null, Require: null, OnRefusal: RefusalRule.Stop } step] }
+        plan is { Return: null, Steps: [{ CheckedWhen: null, Require: null, OnRefusal: RefusalRule.Stop } step] }
         && step.Arguments.Count == plan.Parameters.Count
         && step.Arguments.Select(static (expression, index) => expression is ArgumentExpression argument && argument.Index == index).All(static same => same);
 }

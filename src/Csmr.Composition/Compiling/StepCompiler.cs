@@ -40,7 +40,7 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
         var id = step.Id.Value;
         var inlined = StepInliner.Inline(
             callee, scope.Steps.Count, when, own => arguments[own.Index], inner => callee.Steps.Count == 1 ? id : $"{id}.{inner}", step.OnRefusal?.Value);
-        scope.Add(id, callee.Fields, inlined.RefuseAs(step.RefuseAs));
+        scope.Add(id, callee.Fields, inlined.RefuseAs(step.RefuseAs).Check(ComputedBounds.List(callee, arguments, scope.Parameters)));
         return _requirements.Compile(step, callee);
     }
 
@@ -69,7 +69,8 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
             var id = string.Create(CultureInfo.InvariantCulture, $"{step.Id.Value}.{i + 1}");
             var inlined = StepInliner.Inline(
                 callee!, scope.Steps.Count, when, own => arguments[own.Index], inner => callee!.Steps.Count == 1 ? id : $"{id}.{inner}")
-                .RefuseAs(step.RefuseAs);
+                .RefuseAs(step.RefuseAs)
+                .Check(ComputedBounds.List(callee!, arguments, scope.Parameters));
             scope.Add(inlined with { Steps = [.. inlined.Steps.Select(made => made with { Item = i + 1 })] });
             if (!RequireOfItem(step, callee!, inlined))
             {
@@ -197,7 +198,7 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
             if (given.TryGetValue(parameter.Name, out var argument))
             {
                 isWhole &= scope.Given is null || GivenValues.CheckNull(parameter, argument, _findings);
-                isWhole &= Fit(parameter, argument, facts, keys.Contains(i), out arguments[i]) && PassOn(callee, i, new Located<Expression>(arguments[i], argument.Position), facts);
+                isWhole &= Fit(parameter, argument, facts, keys.Contains(i), out arguments[i]) && PassOn(parameter, arguments[i], argument.Position);
                 continue;
             }
 
@@ -331,41 +332,23 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
         return !isError;
     }
 
-    /// <summary>
-    /// Records the passed values, for the bounds of the client's arguments. At run time, only the bounds of state machines are
-    /// checked. The additional bounds of a composite operation are therefore checked here: a constant outside of them is an error, and a computed integer causes a
-    /// warning if no condition compares it.
-    /// </summary>
-    private bool PassOn(OperationPlan callee, int index, Located<Expression> argument, NullFacts facts)
+    /// <summary>Records the passed values, for the bounds of the client's arguments. A constant outside of its bounds is an error.</summary>
+    private bool PassOn(ParameterDefinition parameter, Expression argument, Position position)
     {
         var isWhole = true;
-        foreach (var (passed, place) in PassedValue.Of(argument.Value, callee.Parameters[index]).Select(static (passed, place) => (passed, place)))
+        foreach (var passed in PassedValue.Of(argument, parameter))
         {
             scope.Pass(passed);
-            var (value, parameter) = passed;
-            if (value is ConstantExpression { Constant: { IsNull: false } constant } && ArgumentBounds.Find(parameter, constant) is { } problem)
+            if (passed.Value is ConstantExpression { Constant: { IsNull: false } constant }
+                && ArgumentBounds.Find(passed.Parameter, constant) is { } problem)
             {
                 isWhole = false;
-                _findings.Add(FindingCodes.ConstantOutOfBounds, argument.Position, problem.Message);
-            }
-            else if (value is not ConstantExpression && !passed.IsOfClient && !facts.IsCompared(value) && IsBoundByComposite(callee, index, argument.Value, place, parameter))
-            {
-                var comparison = parameter.Minimum is { } minimum ? $"atLeast: [it, {minimum}]" : $"atMost: [it, {parameter.Maximum}]";
-                _findings.Add(
-                    FindingCodes.BoundNotHeld,
-                    argument.Position,
-                    $"argument '{parameter.Name}' must be {ArgumentBounds.Describe(parameter.Minimum, parameter.Maximum)}, but the operation computes this value without checking it",
-                    $"compare the value in the step's 'when': '{{{comparison}}}'");
+                _findings.Add(FindingCodes.ConstantOutOfBounds, position, problem.Message);
             }
         }
 
         return isWhole;
     }
-
-    /// <summary>Whether the parameter that receives a value accepts fewer integers than the state machines inside the called operation.</summary>
-    private static bool IsBoundByComposite(OperationPlan callee, int index, Expression argument, int place, ParameterDefinition parameter) =>
-        (parameter.Minimum ?? parameter.Maximum) is not null
-        && ParameterBounds.IsNarrower(parameter, PassedValue.Of(argument, ParameterBounds.FromMachines(callee)[index]).ElementAt(place).Parameter);
 
     private bool IsKnownList(Expression expression, int itemsMax) => expression switch
     {

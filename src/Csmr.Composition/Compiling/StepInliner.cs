@@ -10,6 +10,10 @@ internal sealed record InlinedSteps(IReadOnlyList<StepPlan> Steps, IReadOnlyList
     /// <summary>Gives the refusals of all steps a code, in the place of those that the inserted operation gives them.</summary>
     public InlinedSteps RefuseAs(string? code) =>
         code is null ? this : this with { Steps = [.. Steps.Select(step => step with { RefuseAs = code, HasUnnamedRequire = false })] };
+
+    /// <summary>Lets each step check the arguments of the inserted operation, because any of them may be the first one that runs.</summary>
+    public InlinedSteps Check(IReadOnlyList<CheckExpression> checks) =>
+        checks.Count == 0 ? this : this with { Steps = [.. Steps.Select(step => step with { Checks = [.. checks, .. step.Checks] })] };
 }
 
 /// <summary>Inserts the steps of one plan into another, so that a plan has no nested operations.</summary>
@@ -33,6 +37,7 @@ internal static class StepInliner
                 Id = id(step.Id),
                 Arguments = [.. step.Arguments.Select(Placed)],
                 When = Both(guard, step.When is null ? null : Placed(step.When)),
+                Checks = [.. step.Checks.Select(check => check with { Source = Placed(check.Source) })],
                 Require = step.Require is null ? null : Placed(step.Require),
                 OnRefusal = rule ?? step.OnRefusal,
             })

@@ -67,6 +67,13 @@ internal sealed class StepScope(IReadOnlyList<ParameterDefinition> parameters, I
         };
     }
 
+    /// <summary>Replaces the steps by ones with further conditions.</summary>
+    public void Replace(StepPlan[] steps)
+    {
+        _steps.Clear();
+        _steps.AddRange(steps);
+    }
+
     /// <summary>Records a passed value.</summary>
     public void Pass(PassedValue passed) => _passed.Add(passed);
 

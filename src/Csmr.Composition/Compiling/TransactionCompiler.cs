@@ -179,7 +179,7 @@ public sealed class TransactionCompiler
             Parameters = [],
             Fields = [scope.CreateField(OutcomeJson.ResultName, result)],
             Refusals = NamedRefusals.Declare(scope.Steps),
-            Steps = isStrict ? UnseenConditions.Require(scope, sources) : scope.Steps,
+            Steps = isStrict ? new UnseenConditions(scope, sources, scope.Referred).Require() : scope.Steps,
             Return = [result],
         };
         operation = FailingSteps.Mark(operation, context);
@@ -232,7 +232,7 @@ public sealed class TransactionCompiler
             }
         }
 
-        var expressions = scope.Steps.SelectMany(static step => step.Arguments.Concat(((Expression?[])[step.When, step.Require]).OfType<Expression>()));
+        var expressions = scope.Steps.SelectMany(static step => step.Expressions);
         if (expressions.SelectMany(ExpressionExtensions.All).Take(ExpressionsMax + 1).Count() > ExpressionsMax || expressions.Any(static expression => expression.IsDeeperThan(DepthMax)))
         {
             findings.Add(FindingCodes.TooComplex, nodes[0].Operation.Position, $"the steps have more than {ExpressionsMax} expressions, or nest them deeper than {DepthMax}", "give data under 'in'");

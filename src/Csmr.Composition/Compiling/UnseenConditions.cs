@@ -4,33 +4,57 @@ using Csmr.Composition.Yaml;
 
 namespace Csmr.Composition.Compiling;
 
-/// <summary>Lets a transaction require each condition (<see cref="OperationDefinition.IsCondition"/>) that its caller does not look at.</summary>
-internal static class UnseenConditions
+/// <summary>Lets a failed condition (<see cref="OperationDefinition.IsCondition"/>) stop its operation, unless a step looks at it.</summary>
+/// <param name="scope">The compiled steps.</param>
+/// <param name="nodes">For each step, the written step that it was made for.</param>
+/// <param name="referred">The parts of answers that the text refers to.</param>
+internal sealed class UnseenConditions(StepScope scope, IReadOnlyList<StepNode> nodes, IReadOnlyList<Expression> referred)
 {
-    /// <summary>Adds the requirements.</summary>
-    /// <param name="scope">The compiled steps and result.</param>
-    /// <param name="nodes">For each step, the caller's step that it was made for.</param>
-    /// <returns>The steps.</returns>
-    public static StepPlan[] Require(StepScope scope, IReadOnlyList<StepNode> nodes) =>
+    /// <summary>The operation's answer. It may pass a condition on to the caller, if no other step changes anything.</summary>
+    public IReadOnlyList<Expression> Outputs { get; init; } = [];
+
+    /// <summary>Returns the steps of an operation that can roll them back. Each such step requires its condition.</summary>
+    public StepPlan[] Require() =>
     [
-        .. scope.Steps.Select((step, index) => step is { Operation.IsCondition: true, OnRefusal: RefusalRule.Stop } && IsUnseen(scope, nodes[index], index)
-            ? step with { Require = StepInliner.Both(step.Require, new FieldExpression(index, 0, ValueType.Bool)) }
-            : step),
+        .. scope.Steps.Select((step, index) => IsUnseen(index) ? step with { Require = StepInliner.Both(step.Require, Ok(index)) } : step),
     ];
 
-    private static bool IsUnseen(StepScope scope, StepNode node, int index)
+    /// <summary>Returns the steps of an operation that keeps them. Each later step is refused after such a condition.</summary>
+    public StepPlan[] StopBehind()
     {
-        if (node.Require is YamlScalar { Bool: true } || Shows(scope.Referred))
+        int[] unseen = [.. Enumerable.Range(0, scope.Steps.Count).Where(IsUnseen)];
+        return [.. scope.Steps.Select((step, index) => Stop(step, [.. unseen.Where(one => one < index && !IsOfOneNode(one, index))]))];
+    }
+
+    private static FieldExpression Ok(int step) => new(step, 0, ValueType.Bool);
+
+    private StepPlan Stop(StepPlan step, int[] conditions) => conditions.Length == 0 ? step : step with
+    {
+        Checks = [.. step.Checks, .. conditions.Select(Check)],
+        HasUnnamedRequire = true,
+    };
+
+    private CheckExpression Check(int step) => new(Ok(step), Demand.Met, Value.Of(true), $"step '{scope.Steps[step].Id}' has answered false");
+
+    private bool IsOfOneNode(int one, int other) => ReferenceEquals(nodes[one], nodes[other]);
+
+    private bool IsUnseen(int index)
+    {
+        if (scope.Steps[index] is not { Operation.IsCondition: true, OnRefusal: RefusalRule.Stop } step
+            || nodes[index].Require is YamlScalar { Bool: true } || Shows(index, [.. referred, step.Require]))
         {
             return false;
         }
 
-        // An operation of a manifest may deal with false itself. If it passes the answer on, it leaves that to its caller.
-        scope.TryFind(node.Id.Value, out var answer);
-        return !Shows([scope.Steps[index].Require]) && (Shows(answer!.Outputs) || !Shows(scope.Steps.SelectMany(static step => step.Arguments.Append(step.When).Append(step.Require))));
-
-        // A token is null if the condition is false.
-        bool Shows(IEnumerable<Expression?> expressions) => expressions.OfType<Expression>().SelectMany(ExpressionExtensions.All).OfType<FieldExpression>()
-            .Any(field => field.Step == index && (field.Field == 0 || scope.Steps[index].Operation.Fields[field.Field] is { IsStamp: true, IsNullable: true }));
+        // A called operation has dealt with false itself, unless it passes the answer on.
+        scope.TryFind(nodes[index].Id.Value, out var answer);
+        var changesMore = scope.Steps.Where((_, other) => !IsOfOneNode(index, other))
+            .Any(static other => other.Operation is { Access: OperationAccess.Update, ChangesNothing: false });
+        return Shows(index, answer!.Outputs) && (changesMore || !Shows(index, Outputs));
     }
+
+    // A token is null if the condition is false.
+    private bool Shows(int step, IEnumerable<Expression?> expressions) =>
+        expressions.OfType<Expression>().SelectMany(ExpressionExtensions.All).OfType<FieldExpression>().Any(field => field.Step == step
+            && (field.Field == 0 || scope.Steps[step].Operation.Fields[field.Field] is { IsStamp: true, IsNullable: true }));
 }

@@ -131,6 +131,11 @@ public sealed class PlanText(Plan plan)
             Line(text, 2, $"when {ExpressionText.Of(step.When, operation)}");
         }
 
+        foreach (var check in step.Checks)
+        {
+            Line(text, 2, $"refused if {check.Message}");
+        }
+
         if (step.Require is not null)
         {
             Line(text, 2, $"requires {ExpressionText.Of(step.Require, operation)}");
@@ -155,7 +160,7 @@ public sealed class PlanText(Plan plan)
 
     /// <summary>Returns the steps that each step waits for, as far as the plan alone determines it.</summary>
     private static int[][] Awaited(OperationPlan operation) => StepOrder.Awaited(
-        [.. operation.Steps.Select(static step => new OrderedStep(step.Arguments, step.When, CompositeCall.MayEnd(step)) { Require = step.Require })],
+        [.. operation.Steps.Select(static step => new OrderedStep(step.Arguments, step.CheckedWhen, CompositeCall.MayEnd(step)) { Require = step.Require })],
         isUndoable: UndoRules.FindFirstPhase(operation).Contains(true));
 
     /// <summary>What a refusal means to a step of an operation that rolls its steps back.</summary>

@@ -96,8 +96,7 @@ public static class FindingCodes
     public static readonly FindingCode UnusedComposition = Warning("CSMR2002", "A composition is not used");
     public static readonly FindingCode UnevenShares = Warning("CSMR2003", "The replicas are spread very unevenly over the nodes");
     public static readonly FindingCode IdleNode = Warning("CSMR2004", "A node has no replica");
-    public static readonly FindingCode UnusedArgument = Warning("CSMR2005", "An argument of the client is not used");
-    public static readonly FindingCode BoundNotHeld = Warning("CSMR2006", "No condition compares a computed value with its bounds");
+    public static readonly FindingCode UnusedArgument = Error("CSMR2005", "An argument of the client is not used");
 
     public static readonly FindingCode LooksLikePattern = Warning("CSMR2007", "A border or prefix looks like a pattern");
     public static readonly FindingCode LooksOtherwise = Warning("CSMR2008", "A constant is not what it looks like");

@@ -28,6 +28,13 @@ internal sealed class DecimalArgument
     /// <summary>Whether a manifest has declared a parameter, or its items, as decimal.</summary>
     public static bool IsDeclared(ParameterDefinition parameter) => parameter.CheckValue?.Target is DecimalArgument;
 
+    /// <summary>Lists the bounds of a parameter that a manifest has declared as decimal.</summary>
+    public static IEnumerable<(Demand Demand, Value Value)> ListBounds(ParameterDefinition parameter) =>
+        parameter.CheckValue?.Target is DecimalArgument declared
+            ? new (Demand Demand, Value Value)[] { (Demand.AtLeast, declared._least), (Demand.AtMost, declared._most) }
+                .Where(static bound => !bound.Value.IsNull)
+            : [];
+
     /// <summary>Makes a parameter a decimal.</summary>
     /// <param name="parameter">The parameter.</param>
     /// <param name="bounds">Its map with <c>minimum</c> and <c>maximum</c>; null if it has none.</param>

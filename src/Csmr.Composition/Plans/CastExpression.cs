@@ -55,6 +55,10 @@ public sealed record CastExpression(Expression Source, ValueType Target, bool Is
     };
 }
 
-/// <summary>A value does not fit its <see cref="CastExpression"/>.</summary>
+/// <summary>A value does not fit its <see cref="CastExpression"/> or <see cref="CheckExpression"/>.</summary>
 /// <param name="message">What is wrong.</param>
-public sealed class MismatchException(string message) : Exception(message);
+public sealed class MismatchException(string message) : Exception(message)
+{
+    /// <summary>The code of the step's refusal.</summary>
+    public string Code { get; init; } = Programs.ProgramRun.InvalidArgument;
+}

@@ -25,6 +25,7 @@ public static class ExpressionExtensions
         EachExpression each => each.Results.Prepend(each.Source),
         JsonExpression json => [json.Source],
         CastExpression cast => [cast.Source],
+        CheckExpression check => [check.Source],
         WhenExpression guarded => [guarded.Condition, guarded.Then],
         FirstExpression first => first.Choices,
         NotExpression negated => [negated.Operand],
@@ -52,6 +53,7 @@ public static class ExpressionExtensions
         EachExpression each => new EachExpression(part(each.Source), [.. each.Results.Select(part)], each.Element),
         JsonExpression json => new JsonExpression(part(json.Source)),
         CastExpression cast => cast with { Source = part(cast.Source) },
+        CheckExpression check => check with { Source = part(check.Source) },
         WhenExpression guarded => new WhenExpression(part(guarded.Condition), part(guarded.Then)),
         FirstExpression first => new FirstExpression([.. first.Choices.Select(part)]),
         NotExpression negated => new NotExpression(part(negated.Operand)),
@@ -79,30 +81,16 @@ public static class ExpressionExtensions
     public static bool IsDeeperThan(this Expression expression, int bound) =>
         bound <= 0 || expression.Parts().Any(part => part.IsDeeperThan(bound - 1));
 
-    /// <summary>Whether two expressions have the same structure, and therefore the same value.</summary>
-    /// <param name="expression">The first expression.</param>
-    /// <param name="other">The second expression.</param>
-    /// <returns>Whether they have. For separately created lists, records and conditions, the result is always false.</returns>
-    public static bool IsSameAs(this Expression expression, Expression other) => expression.Equals(other) || (expression, other) switch
-    {
-        (CastExpression cast, _) => cast.Source.IsSameAs(other),
-        (_, CastExpression cast) => expression.IsSameAs(cast.Source),
-        (ArithmeticExpression one, ArithmeticExpression another) => one.Operator == another.Operator && HaveSameParts(one, another),
-        (MemberExpression one, MemberExpression another) => one.Name == another.Name && HaveSameParts(one, another),
-        (FirstExpression, FirstExpression) or (TemplateExpression, TemplateExpression) => HaveSameParts(expression, other),
-        _ => false,
-    };
-
     /// <summary>Whether an expression only depends on the client's arguments.</summary>
     /// <param name="expression">The expression.</param>
     /// <returns>False if it depends on the outcome of a step.</returns>
     public static bool IsKnownAtStart(this Expression expression) => !expression.All().Any(static part => part is FieldExpression or RefusalExpression);
 
-    /// <summary>Whether an expression may refuse its step: a number may not fit 64 bits, or a value may not fit its cast.</summary>
+    /// <summary>Whether an expression may refuse its step: a number may not fit 64 bits, or a value may fail a cast or a check.</summary>
     /// <param name="expression">The expression.</param>
     /// <returns>Whether it may.</returns>
     public static bool MayRefuse(this Expression expression) =>
-        expression.All().Any(static part => part is ArithmeticExpression or CastExpression);
+        expression.All().Any(static part => part is ArithmeticExpression or CastExpression or CheckExpression);
 
     /// <summary>Copies an expression with other leaves.</summary>
     /// <param name="expression">The expression.</param>
@@ -112,10 +100,4 @@ public static class ExpressionExtensions
         expression is ArgumentExpression or FieldExpression or RefusalExpression or ConstantExpression
             ? leaf(expression)
             : expression.Rebuild(part => part.Replace(leaf));
-
-    private static bool HaveSameParts(Expression one, Expression other)
-    {
-        var (parts, others) = (one.Parts().ToArray(), other.Parts().ToArray());
-        return parts.Length == others.Length && parts.Zip(others).All(static pair => pair.First.IsSameAs(pair.Second));
-    }
 }

@@ -20,7 +20,7 @@ public readonly record struct GroupVersion(GroupId Group, int Version)
     /// <returns>The versions that are higher than the first one.</returns>
     internal static IReadOnlyList<GroupVersion> ForAllCalls(OperationPlan plan)
     {
-        var read = FindReadFields(plan.Steps.SelectMany(static later => Read(later.When, later.Require, later.Arguments)));
+        var read = FindReadFields(plan.Steps.SelectMany(static later => Read(later.CheckedWhen, later.Require, later.Arguments)));
         return Greatest(plan.Steps.SelectMany((step, index) =>
         {
             Expression[] arguments = [.. step.Arguments.Select(given => IsLeftToClient(given, plan) ? ConstantExpression.Null : given)];

@@ -34,7 +34,7 @@ public sealed class CompositeCall
         var planSteps = new List<int>(positions.Length);
         for (var i = 0; i < positions.Length; i++)
         {
-            var when = plan.Steps[i].When is { } condition ? evaluation.ReduceWhen(condition, plan) : null;
+            var when = plan.Steps[i].CheckedWhen is { } condition ? evaluation.ReduceWhen(condition, plan) : null;
             if (when is ConstantExpression known && known.Constant != Value.Of(true))
             {
                 positions[i] = -1;
@@ -60,7 +60,7 @@ public sealed class CompositeCall
     /// <returns>Whether it may.</returns>
     public static bool MayEnd(StepPlan step) => step.MayFail || (step.OnRefusal == RefusalRule.Stop
         && (step.Refusals.Any(refusal => refusal.Argument < 0 || !step.Arguments[refusal.Argument].IsKnownAtStart())
-            || (step.When is not null && step.When.MayRefuse())
+            || step.CheckedWhen?.MayRefuse() == true
             || step.Arguments.Select(static (expression, index) => (expression, index)).Any(argument =>
                 !argument.expression.IsKnownAtStart()
                 && (ArgumentBounds.Has(step.Operation.Parameters[argument.index]) || argument.expression.MayRefuse()))));

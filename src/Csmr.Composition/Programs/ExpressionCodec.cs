@@ -35,6 +35,7 @@ internal sealed class ExpressionCodec(int step)
         UndeclaredMember = 16,
         Cast = 17,
         Gather = 18,
+        Check = 19,
     }
 
     /// <summary>Whether a constant was read as a part of another expression.</summary>
@@ -69,14 +70,7 @@ internal sealed class ExpressionCodec(int step)
                 writer.VarUInt((uint)refusal.Step);
                 return;
             case RecordExpression record:
-                writer.Byte((byte)Tag.Record);
-                writer.VarUInt((uint)record.Members.Count);
-                foreach (var member in record.Members)
-                {
-                    writer.String(member.Name);
-                    Write(writer, member.Expression);
-                }
-
+                WriteRecord(writer, record);
                 return;
             case MemberExpression member:
                 writer.Byte((byte)(member.IsUndeclared ? Tag.UndeclaredMember : Tag.Member));
@@ -88,6 +82,11 @@ internal sealed class ExpressionCodec(int step)
                 TypeCodec.Write(writer, cast.Target);
                 writer.Byte(cast.IsRequired ? (byte)1 : (byte)0);
                 writer.String(cast.Subject);
+                break;
+            case CheckExpression check:
+                writer.Raw([(byte)Tag.Check, (byte)check.Demand]);
+                writer.Value(check.Bound);
+                writer.String(check.Message);
                 break;
             case ComparisonExpression comparison:
                 writer.Byte((byte)Tag.Comparison);
@@ -119,6 +118,17 @@ internal sealed class ExpressionCodec(int step)
     {
         var value = reader.Value();
         return new ConstantExpression(value, value.IsNull ? ValueType.Json : ToValueType((byte)value.Kind));
+    }
+
+    private static void WriteRecord(WireWriter writer, RecordExpression record)
+    {
+        writer.Byte((byte)Tag.Record);
+        writer.VarUInt((uint)record.Members.Count);
+        foreach (var member in record.Members)
+        {
+            writer.String(member.Name);
+            Write(writer, member.Expression);
+        }
     }
 
     private static void WriteTag(WireWriter writer, Expression expression)
@@ -163,6 +173,7 @@ internal sealed class ExpressionCodec(int step)
             Tag.Member => ReadMember(ref reader, inner),
             Tag.UndeclaredMember => ReadMember(ref reader, inner) with { IsUndeclared = true },
             Tag.Cast => ReadCast(ref reader, inner),
+            Tag.Check => ReadCheck(ref reader, inner),
             Tag.Gather => ReadGather(ref reader, inner),
             Tag.Json => new JsonExpression(Read(ref reader, inner)),
             Tag.When => new WhenExpression(Read(ref reader, inner), Read(ref reader, inner)),
@@ -219,6 +230,14 @@ internal sealed class ExpressionCodec(int step)
         var isRequired = ReadChoice(ref reader, last: 1) == 1;
         var subject = reader.String();
         return new CastExpression(Read(ref reader, depth), type, isRequired, subject);
+    }
+
+    private CheckExpression ReadCheck(ref WireReader reader, int depth)
+    {
+        var demand = (Demand)ReadChoice(ref reader, (byte)Demand.Met);
+        var bound = reader.Value();
+        var message = reader.String();
+        return new CheckExpression(Read(ref reader, depth), demand, bound, message);
     }
 
     private GatherExpression ReadGather(ref WireReader reader, int depth)

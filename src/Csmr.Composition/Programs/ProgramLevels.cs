@@ -26,7 +26,8 @@ internal static class ProgramLevels
     }
 
     private static int Of(StepPlan step) => Math.Max(
-        OfStep(step.When, step.Require, step.MayFail, step.Store, step.TellsAnswer), Math.Max(step.Operation.Level, OfAll(step.Arguments)));
+        OfStep(step.CheckedWhen, step.Require, step.MayFail, step.Store, step.TellsAnswer),
+        Math.Max(step.Operation.Level, OfAll(step.Arguments)));
 
     private static int OfStep(Expression? when, Expression? require, bool mayFail, StoreGroups? store, bool tellsAnswer) => Math.Max(
         Math.Max(Math.Max(Of(when), Of(require)), mayFail ? Levels.FaultsTakeStepsBack : Levels.First),
@@ -35,6 +36,7 @@ internal static class ProgramLevels
     private static int Of(Expression? expression) => expression switch
     {
         null or ConstantExpression or FieldExpression => Levels.First,
+        CheckExpression => Levels.HoldsRules,
         CastExpression or MemberExpression { IsUndeclared: true } => Math.Max(Levels.StepsReadMembers, OfAll(expression.Parts())),
         GatherExpression gather => Math.Max(gather.Level, OfAll(expression.Parts())),
         ArithmeticExpression { NamesFraction: true } or ComparisonExpression { NamesFraction: true } => Levels.ExactNumbers,

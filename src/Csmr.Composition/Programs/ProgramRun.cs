@@ -332,7 +332,7 @@ public sealed class ProgramRun(CompositeProgram program) : IEvaluationScope
         }
         catch (MismatchException mismatch)
         {
-            return Refuse(index, InvalidArgument, $"cannot call {step.Service}.{step.Operation}: {mismatch.Message}");
+            return Refuse(index, mismatch.Code, $"cannot call {step.Service}.{step.Operation}: {mismatch.Message}");
         }
     }
 

@@ -33,7 +33,7 @@ internal readonly record struct StepRisk
     /// <param name="plan">The step.</param>
     /// <returns>The risk.</returns>
     public static StepRisk Of(StepPlan plan) =>
-        Of(plan, [.. plan.Arguments.Zip(plan.Operation.Parameters, static (expression, parameter) => new ProgramArgument(expression, expression.IsKnownAtStart() ? null : parameter))], plan.When, plan.Require);
+        Of(plan, [.. plan.Arguments.Zip(plan.Operation.Parameters, static (expression, parameter) => new ProgramArgument(expression, expression.IsKnownAtStart() ? null : parameter))], plan.CheckedWhen, plan.Require);
 
     private static StepRisk Of(StepPlan plan, IReadOnlyList<ProgramArgument> arguments, Expression? when, Expression? require)
     {

@@ -52,8 +52,7 @@ internal sealed class CodeCheck
         Reached = _code.From([.. _roots, .. _ofAttributes, .. Initializers]);
         ComparesTexts = Reached.Exists(static facts => facts.ComparesTexts is not null) || arguments.All.Any(TextComparisons.SortsTexts);
         _staticChanges = FindStaticChanges();
-        var findings = FindFlaws().Concat(isEntity ? [] : new UncheckedArguments(_code).Find(_methods))
-            .Where(flaw => !IsTrusted(flaw.Member)).Select(flaw => Describe(flaw, type.Assembly));
+        var findings = FindFlaws().Where(flaw => !IsTrusted(flaw.Member)).Select(flaw => Describe(flaw, type.Assembly));
         Findings = [.. findings.Distinct().OrderBy(static finding => !finding.IsError)];
     }
 

@@ -14,6 +14,9 @@ internal sealed class AddedCode(ModuleDefinition module)
     /// <summary>Whether the module reads all captures of a group of a regular expression.</summary>
     public bool ReadsCaptures { get; } = module.GetTypeReferences().Any(static type => type.Name == "CaptureCollection");
 
+    /// <inheritdoc cref="CountedAssembly.ListOwnMethods"/>
+    public HashSet<MethodDefinition> OwnMethods { get; } = [.. CountedAssembly.ListOwnMethods(module)];
+
     public static Instruction Op(OpCode code) => Instruction.Create(code);
 
     public static Instruction Number(int value) => Instruction.Create(OpCodes.Ldc_I4, value);

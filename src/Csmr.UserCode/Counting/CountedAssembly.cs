@@ -27,6 +27,17 @@ internal sealed record CountedAssembly(byte[] Code, byte[]? Symbols)
         }
     }
 
+    /// <summary>Lists the methods of the entities and operations in a module, with those that they inherit within it.</summary>
+    public static IEnumerable<MethodDefinition> ListOwnMethods(ModuleDefinition module)
+    {
+        string?[] marks = [typeof(EntityAttribute).FullName, typeof(OperationsAttribute).FullName];
+        return module.GetTypes().Where(type => type.CustomAttributes.Any(one => marks.Contains(one.AttributeType.FullName)))
+            .SelectMany(ListMethods);
+
+        static IEnumerable<MethodDefinition> ListMethods(TypeDefinition type) =>
+            type.BaseType?.GetElementType() is TypeDefinition above ? type.Methods.Concat(ListMethods(above)) : type.Methods;
+    }
+
     // A kept build has no file of symbols, so a damaged one must make no difference.
     private static CountedAssembly? TryWithSymbols(string path, CopyRules rules, string[] folders)
     {
@@ -66,17 +77,11 @@ internal sealed record CountedAssembly(byte[] Code, byte[]? Symbols)
     /// </summary>
     private static void KeepFrames(ModuleDefinition module)
     {
-        var called = module.GetTypes().Where(static type => type.CustomAttributes.Any(static one =>
-            one.AttributeType.FullName == typeof(EntityAttribute).FullName || one.AttributeType.FullName == typeof(OperationsAttribute)
-                .FullName));
-        foreach (var method in called.SelectMany(ListMethods).Where(static one => one is { HasBody: true, IsSpecialName: false }))
+        foreach (var method in ListOwnMethods(module).Where(static one => one is { HasBody: true, IsSpecialName: false }))
         {
             method.AggressiveInlining = false;
             method.NoInlining = true;
         }
-
-        static IEnumerable<MethodDefinition> ListMethods(TypeDefinition type) =>
-            type.BaseType?.GetElementType() is TypeDefinition above ? type.Methods.Concat(ListMethods(above)) : type.Methods;
     }
 
     private static CountedAssembly Write(ModuleDefinition module)

@@ -65,6 +65,7 @@ internal sealed class CountedMethod
             Guard(handler);
         }
 
+        Insert(0, CheckedArguments.Write(_body, _added, _meter));
         Insert(0, [Call(nameof(Meter.Enter)), Store(_meter), Load(_meter), Call(nameof(Meter.Depth)), Store(_depth)]);
         if (_body.Method is { IsConstructor: true, IsStatic: true })
         {

@@ -43,6 +43,12 @@ public sealed class Meter : IDisposable
     /// <summary>Whether all replicas must get one result, by the rules of <see cref="Levels.CountsSteps"/>.</summary>
     public bool IsReplicated => _limits is { IsReplicated: true };
 
+    /// <summary>Whether the method that has just begun checks its arguments. Those of the outermost one were checked before.</summary>
+    public bool ChecksArguments => HoldsRules && Depth > 1;
+
+    /// <summary>Whether a user's method runs, by the rules of <see cref="Levels.HoldsRules"/>.</summary>
+    internal bool HoldsRules { get; set; }
+
     internal static Meter Current => _current ??= new Meter(limits: null, int.MaxValue);
 
     /// <summary>False for an entry below <see cref="Levels.CountsSteps"/>. The added code must change no result then.</summary>

@@ -12,7 +12,8 @@ internal static class EntityOutcomes
     /// <summary>The most bytes of an entity's JSON, with its later calls. Each call reads and writes all of them.</summary>
     public const int BytesMax = 1 << 20;
 
-    private const string InvalidArgument = "entity.invalid-argument";
+    public const string InvalidArgument = "entity.invalid-argument";
+
     private const string TooLarge = EntitySteps.TooLarge;
 
     // No result can say that nothing has changed, because 'false' may be the new state. So a second value, which no field names, says it.

@@ -30,6 +30,9 @@ internal abstract class UserCall(MeterLimits limits, int level)
 
     protected abstract ReaderWriterLockSlim? LockOfStatics { get; }
 
+    /// <summary>Whether the methods that the code calls check their arguments.</summary>
+    protected virtual bool HoldsRules => level >= Levels.HoldsRules;
+
     private SharedObjects? Shared { get; set; }
 
     /// <summary>Runs the steps.</summary>
@@ -128,6 +131,7 @@ internal abstract class UserCall(MeterLimits limits, int level)
         try
         {
             Meter.Current.Shared = Shared;
+            Meter.Current.HoldsRules = HoldsRules;
             Invoke();
         }
         catch (RefusedException refusal)
@@ -138,6 +142,7 @@ internal abstract class UserCall(MeterLimits limits, int level)
         finally
         {
             Meter.Current.Shared = null;
+            Meter.Current.HoldsRules = false;
         }
 
         return Finish();

@@ -57,6 +57,18 @@ internal sealed class ArgumentRules(bool isWhole)
         }
     }
 
+    /// <summary>Checks an object by the rules of its class.</summary>
+    public void CheckObject(object value, ValidationAttribute[] rules)
+    {
+        var name = value.GetType().Name;
+        Check(value, value, name, rules, member: null);
+        var results = (value as IValidatableObject)?.Validate(new ValidationContext(value));
+        if (results?.FirstOrDefault(static one => one is not null) is { } broken)
+        {
+            throw new ValidationException(broken.ErrorMessage ?? $"The {name} breaks a rule.");
+        }
+    }
+
     // [Range] would read its times in the server's time zone.
     private static ValidationAttribute InUtc(ValidationAttribute rule)
     {
@@ -121,17 +133,6 @@ internal sealed class ArgumentRules(bool isWhole)
 
     private static object? RequireNullable(JsonPropertyInfo member) =>
         member.IsGetNullable ? null : throw new ValidationException($"The field {member.Name} is required.");
-
-    private void CheckObject(object value, ValidationAttribute[] rules)
-    {
-        var name = value.GetType().Name;
-        Check(value, value, name, rules, member: null);
-        var results = (value as IValidatableObject)?.Validate(new ValidationContext(value));
-        if (results?.FirstOrDefault(static one => one is not null) is { } broken)
-        {
-            throw new ValidationException(broken.ErrorMessage ?? $"The {name} breaks a rule.");
-        }
-    }
 
     // The serializer calls no constructor of a struct, so it does not know the parameters of a record struct.
     private IEnumerable<ValidationAttribute> FindOfStruct(Type type, JsonPropertyInfo member) =>

@@ -27,6 +27,9 @@ internal sealed class MigrationRun(EntityType type, string key, EntityBytes stor
 
     protected override ReaderWriterLockSlim? LockOfStatics => type.LockOfStatics;
 
+    // A stored value may be older than a rule, and its entity must stay usable.
+    protected override bool HoldsRules => false;
+
     public static bool HasFailed(Outcome outcome) => outcome is { Kind: OutcomeKind.Fault, Code: Code };
 
     /// <summary>Migrates a state if it needs that. Returns null, or the fault that ends the call.</summary>

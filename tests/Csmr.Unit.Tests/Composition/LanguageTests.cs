@@ -175,6 +175,7 @@ public sealed class LanguageTests
             note:
               in: {key: string, price: long, any: json}
               steps: [{id: entry, call: ledger.append, with: {entry: {{{expression}}} }}]
+              return: [$in.key, $in.price, $in.any]
             """);
         var run = new PlanRun(plan, [Value.Of("anna"), Value.Of(5), Value.OfJson("""{"a":1}"""u8.ToArray())]);
 

@@ -72,21 +72,8 @@ public sealed class PassedBoundsTests
         Assert.Equal((refused is null, refused), (isBound, problem?.Argument));
     }
 
-    [Theory]
-    [InlineData("$had.value", "{atLeast: [$had.value, 1]}")]
-    [InlineData("$had.value", "{all: [$in.sure, {not: {less: [$had.value, 1]}}]}")]
-    [InlineData("$had.value", "{equals: [$had.value, 7]}")]
-    [InlineData("{$minus: [$had.value, $in.fee]}", "{more: [{$minus: [$had.value, $in.fee]}, 0]}")]
-    [InlineData("{$first: [$had.value, $in.fee]}", "{more: [{$first: [$had.value, $in.fee]}, 0]}")]
-    public void ComputedValue_ThatAConditionCompares_IsNotWarnedOf(string amount, string condition)
-    {
-        Assert.Empty(Warnings(amount, condition));
-        Assert.StartsWith("CSMR2006", Assert.Single(Warnings(amount, "$in.sure")), StringComparison.Ordinal);
-        Assert.StartsWith("CSMR2006", Assert.Single(Warnings(amount, "{not: {equals: [$had.value, null]}}")), StringComparison.Ordinal);
-    }
-
     [Fact]
-    public void ComputedValue_BoundByTheMachineInside_IsCheckedWhileItRuns_AndNotWarnedOf()
+    public void ComputedValue_BoundByTheMachineInside_IsCheckedWhileItRuns_AndNeedsNoFurtherCheck()
     {
         var result = ShippedCompiler.CompileText(Manifest("""
             locked:
@@ -98,16 +85,8 @@ public sealed class PassedBoundsTests
             """));
 
         Assert.Empty(result.Findings.Select(static finding => finding.ToString()));
+        Assert.Empty(result.Plan!.Operations.SelectMany(static operation => operation.Steps).SelectMany(static step => step.Checks));
     }
-
-    private static IEnumerable<string> Warnings(string amount, string condition) => ShippedCompiler.CompileText(Manifest($$$"""
-        settle:
-          in: {fee: long, sure: bool}
-          steps:
-            - {id: had, call: accounts.add, with: {key: a, amount: $in.fee}}
-            - {id: paid, call: bank.transfer, with: {from: a, to: b, amount: {{{amount}}} }, when: {{{condition}}} }
-          return: {paid: $paid.from, sure: $in.sure}
-        """)).Findings.Select(static finding => $"{finding.Code.Id} {finding.Message}");
 
     private static OperationPlan Operation(string text)
     {

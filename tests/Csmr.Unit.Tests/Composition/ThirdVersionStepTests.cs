@@ -131,7 +131,7 @@ public sealed class ThirdVersionStepTests
                     steps:
                       - {id: o, call: store.get, with: {key: o} }
                       - {id: s, {{step}} }
-                    return: 1
+                    return: [$in.count, $in.body]
             expose: [api]
             """),
         ShippedMachines.Catalog.With(new PileMachine()));

@@ -38,23 +38,6 @@ public sealed class OperationCheckTests(OperationCheckTests.Written written) : I
         Assert.Contains(message, refusal.Message, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("(Jar a, long n) => a.Take(n);", "n")]
-    [InlineData("(Jar a, [Range(-5, 9)] int n) => a.Take(n);", "n")]
-    [InlineData("(Jar a, int n) => Pay(a, n * 2); static void Pay(Jar a, long m) => a.Take(m);", "n")]
-    [InlineData("(List<Jar> a, long n) => a.ForEach(one => one.Take(n));", "n")]
-    [InlineData("(Jar a, List<Line> all) { foreach (var one in all) a.Take(one.Count); } public record Line(int Count);", "all.Count")]
-    [InlineData("(Jar a, Line[] all) => a.Take(all[0].Count); public record Line([Range(1, 9)] int Count);", null)]
-    [InlineData("(Jar a, [Range(1, 5)] long n) => a.Take(n);", null)]
-    [InlineData("(Jar a, Jar b) => a.Take(b.N + b.Take(1));", null)]
-    public void ValueOfTheCaller_ThatPassesARuleUnchecked_IsAWarning(string method, string? value)
-    {
-        var findings = MachineAssemblies.GetEntity(written.Find(method)).Code.Findings;
-        Assert.Equal(
-            value is null ? [] : [$"passes the unchecked value '{value}' to Jar.Take"],
-            findings.Select(static finding => finding.Text.Split(". ")[0]));
-    }
-
     [Fact]
     public void Operation_InAnotherProjectThanAllItsEntities_IsToldWhereToGo()
     {

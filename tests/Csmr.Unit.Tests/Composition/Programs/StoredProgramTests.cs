@@ -29,7 +29,7 @@ public sealed class StoredProgramTests
                 steps:
                   - {id: held, call: locks.check, with: {key: $in.key, token: 7}}
                   - {id: put, call: store.put, with: {key: $in.key, value: $in.value}, when: $held.ok}
-                return: $put.version
+                return: [$put.version, $in.owner]
               transfer:
                 in: {from: string, to: string, amount: {type: long, minimum: 1}}
                 steps:

@@ -1,6 +1,4 @@
-# CSMR2006 at 27:71
-# CSMR2006 at 28:71
-# CSMR1010 at 30:57
+# CSMR1010 at 28:57
 apiVersion: csmr/v2
 kind: Composition
 metadata: {name: bad}
