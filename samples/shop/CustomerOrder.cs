@@ -25,7 +25,7 @@ public sealed record Payment(string Order, string Item, string Card, long Cents)
 
 /// <summary>One order. Only operations and messages can call its internal methods.</summary>
 [Entity("order")]
-[Index(nameof(Status), nameof(PlacedAt), NullIsValue = true)]
+[Index(nameof(Status), nameof(PlacedAt))]
 public sealed class CustomerOrder
 {
     /// <summary>The event for the order's workflow.</summary>

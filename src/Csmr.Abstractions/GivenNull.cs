@@ -27,4 +27,9 @@ internal static class GivenNull
     /// <summary>Returns the arguments with a missing one for each given null.</summary>
     public static Value[] Remove(Value[] arguments) =>
         Array.Exists(arguments, Is) ? Array.ConvertAll(arguments, static one => Is(one) ? Value.Null : one) : arguments;
+
+    /// <summary>The same, for the nulls that the groups do not take at a level.</summary>
+    public static Value[] Remove(Value[] arguments, IReadOnlyList<ParameterDefinition> parameters, int level) => Array.Exists(arguments, Is)
+        ? [.. arguments.Select((one, index) => Is(one) && level < parameters[index].NullSince ? Value.Null : one)]
+        : arguments;
 }

@@ -278,6 +278,9 @@ public static class Levels
     /// <summary>The rules of a method's parameters hold if other code calls it. A step can check a computed value before it runs.</summary>
     public const int HoldsRules = 11;
 
+    /// <summary>An index takes a null as a value, unless its attribute says otherwise.</summary>
+    public const int FindsNulls = 11;
+
     /// <summary>A group gets only its own steps of a large atomic call, and only the results that these need.</summary>
     public const int SplitsCalls = 11;
 

@@ -31,7 +31,7 @@ public enum TakenPart
 /// <param name="Summary">The meaning in one sentence, with the unit.</param>
 public sealed record ParameterDefinition(string Name, ValueType Type, string Summary)
 {
-    /// <summary>Whether it may be left out (or be null).</summary>
+    /// <summary>Whether it may be left out. A null means the same, except for <see cref="AsGuard">a guard</see>.</summary>
     public bool IsOptional { get; init; }
 
     /// <summary>
@@ -76,6 +76,12 @@ public sealed record ParameterDefinition(string Name, ValueType Type, string Sum
     /// <summary>What a null means, if the argument is optional.</summary>
     internal NullMeaning Null { get; init; }
 
+    /// <summary>The level from which groups take a null as <see cref="NullMeaning.Value"/>.</summary>
+    internal int NullSince { get; init; } = Levels.KeepsValuesWhole;
+
+    /// <summary>Whether the optional argument is a guard or a filter: without it, a call may change or find more.</summary>
+    internal bool IsGuard { get; init; }
+
     /// <inheritdoc cref="FieldDefinition.Schema"/>
     public string? Schema { get; init; }
 
@@ -96,6 +102,10 @@ public sealed record ParameterDefinition(string Name, ValueType Type, string Sum
     /// <returns>The parameter.</returns>
     public static ParameterDefinition Key(string name, string summary) =>
         new(name, ValueType.String, summary) { BytesMin = 1, BytesMax = 1024, Example = "\"apple\"" };
+
+    /// <summary>Makes an optional parameter a guard or a filter. A caller may leave it out, but a null is refused.</summary>
+    /// <returns>The parameter.</returns>
+    public ParameterDefinition AsGuard() => this with { IsGuard = true, Null = NullMeaning.Error };
 }
 
 /// <summary>An earlier definition of a parameter.</summary>
@@ -187,8 +197,8 @@ public sealed record OperationDefinition
     public TakenPart Takes { get; init; }
 
     /// <summary>
-    /// Whether the first field is a bool that says if the caller's condition holds: the key has the expected version, or the caller has the lock. From <c>csmr/v3</c> on, false refuses a
-    /// transaction that does not look at the field.
+    /// Whether the first field is a bool that says if the caller's condition holds: the key has the expected version, or the caller has the lock. False refuses an
+    /// operation or a transaction whose steps do not look at the field.
     /// </summary>
     public bool IsCondition { get; init; }
 

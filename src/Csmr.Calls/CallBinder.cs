@@ -83,7 +83,7 @@ internal sealed class CallBinder(Plan plan, IKeyLocations? locations, CallLimits
         {
             var level = Level?.Current.Level ?? Levels.Newest;
             operation = operation.AsOf(level);
-            var given = level < Levels.KeepsValuesWhole ? GivenNull.Remove(arguments) : arguments;
+            var given = GivenNull.Remove(arguments, operation.Parameters, level);
             call = new Call(operation, new PlanRun(operation, given, locations), request.IsExplained, clock)
             {
                 Identity = identity,

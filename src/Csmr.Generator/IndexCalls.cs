@@ -29,7 +29,7 @@ internal sealed class IndexCalls(INamedTypeSymbol type, string entity, string[] 
     public static IEnumerable<AttributeData> ListIndexes(INamedTypeSymbol type) =>
         type.WithBases().SelectMany(static owner => owner.Find("Csmr.Entities.Indexes.IndexAttribute"));
 
-    public static bool IsNullValue(AttributeData index) => FindOption(index, "NullIsValue") is true;
+    private static bool IsNullValue(AttributeData index) => FindOption(index, "NullIsValue") is not false;
 
     public string Write()
     {

@@ -22,14 +22,6 @@ internal static class OlderRules
             yield return Diagnostic.Create(Warning, place, $"{entity.Name} is created by each update of an unknown key, also by a late "
                 + "message. Put [Creates] at the methods that may create it, or at the class to keep this.");
         }
-
-        foreach (var index in IndexCalls.ListIndexes(entity).Where(static one => !IndexCalls.IsNullValue(one)))
-        {
-            var members = index.ConstructorArguments.Where(static list => list is { Kind: TypedConstantKind.Array, IsNull: false })
-                .SelectMany(static list => list.Values).Select(static member => member.Value);
-            yield return Diagnostic.Create(Warning, place, $"{entity.Name} has [Index({string.Join(", ", members)})], whose searches find "
-                + "all values if a variable is null. Add NullIsValue = true.");
-        }
     }
 
     // The compiler shows only the public methods of another project. So there it counts if any class of it has the attribute.

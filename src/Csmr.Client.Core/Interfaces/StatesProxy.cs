@@ -47,7 +47,7 @@ internal class StatesProxy : DispatchProxy
         string? from = null;
         do
         {
-            var arguments = new { prefix, from, limit = PageLimit };
+            var arguments = ServiceCaller.WithoutNulls(("prefix", prefix), ("from", from), ("limit", PageLimit));
             var page = await _calls.SendAsync($"list-{GetName<T>()}", arguments, options, cancellationToken).ConfigureAwait(false);
             foreach (var item in page.Result.EnumerateArray())
             {

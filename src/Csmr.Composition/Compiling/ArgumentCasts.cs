@@ -37,6 +37,28 @@ internal sealed class ArgumentCasts(CompilationContext context, StepScope scope)
             : new CastExpression(ReadAsJson(value), parameter.Type, !parameter.IsOptional, subject);
     }
 
+    /// <summary>
+    /// Lets no null remove a guard or a filter. A client may leave its own argument out, and the gateway refuses its null. Any other null
+    /// refuses the step.
+    /// </summary>
+    public Expression Guard(ParameterDefinition parameter, Expression expression, NullFacts facts)
+    {
+        if (!parameter.IsGuard || expression is ConstantExpression || !facts.MayBeNull(expression))
+        {
+            return expression;
+        }
+
+        if (PassedValue.FindOfClient(expression) is { } own)
+        {
+            scope.Pass(new PassedValue(own, new ParameterDefinition(parameter.Name, own.Type, "").AsGuard()));
+            return expression;
+        }
+
+        return expression is CastExpression cast
+            ? cast with { IsRequired = true }
+            : new CastExpression(expression, parameter.Type, IsRequired: true, $"argument '{parameter.Name}'");
+    }
+
     private static bool IsAnyJson(ValueType type) => ReferenceEquals(type, ValueType.Json);
 
     private static string Describe(ParameterDefinition parameter, MemberExpression[] members)

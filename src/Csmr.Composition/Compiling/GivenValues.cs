@@ -35,7 +35,7 @@ internal sealed class GivenValues
     /// <summary>The names of the values that nothing has referred to.</summary>
     public IEnumerable<string> Unused => Parameters.Where((_, index) => !_taken.Contains(index)).Select(static parameter => parameter.Name);
 
-    /// <summary>Reports a null that would take the default of a method, or drop the filter of an index. Returns false then.</summary>
+    /// <summary>Reports a null that would take the default of a method, or drop a guard or a filter. Returns false then.</summary>
     public static bool CheckNull(ParameterDefinition parameter, Located<Expression> argument, FindingList findings)
     {
         if (parameter.Null == NullMeaning.Missing || argument.Value is not ConstantExpression { Constant.IsNull: true })

@@ -20,6 +20,8 @@ internal static class ParameterBounds
         Items = own.Items.Count == 0 ? other.Items : [.. own.Items.Select(item => other.Items.FirstOrDefault(also => also.Name == item.Name) is { } also ? Narrow(item, also) : item)],
         CheckText = own.CheckText ?? other.CheckText,
         CheckValue = own.CheckValue ?? other.CheckValue,
+        IsGuard = own.IsGuard || other.IsGuard,
+        Null = other.IsGuard && !own.IsGuard ? NullMeaning.Error : own.Null,
         Schema = own.Schema ?? other.Schema,
         Summary = own.Summary.Length > 0 ? own.Summary : other.Summary,
         Example = own.Example ?? (IsWithin(other.Example, own) ? other.Example : null),

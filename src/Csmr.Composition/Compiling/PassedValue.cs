@@ -45,6 +45,14 @@ internal sealed record PassedValue(Expression Value, ParameterDefinition Paramet
         }
     }
 
+    /// <summary>Returns the client's value that an expression passes on, perhaps with another type; null if it computes something.</summary>
+    public static Expression? FindOfClient(Expression value) => value switch
+    {
+        CastExpression cast => FindOfClient(cast.Source),
+        JsonExpression json => FindOfClient(json.Source),
+        _ => IsFromClient(value) ? value : null,
+    };
+
     private static bool IsFromClient(Expression value) => value is ArgumentExpression
         or ItemExpression { Source: ArgumentExpression }
         or MemberExpression { Source: ItemExpression { Source: ArgumentExpression } };

@@ -197,7 +197,7 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
             var parameter = callee.Parameters[i];
             if (given.TryGetValue(parameter.Name, out var argument))
             {
-                isWhole &= scope.Given is null || GivenValues.CheckNull(parameter, argument, _findings);
+                isWhole &= scope.Given is null ? CheckNull(parameter, argument) : GivenValues.CheckNull(parameter, argument, _findings);
                 isWhole &= Fit(parameter, argument, facts, keys.Contains(i), out arguments[i]) && PassOn(parameter, arguments[i], argument.Position);
                 continue;
             }
@@ -261,7 +261,8 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
 
     private bool Fit(ParameterDefinition parameter, Located<Expression> argument, NullFacts facts, bool isKey, out Expression fitted)
     {
-        var (expression, position) = (_casts.Apply(parameter, argument.Value, facts), argument.Position);
+        var expression = _casts.Apply(parameter, argument.Value, facts);
+        var position = argument.Position;
         fitted = expression;
         var isNull = expression is ConstantExpression { Constant.IsNull: true };
         if (!isNull && !parameter.Type.Accepts(expression.Type))
@@ -304,7 +305,7 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
             return false;
         }
 
-        fitted = parameter.Type.Carrier == ValueKind.Json ? AsJson(expression) : expression;
+        fitted = _casts.Guard(parameter, parameter.Type.Carrier == ValueKind.Json ? AsJson(expression) : expression, facts);
         if (fitted is ConstantExpression constant && ArgumentBounds.Find(parameter, constant.Constant) is { } problem && !isNull)
         {
             _findings.Add(FindingCodes.ConstantOutOfBounds, position, problem.Message);
@@ -312,6 +313,17 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
         }
 
         return CheckKnownValue(parameter, expression, position);
+    }
+
+    private bool CheckNull(ParameterDefinition parameter, Located<Expression> argument)
+    {
+        if (!parameter.IsGuard || argument.Value is not ConstantExpression { Constant.IsNull: true })
+        {
+            return true;
+        }
+
+        _findings.Add(FindingCodes.MaybeNull, argument.Position, $"argument '{parameter.Name}' cannot be null", "leave it out");
+        return false;
     }
 
     private bool CheckKnownValue(ParameterDefinition parameter, Expression expression, Position position)
@@ -336,7 +348,7 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
     private bool PassOn(ParameterDefinition parameter, Expression argument, Position position)
     {
         var isWhole = true;
-        foreach (var passed in PassedValue.Of(argument, parameter))
+        foreach (var passed in PassedValue.Of(argument, parameter with { IsGuard = false }))
         {
             scope.Pass(passed);
             if (passed.Value is ConstantExpression { Constant: { IsNull: false } constant }

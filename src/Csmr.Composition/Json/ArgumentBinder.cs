@@ -179,7 +179,12 @@ public static class ArgumentBinder
             if (reader.TokenType == JsonTokenType.Null)
             {
                 value = parameter.Null == NullMeaning.Value ? GivenNull.Value : Value.Null;
-                return parameter is { IsOptional: true, Null: not NullMeaning.Error } ? null : WrongType(parameter, JsonTokenType.Null);
+                return parameter switch
+                {
+                    { IsOptional: false } => WrongType(parameter, JsonTokenType.Null),
+                    { Null: NullMeaning.Error } => ArgumentBounds.RefuseNull(parameter),
+                    _ => null,
+                };
             }
 
             var type = parameter.Type;

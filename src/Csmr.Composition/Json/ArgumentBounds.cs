@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 
 namespace Csmr.Composition.Json;
 
@@ -96,6 +97,15 @@ public static class ArgumentBounds
         _ => $"an integer from {minimum} to {maximum}",
     };
 
+    /// <summary>Describes a null that would remove a guard or a filter.</summary>
+    internal static ArgumentProblem RefuseNull(ParameterDefinition parameter) => new(
+        ArgumentCodes.WrongType,
+        parameter.Name,
+        $"argument '{parameter.Name}' is null, but must be a {parameter.Type}; leave it out if the call needs none");
+
+    private static bool HasMember(Value item, string name) =>
+        JsonElement.Parse(item.AsJson()) is { ValueKind: JsonValueKind.Object } record && record.TryGetProperty(name, out _);
+
     private static bool IsTooDeep(ReadOnlySpan<byte> json)
     {
         // Nearly all values have too few brackets to be nested too deeply.
@@ -127,7 +137,8 @@ public static class ArgumentBounds
             foreach (var definition in parameter.Items)
             {
                 var part = element.Fields.Count > 0 ? JsonMember.Read(items[i].AsJson(), definition.Name, definition.Type) : items[i];
-                if (Find(definition, part) is { } problem)
+                var isNullGiven = part.IsNull && definition.Null == NullMeaning.Error && HasMember(items[i], definition.Name);
+                if ((isNullGiven ? RefuseNull(definition) : Find(definition, part)) is { } problem)
                 {
                     return problem with { Argument = parameter.Name, Message = $"item {i} of '{parameter.Name}': {problem.Message}" };
                 }

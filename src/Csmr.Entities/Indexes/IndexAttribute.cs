@@ -19,11 +19,18 @@ public sealed class IndexAttribute(params string[] members) : Attribute
     public string? Name { get; set; }
 
     /// <summary>
-    /// Whether a null that a caller gives is a value. Then only a missing argument finds all values, so a search never widens because a
-    /// variable was null. Set it for each new index.
+    /// Whether a null that a caller gives is a value, which is the default. Then only a missing argument finds all values, so a search
+    /// never widens because a variable was null. With false, a null is a missing argument.
     /// </summary>
-    public bool NullIsValue { get; set; }
+    public bool NullIsValue
+    {
+        get => StatedNullIsValue ?? true;
+        set => StatedNullIsValue = value;
+    }
 
     /// <summary>Whether its texts are found and sorted without regard to case. Answers have the texts as they are stored.</summary>
     public bool IgnoreCase { get; set; }
+
+    /// <summary>Null if the attribute does not say it. Replicas of level 10 then take no null.</summary>
+    internal bool? StatedNullIsValue { get; private set; }
 }

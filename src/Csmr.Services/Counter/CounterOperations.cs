@@ -18,7 +18,8 @@ internal static class CounterOperations
         Parameters =
         [
             new("amount", ValueType.Long, "The amount, negative to subtract; 1 by default.") { IsOptional = true, Example = "5" },
-            new("minimum", ValueType.Long, "The smallest allowed result; no limit by default.") { IsOptional = true, Example = "0" },
+            new ParameterDefinition("minimum", ValueType.Long, "The smallest allowed result; no limit by default.")
+                { IsOptional = true, Example = "0" }.AsGuard(),
         ],
         Fields = [Number],
         Refusals =

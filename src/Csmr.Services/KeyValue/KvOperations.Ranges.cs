@@ -200,26 +200,28 @@ internal static partial class KvOperations
     }
 
     private static ParameterDefinition From =>
-        new("from", ValueType.String, "The first key; by default, the range starts with the smallest key.")
+        new ParameterDefinition("from", ValueType.String, "The first key; by default, the range starts with the smallest key.")
     {
         IsOptional = true,
         BytesMax = 1024,
         Example = "\"apple\"",
-    };
+    }.AsGuard();
 
-    private static ParameterDefinition To => new("to", ValueType.String, "The end of the range, which is not included; no end by default.")
+    private static ParameterDefinition To => new ParameterDefinition(
+        "to", ValueType.String, "The end of the range, which is not included; no end by default.")
     {
         IsOptional = true,
         BytesMax = 1024,
         Example = "\"banana\"",
-    };
+    }.AsGuard();
 
-    private static ParameterDefinition Prefix => new("prefix", ValueType.String, "The prefix of the keys; any key by default.")
+    private static ParameterDefinition Prefix => new ParameterDefinition(
+        "prefix", ValueType.String, "The prefix of the keys; any key by default.")
     {
         IsOptional = true,
         BytesMax = 1024,
         Example = "\"ap\"",
-    };
+    }.AsGuard();
 
     private static KeyRange ToRange(Invocation call) =>
         new(call.TextOrNull("from") ?? "", call.TextOrNull("to"), call.TextOrNull("prefix") ?? "");

@@ -61,5 +61,6 @@ internal static partial class KvOperations
             : CountKeys(store.ListKeys(keys, nowMs), limit, store.ScanBytesMax);
 
     private static ParameterDefinition PartLimit(string done, int maximum) =>
-        new("limit", ValueType.Long, $"The maximum number of keys that are {done}; by default, all or none.") { IsOptional = true, Minimum = 1, Maximum = maximum };
+        new ParameterDefinition("limit", ValueType.Long, $"The maximum number of keys that are {done}; by default, all or none.")
+            { IsOptional = true, Minimum = 1, Maximum = maximum }.AsGuard();
 }

@@ -77,12 +77,12 @@ internal static partial class KvOperations
         Parameters =
         [
             Key,
-            new("expectedVersion", ValueType.Long, "The version that the key must have; any by default.")
+            new ParameterDefinition("expectedVersion", ValueType.Long, "The version that the key must have; any by default.")
             {
                 IsOptional = true,
                 Since = Levels.CarefulWrites,
                 Minimum = 1,
-            },
+            }.AsGuard(),
         ],
         Refusals = [new(OtherVersion, "The key does not exist with expectedVersion. Read it again.") { Since = Levels.CarefulWrites }],
         Fields =
@@ -125,11 +125,11 @@ internal static partial class KvOperations
                 IsOptional = true,
                 Minimum = 0,
                 Example = "41",
-            },
+            }.AsGuard(),
             new ParameterDefinition("expectedValue", ValueType.Json, "The expected value, with its members in the same order.")
             {
                 IsOptional = true,
-            },
+            }.AsGuard(),
             Ttl("By default, the key keeps its expiry."),
         ],
         Fields =
@@ -188,12 +188,12 @@ internal static partial class KvOperations
             {
                 IsOptional = true,
                 Example = "0",
-            },
+            }.AsGuard(),
             new ParameterDefinition("maximum", ValueType.Long, "The largest allowed result; no limit by default.")
             {
                 IsOptional = true,
                 Example = "1000",
-            },
+            }.AsGuard(),
             Ttl("It only counts if the key has no expiry yet."),
         ],
         Fields =

@@ -167,7 +167,8 @@ internal static partial class LockOperations
         ChangesNothing = true,
         Parameters =
         [
-            new ParameterDefinition("prefix", ValueType.String, "The prefix of the names; all locks by default.") { IsOptional = true, BytesMax = 1024, Example = "\"job/\"" },
+            new ParameterDefinition("prefix", ValueType.String, "The prefix of the names; all locks by default.")
+                { IsOptional = true, BytesMax = 1024, Example = "\"job/\"" }.AsGuard(),
             new ParameterDefinition("after", ValueType.String, "The value of 'next' from the previous page. The list starts after this name.") { IsOptional = true, BytesMax = 1024, Example = "\"job/17\"" },
             new ParameterDefinition("limit", ValueType.Long, "The maximum number of locks; 100 by default.") { IsOptional = true, Minimum = 1, Maximum = LimitMax, Example = "10" },
         ],
@@ -212,23 +213,29 @@ internal static partial class LockOperations
     private static ParameterDefinition Key => ParameterDefinition.Key("key", "The lock's name.");
 
     private static ParameterDefinition Owner =>
-        new("owner", ValueType.String, "The owner of the lock. By default, the caller's session; without a session, the lock has no named owner.")
+        new ParameterDefinition(
+            "owner",
+            ValueType.String,
+            "The owner of the lock. By default, the caller's session; without a session, the lock has no named owner.")
         {
             IsOptional = true,
             BytesMin = 1,
             BytesMax = 256,
             Example = "\"worker-3\"",
-        };
+        }.AsGuard();
 
     private static ParameterDefinition LeaseSeconds => LeaseTime.Parameter("The number of seconds after which the lock is released automatically", isAgain: true);
 
     private static ParameterDefinition Token =>
-        new("token", ValueType.Long, "The fencing token from acquire. With it, the call only affects this holder's lock, not a later one of the same owner.")
+        new ParameterDefinition(
+            "token",
+            ValueType.Long,
+            "The fencing token from acquire. With it, the call only affects this holder's lock, not a later one of the same owner.")
         {
             IsOptional = true,
             Minimum = 1,
             Example = "7",
-        };
+        }.AsGuard();
 
     private static FieldDefinition ExpiresAtMs(string whenNull) =>
         new("expiresAtMs", ValueType.Long, $"The end of the lease, in milliseconds since 1970-01-01 UTC; {whenNull}.", IsNullable: true);

@@ -21,12 +21,13 @@ internal static class PrngOperations
         Access = OperationAccess.Update,
         Parameters =
         [
-            new("bound", ValueType.Long, "The upper bound, which is not included; 2^63 by default. All smaller numbers are equally likely.")
+            new ParameterDefinition(
+                "bound", ValueType.Long, "The upper bound, which is not included; 2^63 by default. All smaller numbers are equally likely.")
             {
                 IsOptional = true,
                 Minimum = 1,
                 Example = "6",
-            },
+            }.AsGuard(),
         ],
         Fields = [new FieldDefinition("value", ValueType.Long, "The number, which is at least 0.")],
         Refusals = [new RefusalDefinition(BadBound, "The bound is below 1.")],

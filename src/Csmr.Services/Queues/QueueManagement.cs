@@ -77,7 +77,7 @@ internal static class QueueManagement
         new ParameterDefinition("dead", ValueType.Bool, "Whether the dead jobs are removed instead; false by default.")
         {
             IsOptional = true,
-        }) with
+        }.AsGuard()) with
     {
         Fields = [new FieldDefinition("count", ValueType.Long, "The number of removed jobs.")],
         Example = """{"count":130}""",

@@ -131,7 +131,7 @@ internal static partial class QueueOperations
                 IsOptional = true,
                 BytesMax = 1024,
                 Example = "\"mail/\"",
-            },
+            }.AsGuard(),
             new("after", ValueType.String, "The value of 'next' from the previous page. The list starts after this name.")
             {
                 IsOptional = true,

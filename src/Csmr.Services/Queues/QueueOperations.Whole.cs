@@ -37,7 +37,9 @@ internal static partial class QueueOperations
         Parameters =
         [
             Queue,
-            new ParameterDefinition("limit", ValueType.Long, "The maximum number of jobs, as far as the queue has room; by default, all or none.") { IsOptional = true, Minimum = 1 },
+            new ParameterDefinition(
+                "limit", ValueType.Long, "The maximum number of jobs, as far as the queue has room; by default, all or none.")
+                { IsOptional = true, Minimum = 1 }.AsGuard(),
         ],
         Fields = [RedriveAll.Definition.Fields[0], RedriveAll.Definition.Fields[1] with { Summary = "Whether no dead job is left." }],
         Refusals = [new RefusalDefinition(Full, "The queue has no room for all dead jobs, and no limit is given. No job was made ready.")],

@@ -41,7 +41,7 @@ internal static partial class QueueOperations
                 BytesMin = 1,
                 BytesMax = 256,
                 Example = "\"order-4711\"",
-            },
+            }.AsGuard(),
             Delay,
             new ParameterDefinition("priority", ValueType.Long, "Ready jobs with a higher priority are taken first; 0 by default.") { IsOptional = true, Since = Levels.QueuesOrderJobs },
             new ParameterDefinition("orderKey", ValueType.String, "Jobs with the same order key are taken one at a time, in the order in which they were added.")
@@ -50,7 +50,7 @@ internal static partial class QueueOperations
                 Since = Levels.QueuesOrderJobs,
                 BytesMin = 1,
                 BytesMax = 256,
-            },
+            }.AsGuard(),
         ],
         Fields =
         [

@@ -142,7 +142,8 @@ internal static class RegistryOperations
         ChangesNothing = true,
         Parameters =
         [
-            new ParameterDefinition("prefix", ValueType.String, "The prefix of the keys; all keys by default.") { IsOptional = true, BytesMax = 1024, Example = "\"search/\"" },
+            new ParameterDefinition("prefix", ValueType.String, "The prefix of the keys; all keys by default.")
+                { IsOptional = true, BytesMax = 1024, Example = "\"search/\"" }.AsGuard(),
             new ParameterDefinition("after", ValueType.String, "The value of 'next' from the previous page. The list starts after this key.") { IsOptional = true, BytesMax = 1024, Example = "\"search/a\"" },
             new ParameterDefinition("limit", ValueType.Long, "The maximum number of items; 100 by default.")
             {

@@ -27,7 +27,8 @@ internal static class ScheduleManagement
         Since = Levels.ManagesSchedules,
         Parameters =
         [
-            new("prefix", ValueType.String, "The prefix of the names; all queues by default.") { IsOptional = true, BytesMax = 1024 },
+            new ParameterDefinition("prefix", ValueType.String, "The prefix of the names; all queues by default.")
+                { IsOptional = true, BytesMax = 1024 }.AsGuard(),
             new("after", ValueType.String, "The value of 'next' from the previous page.") { IsOptional = true, BytesMax = 1024 },
             new("limit", ValueType.Long, "The maximum number of queues; 100 by default.")
             {

@@ -1,7 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
 using Csmr.Comparing;
-using Csmr.Entities.Indexes;
 using Csmr.UserCode.Entities;
 using Csmr.UserCode.Messages;
 using Csmr.UserCode.Operations;
@@ -20,12 +19,6 @@ public static class BuildAdvice
         {
             yield return $"{entity.Name} is created by each update of an unknown key, also by a late message. "
                 + "Put [Creates] at the methods that may create it, or at the class to keep this.";
-        }
-
-        foreach (var index in entity.GetCustomAttributes<IndexAttribute>().Where(static one => !one.NullIsValue))
-        {
-            yield return $"{entity.Name} has [Index({string.Join(", ", index.Members)})], whose searches find all values if a variable is "
-                + "null. Add NullIsValue = true.";
         }
     }
 

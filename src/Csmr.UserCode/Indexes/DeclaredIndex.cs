@@ -15,6 +15,9 @@ internal sealed class DeclaredIndex(string name, IndexedMember[] members)
     /// <inheritdoc cref="Csmr.Entities.Indexes.IndexAttribute.NullIsValue"/>
     public bool NullIsValue { get; init; }
 
+    /// <inheritdoc cref="ParameterDefinition.NullSince"/>
+    public int NullSince { get; init; }
+
     /// <summary>The position of the member that is a list; -1 for none.</summary>
     public int ListAt { get; } = Array.FindIndex(members, static member => member.IsList);
 

@@ -121,11 +121,11 @@ internal sealed class IndexOperations
         if (last.Member.IsNullable)
         {
             var summary = $"Whether {last.Member.Name} is null; either by default.";
-            yield return new("isNull", ValueType.Bool, summary) { IsOptional = true, Null = ofBound };
+            yield return new("isNull", ValueType.Bool, summary) { IsOptional = true, Null = ofBound, IsGuard = Index.NullIsValue };
         }
 
         ParameterDefinition DefineLast(string name, string summary, NullMeaning meaning) =>
-            last.Define(name, summary, isOptional: true) with { Null = meaning };
+            last.Define(name, summary, isOptional: true) with { Null = meaning, NullSince = Index.NullSince, IsGuard = Index.NullIsValue };
     }
 
     private static FieldDefinition[] DefinePage(FieldDefinition value)

@@ -18,7 +18,7 @@ public sealed class SnippetTests
         ["docs/start/getting-started.md"] = 3, // the job packages puts them into the template
         ["docs/use/aspire.md"] = 1, // the job packages builds an AppHost with these calls
         ["docs/use/dotnet-client.md"] = 1, // ShopCallTests makes these calls
-        ["docs/use/generated-clients.md"] = 2, // a test builds these clients and compares each line
+        ["docs/use/generated-clients.md"] = 3, // a test builds these clients and compares each line
         ["docs/use/state-machines.md"] = 11, // a test of that sample compares each line with code that is compiled
         ["src/Csmr.Aspire/README.md"] = 1, // as docs/use/aspire.md
         ["tests/Csmr.TestKit.Machines/README.md"] = 1, // as docs/use/state-machines.md

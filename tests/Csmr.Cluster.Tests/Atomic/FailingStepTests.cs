@@ -31,11 +31,12 @@ public sealed class FailingStepTests
     }
 
     [Theory]
-    [InlineData("""{"balance": 5}""", "", "7")]
+    [InlineData("""{"balance": 5, "limit": 9}""", "", "7")]
+    [InlineData("""{"balance": 5}""", "step.invalid-argument", "1")]
     [InlineData("\"throw\"", "machine-failed", "1")]
-    [InlineData("""{"balance": "5"}""", "step.invalid-argument", "1")]
+    [InlineData("""{"balance": "5", "limit": 9}""", "step.invalid-argument", "1")]
     [InlineData("""{"balance": 5, "limit": "none"}""", "step.invalid-argument", "1")]
-    [InlineData("""{"cents": 5}""", "step.invalid-argument", "1")]
+    [InlineData("""{"cents": 5, "limit": 9}""", "step.invalid-argument", "1")]
     [InlineData("[5]", "step.invalid-argument", "1")]
     public void Operation_ThatUsesAMemberOfTheResult_DoesAllOrNothing(string answer, string code, string stored)
     {

@@ -45,7 +45,7 @@ public sealed class ShopStepTests
                     with:
                       key: $o.value.customer.name
                       amount: {$times: [$o.value.cents, $o.value.count]}
-                      maximum: $o.value.limit
+                      maximum: {$first: [$o.value.limit, 1000000000]}
                 return: {balance: $refund.value, note: $o.value.note, text: "{$o.value.count} for {$o.value.customer.name}"}
         expose: [accounts, shelf, checkout]
         """;

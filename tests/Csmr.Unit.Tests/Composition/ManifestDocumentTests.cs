@@ -17,7 +17,8 @@ public sealed partial class ManifestDocumentTests
         Assert.Equal(
             FindingCodes.All.Select(static code => (code.Id, code.Severity, code.Title)),
             Row().Matches(page).Select(row =>
-                (row.Groups["id"].Value, row.Index < warnings ? Severity.Error : Severity.Warning, row.Groups["title"].Value)));
+                (row.Groups["id"].Value, row.Index < warnings ? Severity.Error : Severity.Warning, row.Groups["title"].Value))
+                .OrderBy(static row => row.Item1, StringComparer.Ordinal));
     }
 
     [Fact]

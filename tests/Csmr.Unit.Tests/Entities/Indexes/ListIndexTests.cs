@@ -231,9 +231,9 @@ public sealed class ListIndexTests
 }
 
 [Entity]
-[Index(nameof(Author), IgnoreCase = true, NullIsValue = true)]
-[Index(nameof(Tags), IgnoreCase = true, NullIsValue = true)]
-[Index(nameof(Days), nameof(Author), NullIsValue = true)]
+[Index(nameof(Author), IgnoreCase = true)]
+[Index(nameof(Tags), IgnoreCase = true)]
+[Index(nameof(Days), nameof(Author))]
 public sealed class Essay
 {
     public string Author { get; private set; } = "";

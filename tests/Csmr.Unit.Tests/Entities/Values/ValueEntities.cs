@@ -78,9 +78,9 @@ public sealed class Quote
 }
 
 [Entity]
-[Index(nameof(Doctor), NullIsValue = true)]
-[Index(nameof(Ward), nameof(Visits), NullIsValue = true)]
-[Index(nameof(Visits), Name = "older")]
+[Index(nameof(Doctor))]
+[Index(nameof(Ward), nameof(Visits))]
+[Index(nameof(Visits), Name = "wide", NullIsValue = false)]
 public sealed class Patient
 {
     private readonly List<string> _allergies = [];

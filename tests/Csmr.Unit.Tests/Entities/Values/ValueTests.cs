@@ -135,7 +135,7 @@ public sealed class ValueTests
     }
 
     [Fact]
-    public async Task Search_ForNull_DoesNotWiden_UnlessTheIndexKeepsTheOlderRule()
+    public async Task Search_ForNull_DoesNotWiden_UnlessTheIndexAsksForIt()
     {
         await _patients.AdmitAsync("anna", new WardId(10), new DoctorId("who"));
         await _patients.AdmitAsync("ben", new WardId(9));
@@ -147,9 +147,7 @@ public sealed class ValueTests
         await Assert.ThrowsAsync<CsmrInvalidCallException>(() => _patients.FindByDoctorAsync(from: unknown!));
         await Assert.ThrowsAsync<CsmrInvalidCallException>(
             () => _cluster.InvokeAsync("count-patient-by-ward", new { ward = new WardId(9), visits = (int?)null }));
-        Assert.Equal(2, await _patients.CountByOlderAsync(visits: null));
-        Assert.Contains("[Index(Visits)]", Assert.Single(BuildAdvice.ListOlderRules(typeof(Patient))), StringComparison.Ordinal);
-        Assert.Contains("Put [Creates]", Assert.Single(BuildAdvice.ListOlderRules(typeof(Messages.Peer))), StringComparison.Ordinal);
+        Assert.Equal(2, await _patients.CountByWideAsync(visits: null));
     }
 
     [Fact]
