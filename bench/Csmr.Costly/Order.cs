@@ -12,6 +12,7 @@ public enum OrderStatus
 
 /// <summary>An order without an index.</summary>
 [Entity]
+[Creates]
 public class PlainOrder
 {
     public string Customer { get; private set; } = "";
@@ -34,11 +35,13 @@ public class PlainOrder
 
 /// <summary>The same order with an index.</summary>
 [Entity]
+[Creates]
 [Index(nameof(Status), nameof(PlacedAt))]
 public sealed class Order : PlainOrder;
 
 /// <summary>The same order with a text, so that fewer of them fill a disk.</summary>
 [Entity]
+[Creates]
 [Index(nameof(Status), nameof(PlacedAt))]
 public sealed class NotedOrder : PlainOrder
 {

@@ -4,6 +4,7 @@ namespace Csmr.Costly;
 
 /// <summary>An entity whose calls cost as much as the caller asks for.</summary>
 [Entity]
+[Creates]
 public sealed class Solver
 {
     private long _state = 1;

@@ -4,6 +4,7 @@ namespace Csmr.Costly;
 
 /// <summary>An account that begins with more money than a benchmark can spend.</summary>
 [Entity]
+[Creates]
 public sealed class Wallet
 {
     private long _balance = 1_000_000_000;

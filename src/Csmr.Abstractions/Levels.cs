@@ -281,6 +281,9 @@ public static class Levels
     /// <summary>An index takes a null as a value, unless its attribute says otherwise.</summary>
     public const int FindsNulls = 11;
 
+    /// <summary>A class that is compiled for this level must say which calls create its entity.</summary>
+    public const int DemandsCreates = 11;
+
     /// <summary>A group gets only its own steps of a large atomic call, and only the results that these need.</summary>
     public const int SplitsCalls = 11;
 

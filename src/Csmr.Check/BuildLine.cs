@@ -31,13 +31,9 @@ internal sealed record BuildLine(string Origin, bool IsError, string Text)
 
     private static IEnumerable<BuildLine> ListAdvice(string assembly, Assembly loaded)
     {
-        var entities = MachineAssemblies.ListEntities(loaded).ToList();
-        var hidden = entities.Select(MachineAssemblies.ReadEntity).SelectMany(BuildAdvice.ListHiddenData)
+        var hidden = MachineAssemblies.ListEntities(loaded).Select(MachineAssemblies.ReadEntity).SelectMany(BuildAdvice.ListHiddenData)
             .Concat(OperationClasses.List(loaded).SelectMany(BuildAdvice.ListHiddenData));
-        return entities.SelectMany(BuildAdvice.ListOlderRules).Select(text => Warn(FindingCodes.OlderRule, text))
-            .Concat(hidden.Select(text => Warn(FindingCodes.HiddenData, text)));
-
-        BuildLine Warn(FindingCode code, string text) => new(assembly, IsError: false, text) { Warning = code };
+        return hidden.Select(text => new BuildLine(assembly, IsError: false, text) { Warning = FindingCodes.HiddenData });
     }
 
     private static BuildLine Of(string assembly, CodeFinding finding) =>

@@ -13,10 +13,6 @@ public sealed class CallsGenerator : IIncrementalGenerator
             ListClasses(compilation).Select(static type => new CallsInterface(type))
                 .Select(static calls => (calls.FullName, Text: calls.Write())));
         context.RegisterSourceOutput(files, static (output, file) => output.AddSource($"{file.FullName}.g.cs", file.Text));
-
-        var warnings = context.CompilationProvider.SelectMany(static (compilation, _) =>
-            ListClasses(compilation).Where(Symbols.IsEntity).SelectMany(entity => OlderRules.List(entity, compilation)));
-        context.RegisterSourceOutput(warnings, static (output, warning) => output.ReportDiagnostic(warning));
     }
 
     private static IEnumerable<INamedTypeSymbol> ListClasses(Compilation compilation)

@@ -26,7 +26,7 @@ internal sealed class IndexCalls(INamedTypeSymbol type, string entity, string[] 
         group calls by calls.Name into named
         select named.First();
 
-    public static IEnumerable<AttributeData> ListIndexes(INamedTypeSymbol type) =>
+    private static IEnumerable<AttributeData> ListIndexes(INamedTypeSymbol type) =>
         type.WithBases().SelectMany(static owner => owner.Find("Csmr.Entities.Indexes.IndexAttribute"));
 
     private static bool IsNullValue(AttributeData index) => FindOption(index, "NullIsValue") is not false;

@@ -11,7 +11,7 @@ public sealed class ConsoleMessageTests
 {
     private const string Source = """
         using Csmr.Entities;
-        [Entity] public sealed class Door
+        [Creates, Entity] public sealed class Door
         {
             private bool _isOpen;
             public void Open() => _isOpen = true;

@@ -14,7 +14,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     private const int Writers = 4;
     private const int PutsMax = 4_000;
     private const string Pages = """
-        [Csmr.Entities.Entity] public sealed class Page
+        [Csmr.Entities.Creates, Csmr.Entities.Entity] public sealed class Page
         {
             private string _text = "";
             public void Put(string value) => _text = new string(value[0], 200_000);

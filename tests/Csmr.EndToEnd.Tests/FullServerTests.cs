@@ -43,7 +43,7 @@ public sealed class FullServerTests(ITestOutputHelper output) : IDisposable
 
     private const string Source = """
         using Csmr.Entities;
-        [Entity] public sealed class Note
+        [Creates, Entity] public sealed class Note
         {
             private string _text = "";
             public void Write(int chars) => _text = new string('x', chars);

@@ -13,10 +13,15 @@ public static class SourceAssembly
         File.Move($"{path}.new", path, overwrite: true);
     }
 
+    /// <summary>Lists the libraries with which a text is compiled for the release in a folder, in place of today's.</summary>
+    public static string[] ListOfRelease(string? folder) =>
+        folder is null ? [] : [Path.Combine(folder, "Csmr.Abstractions.dll"), Path.Combine(folder, "Csmr.Entities.dll")];
+
     public static byte[] Compile(string name, string source, bool isOptimized = false, params string[] libraries)
     {
         var references = LoadableAssemblies
             .Where(static name => name is "Csmr.Abstractions" or "Csmr.Entities" || name.StartsWith("System.", StringComparison.Ordinal))
+            .Where(own => !Array.Exists(libraries, library => Path.GetFileName(library) == Path.GetFileName(own.Display)))
             .Concat(libraries.Select(static library => MetadataReference.CreateFromFile(library)));
         var options = new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, deterministic: true, allowUnsafe: true)
             .WithOptimizationLevel(isOptimized ? OptimizationLevel.Release : OptimizationLevel.Debug);

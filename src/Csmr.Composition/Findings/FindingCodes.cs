@@ -115,7 +115,6 @@ public static class FindingCodes
 
     public static readonly FindingCode MayDiffer = Warning("CSMR2019", "The code of an entity may give replicas different results");
     public static readonly FindingCode HiddenQueue = Warning("CSMR2020", "No worker can take the jobs that an entity adds");
-    public static readonly FindingCode OlderRule = Warning("CSMR2021", "An entity or an index keeps an older rule that is less safe");
     public static readonly FindingCode HiddenData = Warning("CSMR2022", "A result or a payload would not come back as it was");
 
     /// <summary>All types, in order.</summary>

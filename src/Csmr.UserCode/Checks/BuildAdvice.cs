@@ -12,16 +12,6 @@ public static class BuildAdvice
 {
     private static readonly ValueFormat Format = new(new JsonSerializerOptions(JsonSerializerDefaults.Web));
 
-    /// <summary>Lists where an entity keeps a rule of an earlier release.</summary>
-    public static IEnumerable<string> ListOlderRules(Type entity)
-    {
-        if (!Existence.IsDeclared(entity))
-        {
-            yield return $"{entity.Name} is created by each update of an unknown key, also by a late message. "
-                + "Put [Creates] at the methods that may create it, or at the class to keep this.";
-        }
-    }
-
     /// <summary>Lists the results and payloads of an entity that may not come back as they were.</summary>
     public static IEnumerable<string> ListHiddenData(EntityType entity) =>
         ListHiddenData(EntityMethod.ListMethods(entity.Code.Written).Where(static one => one.IsPublic), entity.Code.Check);

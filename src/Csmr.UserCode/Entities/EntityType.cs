@@ -67,6 +67,11 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
         operations.AddRange([.. Queries.Define(), .. StateOperations.All, .. EntitySteps.All, .. ReadStatics()]);
         flaws.AddRange(operations.CountBy(static operation => operation.Name).Where(static named => named.Value > 1).Select(named =>
             $"Two operations of {entity.Name} would be named '{named.Key}'. Rename a method."));
+        if (Existence.FindSilence(entity) is { } silence)
+        {
+            flaws.Add(silence);
+        }
+
         if (flaws.Count > 0)
         {
             throw code.Refuse(flaws);

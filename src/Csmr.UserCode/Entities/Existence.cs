@@ -7,8 +7,11 @@ namespace Csmr.UserCode.Entities;
 /// <summary>Reads what a class says with <see cref="CreatesAttribute"/>.</summary>
 internal static class Existence
 {
-    /// <summary>Whether the author has said anything.</summary>
-    public static bool IsDeclared(Type entity) => Creates(entity) || EntityMethod.ListMethods(entity).Any(Creates);
+    /// <summary>Tells what a class must add; null if it says enough. In an assembly of an earlier release, each call may create.</summary>
+    public static string? FindSilence(Type entity) => IsDeclared(entity) || CodeRules.Of(entity).Level < Levels.DemandsCreates
+        ? null
+        : $"{entity.Name} does not say which calls create it. Add the line [Creates] above each method that may take an unknown key. "
+            + $"Or add it above the class {entity.Name}: then each update creates it, also a late message.";
 
     /// <summary>Whether only the calls with the attribute take an unknown key.</summary>
     public static bool IsStrict(Type entity) => !Creates(entity) && IsDeclared(entity);
@@ -36,6 +39,8 @@ internal static class Existence
             ? "has [Read], so it creates nothing. Remove [Creates]. To let reads take an unknown key, put it at the class."
             : null;
     }
+
+    private static bool IsDeclared(Type entity) => Creates(entity) || EntityMethod.ListMethods(entity).Any(Creates);
 
     private static bool Creates(MemberInfo member) => member.IsDefined(typeof(CreatesAttribute), inherit: true);
 }

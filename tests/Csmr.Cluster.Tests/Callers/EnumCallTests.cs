@@ -51,6 +51,7 @@ public sealed class EnumCallTests
     }
 
     [Entity]
+    [Creates]
     public sealed class Parcel
     {
         private Speed _speed;

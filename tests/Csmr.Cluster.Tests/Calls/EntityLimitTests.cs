@@ -61,6 +61,7 @@ public sealed class EntityLimitTests
     }
 
     [Entity(StepsMax = 2_000_000)]
+    [Creates]
     public sealed class Hall
     {
         private int _seats;

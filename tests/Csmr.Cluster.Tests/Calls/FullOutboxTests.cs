@@ -67,6 +67,7 @@ public sealed class FullOutboxTests : IDisposable
         Assert.Equal(CallStatus.Done, (await _gateway.CallAsync("resize", $$"""{"key":"a","chars":{{chars}}}""", key: key)).Status);
 
     [Entity]
+    [Creates]
     public sealed class Press
     {
         private int _chars;

@@ -154,6 +154,7 @@ public sealed class IndexTests
     }
 
     [Entity]
+    [Creates]
     [Index(nameof(Seconds))]
     public sealed class Runner
     {

@@ -122,6 +122,7 @@ public sealed class MessageTests
     }
 
     [Entity]
+    [Creates]
     public sealed class Letterbox
     {
         private List<int>? _letters;

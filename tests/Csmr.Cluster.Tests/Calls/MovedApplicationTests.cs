@@ -83,6 +83,7 @@ public sealed class MovedApplicationTests
         reader.ReadAsync(new GroupId("alarms"), "entity--later-calls", """{"key": "noon"}"""u8.ToArray(), at: null);
 
     [Entity]
+    [Creates]
     private sealed class Alarm
     {
         private int _count;

@@ -148,6 +148,7 @@ public sealed class OperationReachTests(OperationReachTests.Served served) : ICl
 public sealed record Pumped(int Left);
 
 [Entity]
+[Creates]
 public sealed class Tank
 {
     public int Litres { get; private set; } = 100;

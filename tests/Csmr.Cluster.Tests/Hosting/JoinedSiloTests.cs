@@ -114,6 +114,7 @@ public sealed class JoinedSiloTests : IDisposable
     }
 
     [Entity]
+    [Creates]
     public sealed class VisitCount
     {
         private int _visits;

@@ -80,6 +80,7 @@ public sealed class PreparingThreadTests
     }
 
     [Entity]
+    [Creates]
     public sealed class Ticket
     {
         private int _holes;

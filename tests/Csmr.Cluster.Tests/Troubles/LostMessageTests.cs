@@ -89,12 +89,14 @@ public sealed class LostMessageTests
     }
 
     [Entity]
+    [Creates]
     public sealed class Ringer
     {
         public void Ring(EntityContext context, int number) => context.Send<Bell>("door", nameof(Bell.Hear), number);
     }
 
     [Entity]
+    [Creates]
     public sealed class Bell
     {
         private readonly List<int> _heard = [];

@@ -158,6 +158,7 @@ public sealed class RenamedServiceTests
     }
 
     [Entity]
+    [Creates]
     private class Buyer
     {
         private int _visits;
@@ -166,8 +167,10 @@ public sealed class RenamedServiceTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Purchaser : Buyer;
 
     [Entity("buyer")]
+    [Creates]
     private sealed class NamedPurchaser : Buyer;
 }

@@ -110,6 +110,7 @@ public sealed class WorkflowBuildTests : IAsyncDisposable
         File.WriteAllText(manifest, Manifest);
         SourceAssembly.Write(Path.Combine(_place.Sub(folder), "Ledger.dll"), $$"""
             [Csmr.Entities.Entity]
+            [Csmr.Entities.Creates]
             public sealed class Ledger
             {
                 private long _total;

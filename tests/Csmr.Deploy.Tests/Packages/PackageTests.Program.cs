@@ -23,6 +23,7 @@ public sealed partial class PackageTests
         static void Add(IServiceCollection services) => services.AddCsmrWorker<string, Declining>("charges").AddHostedService<Ending>();
 
         [Csmr.Entities.Entity]
+        [Csmr.Entities.Creates]
         public sealed class Lamp
         {
             private bool _isOn;

@@ -104,17 +104,17 @@ public sealed partial class PackageTests
         Assert.Contains("csmr.client.operation.duration", collector.Read("metrics"), StringComparison.Ordinal);
         string[] messages = ["Composition bank", "Composition counters", "Now listening on"];
         Assert.All(messages, message => Assert.Contains(message, collector.Read("logs"), StringComparison.Ordinal));
-        await AssertBuildFailsAsync(bank, "Path.Combine(\"a\", \"b\")", "Doubtful.cs(4): error CSMR2019: Doubtful.Ask uses Path.Combine.");
-        await AssertBuildFailsAsync(bank, "DateTime.Now", "Doubtful.cs(4): error CSMR0203: Doubtful.Ask uses DateTime.Now.");
-
-        // The compiler gives this warning. As an error it may end the build before the check, which the two cases above need.
-        await AssertBuildFailsAsync(bank, "1", "CSMR2021: Doubtful is created by each update of an unknown key", "-warnaserror:CSMR2021");
+        await AssertBuildFailsAsync(bank, "Path.Combine(\"a\", \"b\")", "Doubtful.cs(5): error CSMR2019: Doubtful.Ask uses Path.Combine.");
+        await AssertBuildFailsAsync(bank, "DateTime.Now", "Doubtful.cs(5): error CSMR0203: Doubtful.Ask uses DateTime.Now.");
+        await AssertBuildFailsAsync(bank, "1", "Doubtful does not say which calls create it.", attribute: "");
     }
 
-    private async Task AssertBuildFailsAsync(string solution, string expression, string finding, params string[] flags)
+    private async Task AssertBuildFailsAsync(
+        string solution, string expression, string finding, string attribute = "[Csmr.Entities.Creates]")
     {
         var source = $$"""
             [Csmr.Entities.Entity]
+            {{attribute}}
             public sealed class Doubtful
             {
                 public object Ask() => {{expression}};
@@ -122,7 +122,7 @@ public sealed partial class PackageTests
             """;
         var file = Path.Combine(solution, "Bank.Entities", "Doubtful.cs");
         await File.WriteAllTextAsync(file, source, TestContext.Current.CancellationToken);
-        await using var build = OwnedProcess.Start(["dotnet", "build", "Bank", "--no-restore", "-v", "quiet", .. flags], feed.Place, solution);
+        await using var build = OwnedProcess.Start(["dotnet", "build", "Bank", "--no-restore", "-v", "quiet"], feed.Place, solution);
 
         Assert.NotEqual(0, await build.WaitForExitAsync(TimeSpan.FromMinutes(5)));
         Assert.True(build.Output.Contains(finding, StringComparison.Ordinal), $"The build does not say '{finding}':\n{build.Output}");

@@ -25,13 +25,13 @@ public sealed class BlockedRolloutTests(ITestOutputHelper output)
 
     private const string Source = """
         using Csmr.Entities;
-        [Entity] public sealed class Sender
+        [Creates, Entity] public sealed class Sender
         {
             private int _calls;
             public int Ask() => ++_calls * 0 + BUILD;
             public void Tell(EntityContext context, string to) => context.Send<Hall>(to, nameof(Hall.Hear));
         }
-        [Entity] public sealed class Hall
+        [Creates, Entity] public sealed class Hall
         {
             private int _heard;
             public int Hear() => ++_heard;

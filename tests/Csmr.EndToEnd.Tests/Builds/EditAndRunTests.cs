@@ -55,7 +55,7 @@ public sealed class EditAndRunTests : IDisposable
         var manifest = LedgerSource.Manifest.Replace("services:", Services, StringComparison.Ordinal);
         File.WriteAllText(_place.Sub("manifest.yaml"), manifest.Replace("[ledgers,", "[tags, ledgers,", StringComparison.Ordinal));
         const string Migrates = "[Migration(1)] private void Bump() => _count += 1000;";
-        static string Tag(string type) => $"[Entity] public sealed class Tag {{ private {type} _size; public long Grow() => ++_size; }}";
+        static string Tag(string type) => $"[Creates, Entity] public class Tag {{ private {type} _size; public long Grow() => ++_size; }}";
         await RunAsync(LedgerSource.With(1) + Tag("long"), ("book", "[1,1,1]"), ("grow", "1"));
 
         SourceAssembly.Write(_place.Sub("Ledger.dll"), LedgerSource.With(1, Migrates) + Tag("int"));

@@ -25,6 +25,7 @@ internal static class LedgerSource
         using Csmr.Entities;
 
         [Entity]
+        [Creates]
         public sealed class Ledger
         {
             private long _count, _total;

@@ -32,7 +32,7 @@ public sealed class OperationUpgradeTests(ITestOutputHelper output) : IDisposabl
         """;
 
     private const string Added = """
-        [Csmr.Entities.Indexes.Index(nameof(Balance))] partial class Account
+        [Creates, Csmr.Entities.Indexes.Index(nameof(Balance))] partial class Account
         {
             public void Give(EntityContext context, string to)
             {
@@ -117,7 +117,7 @@ public sealed class OperationUpgradeTests(ITestOutputHelper output) : IDisposabl
             await using var status = ServerProcess.StartCli("upgrade", "status", "--url", _url.OriginalString);
             Assert.Equal(1, await status.WaitForExitAsync(Limit));
             output.WriteLine(status.Output);
-            Assert.Matches(@"accounts\.0.*: .* needs level 9 for Csmr\.Entities\.\S+\. Run 'csmr upgrade finish'", status.Output);
+            Assert.Matches(@"accounts\.0.*: .* needs level 11 for Csmr\.Entities\.\S+\. Run 'csmr upgrade finish'", status.Output);
             Assert.Equal(30, await DepositAsync());
             Assert.Equal(0, await server.TerminateAsync());
         }
@@ -130,7 +130,7 @@ public sealed class OperationUpgradeTests(ITestOutputHelper output) : IDisposabl
 
     private async Task<ServerProcess> StartAsync(Place program, string source, string exposed)
     {
-        SourceAssembly.Write(_place.Sub("Entities.dll"), source);
+        SourceAssembly.Write(_place.Sub("Entities.dll"), source, libraries: SourceAssembly.ListOfRelease(program.Build));
         await File.WriteAllTextAsync(_place.Sub("csmr.yaml"), $"{Manifest}\nexpose: [{exposed}]", Token);
         string[] files = ["--manifest", _place.Sub("csmr.yaml"), "--data", _place.Sub("data")];
         var server = ServerProcess.Start(_url, program, null, [.. files, "--urls", _url.OriginalString, "--gateway-port", "0"]);

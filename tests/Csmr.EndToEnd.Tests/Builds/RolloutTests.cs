@@ -105,7 +105,8 @@ public sealed class RolloutTests(ITestOutputHelper output)
     private static Task<ServerCluster> StartRefusedBuildAsync(TemporaryDirectory place, string? server)
     {
         const string Draw = "public int[] Draw() => [.. System.Linq.Enumerable.Shuffle([1, 2])];";
-        SourceAssembly.Write(place.Sub("Ledger.dll"), LedgerSource.With(1, Draw));
+        var source = LedgerSource.With(1, Draw).Replace("[Creates]", server is null ? "[Creates]" : "", StringComparison.Ordinal);
+        SourceAssembly.Write(place.Sub("Ledger.dll"), source, libraries: SourceAssembly.ListOfRelease(server));
         var options = new ServerClusterOptions
         {
             Manifest = static _ => LedgerSource.Manifest,

@@ -110,8 +110,8 @@ public sealed class SameAnswerTests : IDisposable
             public string Run(int n) => _seen += default(Cronos.CronFormat).ToString()[0];
             public int Draw() => new[] { 1, 2 }.Shuffle().First();
             """;
-        Write(Members, _place.Sub("Cronos.dll"), limits: "");
         await using var release = new ReleasedServer(ReleasedFiles.Of("1.1.0"));
+        Write(Members, _place.Sub("Cronos.dll"), release);
         var released = new Place { Build = release.Folder };
         await RunAsync(released, ("run", 0, "S"));
         Assert.Contains("Hall.Draw uses Enumerable.Shuffle.", await RunAsync(new Place(), ("run", 0, "SS")));
@@ -137,8 +137,8 @@ public sealed class SameAnswerTests : IDisposable
         var library = _place.Sub("Microsoft.Sample.Fees.dll");
         void WriteFee(int fee) => SourceAssembly.Write(library, $"public static class Fees {{ public static int Of() => {fee}; }}");
         WriteFee(1);
-        Write("""private string _seen = ""; public string Run(int n) => _seen += Fees.Of();""", library, limits: "");
         await using var release = new ReleasedServer(ReleasedFiles.Of("1.1.0"));
+        Write("""private string _seen = ""; public string Run(int n) => _seen += Fees.Of();""", library, release);
         await RunAsync(new Place { Build = release.Folder }, ("run", 0, "1"));
         await RunAsync(new Place(), ("run", 0, "11"));
 
@@ -183,11 +183,12 @@ public sealed class SameAnswerTests : IDisposable
     private Task WaitForSnapshotsAsync() => WaitAsync(() => Enumerable.Range(1, 3).All(node =>
         File.ReadAllText(_place.Sub($"data/n{node}/builds/groups.json")).Contains("\"IsReleased\": true", StringComparison.Ordinal)));
 
-    private void Write(string members, string? library = null, string limits = "StepsMax = 200_000_000") => SourceAssembly.Write(
+    private void Write(string members, string? library = null, ReleasedServer? release = null) => SourceAssembly.Write(
         _place.Sub("Hall.dll"),
-        $"using System; using System.Collections.Generic; using System.Linq; using Csmr.Entities; [Entity({limits})] public class Hall {{ {members} }}",
+        "using System; using System.Collections.Generic; using System.Linq; using Csmr.Entities; "
+        + $"{(release is null ? "[Creates, Entity(StepsMax = 200_000_000)]" : "[Entity]")} public class Hall {{ {members} }}",
         isOptimized: true,
-        library is null ? [] : [library]);
+        [.. library is null ? [] : new[] { library }, .. SourceAssembly.ListOfRelease(release?.Folder)]);
 
     private ServerProcess Start(Place place)
     {

@@ -20,7 +20,7 @@ public sealed class LargeCallTests(ITestOutputHelper output)
     private const int JournalBytesPerByte = 4;
 
     private const string Notes = """
-        [Entity] public sealed class Note
+        [Creates, Entity] public sealed class Note
         {
             public string Text { get; private set; } = "";
             [Read] public int Length() => Text.Length;

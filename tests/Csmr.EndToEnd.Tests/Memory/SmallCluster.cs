@@ -17,7 +17,7 @@ namespace Csmr.EndToEnd.Tests.Memory;
 internal sealed class SmallCluster : IAsyncDisposable
 {
     public const string Entities = """
-        [Entity] public sealed class Page
+        [Creates, Entity] public sealed class Page
         {
             public string Text { get; private set; } = "";
             public int Views { get; private set; }
@@ -34,7 +34,7 @@ internal sealed class SmallCluster : IAsyncDisposable
             }
             public void Note(string text) { }
         }
-        [Entity] public sealed class Wall
+        [Creates, Entity] public sealed class Wall
         {
             public void Fail(string text) => throw new InvalidOperationException("The messages must wait.");
         }
@@ -42,7 +42,7 @@ internal sealed class SmallCluster : IAsyncDisposable
         {
             public static int ViewBoth(Page one, Page other) => one.View() + other.View();
         }
-        [Entity] /* indexes */ public sealed class Post
+        [Creates, Entity] /* indexes */ public sealed class Post
         {
             public string Author { get; private set; } = "";
             public int Year { get; private set; }

@@ -34,7 +34,7 @@ public sealed partial class BadManifestTests
 
         // Shown by tests of their own: the size of a text, a transaction, files beside an assembly, and machines of a user.
         string[] elsewhere =
-            ["CSMR0002", "CSMR1020", "CSMR1109", "CSMR1313", "CSMR2012", "CSMR2014", "CSMR2019", "CSMR2020", "CSMR2021", "CSMR2022"];
+            ["CSMR0002", "CSMR1020", "CSMR1109", "CSMR1313", "CSMR2012", "CSMR2014", "CSMR2019", "CSMR2020", "CSMR2022"];
         Assert.Equal(FindingCodes.All.Select(static code => code.Id).Except(elsewhere), shown.Distinct().Order(StringComparer.Ordinal));
     }
 

@@ -22,6 +22,7 @@ public enum Delivery
 public sealed record Placed(decimal Price, Delivery Speed);
 
 [Entity]
+[Creates]
 public sealed class PricedOrder
 {
     private Placed? _placed;

@@ -15,5 +15,14 @@ internal sealed class BuildFolder : IDisposable
         return path;
     }
 
+    /// <summary>Returns the path of the new file.</summary>
+    public string Write(string name, byte[] bytes)
+    {
+        var path = Path.Combine(_folder.FullName, name);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllBytes(path, bytes);
+        return path;
+    }
+
     public void Dispose() => _folder.Delete(recursive: true);
 }

@@ -1,4 +1,8 @@
+using Csmr.TestKit.Machines;
+using Csmr.TestKit.Released;
+using Csmr.UserCode;
 using Csmr.UserCode.Builds;
+using Csmr.UserCode.Entities;
 
 namespace Csmr.Unit.Tests.Entities;
 
@@ -15,11 +19,38 @@ public sealed class BuildLevelTests
     public void Build_NeedsTheLevelOfItsNewestMember(string attributes, string code, string? member)
     {
         using var folder = new BuildFolder();
-        var file = folder.Compile("Halls", $$"""
+        var source = $$"""
             using Csmr.Entities;
             {{attributes}} public sealed class Hall { public void Run(EntityContext context) { {{code}} } }
-            """);
+            """;
+        var file = folder.Compile("Halls", source, libraries: WriteReleased(folder));
 
         Assert.Equal(new NeededLevel(member is null ? Levels.NamesBuilds : Levels.SendsMessages, member), MemberLevels.Find([file]));
+    }
+
+    [Theory]
+    [InlineData("[Entity]")]
+    [InlineData("[Entity(\"hall\")]")]
+    public void Class_WithoutCreates_IsRefused_UnlessAnEarlierReleaseHasCompiledIt(string attribute)
+    {
+        using var folder = new BuildFolder();
+        var source = $"using Csmr.Entities; {attribute} public sealed class Hall {{ int _seats; public int Book() => ++_seats; }}";
+        var today = folder.Compile("Today", source);
+        var earlier = folder.Compile("Earlier", source, libraries: WriteReleased(folder));
+
+        var refusal = Assert.Throws<MachineCatalogException>(() => Load(today));
+
+        Assert.Contains("Hall does not say which calls create it. Add the line [Creates]", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(Levels.DemandsCreates, MemberLevels.Find([today]).Level);
+        Assert.Equal(Value.Of(1), new MachineUnderTest(Load(earlier)).Call("book", ("key", "new")).Outcome.Fields[0]);
+    }
+
+    private static EntityType Load(string file) => MachineAssemblies.GetEntity(Build.LoadToCompare(file).GetType("Hall")!);
+
+    private static string WriteReleased(BuildFolder folder)
+    {
+        var release = ReleasedFiles.Of("1.3.0");
+        var (name, bytes) = release.ReadPack().Concat(release.ReadServer()).First(static file => file.Name == "Csmr.Entities.dll");
+        return folder.Write(Path.Combine("released", name), bytes);
     }
 }

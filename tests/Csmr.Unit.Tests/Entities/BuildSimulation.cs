@@ -243,24 +243,28 @@ internal sealed class BuildSimulation
     }
 
     [Entity("total")]
+    [Creates]
     private sealed class One : Total
     {
         protected override long Amount => 1;
     }
 
     [Entity("total")]
+    [Creates]
     private sealed class Ten : Total
     {
         protected override long Amount => 10;
     }
 
     [Entity("total")]
+    [Creates]
     private sealed class Hundred : Total
     {
         protected override long Amount => 100;
     }
 
     [Entity("total")]
+    [Creates]
     private sealed class Thousand : Total
     {
         protected override long Amount => 1000;

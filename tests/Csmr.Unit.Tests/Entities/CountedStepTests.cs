@@ -10,6 +10,7 @@ public sealed class CountedStepTests
     private const string Source = """
         using System; using System.Collections.Generic; using System.Linq; using Csmr.Entities;
         [Entity(StepsMax = 100_000)]
+        [Creates]
         public sealed class Hall
         {
             private readonly List<int> _rows = [1, 2];

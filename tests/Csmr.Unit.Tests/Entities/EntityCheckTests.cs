@@ -114,6 +114,7 @@ public sealed partial class EntityCheckTests
     }
 
     [Entity]
+    [Creates]
     public sealed class WithDivision
     {
         public int Count { get; } = 5;
@@ -122,6 +123,7 @@ public sealed partial class EntityCheckTests
     }
 
     [Entity]
+    [Creates]
     private sealed class WithTable
     {
         public static readonly Dictionary<string, int> Rates = [];
@@ -130,6 +132,7 @@ public sealed partial class EntityCheckTests
     }
 
     [Entity(StepsMax = 100_000_000)]
+    [Creates]
     private sealed partial class WithSlowPattern
     {
         [GeneratedRegex(@"^(?<run>a+)+\k<run>$", RegexOptions.None, matchTimeoutMilliseconds: 1)]
@@ -139,6 +142,7 @@ public sealed partial class EntityCheckTests
     }
 
     [Entity]
+    [Creates]
     private sealed class WithException
     {
         public void Fail()
@@ -151,12 +155,14 @@ public sealed partial class EntityCheckTests
     }
 
     [Entity]
+    [Creates]
     private sealed class WithClock
     {
         public DateTime Stamp() => DateTime.UtcNow;
     }
 
     [Entity]
+    [Creates]
     private sealed class WithParsing
     {
         public int Hour(string text) => DateTime.Parse(text).Hour + Convert.ToDateTime(text).Hour + DateOnly.Parse(text).Year
@@ -164,18 +170,21 @@ public sealed partial class EntityCheckTests
     }
 
     [Entity]
+    [Creates]
     private sealed class WithWrongCode
     {
         public void Find() => throw new RefusedException("Not Found", "There is none.");
     }
 
     [Entity]
+    [Creates]
     private sealed class WithLambda
     {
         public Guid[] Ids() => [.. Enumerable.Range(0, 2).Select(static _ => Guid.NewGuid())];
     }
 
     [Entity]
+    [Creates]
     private sealed class WithIterator
     {
         public int First() => Draw().First();
@@ -192,6 +201,7 @@ public sealed partial class EntityCheckTests
     }
 
     [Entity]
+    [Creates]
     private sealed class WithInterface
     {
         public long Stamp() => Use(new Clock());
@@ -205,18 +215,21 @@ public sealed partial class EntityCheckTests
     }
 
     [Entity]
+    [Creates]
     private sealed class WithArgument
     {
         public int Count(List<Stamped> all) => all.Count;
     }
 
     [Entity]
+    [Creates]
     private sealed class WithHash
     {
         public int Hash(string text) => StringComparer.Ordinal.GetHashCode(text);
     }
 
     [Entity]
+    [Creates]
     private sealed class WithStatic
     {
         private static long _total;
@@ -225,18 +238,21 @@ public sealed partial class EntityCheckTests
     }
 
     [Entity]
+    [Creates]
     private sealed class WithFile
     {
         public bool Look(string path) => File.Exists(path);
     }
 
     [Entity]
+    [Creates]
     private sealed class WithTask
     {
         public async Task WaitAsync() => await Task.Yield();
     }
 
     [Entity]
+    [Creates]
     private sealed class WithObject
     {
         private object? _any;
@@ -245,6 +261,7 @@ public sealed partial class EntityCheckTests
     }
 
     [Entity]
+    [Creates]
     private sealed class WithStack
     {
         private readonly Stack<int> _items = [];
@@ -253,6 +270,7 @@ public sealed partial class EntityCheckTests
     }
 
     [Entity]
+    [Creates]
     private sealed class WithUnordered
     {
         private ImmutableDictionary<string, int> _items = [];
@@ -261,6 +279,7 @@ public sealed partial class EntityCheckTests
     }
 
     [Entity]
+    [Creates]
     private sealed class WithAbstract
     {
         private readonly IClock _clock = new Clock();
@@ -269,6 +288,7 @@ public sealed partial class EntityCheckTests
     }
 
     [Entity]
+    [Creates]
     private sealed class WithOverloads
     {
         public int Add(int number) => number;
@@ -277,29 +297,34 @@ public sealed partial class EntityCheckTests
     }
 
     [Entity]
+    [Creates]
     private sealed class WithKey
     {
         public string Add(string key) => key;
     }
 
     [Entity]
+    [Creates]
     private sealed class WithWrongLaterCall
     {
         public void Expire(EntityContext context) => context.CallLater("expire", TimeSpan.FromHours(1), 1, "two");
     }
 
     [Entity]
+    [Creates]
     private sealed class WithConstructor(int start)
     {
         public int Start() => start;
     }
 
     [Entity]
+    [Creates]
     private sealed class WithoutMethods;
 
     private sealed record Word(string Text);
 
     [Entity]
+    [Creates]
     private sealed partial class Everyday
     {
         private static readonly Dictionary<string, int> Ranks = new() { ["a"] = 2, ["b"] = 1 };
@@ -325,6 +350,7 @@ public sealed partial class EntityCheckTests
     }
 
     [Entity(TrustedMembers = ["WithHiddenState.Calls"])]
+    [Creates]
     private sealed class WithHiddenState
     {
         private static readonly List<int> Calls = [];

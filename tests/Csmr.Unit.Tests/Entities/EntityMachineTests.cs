@@ -165,6 +165,7 @@ public sealed class EntityMachineTests
     }
 
     [Entity("card")]
+    [Creates]
     private sealed class OldCard
     {
         private readonly OldBack _back = new();
@@ -180,6 +181,7 @@ public sealed class EntityMachineTests
     private sealed class NewBack;
 
     [Entity("card")]
+    [Creates]
     private sealed class NewCard
     {
         [JsonPropertyName("text")]
@@ -201,6 +203,7 @@ public sealed class EntityMachineTests
     }
 
     [Entity("card")]
+    [Creates]
     [RemovedMembers("_text", Erase = true)]
     [RemovedMembers("count")]
     private sealed class ErasingCard
@@ -214,6 +217,7 @@ public sealed class EntityMachineTests
     }
 
     [Entity("card")]
+    [Creates]
     private sealed class BrokenCard
     {
         private int _text;

@@ -102,6 +102,7 @@ public sealed class EntityValueTests
     private sealed record OldItem(string Name, int Stock);
 
     [Entity("shelf")]
+    [Creates]
     private sealed class OldShelf
     {
         private readonly List<OldItem> _items = [];
@@ -122,6 +123,7 @@ public sealed class EntityValueTests
     }
 
     [Entity("shelf")]
+    [Creates]
     private sealed class NewShelf
     {
         public List<NewItem> Items { get; } = [];
@@ -142,6 +144,7 @@ public sealed class EntityValueTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Party
     {
         private readonly List<HashSet<string>> _tables = [];

@@ -152,6 +152,7 @@ public sealed class ExactCallTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Catalog
     {
         public string[] Names { get; private set; } = [];
@@ -217,6 +218,7 @@ public sealed class ExactCallTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Desk
     {
         private int _calls;

@@ -156,6 +156,7 @@ public sealed class ExactStateTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Member
     {
         private static readonly HashSet<string> Defaults = ["read"];
@@ -165,6 +166,7 @@ public sealed class ExactStateTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Post
     {
 #pragma warning disable CA1859 // The interface is what is tested.
@@ -187,6 +189,7 @@ public sealed class ExactStateTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Bill
     {
         private Stage _stage = Stage.Open;
@@ -201,6 +204,7 @@ public sealed class ExactStateTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Ranking
     {
         private readonly SortedSet<string> _order;
@@ -217,6 +221,7 @@ public sealed class ExactStateTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Doors
     {
         private readonly HashSet<string> _open;
@@ -228,6 +233,7 @@ public sealed class ExactStateTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Prices
     {
         private IReadOnlyDictionary<string, int>? _prices;
@@ -241,6 +247,7 @@ public sealed class ExactStateTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Frozen
     {
         private IReadOnlyDictionary<string, int>? _prices;
@@ -254,6 +261,7 @@ public sealed class ExactStateTests
     }
 
     [Entity("sorted")]
+    [Creates]
     private sealed class Sorted
     {
         private ImmutableSortedDictionary<string, int> _words = ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal);
@@ -262,6 +270,7 @@ public sealed class ExactStateTests
     }
 
     [Entity("sorted")]
+    [Creates]
     private sealed class SortedWithoutCase
     {
         private readonly Dictionary<string, int> _words = new(StringComparer.OrdinalIgnoreCase);
@@ -270,6 +279,7 @@ public sealed class ExactStateTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Rights
     {
         private static readonly IReadOnlyList<string> All = ["*"];
@@ -291,6 +301,7 @@ public sealed class ExactStateTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Phases
     {
         private Phase _phase = Phase.A;
@@ -309,6 +320,7 @@ public sealed class ExactStateTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Cursor
     {
         private readonly List<Player> _all = [];
@@ -337,6 +349,7 @@ public sealed class ExactStateTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Limited
     {
         private Limit? _limit;
@@ -352,6 +365,7 @@ public sealed class ExactStateTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Home
     {
         private static readonly List<string> Usual = ["new"];
@@ -398,6 +412,7 @@ public sealed class ExactStateTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Odd
     {
         private readonly Dictionary<string, int> _uses = [];

@@ -61,6 +61,7 @@ public sealed class LentObjectTests
     }
 
     [Entity]
+    [Creates]
     private sealed class Home
     {
         private Address _address = Address.Unknown;

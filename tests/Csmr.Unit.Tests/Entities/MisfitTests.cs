@@ -43,8 +43,8 @@ public sealed class MisfitTests
         public sealed class Bill { private List<Line> _lines = []; public IReadOnlyList<Line> Lines => _lines.AsReadOnly(); }
         [JsonDerivedType(typeof(Sold), "sold")] public abstract record Happened; public sealed record Sold(int Seats) : Happened;
         [RetypedMembers("share")] public sealed record Part(decimal Share);
-        /*hall*/ [Entity] public sealed class Hall { public void Open() { } internal void Hear(int seats) { } }
-        /*ticket*/ [Entity] public sealed class Ticket
+        /*hall*/ [Creates, Entity] public sealed class Hall { public void Open() { } internal void Hear(int seats) { } }
+        /*ticket*/ [Creates, Entity] public sealed class Ticket
         {
             static readonly WorkflowName<Refund> Refunds = new("PayBack");
             private decimal _price;

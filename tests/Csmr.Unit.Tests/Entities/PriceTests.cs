@@ -23,7 +23,7 @@ public sealed class PriceTests
         using System.Runtime.InteropServices; using System.Security.Cryptography; using System.Text; using System.Text.Json;
         using System.Text.Json.Nodes; using System.Text.RegularExpressions; using Csmr.Entities;
 
-        [Entity] public sealed class Empty { public void Touch() { } }
+        [Creates, Entity] public sealed class Empty { public void Touch() { } }
         public sealed class Own : IValidatableObject
         {
             public int Plain { get; set; }

@@ -20,7 +20,7 @@ public sealed class RenameTests
         public sealed class Line { public int Count; }
         [JsonDerivedType(typeof(Card), "card")] public abstract class Payment { }
         public sealed class Card : Payment { public string Number = "1"; }
-        /*attribute*/ [Entity] public sealed class Basket
+        /*attribute*/ [Creates, Entity] public sealed class Basket
         {
             private decimal _total;
             private Stage _stage;

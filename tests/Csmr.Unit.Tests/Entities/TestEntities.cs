@@ -23,6 +23,7 @@ public sealed class PurseSettings
 
 /// <summary>Money of one <see cref="Purse"/> owner.</summary>
 [Entity(Settings = typeof(PurseSettings))]
+[Creates]
 public sealed class Purse
 {
     private readonly List<string> _expired = [];
@@ -83,6 +84,7 @@ public abstract record Shape;
 public sealed record Circle(double Radius) : Shape;
 
 [Entity]
+[Creates]
 public sealed class Basket
 {
     private readonly Dictionary<string, Line> _lines = new(StringComparer.OrdinalIgnoreCase) { ["bag"] = new("bag", 1) };

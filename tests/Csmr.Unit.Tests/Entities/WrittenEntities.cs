@@ -34,7 +34,8 @@ public sealed class WrittenEntities<TTests> : IDisposable
         var rows = typeof(TTests).GetMethods().SelectMany(static test => test.GetCustomAttributes<InlineDataAttribute>());
         _bodies = [.. rows.Select(static row => (string)row.Data[0]!)];
         var classes = _bodies.Select(static (body, at) =>
-            $"[Entity(StepsMax = 20_000_000, BytesMax = 1 << 20)] public sealed class E{at} {{ int _n; public object Run(int n) {body} }}");
+            $"[Creates, Entity(StepsMax = 20_000_000, BytesMax = 1 << 20)] "
+            + $"public sealed class E{at} {{ int _n; public object Run(int n) {body} }}");
         var source = Head + string.Join('\n', classes);
         _builds =
         [

@@ -17,6 +17,7 @@ public sealed class StrongboxSettings
 }
 
 [Entity(StepsMax = 20_000_000)]
+[Creates]
 public sealed class Coffer
 {
     public const int Opening = 100;
@@ -48,6 +49,7 @@ public sealed class Coffer
 
 /// <summary>It trusts another library, so its own calls run in another copy of the code than those of <see cref="Coffer"/>.</summary>
 [Entity(Settings = typeof(StrongboxSettings), StepsMax = 20_000_000, TrustedAssemblies = ["YamlDotNet"])]
+[Creates]
 public sealed class Strongbox
 {
     public long Fees { get; private set; }
@@ -145,6 +147,7 @@ public static class TrustedFeeOperations
 }
 
 [Entity]
+[Creates]
 public sealed class TipJar
 {
     public int Coins { get; private set; }

@@ -102,6 +102,7 @@ public abstract record Compartment
 }
 
 [Entity]
+[Creates]
 [Index(nameof(Size), "_limit")]
 [Index(nameof(OpenedAt), Name = "last-use")]
 public sealed record HTTPLocker : Compartment

@@ -95,10 +95,10 @@ public sealed class OperationBuildTests
     private static Plan Compile(string jar, string parameters = Parameters)
     {
         using var folder = new BuildFolder();
-        var library = folder.Compile("Jars", $"[Csmr.Entities.Entity] public class Jar {{ {jar} }}");
+        var library = folder.Compile("Jars", $"[Csmr.Entities.Creates, Csmr.Entities.Entity] public class Jar {{ {jar} }}");
         var source = $$"""
             using Csmr.Entities;
-            [Entity] public class Till { public long Last; }
+            [Creates, Entity] public class Till { public long Last; }
             [Operations] public static class Ops { public static void Move({{parameters}}) => till.Last = from.Add(-1) + to.Add(1); }
             """;
         var root = Build.LoadToCompare(folder.Compile("Tills", source, libraries: library));

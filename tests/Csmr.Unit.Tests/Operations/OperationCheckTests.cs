@@ -17,7 +17,7 @@ public sealed class OperationCheckTests(OperationCheckTests.Written written) : I
 
         """;
 
-    private const string Entity = "[Entity] public class Jar { public long N; public long Take([Range(1, 9)] long n) => N -= n; }";
+    private const string Entity = "[Creates, Entity] public class Jar { public long N; public long Take([Range(1, 9)] long n) => N -= n; }";
 
     [Theory]
     [InlineData("(int n) { }", "needs a parameter of an entity's class")]

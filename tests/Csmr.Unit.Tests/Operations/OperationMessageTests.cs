@@ -70,12 +70,14 @@ public sealed class OperationMessageTests
 }
 
 [Entity]
+[Creates]
 public sealed class Desk
 {
     public int Passed { get; set; }
 }
 
 [Entity]
+[Creates]
 public sealed class Tray
 {
     private readonly List<int> _lengths = [];

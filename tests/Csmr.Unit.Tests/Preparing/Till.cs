@@ -4,6 +4,7 @@ namespace Csmr.Unit.Tests.Preparing;
 
 /// <summary>An entity with a method for each thing that the order of calls could change.</summary>
 [Entity]
+[Creates]
 public sealed class Till
 {
     private long _cents;

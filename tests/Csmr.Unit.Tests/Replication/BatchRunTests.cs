@@ -104,6 +104,7 @@ public sealed class BatchRunTests
     }
 
     [Entity("sheet")]
+    [Creates]
     private sealed class Sheet
     {
         public string Text { get; private set; } = "";

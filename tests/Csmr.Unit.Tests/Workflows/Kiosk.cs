@@ -13,6 +13,7 @@ public sealed record Basket(string Item, int Count, Speed Speed);
 
 /// <summary>An entity that workflows call, and that starts them.</summary>
 [Entity]
+[Creates]
 public sealed class Kiosk
 {
     public long Cents { get; private set; }

@@ -82,7 +82,7 @@ internal sealed class BorderWalk
             public override string ToString() => $"({Show(Value)})";
             static string Show({{shape.Type}} value) => {{shape.Show("value")}};
         }
-        [Entity] public sealed class E{{at}}
+        [Creates, Entity] public sealed class E{{at}}
         {
             private string _seen = "";
             [Read] public string Argument(Box{{at}} box) => box.ToString();

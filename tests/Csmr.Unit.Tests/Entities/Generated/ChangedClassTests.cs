@@ -58,18 +58,18 @@ public sealed class ChangedClassTests
         return $$"""
             {{maker.Declarations}}
             public sealed record Box({{shape.Type}} Value) { public static Box Make(int n) => new({{shape.Make("n")}}); }
-            [Entity("state#")] public sealed class State
+            [Creates, Entity("state#")] public sealed class State
             {
                 Box _box;
                 public Box Make(int n) => _box = Box.Make(n);
                 [Read] public Box Get() => _box;
             }
-            [Entity("later#")] public sealed class Later
+            [Creates, Entity("later#")] public sealed class Later
             {
                 public Box Make(EntityContext context, int n) { context.CallLater(nameof(Get), TimeSpan.Zero, Box.Make(n)); return Box.Make(n); }
                 public Box Get(Box box) => box;
             }
-            [Entity("job#")] public sealed class Job
+            [Creates, Entity("job#")] public sealed class Job
             {
                 public Box Make(EntityContext context, int n) { context.Enqueue("boxes", Box.Make(n)); return Box.Make(n); }
             }

@@ -22,7 +22,7 @@ internal sealed class EntityMaker(Random random)
         var steps = parts.SelectMany(static part => part.Steps).Select(static (step, at) => $"case {at}: {{ {step} }} break;").ToArray();
         var source = $$"""
             {{_shapes.Declarations}}
-            [Entity] public sealed class {{name}}
+            [Creates, Entity] public sealed class {{name}}
             {
                 {{string.Join("\n    ", fields)}}
                 public {{name}}() { {{string.Join(' ', parts.Select(static part => part.Constructor))}} }

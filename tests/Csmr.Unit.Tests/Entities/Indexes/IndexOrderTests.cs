@@ -123,6 +123,7 @@ public sealed class IndexOrderTests
     }
 
     [Entity]
+    [Creates]
     [Index(nameof(Text)), Index(nameof(Whole)), Index(nameof(Unsigned)), Index(nameof(Money)), Index(nameof(Real)), Index(nameof(Flag))]
     [Index(nameof(Size)), Index(nameof(At)), Index(nameof(Day)), Index(nameof(Span)), Index(nameof(Id))]
     private sealed class Sorted

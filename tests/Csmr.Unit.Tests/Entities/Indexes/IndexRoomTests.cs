@@ -115,6 +115,7 @@ public sealed class IndexRoomTests : IMapRoom
     }
 
     [Entity("post")]
+    [Creates]
     [Index(nameof(Tags))]
     private sealed class Post
     {

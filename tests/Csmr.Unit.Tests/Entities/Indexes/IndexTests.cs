@@ -115,7 +115,7 @@ public sealed class IndexTests
             ("Index(nameof(A))", """int B = int.Parse("x");""", "the constructor must not throw"),
         ];
         var classes = cases.Select(static (one, at) =>
-            $$"""[Entity("bad"), {{one.Attributes}}] public class E{{at}} { int A; public int Add() => ++A; {{one.Members}} }""");
+            $$"""[Creates, Entity("bad"), {{one.Attributes}}] public class E{{at}} { int A; public int Add() => ++A; {{one.Members}} }""");
         using var folder = new BuildFolder();
         var build = Build.LoadToCompare(folder.Compile(
             "BadIndexes",
@@ -130,7 +130,7 @@ public sealed class IndexTests
         using var folder = new BuildFolder();
         var build = Build.LoadToCompare(folder.Compile("OtherIndex", """
             using Csmr.Entities; using Mapper;
-            [Entity, Index(nameof(A))] public class Row { int A; public int Add() => ++A; }
+            [Creates, Entity, Index(nameof(A))] public class Row { int A; public int Add() => ++A; }
             namespace Mapper { public class IndexAttribute(string name) : System.Attribute; }
             """));
         var offered = MachineAssemblies.ReadEntity(build.GetType("Row")!).Definition.Offered;
@@ -147,6 +147,7 @@ public sealed class IndexTests
 }
 
 [Entity]
+[Creates]
 [Index(nameof(_from), nameof(SentAt))]
 [Index(nameof(_from), Name = "sender")]
 [Index(nameof(Town), nameof(_from), nameof(SentAt))]

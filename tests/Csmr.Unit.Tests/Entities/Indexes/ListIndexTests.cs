@@ -223,9 +223,11 @@ public sealed class ListIndexTests
     }
 
     [Entity("bag")]
+    [Creates]
     private sealed class PlainBag : Bag;
 
     [Entity("bag")]
+    [Creates]
     [Index(nameof(Items))]
     private sealed class IndexedBag : Bag;
 }

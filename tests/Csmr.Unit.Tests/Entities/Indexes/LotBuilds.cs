@@ -123,16 +123,19 @@ internal sealed class LotBuilds : IBuilds
     }
 
     [Entity("lot")]
-    [Index(nameof(Stage), nameof(Price))]
+    [Creates]
+    [Index(nameof(Stage), nameof(Price), NullIsValue = false)]
     private sealed class ByPrice : Lot;
 
     [Entity("lot")]
-    [Index(nameof(Stage), nameof(Price))]
+    [Creates]
+    [Index(nameof(Stage), nameof(Price), NullIsValue = false)]
     [Index(nameof(Price))]
     private sealed class ByBoth : Lot;
 
     [Entity("lot")]
-    [Index(nameof(Stage), nameof(Weight))]
+    [Creates]
+    [Index(nameof(Stage), nameof(Weight), NullIsValue = false)]
     private sealed class ByWeight : Lot
     {
         public int Weight { get; private set; } = 5;
@@ -141,7 +144,8 @@ internal sealed class LotBuilds : IBuilds
     }
 
     [Entity("lot")]
-    [Index(nameof(Stage), nameof(Weight))]
+    [Creates]
+    [Index(nameof(Stage), nameof(Weight), NullIsValue = false)]
     private sealed class ByOtherWeight : Lot
     {
         public int Weight { get; private set; } = -5;

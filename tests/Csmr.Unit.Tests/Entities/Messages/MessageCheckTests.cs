@@ -12,7 +12,7 @@ public sealed class MessageCheckTests
         using System; using System.Collections.Generic; using Csmr.Entities;
         public enum Size { Small, Large }
         public sealed class Stamp { public DateTime At => DateTime.UtcNow; }
-        [Entity] public sealed class Stock
+        [Creates, Entity] public sealed class Stock
         {
             public void Add(EntityContext context, string item, long count, Size? size = null) { }
             internal void Tag(IReadOnlyList<string> tags) { }
@@ -56,7 +56,7 @@ public sealed class MessageCheckTests
     {
         using var folder = new BuildFolder();
         var classes = Rows.Select(static (row, at) =>
-            $"[Entity] public sealed class E{at} {{ public void Run(EntityContext c, int n, string text) {{ {row.Code}; }} }}");
+            $"[Creates, Entity] public sealed class E{at} {{ public void Run(EntityContext c, int n, string text) {{ {row.Code}; }} }}");
         var build = Build.LoadToCompare(folder.Compile("Senders", Head + string.Join('\n', classes), isOptimized: isOptimized));
         Assert.All(Rows, (row, at) =>
         {

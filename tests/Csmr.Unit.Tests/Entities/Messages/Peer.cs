@@ -4,6 +4,7 @@ namespace Csmr.Unit.Tests.Entities.Messages;
 
 /// <summary>It counts what it sends and gets. So the states alone show a lost, repeated, early or overtaken message.</summary>
 [Entity]
+[Creates]
 public sealed class Peer
 {
     private readonly Dictionary<string, int> _told = [];

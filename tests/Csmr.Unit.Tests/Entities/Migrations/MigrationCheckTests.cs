@@ -100,7 +100,7 @@ public sealed class MigrationCheckTests : IDisposable
         using System.Collections.Generic;
         using System.Linq;
         using Csmr.Entities;
-        [Entity] {{attributes}} public class Book { {{members}} public void Touch() { } }
+        [Creates, Entity] {{attributes}} public class Book { {{members}} public void Touch() { } }
         """);
 
     private static EntityType Load(BuildFolder folder, string members, string attributes = "") =>

@@ -120,6 +120,7 @@ internal sealed class WalletBuilds : IBuilds
     }
 
     [Entity("wallet")]
+    [Creates]
     [Index(nameof(Owner))]
     internal sealed class InUnits : Wallet
     {
@@ -134,6 +135,7 @@ internal sealed class WalletBuilds : IBuilds
 
     /// <summary>It retypes a member.</summary>
     [Entity("wallet")]
+    [Creates]
     [Index(nameof(Owner))]
     [Index(nameof(Money))]
     internal sealed class InCents : Wallet
@@ -152,6 +154,7 @@ internal sealed class WalletBuilds : IBuilds
 
     /// <summary>It changes a member in place, and computes one.</summary>
     [Entity("wallet")]
+    [Creates]
     [Index(nameof(Owner))]
     [Index(nameof(Money))]
     [Index(nameof(Digit))]
@@ -175,6 +178,7 @@ internal sealed class WalletBuilds : IBuilds
     }
 
     [Entity("wallet")]
+    [Creates]
     internal sealed class OnlyMills : Wallet
     {
         public long Money { get; private set; }
@@ -190,6 +194,7 @@ internal sealed class WalletBuilds : IBuilds
     }
 
     [Entity("wallet")]
+    [Creates]
     [Index(nameof(Owner))]
     [Index(nameof(Money))]
     internal sealed class Broken : Wallet

@@ -47,6 +47,7 @@ public sealed class EntityRowTests
     }
 
     [Entity]
+    [Creates]
     internal sealed class Kite
     {
         public Hue Hue { get; private set; }

@@ -189,7 +189,7 @@ public sealed class ValueTests
     {
         using var folder = new BuildFolder();
         var build = UserCode.Builds.Build.LoadToCompare(
-            folder.Compile("E", $"using Csmr.Entities; [Entity] public class E {{ {members} }}"));
+            folder.Compile("E", $"using Csmr.Entities; [Creates, Entity] public class E {{ {members} }}"));
 
         Assert.Contains(
             flaw, Assert.Throws<MachineCatalogException>(() => UserCode.MachineAssemblies.GetEntity(build.GetType("E")!)).Message);
