@@ -284,6 +284,9 @@ public static class Levels
     /// <summary>A class that is compiled for this level must say which calls create its entity.</summary>
     public const int DemandsCreates = 11;
 
+    /// <summary>A class that is compiled for this level is refused if the check cannot judge its code.</summary>
+    public const int RefusesDoubts = 11;
+
     /// <summary>A group gets only its own steps of a large atomic call, and only the results that these need.</summary>
     public const int SplitsCalls = 11;
 

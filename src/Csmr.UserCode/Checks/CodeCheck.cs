@@ -14,6 +14,9 @@ namespace Csmr.UserCode.Checks;
 /// </summary>
 internal sealed class CodeCheck
 {
+    // The id of a build covers its order of texts, so replicas cannot differ by that.
+    private const string ComparesByCulture = "compares texts by culture in";
+
     private static readonly Advice StoredHash = new(false, "Hash codes differ between processes. Give the field [JsonIgnore].");
 
     private readonly ReachableCode _code;
@@ -94,7 +97,8 @@ internal sealed class CodeCheck
             : flaw.Advice.IsError ? ""
             : $" If it is right here, write [Entity(TrustedMembers = [\"{flaw.Member}\"])].";
         var line = SourceLines.Find(method, flaw.Site.Instruction.Offset);
-        return new CodeFinding(flaw.Advice.IsError, CodeNames.Of(method), line, $"{flaw.Verb} {flaw.Member}. {flaw.Advice.Text}{trust}");
+        var text = $"{flaw.Verb} {flaw.Member}. {flaw.Advice.Text}{trust}";
+        return new CodeFinding(flaw.Advice.IsError, CodeNames.Of(method), line, text) { IsHint = flaw.Verb == ComparesByCulture };
     }
 
     private bool IsTrusted(string member) => Array.Exists(_attribute.TrustedMembers, name =>
@@ -168,7 +172,7 @@ internal sealed class CodeCheck
             $"Only servers with the order {TextOrders.OfServer} can then execute this entity. "
             + "Use StringComparer.Ordinal or StringComparison.Ordinal.");
         var sites = TextOrders.OfServer == TextOrders.Ordinal ? [] : Reached.Select(static facts => facts.ComparesTexts).OfType<Site>();
-        return sites.Select(site => new Flaw(site, "compares texts by culture in", Name(site.Operand!), advice));
+        return sites.Select(site => new Flaw(site, ComparesByCulture, Name(site.Operand!), advice));
 
         static string Name(object member) => member is FieldInfo field ? CodeNames.Of(field) : CodeNames.Of((MethodBase)member);
     }

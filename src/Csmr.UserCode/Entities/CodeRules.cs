@@ -16,7 +16,7 @@ internal static class CodeRules
         }
 
         EntityAttribute[] all = [.. OperationClasses.ListEntities(type).Select(Of)];
-        return new EntityAttribute
+        return new EntityAttribute(level: all.Max(static one => one.Level))
         {
             TrustedAssemblies = [.. all.SelectMany(static one => one.TrustedAssemblies).Distinct()],
             TrustedMembers = [.. all.SelectMany(static one => one.TrustedMembers).Distinct()],

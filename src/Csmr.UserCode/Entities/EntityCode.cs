@@ -11,7 +11,7 @@ public sealed class EntityCode
 {
     private const int FlawsShownMax = 10;
 
-    private readonly List<CodeFinding> _findings = [];
+    private List<CodeFinding> _findings = [];
 
     /// <summary>Checks the class, and loads its copy.</summary>
     /// <exception cref="MachineCatalogException">Its code cannot be read.</exception>
@@ -33,7 +33,7 @@ public sealed class EntityCode
             Check = new CodeCheck(written);
             Operations = OperationClasses.ReadOf(written);
             var ofOperations = Operations.Where(code => code.ListRunBy(written).Any()).SelectMany(static code => code.Findings);
-            _findings.AddRange(Check.Findings.Union(ofOperations).OrderBy(static finding => !finding.IsError));
+            _findings.AddRange(CodeFinding.Judge(Check.Findings.Concat(ofOperations), written));
 
             // An operation may put a static object into the state.
             Statics = [.. Check.Statics.Union(Operations.SelectMany(static code => code.Check.Statics))];
@@ -102,7 +102,7 @@ public sealed class EntityCode
         {
             var text = $"reads the static field {CodeNames.Of(filled)}, which the program has changed. So its calls have no limits, "
                 + "and the next build replays them without these data. Fill the field in its initializer, or use settings.";
-            _findings.Add(new CodeFinding(IsError: false, Written.Name, Line: null, text));
+            _findings = [.. CodeFinding.Judge([.. _findings, new CodeFinding(IsError: false, Written.Name, Line: null, text)], Written)];
             return;
         }
 

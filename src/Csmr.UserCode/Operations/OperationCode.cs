@@ -27,7 +27,7 @@ public sealed class OperationCode
             Check = new CodeCheck(written);
             Refuse(FindUnknownLaterCalls());
             _copy = new CountedCopy(written, Check);
-            Findings = [.. Check.Findings, .. FindFilledStatics(), .. FindCopiedStatics()];
+            Findings = [.. CodeFinding.Judge([.. Check.Findings, .. FindFilledStatics(), .. FindCopiedStatics()], written)];
             Limits = MeterLimits.Of(written);
 
             using var culture = new InvariantCulture();

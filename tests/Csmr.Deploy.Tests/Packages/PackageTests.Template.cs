@@ -104,7 +104,7 @@ public sealed partial class PackageTests
         Assert.Contains("csmr.client.operation.duration", collector.Read("metrics"), StringComparison.Ordinal);
         string[] messages = ["Composition bank", "Composition counters", "Now listening on"];
         Assert.All(messages, message => Assert.Contains(message, collector.Read("logs"), StringComparison.Ordinal));
-        await AssertBuildFailsAsync(bank, "Path.Combine(\"a\", \"b\")", "Doubtful.cs(5): error CSMR2019: Doubtful.Ask uses Path.Combine.");
+        await AssertBuildFailsAsync(bank, "Path.Combine(\"a\", \"b\")", "Doubtful.cs(5): error CSMR0203: Doubtful.Ask uses Path.Combine.");
         await AssertBuildFailsAsync(bank, "DateTime.Now", "Doubtful.cs(5): error CSMR0203: Doubtful.Ask uses DateTime.Now.");
         await AssertBuildFailsAsync(bank, "1", "Doubtful does not say which calls create it.", attribute: "");
     }

@@ -45,6 +45,21 @@ public sealed class BuildLevelTests
         Assert.Equal(Value.Of(1), new MachineUnderTest(Load(earlier)).Call("book", ("key", "new")).Outcome.Fields[0]);
     }
 
+    [Fact]
+    public void Code_ThatTheCheckCannotJudge_IsRefused_UnlessItIsTrusted_OrOfAnEarlierRelease()
+    {
+        using var folder = new BuildFolder();
+        const string Class = "public sealed class Hall { public int Book() => System.Numerics.Vector<int>.Count; }";
+        const string Doubtful = $"using Csmr.Entities; [Creates, Entity] {Class}";
+        const string Trusted = $"using Csmr.Entities; [Creates, Entity(TrustedMembers = [\"Vector.Count\"])] {Class}";
+
+        var refusal = Assert.Throws<MachineCatalogException>(() => Load(folder.Compile("Today", Doubtful)));
+
+        Assert.Contains("write [Entity(TrustedMembers = [\"Vector.Count\"])]", refusal.Message, StringComparison.Ordinal);
+        Assert.Empty(Load(folder.Compile("Trusted", Trusted)).Code.Findings);
+        Assert.False(Assert.Single(Load(folder.Compile("Earlier", Doubtful, libraries: WriteReleased(folder))).Code.Findings).IsError);
+    }
+
     private static EntityType Load(string file) => MachineAssemblies.GetEntity(Build.LoadToCompare(file).GetType("Hall")!);
 
     private static string WriteReleased(BuildFolder folder)

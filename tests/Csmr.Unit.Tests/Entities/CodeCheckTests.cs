@@ -106,7 +106,7 @@ public sealed class CodeCheckTests(WrittenEntities<CodeCheckTests> entities) : I
     [InlineData("=> S.ComputeHash([1]); static readonly SHA256 S = SHA256.Create();", "HashData")]
     [InlineData("=> string.Format(S, new DateTime(n)); static readonly string S = \"{0:zzz}\";", "time zones")]
     [InlineData("{ foreach (var (a, _) in new[] { (1, 2) }.ToFrozenSet()) n += a; return n; }", "depends on the order")]
-    public void Code_ThatMayVary_LoadsWithAWarning(string body, string text) => AssertFinding(body, text, isError: false);
+    public void Code_ThatMayVary_IsADoubt(string body, string text) => AssertFinding(body, text, isError: false);
 
     [Theory]
     [InlineData("{ var a = new A(); a.Changed += () => n++; a.Raise(); return n; } class A { public event Action Changed; public void Raise() => Changed(); }", "4")]
@@ -168,7 +168,8 @@ public sealed class CodeCheckTests(WrittenEntities<CodeCheckTests> entities) : I
 
     private void AssertFinding(string body, string text, bool isError) => Assert.All(entities.Of(body), type =>
     {
-        Assert.Contains(text, string.Join('\n', type.Code.Findings.Where(finding => finding.IsError == isError)));
-        Assert.Equal(isError, type.Code.HasErrors);
+        Assert.Contains(text, string.Join('\n', type.Code.Check.Findings.Where(finding => finding.IsError == isError)));
+        Assert.True(type.Code.HasErrors);
+        Assert.Equal(isError, type.Code.Check.Findings.Any(static finding => finding.IsError));
     });
 }

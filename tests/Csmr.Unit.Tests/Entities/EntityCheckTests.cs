@@ -80,7 +80,7 @@ public sealed partial class EntityCheckTests
     }
 
     [Fact]
-    public void Table_ThatTheProgramHasFilled_KeepsItsData_WithAWarning()
+    public void Table_ThatTheProgramHasFilled_KeepsItsData_WithAWarning_InAnEarlierBuild()
     {
         WithTable.Rates["de"] = 19;
         var type = new EntityType(typeof(WithTable));
@@ -122,7 +122,7 @@ public sealed partial class EntityCheckTests
         public int Divide(int by) => Count / by;
     }
 
-    [Entity]
+    [Entity(level: Levels.RefusesDoubts - 1)]
     [Creates]
     private sealed class WithTable
     {

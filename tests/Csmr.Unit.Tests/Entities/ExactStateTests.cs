@@ -278,7 +278,7 @@ public sealed class ExactStateTests
         public int Run(string text) => _words[text] = 1;
     }
 
-    [Entity]
+    [Entity(level: Levels.RefusesDoubts - 1)]
     [Creates]
     private sealed class Rights
     {
@@ -411,7 +411,7 @@ public sealed class ExactStateTests
             writer.WriteNumberValue((int)value);
     }
 
-    [Entity]
+    [Entity(level: Levels.RefusesDoubts - 1)]
     [Creates]
     private sealed class Odd
     {

@@ -60,7 +60,7 @@ public sealed class LentObjectTests
         public List<int> Notes { get; } = [];
     }
 
-    [Entity]
+    [Entity(level: Levels.RefusesDoubts - 1)]
     [Creates]
     private sealed class Home
     {

@@ -16,7 +16,7 @@ public sealed class SameResultTests(WrittenEntities<SameResultTests> entities) :
     [InlineData("""{ try { return new DateTime(n).ToString("z"); } catch (FormatException) { return "none"; } }""", "none")]
     public void Format_OfATime_HasTheOffsetOfUtc_AndKeepsAllElse(string body, string text)
     {
-        Assert.All(entities.Of(body), static type => Assert.False(type.Code.HasErrors));
+        Assert.All(entities.Of(body), static type => Assert.DoesNotContain(type.Code.Check.Findings, static one => one.IsError));
         entities.AssertResult(body, $"\"{text}\"");
     }
 
