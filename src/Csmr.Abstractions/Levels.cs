@@ -287,6 +287,9 @@ public static class Levels
     /// <summary>A class that is compiled for this level is refused if the check cannot judge its code.</summary>
     public const int RefusesDoubts = 11;
 
+    /// <summary>A call fails if it would lose a value, also in a group that had entities below <see cref="ExactValues"/>.</summary>
+    public const int RefusesAllLosses = 11;
+
     /// <summary>A group gets only its own steps of a large atomic call, and only the results that these need.</summary>
     public const int SplitsCalls = 11;
 

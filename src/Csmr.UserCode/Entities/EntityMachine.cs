@@ -371,7 +371,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
             Stored = stored,
             IsRead = method.IsRead,
             LaterCalls = laterCalls,
-            IsStrict = context.Level >= Levels.ExactValues && _store.RefusesLosses,
+            IsStrict = context.Level >= Levels.ExactValues && _store.RefusesLossesAt(context.Level),
             ReceivedSentAtMs = sentAtMs,
         };
     }

@@ -74,6 +74,9 @@ internal sealed class EntityStore
         return store;
     }
 
+    /// <summary>Whether a call at a level fails if it would lose a value.</summary>
+    public bool RefusesLossesAt(int level) => level >= Levels.RefusesAllLosses || RefusesLosses;
+
     /// <summary>Copies the store in constant time.</summary>
     public EntityStore Copy() =>
         new((KvMachine)States.Copy(), LaterCalls.Copy()) { IsStrict = IsStrict, _notes = _notes.Copy(), Outbox = Outbox.Copy() };

@@ -35,14 +35,14 @@ internal sealed class MethodRun(
 
     protected override ExactState Exact => type.Exact;
 
-    protected override SharedObjects? Guarded => store.RefusesLosses ? type.Shared : null;
+    protected override SharedObjects? Guarded => store.RefusesLossesAt(Level) ? type.Shared : null;
 
     protected override ReaderWriterLockSlim? LockOfStatics => type.LockOfStatics;
 
     public IPreparedCall Compute(StrongBox<long>? steps = null)
     {
         _stored = store.Find(key);
-        if (_isExact && MigrationRun.TryMigrate(type, key, ref _stored, store.RefusesLosses, Level, steps) is { } fault)
+        if (_isExact && MigrationRun.TryMigrate(type, key, ref _stored, store.RefusesLossesAt(Level), Level, steps) is { } fault)
         {
             return new FailedCall(fault);
         }

@@ -24,7 +24,7 @@ internal readonly struct MigrationStep(EntityType type, EntityStore store, Migra
         }
 
         progress.NoteTry(key);
-        var run = new MigrationRun(type, key, stored, store.RefusesLosses, entry.Level);
+        var run = new MigrationRun(type, key, stored, store.RefusesLossesAt(entry.Level), entry.Level);
         var steps = new StrongBox<long>();
         try
         {

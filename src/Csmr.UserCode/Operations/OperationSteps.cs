@@ -130,7 +130,7 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
             Key = key,
             Stored = store.Find(key),
             LaterCalls = store.LaterCalls.Find(key),
-            IsStrict = store.RefusesLosses,
+            IsStrict = store.RefusesLossesAt(entry.Level),
             TimeMs = entry.StepsAtMs > 0 ? entry.StepsAtMs : entry.TimeMs,
             OutboxRoom = store.Outbox.FindRoom(key, entry.Level),
             Members = type.MemberHashes,

@@ -95,7 +95,7 @@ public sealed class ExactCallTests
     }
 
     [Fact]
-    public void Call_BelowLevel9_HasItsReleasedAnswer_AndLaterOnesOfItsGroupOnlyWarn()
+    public void Call_BelowLevel9_HasItsReleasedAnswer_AndLaterOnesOfItsGroupWarn_UntilLevel11()
     {
         var warnings = new List<string>();
         var desk = new MachineUnderTest(new EntityType(typeof(Desk)) { Warn = warnings.Add });
@@ -104,7 +104,9 @@ public sealed class ExactCallTests
 
         Assert.Equal(("{}", Value.Of(-5)), (desk.Apply(order, earlier)["result"].ToString(), desk.Apply(count, earlier)["result"]));
         Assert.Empty(warnings);
-        Assert.Equal(("{}", "entity.invalid-argument"), (desk.Apply(order)["result"].ToString(), desk.Apply(count).Code));
+        var later = new ApplyContext { Level = Levels.RefusesAllLosses - 1 };
+        Assert.Equal(("{}", "entity.invalid-argument"), (desk.Apply(order, later)["result"].ToString(), desk.Apply(count, later).Code));
+        Assert.Equal("entity.loses-value", desk.Apply(order).Code);
         Assert.StartsWith("The result of Desk.Order has a Accepted", Assert.Single(warnings));
     }
 

@@ -90,16 +90,18 @@ public sealed class ExactStateTests
     }
 
     [Fact]
-    public void Group_WithEntitiesFromLevel8_WarnsOnceOfWhatItCouldStoreThere()
+    public void Group_WithEntitiesFromLevel8_WarnsOnceOfWhatItCouldStoreThere_AndFailsFromLevel11()
     {
         var warnings = new List<string>();
         var odd = new MachineUnderTest(new EntityType(typeof(Odd)) { Warn = warnings.Add });
         Run(odd, "nothing", Earlier);
+        var later = Earlier with { Level = Levels.RefusesAllLosses - 1 };
 
-        Assert.Equal(["done", "done"], RunAll(odd.Copy(), "converter converter"));
+        Assert.Equal(["done", "done"], RunAll(odd.Copy(), "converter converter", later));
         Assert.StartsWith("Odd._rounded would come back with another value.", Assert.Single(warnings));
-        Assert.Equal("done", Run(Move(odd), "converter"));
-        Assert.StartsWith("Fault entity.loses-value: Odd._late would come back with another comparer", Run(odd, "late-comparer"));
+        Assert.Equal("done", Run(Move(odd), "converter", later));
+        Assert.StartsWith("Fault entity.loses-value: Odd._rounded", Run(odd, "converter"));
+        Assert.StartsWith("Fault entity.loses-value: Odd._late would come back with another comparer", Run(odd, "late-comparer", later));
     }
 
     [Fact]
@@ -111,11 +113,12 @@ public sealed class ExactStateTests
         Run(odd, "nothing");
         var restored = odd.Fresh();
         restored.Succeed(odd);
+        var later = Earlier with { Level = Levels.RefusesAllLosses - 1 };
 
         Assert.Equal("""{"all":[{"rank":1}],"current":{"rank":1}}""", cursor.Call("read-cursor", ("key", "k"))["value"].ToString());
         Assert.Equal(cursor.Snapshot(), Move(cursor).Snapshot());
         Assert.All([cursor.Copy(), Move(cursor)], static copy => Assert.Equal(["2", "3"], RunAll(copy, "a a")));
-        Assert.All([odd.Copy(), Move(odd), restored], static copy => Assert.StartsWith("Fault", Run(copy, "converter")));
+        Assert.All([odd.Copy(), Move(odd), restored], copy => Assert.StartsWith("Fault", Run(copy, "converter", later)));
 
         var machine = (IUndoableStateMachine)type.Create(MachineSettings.Defaults(type.Definition));
         machine.Restore(cursor.Snapshot());
