@@ -61,7 +61,7 @@ internal static class CheckCommand
 
     private static int Run(Screen screen, string path, CompilationResult result, string format)
     {
-        var exitCode = IsNeverRight(result) ? ExitCode.Bad : GetExitCode(result, path);
+        var exitCode = GetExitCode(result, path);
         if (exitCode == ExitCode.Usage)
         {
             screen.Refuse(ManifestFiles.Unreadable(path));
@@ -77,8 +77,6 @@ internal static class CheckCommand
 
         return exitCode;
     }
-
-    private static bool IsNeverRight(CompilationResult result) => result.Findings.Any(static one => one.Code == FindingCodes.NeverRight);
 
     private static void Print(Screen screen, string path, CompilationResult result)
     {
@@ -97,12 +95,6 @@ internal static class CheckCommand
         var errors = result.Findings.Count(static finding => finding.Severity == Severity.Error);
         var warnings = result.Findings.Count - errors;
         var counted = string.Join(", ", new[] { Count(errors, "error"), Count(warnings, "warning") }.OfType<string>());
-        if (errors == 0 && IsNeverRight(result))
-        {
-            screen.Print($"{path}: {counted}. A server would start, but the check fails because of {FindingCodes.NeverRight.Id}");
-            return;
-        }
-
         screen.Print(result.Plan is { } plan
             ? $"{path}: good{(warnings > 0 ? $", {counted}" : "")}: {Count(plan.Operations.Count, "operation")}, {Count(plan.Groups.Count, "group")}"
             : $"{path}: {counted}");

@@ -35,8 +35,8 @@ internal static class PartitionFunctions
         var sorted = new List<(string From, string? To, int Index)>();
         foreach (var (range, index) in ranges.Select(static (range, index) => (range, index)))
         {
-            WarnOfPattern(range.From, "border", findings);
-            WarnOfPattern(range.To, "border", findings);
+            RefusePattern(range.From, "border", findings);
+            RefusePattern(range.To, "border", findings);
             var from = range.From?.Value ?? "";
             if (range.To is not null && string.CompareOrdinal(from, range.To.Value) >= 0)
             {
@@ -103,7 +103,7 @@ internal static class PartitionFunctions
         var isWhole = true;
         foreach (var prefix in prefixes)
         {
-            WarnOfPattern(prefix.Prefix, "prefix", findings);
+            RefusePattern(prefix.Prefix, "prefix", findings);
             if (!seen.Add(prefix.Prefix.Value))
             {
                 isWhole = false;
@@ -129,17 +129,18 @@ internal static class PartitionFunctions
         return new PrefixPartitions(texts, [.. Enumerable.Range(0, texts.Length)]);
     }
 
-    /// <summary>Warns of texts such as 'eu/*', because no key begins like that.</summary>
-    private static void WarnOfPattern(Located<string>? text, string kind, FindingList findings)
+    /// <summary>Refuses texts such as 'eu/*', because no key begins like that.</summary>
+    private static void RefusePattern(Located<string>? text, string kind, FindingList findings)
     {
-        if (text is { Value: [.., '*' or '%'] or ['^', ..] })
+        if (text is { IsLiteral: false, Value: [.., '*' or '%'] or ['^', ..] })
         {
             var plain = text.Value.TrimStart('^').TrimEnd('*', '%', '.');
+            var remedy = plain.Length > 0 ? $"write '{Suggestion.Shown(plain)}'" : "remove it";
             findings.Add(
                 FindingCodes.LooksLikePattern,
                 text.Position,
                 $"a {kind} is a text, not a pattern: keys are compared with '{Suggestion.Shown(text.Value)}' literally",
-                plain.Length > 0 ? $"write '{Suggestion.Shown(plain)}'" : "remove it");
+                $"{remedy}. But if the service has stored keys, do not change it: put it in single quotes");
         }
     }
 

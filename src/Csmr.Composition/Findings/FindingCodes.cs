@@ -98,10 +98,10 @@ public static class FindingCodes
     public static readonly FindingCode IdleNode = Warning("CSMR2004", "A node has no replica");
     public static readonly FindingCode UnusedArgument = Error("CSMR2005", "An argument of the client is not used");
 
-    public static readonly FindingCode LooksLikePattern = Warning("CSMR2007", "A border or prefix looks like a pattern");
-    public static readonly FindingCode LooksOtherwise = Warning("CSMR2008", "A constant is not what it looks like");
-    public static readonly FindingCode LooksLikeReference = Warning("CSMR2009", "A text looks like a reference");
-    public static readonly FindingCode HiddenCharacter = Warning("CSMR2010", "There is an invisible character");
+    public static readonly FindingCode LooksLikePattern = Error("CSMR2007", "A border or prefix looks like a pattern");
+    public static readonly FindingCode LooksOtherwise = Error("CSMR2008", "A constant is not what it looks like");
+    public static readonly FindingCode LooksLikeReference = Error("CSMR2009", "A text looks like a reference");
+    public static readonly FindingCode HiddenCharacter = Error("CSMR2010", "There is an invisible character");
     public static readonly FindingCode LargerThanRequests = Warning("CSMR2011", "A size is larger than any request can be");
     public static readonly FindingCode MissingFiles = Warning("CSMR2012", "An assembly refers to files that are missing");
     public static readonly FindingCode StaysDone = Warning("CSMR2013", "A refusal would leave a step done");
@@ -109,10 +109,7 @@ public static class FindingCodes
     public static readonly FindingCode DoubtfulText = Warning("CSMR2015", "An operation cannot read a constant text, or may read it with another meaning");
     public static readonly FindingCode NameTaken = Warning("CSMR2016", "A newer operation is not offered, because an older one has its name");
     public static readonly FindingCode IdleThreads = Warning("CSMR2017", "A machine cannot use several threads");
-
-    /// <summary>Servers only warn, because released manifests stay valid. <c>csmr check</c> fails.</summary>
-    public static readonly FindingCode NeverRight = Warning("CSMR2018", "A constant is no member of its enum, or no fitting decimal");
-
+    public static readonly FindingCode NeverRight = Error("CSMR2018", "A constant is no member of its enum, or no fitting decimal");
     public static readonly FindingCode MayDiffer = Warning("CSMR2019", "The code of an entity may give replicas different results");
     public static readonly FindingCode HiddenQueue = Warning("CSMR2020", "No worker can take the jobs that an entity adds");
     public static readonly FindingCode HiddenData = Warning("CSMR2022", "A result or a payload would not come back as it was");

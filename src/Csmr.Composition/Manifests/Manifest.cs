@@ -7,7 +7,11 @@ namespace Csmr.Composition.Manifests;
 /// <summary>A value with its position in a manifest.</summary>
 /// <param name="Value">The value.</param>
 /// <param name="Position">The position.</param>
-public sealed record Located<T>(T Value, Position Position);
+public sealed record Located<T>(T Value, Position Position)
+{
+    /// <inheritdoc cref="YamlScalar.IsLiteral"/>
+    public bool IsLiteral { get; init; }
+}
 
 /// <summary>One file of a manifest. Wrong parts are reported and left out.</summary>
 public sealed record ManifestFile

@@ -75,7 +75,7 @@ public sealed class MapReader
     {
         if (node is YamlScalar { IsText: true } scalar)
         {
-            return new Located<string>(scalar.Text, scalar.Position);
+            return new Located<string>(scalar.Text, scalar.Position) { IsLiteral = scalar.IsLiteral };
         }
 
         var remedy = node is YamlScalar { IsNull: false } other ? $"write it in quotes: \"{Suggestion.Shown(other.Text)}\"" : FindRemedy(node);

@@ -4,7 +4,7 @@ using Csmr.Composition.Findings;
 
 namespace Csmr.Composition.Yaml;
 
-/// <summary>Warns of invisible characters, which often come from copied text: control characters, and spaces that YAML does not treat as spaces.</summary>
+/// <summary>Refuses invisible characters, which often come from copied text: control characters, and spaces that YAML does not treat as spaces.</summary>
 /// <param name="file">The name of the file.</param>
 /// <param name="text">Its text.</param>
 internal sealed partial class HiddenCharacters(string file, string text)
@@ -23,13 +23,13 @@ internal sealed partial class HiddenCharacters(string file, string text)
     /// <param name="value">The value.</param>
     /// <param name="start">Its position in the text.</param>
     /// <param name="isPlain">Whether it has no quotes and is not a block text.</param>
-    /// <param name="findings">Receives the warning.</param>
+    /// <param name="findings">Receives the error.</param>
     public void Check(string value, long start, bool isPlain, FindingList findings)
     {
         if (_hasAny && (isPlain ? InPlain() : Control()).Match(value) is { Success: true } match
             && text.IndexOf(match.Groups["hidden"].Value, (int)Math.Min(start, text.Length), StringComparison.Ordinal) is var at and >= 0)
         {
-            Warn(at, findings);
+            Refuse(at, findings);
         }
     }
 
@@ -43,13 +43,13 @@ internal sealed partial class HiddenCharacters(string file, string text)
         .Select(static flaw => (YamlError?)flaw)
         .FirstOrDefault();
 
-    /// <summary>Warns of the first line separator. Some web pages and chats use it in the place of a line end.</summary>
-    /// <param name="findings">Receives the warning.</param>
+    /// <summary>Refuses the first line separator. Some web pages and chats use it in the place of a line end.</summary>
+    /// <param name="findings">Receives the error.</param>
     public void CheckLineEnds(FindingList findings)
     {
         if (text.AsSpan().IndexOfAny(LineEnds) is var at and >= 0)
         {
-            Warn(at, findings);
+            Refuse(at, findings);
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed partial class HiddenCharacters(string file, string text)
     public static string ReplaceLineSeparators(string text) =>
         text.AsSpan().ContainsAny(LineEnds) ? text.Replace('\u0085', ' ').Replace('\u2028', ' ').Replace('\u2029', ' ') : text;
 
-    private void Warn(int at, FindingList findings)
+    private void Refuse(int at, FindingList findings)
     {
         var flaw = Describe(at);
         findings.Add(FindingCodes.HiddenCharacter, flaw.Position, flaw.Message, flaw.Remedy);

@@ -42,6 +42,9 @@ public sealed record YamlEntry(string Key, Position KeyPosition, YamlNode Value)
 /// <param name="IsPlain">Whether it has no quotes.</param>
 public sealed partial record YamlScalar(Position Position, string Text, bool IsPlain) : YamlNode(Position)
 {
+    /// <summary>Whether it is in single quotes. Then its author means it, also if it looks like a pattern or a reference.</summary>
+    public bool IsLiteral { get; init; }
+
     /// <summary>Whether it is null: empty, <c>~</c> or <c>null</c>.</summary>
     public bool IsNull => IsPlain && (Text is "" or "~" or "null" or "Null" or "NULL");
 

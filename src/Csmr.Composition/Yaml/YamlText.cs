@@ -202,7 +202,7 @@ public sealed partial class YamlText
         _parser.MoveNext();
         var isPlain = scalar.Style == ScalarStyle.Plain;
         _hidden.Check(scalar.Value, scalar.Start.Index, isPlain, _findings);
-        return new YamlScalar(position, scalar.Value, isPlain);
+        return new YamlScalar(position, scalar.Value, isPlain) { IsLiteral = scalar.Style == ScalarStyle.SingleQuoted };
     }
 
     private YamlList List(int depth, Position position)

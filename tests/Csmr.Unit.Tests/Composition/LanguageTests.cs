@@ -165,7 +165,7 @@ public sealed class LanguageTests
     [InlineData("\"{$in.key}{$in.price}{$in.any}\"", "\"anna5{\\\"a\\\":1}\"")]
     [InlineData("\"{key} {$$in.key}\"", "\"{key} {$in.key}\"")]
     [InlineData("$$in.key", "\"$in.key\"")]
-    [InlineData("[31, 3.5, 0x1F, 0o17, .inf, .nan]", """[31,3.5,"0x1F","0o17",".inf",".nan"]""")]
+    [InlineData("[31, 3.5, '0x1F', '0o17', '.inf', '.nan']", """[31,3.5,"0x1F","0o17",".inf",".nan"]""")]
     [InlineData("{$$plus: [1, 2]}", """{"$plus":[1,2]}""")]
     [InlineData("{sum: {$plus: [1, 2, 3]}, less: {$less: [$in.price, 6]}}", """{"sum":6,"less":true}""")]
     [InlineData("[{$minus: [$in.price, 7]}, {$not: {more: [$in.price, 5]}}]", "[-2,true]")]

@@ -1,6 +1,7 @@
 using System.Text;
 using Csmr.Composition.Compiling;
 using Csmr.Composition.Explaining;
+using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
@@ -37,7 +38,9 @@ public sealed class ThirdVersionStepTests
     [InlineData("v3", "call: shards.get, with: {key: $o.value.id}", "CSMR1206", "not a part of a JSON value")]
     public void Compile_WrongStep_SaysWhatToDo(string version, string step, string code, string advice)
     {
-        var error = Assert.Single(Compile(version, step).Findings, static finding => finding.ToString().Contains(" error "));
+        // A text such as -$in.count also looks like a reference.
+        var error = Assert.Single(
+            Compile(version, step).Findings, static finding => finding is { Severity: Severity.Error, Code.Id: not "CSMR2009" });
 
         Assert.Equal(code, error.Code.Id);
         Assert.Contains(advice, error.ToString(), StringComparison.Ordinal);

@@ -71,24 +71,24 @@ public sealed class YamlTextTests
     [Theory]
     [InlineData("a: x\u2028y\nb: 1\n", "line separator (U+2028)")]
     [InlineData("a: x\u0085y\nb: 1\n", "line separator (U+0085)")]
-    public void Read_LineSeparatorInAText_IsASpaceAndWarnedOf(string text, string name)
+    public void Read_LineSeparatorInAText_IsASpaceAndAnError(string text, string name)
     {
         var findings = new FindingList();
         var map = Assert.IsType<YamlMap>(YamlText.Read("test.yaml", text, findings));
 
         Assert.Equal("x y", Assert.IsType<YamlScalar>(map.Entries[0].Value).Text);
         Assert.Equal(
-            [$"test.yaml:1:5 warning CSMR2010: the text contains a {name} here; type an ordinary space, or end the line with Enter"],
+            [$"test.yaml:1:5 error CSMR2010: the text contains a {name} here; type an ordinary space, or end the line with Enter"],
             findings.Sorted("test.yaml").Select(static finding => finding.ToString()));
     }
 
     /// <summary>Copied from a web page: what stands for a space is none.</summary>
     [Theory]
-    [InlineData("a:\n\u00a0\u00a0b: 1\n", "2:1 warning CSMR2010: the text contains a no-break space (U+00A0) here; type an ordinary space, or remove it")]
-    [InlineData("a: {b:\u00a01}\n", "1:7 warning CSMR2010: the text contains a no-break space (U+00A0) here; type an ordinary space, or remove it")]
+    [InlineData("a:\n\u00a0\u00a0b: 1\n", "2:1 error CSMR2010: the text contains a no-break space (U+00A0) here; type an ordinary space, or remove it")]
+    [InlineData("a: {b:\u00a01}\n", "1:7 error CSMR2010: the text contains a no-break space (U+00A0) here; type an ordinary space, or remove it")]
     [InlineData("a: 1\nb:\u00a01\n", "2:3 error CSMR0003: this is not YAML: the text contains a no-break space (U+00A0) here; type an ordinary space, or remove it")]
-    [InlineData("a: 1\n\u200bb: 1\n", "2:1 warning CSMR2010: the text contains a zero-width space (U+200B) here; type an ordinary space, or remove it")]
-    [InlineData("a: \"x\u000by\"\n", "1:6 warning CSMR2010: the text contains a control character (U+000B) here; remove it")]
+    [InlineData("a: 1\n\u200bb: 1\n", "2:1 error CSMR2010: the text contains a zero-width space (U+200B) here; type an ordinary space, or remove it")]
+    [InlineData("a: \"x\u000by\"\n", "1:6 error CSMR2010: the text contains a control character (U+000B) here; remove it")]
     public void Read_CharacterThatNobodySees_IsNamedWithItsPlace(string text, string expected)
     {
         var findings = new FindingList();
@@ -101,7 +101,7 @@ public sealed class YamlTextTests
     [InlineData("a: 10\u00a0000 euros\n")]
     [InlineData("a: \"\u00a0quoted\\v\"\n")]
     [InlineData("a: \u0645\u0631\u062d\u0628\u0627\u200f\n")]
-    public void Read_SuchCharactersInATextThatIsMeant_AreNotWarnedOf(string text)
+    public void Read_SuchCharactersInATextThatIsMeant_AreNoError(string text)
     {
         var findings = new FindingList();
         YamlText.Read("test.yaml", text, findings);

@@ -5,12 +5,12 @@ using Csmr.Composition.Yaml;
 
 namespace Csmr.Composition.Compiling.Checks;
 
-/// <summary>Warns of constants whose value differs from the probable intention.</summary>
+/// <summary>Refuses constants whose value differs from the probable intention.</summary>
 internal static partial class ConstantChecks
 {
-    /// <summary>Warns of a number whose notation is lost, and of a text that other YAML parsers read as a number or a truth value.</summary>
+    /// <summary>Refuses a number whose notation is lost, and of a text that other YAML parsers read as a number or a truth value.</summary>
     /// <param name="scalar">The constant.</param>
-    /// <param name="findings">Receives the warning.</param>
+    /// <param name="findings">Receives the error.</param>
     /// <param name="isText">Whether a text would also be allowed.</param>
     public static void CheckNotation(YamlScalar scalar, FindingList findings, bool isText = true)
     {
@@ -34,22 +34,28 @@ internal static partial class ConstantChecks
         }
     }
 
-    /// <summary>Warns of a text that names an argument or a step, but lacks the syntax of a reference.</summary>
+    /// <summary>Refuses a text that names an argument or a step, but lacks the syntax of a reference.</summary>
     /// <param name="scalar">The constant or template.</param>
     /// <param name="scope">The known names.</param>
-    /// <param name="findings">Receives the warning.</param>
+    /// <param name="findings">Receives the error.</param>
     public static void CheckReferences(YamlScalar scalar, StepScope scope, FindingList findings)
     {
+        if (scalar.IsLiteral)
+        {
+            return;
+        }
+
         foreach (Match match in Reference().Matches(scalar.Text))
         {
             var (name, member) = (match.Groups["name"].Value, match.Groups["member"].Value);
             if (match.Groups["sure"].Success ? scope.Names.Contains(name) && (name != "in" || member.Length > 0) : IsKnown(name, member, scope))
             {
                 var path = member.Length > 0 ? $"{name}.{member}" : name;
+                var literal = scope.Given is null ? " (for this text, use single quotes)" : " (give this text under 'in')";
                 findings.Add(
                     FindingCodes.LooksLikeReference,
                     scalar.Position,
-                    $"'{Suggestion.Shown(match.Value.Trim())}' looks like a reference, but has not its syntax",
+                    $"'{Suggestion.Shown(match.Value.Trim())}' looks like a reference, but has not its syntax{literal}",
                     OperatorAdvice.Find(scalar.Text) ?? $"to get the value, write '{(match.Length == scalar.Text.Length && match.Value == path ? $"${path}" : $"{{${path}}}")}'");
                 return;
             }

@@ -8,7 +8,7 @@ metadata: {name: bad}
 services:
   early: {machine: kv}
   late: {machine: kv}
-  regions: {machine: kv, partitions: {prefixes: [{prefix: eu/*}, {prefix: ^us/}, {prefix: asia/}], default: true}}
+  regions: {machine: kv, partitions: {prefixes: [{prefix: eu/*}, {prefix: ^us/}, {prefix: 'asia/*'}], default: true}}
 compose:
   names:
     partition: {ranges: [{to: m*, service: early}, {from: m*, service: late}]}

@@ -27,4 +27,5 @@ compose:
           - {id: put, call: store.put, with: {key: $in.key, value: "it was $old.value"}}
         return: {ok: $put.ok, was: old.value}
       g: {in: {key: string}, steps: [{call: store.put, with: {key: $in.key, value: "{$in.key}, $$in.key: 5$, $new, {in.other}, in.other, {$$in.key}"}}]}
+      h: {in: {key: string}, steps: [{call: store.put, with: {key: $in.key, value: 'hello $in.key'}}]}
 expose: [api]
