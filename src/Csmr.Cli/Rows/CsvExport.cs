@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Csmr.Administration.Status;
 using CsvHelper;
 using CsvHelper.Configuration;
 
@@ -14,20 +15,22 @@ internal static class CsvExport
 
     private static readonly SearchValues<char> Separators = SearchValues.Create(",;\t|\"\r\n");
 
-    /// <summary>Reads the lines twice.</summary>
+    /// <summary>Reads the lines three times.</summary>
     /// <param name="lines">The lines.</param>
     /// <param name="output">Gets the CSV.</param>
     /// <param name="delimiter">What stands between two cells.</param>
     /// <param name="written">Is told the number of rows so far.</param>
-    public static void Write(Stream lines, Stream output, string delimiter, Action<long> written)
+    /// <param name="columns">The members of the class; none if they are not known. Then each unclear cell is marked.</param>
+    public static void Write(Stream lines, Stream output, string delimiter, Action<long> written, IEnumerable<ListedColumn>? columns = null)
     {
-        var (members, own, lacksMembers) = ListColumns(lines);
+        var (members, own) = ListColumns(lines);
+        var marks = members is null ? [] : ListMarks(lines, (columns ?? []).ToLookup(static one => one.Name), members);
 
         // Excel needs the mark to take the file for UTF-8.
         using var text = new StreamWriter(output, new UTF8Encoding(encoderShouldEmitUTF8Identifier: true), leaveOpen: true);
         using var csv = new CsvWriter(text, new CsvConfiguration(CultureInfo.InvariantCulture) { Delimiter = delimiter });
         string[] header = [RowFormat.KeyColumn, .. members?.Select(NameMember) ?? [RowFormat.ValueColumn], .. own.Select(NameOwn)];
-        Array.ForEach(lacksMembers ? [.. header, RowFormat.MissingColumn] : header, name => WriteText(csv, name));
+        Array.ForEach([.. header, .. marks.Select(static mark => mark.Column)], name => WriteText(csv, name));
         csv.NextRecord();
         var rows = 0L;
         foreach (var row in Read(lines))
@@ -40,14 +43,28 @@ internal static class CsvExport
 
             members?.ForEach(member => Write(csv, row.GetProperty("value"), member));
             own.ForEach(name => Write(csv, row, name));
-            if (lacksMembers)
-            {
-                WriteText(csv, string.Join(',', members!.Where(member => !row.GetProperty("value").TryGetProperty(member, out _))));
-            }
-
+            marks.ForEach(mark => WriteText(csv, string.Join(',', members!.Where(member => mark.Fits(row, member)))));
             csv.NextRecord();
             written(++rows);
         }
+    }
+
+    /// <summary>Lists the columns that say what a cell cannot, as far as a row needs them.</summary>
+    private static List<Mark> ListMarks(Stream lines, ILookup<string, ListedColumn> columns, List<string> members)
+    {
+        List<Mark> all =
+        [
+            new(RowFormat.MissingColumn, static (_, value) => value.ValueKind == JsonValueKind.Undefined),
+            new(RowFormat.TextsColumn, (member, value) => value.ValueKind == JsonValueKind.String
+                && !Holds(member, static column => column.Kind == "text")
+                && value.GetString() is { } text && (string.IsNullOrWhiteSpace(text) || CellValues.IsJson(text))),
+            new(RowFormat.NullsColumn, (member, value) =>
+                value.ValueKind == JsonValueKind.Null && !Holds(member, static column => column.IsNullable)),
+        ];
+        var needed = Read(lines).SelectMany(row => all.FindAll(mark => members.Exists(member => mark.Fits(row, member)))).ToHashSet();
+        return all.FindAll(needed.Contains);
+
+        bool Holds(string member, Func<ListedColumn, bool> rule) => columns.Contains(member) && columns[member].All(rule);
     }
 
     private static string NameOwn(string name) => name is "migration" or "notes" ? $"${name}" : name;
@@ -69,14 +86,11 @@ internal static class CsvExport
         }
     }
 
-    /// <summary>
-    /// Returns the members of the entities, or null for a store, the further members of the lines, and whether an entity lacks a member.
-    /// </summary>
-    private static (List<string>? Members, List<string> Own, bool LacksMembers) ListColumns(Stream lines)
+    /// <summary>Returns the members of the entities, or null for a store, and the further members of the lines.</summary>
+    private static (List<string>? Members, List<string> Own) ListColumns(Stream lines)
     {
         var members = new OrderedDictionary<string, bool>(StringComparer.Ordinal);
         var own = new SortedSet<string>(StringComparer.Ordinal);
-        var fewest = int.MaxValue;
         foreach (var row in Read(lines))
         {
             own.UnionWith(row.EnumerateObject().Skip(2).Select(static member => member.Name));
@@ -90,7 +104,6 @@ internal static class CsvExport
                 throw new RowFileException($"the entities are no objects, or have more than {ColumnsMax} members. Export them as jsonl");
             }
 
-            fewest = Math.Min(fewest, state.GetPropertyCount());
             foreach (var member in state.EnumerateObject())
             {
                 members.TryAdd(member.Name, true);
@@ -98,7 +111,7 @@ internal static class CsvExport
         }
 
         // Without a row, only the key is known to be a column.
-        return (own.Contains("migration") || lines.Length == 0 ? [.. members.Keys] : null, [.. own], fewest < members.Count);
+        return (own.Contains("migration") || lines.Length == 0 ? [.. members.Keys] : null, [.. own]);
     }
 
     private static void Write(CsvWriter csv, JsonElement owner, string name)
@@ -134,4 +147,11 @@ internal static class CsvExport
     // An empty text has quotes, and null has none. A spreadsheet may split at other marks than the comma.
     private static void WriteText(CsvWriter csv, string text) => csv.WriteField(
         RowFormat.Protect(text), shouldQuote: text is "" or [' ', ..] or [.., ' '] || text.AsSpan().ContainsAny(Separators));
+
+    /// <summary>A column that names the members of a row whose values meet a rule.</summary>
+    private sealed record Mark(string Column, Func<string, JsonElement, bool> Rule)
+    {
+        public bool Fits(JsonElement row, string member) =>
+            Rule(member, row.GetProperty("value").TryGetProperty(member, out var value) ? value : default);
+    }
 }

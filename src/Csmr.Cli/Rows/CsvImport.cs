@@ -26,6 +26,8 @@ internal sealed class CsvImport
     private readonly int _ttl;
     private readonly int _notes;
     private readonly int _missing;
+    private readonly int _texts;
+    private readonly int _nulls;
     private readonly int _value;
 
     // For each cell, the members that it may be, the earliest migration first. Empty if it is none.
@@ -45,14 +47,18 @@ internal sealed class CsvImport
         _key = Array.FindIndex(names, name => AreAlike(name, keyName));
         _migration = columns is null ? -1 : Array.IndexOf(names, MigrationColumn);
         _ttl = columns is null ? Array.FindIndex(names, static name => AreAlike(name, TtlColumn)) : -1;
-        (_notes, _missing) = columns is null ? (-1, -1) : (Array.IndexOf(names, NotesColumn), Array.IndexOf(names, MissingColumn));
+        string[] ofEntities = columns is null ? [] : names;
+        _notes = Array.IndexOf(ofEntities, NotesColumn);
+        _missing = Array.IndexOf(ofEntities, MissingColumn);
+        _texts = Array.IndexOf(ofEntities, TextsColumn);
+        _nulls = Array.IndexOf(ofEntities, NullsColumn);
 
         // A spreadsheet with decimal commas separates by other marks than the comma. An export with tabs has decimal points.
         var hasPoints = _delimiter == "," || (_delimiter == "\t" && _migration >= 0);
         _values = new CellValues(options.DecimalMark, options.DateFormat, hasPoints);
         int[] others =
         [
-            .. Enumerable.Range(0, names.Length).Except([_key, _migration, _ttl, _notes, _missing])
+            .. Enumerable.Range(0, names.Length).Except([_key, _migration, _ttl, _notes, _missing, _texts, _nulls])
                 .Where(at => names[at].Length > 0 && !IsSkipped(names[at], options.SkippedColumns)),
         ];
         _value = columns is null && others is [var only] && AreAlike(names[only], ValueColumn) ? only : -1;
@@ -173,7 +179,6 @@ internal sealed class CsvImport
 
     private string? TryWriteMembers(string?[] cells, int passed, Utf8JsonWriter json)
     {
-        var missing = _missing < 0 ? [] : Unprotect(cells[_missing] ?? "").Split(',');
         json.WriteStartObject();
         foreach (var (cell, members) in cells.Zip(_members))
         {
@@ -182,15 +187,16 @@ internal sealed class CsvImport
                 continue;
             }
 
-            if (cell is not null && (member.Kind == "text" || !string.IsNullOrWhiteSpace(cell)))
+            var kind = member.Kind == "json" && IsNamed(_texts, member) ? "text" : member.Kind;
+            if (cell is not null && (kind == "text" || !string.IsNullOrWhiteSpace(cell)))
             {
                 json.WritePropertyName(member.Name);
-                if (_values.TryWrite(cell, member.Kind, json) is { } flaw)
+                if (_values.TryWrite(cell, kind, json) is { } flaw)
                 {
                     return $"'{(cell.Length > 40 ? $"{cell[..40]}…" : cell)}' in column '{member.Name}' {flaw}";
                 }
             }
-            else if (member.IsNullable && !missing.Contains(member.Name))
+            else if ((member.IsNullable || IsNamed(_nulls, member)) && !IsNamed(_missing, member))
             {
                 json.WriteNull(member.Name);
             }
@@ -198,5 +204,7 @@ internal sealed class CsvImport
 
         json.WriteEndObject();
         return null;
+
+        bool IsNamed(int mark, ListedColumn member) => mark >= 0 && Unprotect(cells[mark] ?? "").Split(',').Contains(member.Name);
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Csmr.Administration.Status;
 using System.Text.Json;
 using Csmr.Cli.Commands;
 using Csmr.Replication.Ports;
@@ -99,12 +100,23 @@ internal sealed class ExportCommand(Screen screen)
             : await DownloadAsync(result.GetRequiredValue(_url), service, lines, progress, cancellation);
         if (answer.ExitCode == ExitCode.Good && waiting is not null)
         {
-            CsvExport.Write(waiting, output, RowFormat.GetDelimiter(file), rows => progress.Show(rows, (double)rows / _rows));
+            var columns = result.GetValue(_from) is null
+                ? await AskColumnsAsync(result.GetRequiredValue(_url), service, cancellation)
+                : null;
+            CsvExport.Write(waiting, output, RowFormat.GetDelimiter(file), rows => progress.Show(rows, (double)rows / _rows), columns);
         }
 
         output.Flush(flushToDisk: true);
         progress.Clear();
         return answer.Tell(screen);
+    }
+
+    // Without them, the file only has more marks than it needs.
+    private async Task<IEnumerable<ListedColumn>?> AskColumnsAsync(string url, string service, CancellationToken cancellation)
+    {
+        var request = GatewayRequest.Get(RowFormat.GetRoute(service, "columns"));
+        var (_, described) = await Gateway.AskAsync<ColumnsAnswer>(screen, url, request, cancellation);
+        return described?.Columns;
     }
 
     private GatewayAnswer ReadCheckpoint(string path, string service, Stream lines, ProgressBar progress, CancellationToken cancellation)

@@ -14,6 +14,12 @@ internal static class RowFormat
     /// <summary>It names the empty cells of a row that are no nulls: the stored state lacks these members.</summary>
     public const string MissingColumn = "$missing";
 
+    /// <summary>It names the cells of a row that are texts, although they look like JSON or are blank.</summary>
+    public const string TextsColumn = "$texts";
+
+    /// <summary>It names the empty cells of a row that are nulls, although their members are not nullable.</summary>
+    public const string NullsColumn = "$nulls";
+
     /// <summary>It stands before the name of a member that one of the other columns has.</summary>
     public const string MemberPrefix = "value.";
 

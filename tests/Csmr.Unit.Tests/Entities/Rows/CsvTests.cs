@@ -108,6 +108,10 @@ public sealed class CsvTests : IDisposable
     [InlineData("""{"key":" ","value":" "}""", false)]
     [InlineData("""{"key":"a","value":{"name":"x"},"migration":1}|{"key":"b","value":{"name":"y","note":null},"migration":1}""", true)]
     [InlineData("""{"key":"a","value":{"tags":[1]},"migration":1,"notes":{"tags":{"id":1}}}""", true)]
+    [InlineData("""{"key":"a","value":{"tags":"12"},"migration":1}|{"key":"b","value":{"tags":12},"migration":1}""", true)]
+    [InlineData("""{"key":"a","value":{"tags":"true"},"migration":1}|{"key":"b","value":{"tags":""},"migration":1}""", true)]
+    [InlineData("""{"key":"a","value":{"tags":"-1"},"migration":1}|{"key":"b","value":{"tags":"\"x\""},"migration":1}""", true)]
+    [InlineData("""{"key":"a","value":{"name":null,"tags":null},"migration":1}|{"key":"b","value":{},"migration":1}""", true)]
     public void Export_WithWhatNoCellShows_ComesBackAsItWas(string rows, bool isOfEntities)
     {
         var lines = rows.Split('|', StringSplitOptions.RemoveEmptyEntries);
@@ -120,6 +124,17 @@ public sealed class CsvTests : IDisposable
         Assert.Equal(lines.Select(Parse), imported.Select(Parse), JsonElement.DeepEquals);
 
         static JsonElement Parse(string row) => JsonElement.Parse(row);
+    }
+
+    [Fact]
+    public void Export_ThatKnowsTheClass_MarksOnlyUnclearCells()
+    {
+        using var input = new MemoryStream([.. """{"key":"a","value":{"name":"12","note":null,"tags":"12"},"migration":1}"""u8]);
+        using var csv = new MemoryStream();
+
+        CsvExport.Write(input, csv, ",", static _ => { }, Columns);
+
+        Assert.Equal("\ufeffkey,name,note,tags,$migration,$texts\r\na,12,,12,1,tags\r\n", Encoding.UTF8.GetString(csv.ToArray()));
     }
 
     [Fact]
