@@ -116,6 +116,9 @@ public readonly record struct ApplyContext(Slot Slot, long TimeMs, SessionId Ses
     /// <summary>For an entity: the group that executes the call.</summary>
     internal GroupId Group { get; init; }
 
+    /// <summary>For an entity: the group's secret, from <see cref="Levels.KeepsSecret"/> on. Null outside a cluster.</summary>
+    internal string? Secret { get; init; }
+
     /// <summary>For an entity: the group's level. Outside a group it is the newest one.</summary>
     internal int Level { get => field == 0 ? Levels.Newest : field; init; }
 }

@@ -290,6 +290,9 @@ public static class Levels
     /// <summary>A call fails if it would lose a value, also in a group that had entities below <see cref="ExactValues"/>.</summary>
     public const int RefusesAllLosses = 11;
 
+    /// <summary>A group with entities has a secret, from which their random numbers and ids come.</summary>
+    public const int KeepsSecret = 11;
+
     /// <summary>A group gets only its own steps of a large atomic call, and only the results that these need.</summary>
     public const int SplitsCalls = 11;
 

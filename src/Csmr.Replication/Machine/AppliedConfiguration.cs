@@ -12,6 +12,9 @@ internal readonly record struct AppliedConfiguration(long Number, ReadOnlyMemory
     /// <summary>The one that the group was formed with.</summary>
     public static AppliedConfiguration Initial { get; } = new(0, default, Levels.First, MachineDefinition.FirstVersion);
 
+    /// <inheritdoc cref="GroupConfiguration.Secret"/>
+    public string? Secret { get; private init; }
+
     /// <summary>Computes the configuration after an entry. A configuration that does not follow has no effect (see <see cref="Configurations.IsNext"/>).</summary>
     /// <param name="entry">The entry.</param>
     /// <returns>The configuration.</returns>
@@ -25,5 +28,6 @@ internal readonly record struct AppliedConfiguration(long Number, ReadOnlyMemory
     public static AppliedConfiguration Read(ReadOnlyMemory<byte> packed) =>
         packed.IsEmpty ? Initial : Of(GroupConfiguration.Read(packed), packed.ToArray());
 
-    private static AppliedConfiguration Of(GroupConfiguration configuration, byte[] packed) => new(configuration.Number, packed, configuration.Level, configuration.MachineVersion);
+    private static AppliedConfiguration Of(GroupConfiguration configuration, byte[] packed) =>
+        new(configuration.Number, packed, configuration.Level, configuration.MachineVersion) { Secret = configuration.Secret };
 }

@@ -211,7 +211,7 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         return new MessageSteps(this, machine, context).Execute(step);
     }
 
-    public ApplyContext ToEntry(in ApplyContext at) => factory.Definition.IsEntity ? at with { Group = self, Level = factory.Level } : at;
+    public ApplyContext ToEntry(in ApplyContext at) => factory.Definition.IsEntity ? factory.Describe(at, self) : at;
 
     private Outcome ApplyToHeld(ReadOnlyMemory<byte> packed, Invocation invocation, ApplyContext context) =>
         GetHeld(packed).Execute(invocation, (machine, originalGroup) => Apply(packed, machine, originalGroup, invocation, context));

@@ -34,6 +34,9 @@ internal sealed class MachineFactory
     /// <summary>The group's level.</summary>
     public int Level { get; private set; } = Levels.First;
 
+    /// <inheritdoc cref="Paxos.GroupConfiguration.Secret"/>
+    public string? Secret { get; private set; }
+
     /// <summary>The version that the group's machines have.</summary>
     public int Version { get; private set; } = MachineDefinition.FirstVersion;
 
@@ -51,15 +54,20 @@ internal sealed class MachineFactory
     /// <param name="level">Its level.</param>
     /// <param name="machineVersion">The version of its machine, unless that is part of the platform.</param>
     /// <exception cref="MissingBuildException">The build that this server takes for the group's does not have the version.</exception>
-    public void Raise(int level, int machineVersion)
+    public void Raise(int level, int machineVersion, string? secret = null)
     {
         if (_builds is not null && machineVersion > Definition.Version)
         {
             throw new MissingBuildException($"{Code.Id} with version {machineVersion}");
         }
 
-        (Level, Version) = (level, Definition.VersionAt(level, machineVersion));
+        Level = level;
+        Version = Definition.VersionAt(level, machineVersion);
+        Secret = secret;
     }
+
+    /// <summary>Adds what an entity knows of its group.</summary>
+    public ApplyContext Describe(in ApplyContext at, GroupId group) => at with { Group = group, Level = Level, Secret = Secret };
 
     /// <summary>Makes a machine in its first state.</summary>
     public IStateMachine Create() => Create(Version);

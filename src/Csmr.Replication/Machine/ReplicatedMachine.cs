@@ -322,7 +322,7 @@ public sealed class ReplicatedMachine
         var head = ViewHead.Read(ref reader);
         _configuration = AppliedConfiguration.Read(head.Configuration);
         _factory.Use(head.Build);
-        _factory.Raise(Level, MachineVersion);
+        _factory.Raise(Level, MachineVersion, _configuration.Secret);
         (_sessions, _multicast) = CreateState();
         _sessions.Restore(ref reader, Level);
         _multicast.Restore(ref reader, Level);
@@ -351,7 +351,7 @@ public sealed class ReplicatedMachine
     {
         var before = _factory.Version;
         _configuration = _configuration.After(entry);
-        _factory.Raise(Level, MachineVersion);
+        _factory.Raise(Level, MachineVersion, _configuration.Secret);
         _sessions.Level = Level;
         _executor.Raise(before);
     }

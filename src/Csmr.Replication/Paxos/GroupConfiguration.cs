@@ -16,6 +16,7 @@ public sealed class GroupConfiguration
     private const byte FirstFormat = 1;
     private const byte LevelFormat = 2;
     private const byte LanesFormat = 3;
+    private const byte SecretFormat = 4;
 
     /// <summary>Makes one.</summary>
     /// <param name="number">Its number: 0 for the one that the group was formed with, then one more each time.</param>
@@ -42,6 +43,9 @@ public sealed class GroupConfiguration
     /// <summary>The version of the state machine from here on. If the machine is part of the platform, its version is the level.</summary>
     public int MachineVersion { get; private init; } = MachineDefinition.FirstVersion;
 
+    /// <summary>The seed of the entities' random numbers (<see cref="Levels.KeepsSecret"/>); null for none. No answer shows it.</summary>
+    internal string? Secret { get; private init; }
+
     /// <summary>In the merged log of a group with lanes: the configuration of each lane. Else empty.</summary>
     public IReadOnlyList<GroupConfiguration> Lanes { get; private init; } = [];
 
@@ -64,8 +68,13 @@ public sealed class GroupConfiguration
     public static GroupConfiguration Initial(IReadOnlyList<Member> members) => new(0, members.Count, members);
 
     /// <summary>The configuration of a merged log. Its members and its level are those of the first lane.</summary>
-    internal static GroupConfiguration OfLanes(long number, GroupConfiguration[] lanes) =>
-        new(number, lanes[0].NextId, lanes[0].Members) { Level = lanes[0].Level, MachineVersion = lanes[0].MachineVersion, Lanes = lanes };
+    internal static GroupConfiguration OfLanes(long number, GroupConfiguration[] lanes) => new(number, lanes[0].NextId, lanes[0].Members)
+    {
+        Level = lanes[0].Level,
+        MachineVersion = lanes[0].MachineVersion,
+        Secret = lanes[0].Secret,
+        Lanes = lanes,
+    };
 
     /// <summary>The member with an id.</summary>
     /// <param name="id">The id.</param>
@@ -113,7 +122,15 @@ public sealed class GroupConfiguration
     /// <param name="level">The level.</param>
     /// <param name="machineVersion">The version of the state machine.</param>
     /// <returns>The configuration.</returns>
-    public GroupConfiguration Raised(int level, int machineVersion) => new(Number + 1, NextId, Members) { Level = level, MachineVersion = machineVersion };
+    public GroupConfiguration Raised(int level, int machineVersion) =>
+        new(Number + 1, NextId, Members) { Level = level, MachineVersion = machineVersion, Secret = Secret };
+
+    /// <summary>The same configuration with a secret, unless it has one or its level knows none.</summary>
+    /// <param name="secret">A random text.</param>
+    /// <returns>The configuration.</returns>
+    public GroupConfiguration WithSecret(string secret) => Secret is not null || Level < Levels.KeepsSecret
+        ? this
+        : new(Number, NextId, Members) { Level = Level, MachineVersion = MachineVersion, Secret = secret };
 
     /// <summary>
     /// Whether this may follow another: it has the next number, and differs in one member at most, so that any quorum of one has a voter in
@@ -148,6 +165,12 @@ public sealed class GroupConfiguration
         }
 
         var isFirst = Level == Levels.First && MachineVersion == MachineDefinition.FirstVersion;
+        if (Secret is not null)
+        {
+            writer.Byte(SecretFormat);
+            writer.String(Secret);
+        }
+
         writer.Byte(isFirst ? FirstFormat : LevelFormat);
         if (!isFirst)
         {
@@ -191,6 +214,14 @@ public sealed class GroupConfiguration
 
     private static GroupConfiguration Read(byte format, ref WireReader reader)
     {
+        if (format == SecretFormat)
+        {
+            var secret = reader.String();
+            return reader.Byte() == LevelFormat && Read(LevelFormat, ref reader) is { Level: >= Levels.KeepsSecret } plain
+                ? plain.WithSecret(secret)
+                : throw new WireFormatException("a configuration has a secret before its level knows one");
+        }
+
         if (format is not (FirstFormat or LevelFormat))
         {
             throw new WireFormatException($"unknown format {format} of a configuration: a newer program wrote it");
@@ -243,5 +274,6 @@ public sealed class GroupConfiguration
     private static int ReadVersion(ref WireReader reader) =>
         reader.Number() is <= int.MaxValue and var version ? (int)version : throw new WireFormatException("a configuration has a version above all");
 
-    private GroupConfiguration Next(int nextId, IReadOnlyList<Member> members) => new(Number + 1, nextId, members) { Level = Level, MachineVersion = MachineVersion };
+    private GroupConfiguration Next(int nextId, IReadOnlyList<Member> members) =>
+        new(Number + 1, nextId, members) { Level = Level, MachineVersion = MachineVersion, Secret = Secret };
 }

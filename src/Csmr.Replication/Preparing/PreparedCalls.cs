@@ -60,7 +60,7 @@ internal sealed class PreparedCalls(
     }
 
     private static (ReadOnlyMemory<byte>, ApplyContext) MakeKey(ReadOnlyMemory<byte> packed, in ApplyContext context) =>
-        (packed, context with { Group = default, Level = 0 });
+        (packed, context with { Group = default, Level = 0, Secret = null });
 
     private static Footprint FindFootprint(IStateMachine machine, Invocation invocation)
     {
@@ -174,7 +174,7 @@ internal sealed class PreparedCalls(
             IsTried = true;
             try
             {
-                var entry = context with { Group = current.Group, Level = current.Level };
+                var entry = context with { Group = current.Group, Level = current.Level, Secret = current.Secret };
                 Prepared = ((IParallelStateMachine)Found!.Value.Machine).Prepare(Found.Value.Invocation, entry);
             }
             catch (Exception)

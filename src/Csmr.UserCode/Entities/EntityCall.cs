@@ -187,6 +187,11 @@ internal sealed class EntityCall(EntityType type, MachineSettings settings, stri
         seed.VarInt(entry.Slot.Number);
         seed.VarInt(entry.TimeMs);
         seed.VarInt(++Revision);
+        if (entry.Secret is { } secret)
+        {
+            seed.String(secret);
+        }
+
         return SHA256.HashData(seed.Written);
     }
 

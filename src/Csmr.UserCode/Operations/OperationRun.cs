@@ -145,7 +145,7 @@ internal sealed class OperationRun(OperationMethod method, Invocation invocation
         }
 
         // Entities of two classes may have one key, and must not get the same random numbers.
-        var own = entry with { StepsAtMs = entity.TimeMs, Group = new GroupId($"{entry.Group.Name} {position}") };
+        var own = entry with { StepsAtMs = entity.TimeMs, Group = new GroupId($"{entry.Group.Name} {position}"), Secret = entity.Secret };
         var call = new EntityCall(type, new MachineSettings(type.Definition, entity.Settings), entity.Key, own, revision)
         {
             Stored = entity.Stored,

@@ -136,6 +136,7 @@ internal readonly struct OperationSteps(EntityType type, MachineSettings setting
             Members = type.MemberHashes,
             Settings = given,
             Migration = type.Migrations.Last,
+            Secret = entry.Secret,
         };
     }
 

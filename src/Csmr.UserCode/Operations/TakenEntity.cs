@@ -28,8 +28,11 @@ internal sealed record TakenEntity
 
     public required Dictionary<string, Value> Settings { get; init; }
 
-    /// <summary>The last migration of its group's build. It is written only if there is one.</summary>
+    /// <summary>The last migration of its group's build. It is written only if there is one, or a secret.</summary>
     public int Migration { get; init; }
+
+    /// <summary>The secret of its group. So two groups that run one operation get the same random numbers.</summary>
+    public string? Secret { get; init; }
 
     public static TakenEntity Read(Value packed)
     {
@@ -45,6 +48,7 @@ internal sealed record TakenEntity
             Members = reader.Bytes(),
             Settings = ReadSettings(ref reader),
             Migration = reader.Remaining > 0 ? int.CreateSaturating(reader.Number()) : 0,
+            Secret = reader.Remaining > 0 ? reader.String() : null,
         };
     }
 
@@ -77,9 +81,14 @@ internal sealed record TakenEntity
             writer.Value(value);
         }
 
-        if (Migration > 0)
+        if (Migration > 0 || Secret is not null)
         {
             writer.VarUInt((uint)Migration);
+        }
+
+        if (Secret is not null)
+        {
+            writer.String(Secret);
         }
 
         return Value.OfJson(writer.Finish());

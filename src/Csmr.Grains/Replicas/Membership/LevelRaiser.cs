@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Silos;
@@ -21,6 +22,8 @@ internal sealed class LevelRaiser(
 {
     /// <summary>Ticks between two checks.</summary>
     private const int CheckTicks = 8;
+
+    private const int SecretDigits = 32;
 
     private int _ticks;
     private Task _checking = Task.CompletedTask;
@@ -49,6 +52,8 @@ internal sealed class LevelRaiser(
 
         if (next is not null)
         {
+            next = group.Machine.Definition.IsEntity ? next.WithSecret(RandomNumberGenerator.GetHexString(SecretDigits)) : next;
+
             // If the node refuses the proposal now, the next check repeats it.
             _ = pending.AddAsync([], out var token);
             string? reason = null;
