@@ -197,8 +197,8 @@ public sealed record OperationDefinition
     public TakenPart Takes { get; init; }
 
     /// <summary>
-    /// Whether the first field is a bool that says if the caller's condition holds: the key has the expected version, or the caller has the lock. False refuses an
-    /// operation or a transaction whose steps do not look at the field.
+    /// Whether the first field is a bool that says if the caller's condition holds: the key has the expected version, or the caller has
+    /// the lock. False refuses an operation or a transaction whose steps do not look at the field.
     /// </summary>
     public bool IsCondition { get; init; }
 

@@ -12,8 +12,7 @@ internal static class ComputedBounds
     /// <summary>Lists the checks of one call.</summary>
     /// <param name="callee">The called operation.</param>
     /// <param name="arguments">One value for each of its parameters.</param>
-    /// <param name="own">The parameters of the calling operation.</param>
-    public static CheckExpression[] List(OperationPlan callee, Expression[] arguments, IReadOnlyList<ParameterDefinition> own)
+    public static CheckExpression[] List(OperationPlan callee, Expression[] arguments)
     {
         if (callee.Spread is not null || callee.Parameters == callee.Steps[0].Operation.Parameters)
         {
@@ -25,34 +24,22 @@ internal static class ComputedBounds
         [
             .. from index in Enumerable.Range(0, arguments.Length)
                from pair in ListValues(arguments[index], callee.Parameters[index]).Zip(ListValues(arguments[index], ofMachines[index]))
-               where pair.First.Value is not ConstantExpression
-               from bound in ListDecimalBounds(pair.First, own).Concat(pair.First.IsOfClient ? [] : ListBounds(pair.First, pair.Second))
+               where pair.First.Value is not ConstantExpression && !pair.First.IsOfClient
+               from bound in DecimalArgument.ListBounds(pair.First.Parameter).Concat(ListBounds(pair.First, pair.Second))
                let subject = $"argument '{pair.First.Parameter.Name}' of {callee.FullName}"
                select new CheckExpression(pair.First.Value, bound.Demand, bound.Value, $"{subject} {Describe(bound.Demand, bound.Value)}"),
         ];
     }
 
-    // A list has a size of its own, and the items of a client's list may get other decimal bounds than they have.
-    private static IEnumerable<PassedValue> ListValues(Expression argument, ParameterDefinition parameter) => argument switch
-    {
-        ListExpression => PassedValue.Of(argument, parameter).Append(new PassedValue(argument, parameter)),
-        ArgumentExpression { Type.Element: { } element } when parameter.Items.Any(DecimalArgument.IsDeclared) => PassedValue.Of(
-            new ListExpression(
-                [.. Enumerable.Range(0, parameter.ItemsMax ?? 0).Select(at => ItemExpression.Of(argument, at, element))], element),
-            parameter),
-        _ => PassedValue.Of(argument, parameter),
-    };
+    // A list has a size of its own.
+    private static IEnumerable<PassedValue> ListValues(Expression argument, ParameterDefinition parameter) => argument is ListExpression
+        ? PassedValue.Of(argument, parameter).Append(new PassedValue(argument, parameter))
+        : PassedValue.Of(argument, parameter);
 
     private static IEnumerable<(Demand Demand, Value Value)> ListBounds(PassedValue passed, PassedValue toMachines) =>
         from bound in new[] { Demand.AtLeast, Demand.AtMost, Demand.BytesAtLeast, Demand.BytesAtMost }
         where Find(passed.Parameter, bound) is not null && Find(passed.Parameter, bound) != Find(toMachines.Parameter, bound)
         select (bound, Value.Of(Find(passed.Parameter, bound)!.Value));
-
-    // A client's argument has only one check of a decimal, so it cannot take that of each operation which receives it.
-    private static IEnumerable<(Demand Demand, Value Value)> ListDecimalBounds(PassedValue passed, IReadOnlyList<ParameterDefinition> own) =>
-        passed.Value is ArgumentExpression argument && own[argument.Index].CheckValue == passed.Parameter.CheckValue
-            ? []
-            : DecimalArgument.ListBounds(passed.Parameter);
 
     private static long? Find(ParameterDefinition parameter, Demand bound) => bound switch
     {

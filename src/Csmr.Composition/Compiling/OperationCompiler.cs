@@ -77,7 +77,7 @@ internal sealed class OperationCompiler(CompilationContext context, CompiledServ
         }
 
         var unseen = new UnseenConditions(scope, nodes, referred) { Outputs = answer.Outputs };
-        scope.Replace(promise.RollsStepsBack ? unseen.Require() : unseen.StopBehind());
+        scope.Replace(promise.RollsStepsBack ? unseen.Require() : unseen.StopBehind(_findings));
         var plan = Finish(node, scope, answer, inherited, promise);
         return plan is not null && new UndoChecks(context.Version, _findings).Check(plan, nodes) ? plan : null;
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 
 namespace Csmr.Composition.Compiling;
@@ -10,7 +11,7 @@ internal static class ParameterBounds
     /// <param name="own">The original parameter.</param>
     /// <param name="other">The parameter that receives its value.</param>
     /// <returns>The original parameter with both bounds. The summary and the example are its own, if it has them.</returns>
-    public static ParameterDefinition Narrow(ParameterDefinition own, ParameterDefinition other) => own with
+    public static ParameterDefinition Narrow(ParameterDefinition own, ParameterDefinition other) => DecimalArgument.CheckItems(own with
     {
         Minimum = Larger(own.Minimum, other.Minimum),
         Maximum = Smaller(own.Maximum, other.Maximum),
@@ -19,15 +20,15 @@ internal static class ParameterBounds
         ItemsMax = (int?)Smaller(own.ItemsMax, other.ItemsMax),
         Items = own.Items.Count == 0 ? other.Items : [.. own.Items.Select(item => other.Items.FirstOrDefault(also => also.Name == item.Name) is { } also ? Narrow(item, also) : item)],
         CheckText = own.CheckText ?? other.CheckText,
-        CheckValue = own.CheckValue ?? other.CheckValue,
+        CheckValue = DecimalArgument.Narrow(own, other),
         IsGuard = own.IsGuard || other.IsGuard,
         Null = other.IsGuard && !own.IsGuard ? NullMeaning.Error : own.Null,
         Schema = own.Schema ?? other.Schema,
         Summary = own.Summary.Length > 0 ? own.Summary : other.Summary,
         Example = own.Example ?? (IsWithin(other.Example, own) ? other.Example : null),
-    };
+    });
 
-    /// <summary>Returns the parameters of an operation with only those bounds that come from state machines. Its steps check these.</summary>
+    /// <summary>Returns the parameters of an operation with only the bounds of state machines. Its steps check these.</summary>
     /// <param name="plan">The operation.</param>
     /// <returns>The parameters, in order.</returns>
     public static IReadOnlyList<ParameterDefinition> FromMachines(OperationPlan plan)

@@ -1,4 +1,5 @@
 using Csmr.Composition.Json;
+using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 
 namespace Csmr.Composition.Compiling;
@@ -45,7 +46,7 @@ internal sealed record PassedValue(Expression Value, ParameterDefinition Paramet
         }
     }
 
-    /// <summary>Returns the client's value that an expression passes on, perhaps with another type; null if it computes something.</summary>
+    /// <summary>Returns the client's value that an expression passes on, perhaps as another type; null if it computes.</summary>
     public static Expression? FindOfClient(Expression value) => value switch
     {
         CastExpression cast => FindOfClient(cast.Source),
@@ -67,8 +68,8 @@ internal sealed record PassedValue(Expression Value, ParameterDefinition Paramet
     };
 
     /// <summary>Adds the bounds to the items of a list, or to one member of them.</summary>
-    private void NarrowItem(ref ParameterDefinition list, string? member) => list = list with
+    private void NarrowItem(ref ParameterDefinition list, string? member) => list = DecimalArgument.CheckItems(list with
     {
         Items = [.. list.Items.Select(item => member is null || item.Name == member ? ParameterBounds.Narrow(item, Parameter) : item)],
-    };
+    });
 }

@@ -40,7 +40,7 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
         var id = step.Id.Value;
         var inlined = StepInliner.Inline(
             callee, scope.Steps.Count, when, own => arguments[own.Index], inner => callee.Steps.Count == 1 ? id : $"{id}.{inner}", step.OnRefusal?.Value);
-        scope.Add(id, callee.Fields, inlined.RefuseAs(step.RefuseAs).Check(ComputedBounds.List(callee, arguments, scope.Parameters)));
+        scope.Add(id, callee.Fields, inlined.RefuseAs(step.RefuseAs).Check(ComputedBounds.List(callee, arguments)));
         return _requirements.Compile(step, callee);
     }
 
@@ -70,7 +70,7 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
             var inlined = StepInliner.Inline(
                 callee!, scope.Steps.Count, when, own => arguments[own.Index], inner => callee!.Steps.Count == 1 ? id : $"{id}.{inner}")
                 .RefuseAs(step.RefuseAs)
-                .Check(ComputedBounds.List(callee!, arguments, scope.Parameters));
+                .Check(ComputedBounds.List(callee!, arguments));
             scope.Add(inlined with { Steps = [.. inlined.Steps.Select(made => made with { Item = i + 1 })] });
             if (!RequireOfItem(step, callee!, inlined))
             {
@@ -198,7 +198,8 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
             if (given.TryGetValue(parameter.Name, out var argument))
             {
                 isWhole &= scope.Given is null ? CheckNull(parameter, argument) : GivenValues.CheckNull(parameter, argument, _findings);
-                isWhole &= Fit(parameter, argument, facts, keys.Contains(i), out arguments[i]) && PassOn(parameter, arguments[i], argument.Position);
+                isWhole &= Fit(parameter, argument, facts, keys.Contains(i), out arguments[i])
+                    && PassOn(parameter, arguments[i], argument.Position);
                 continue;
             }
 
@@ -344,7 +345,7 @@ internal sealed class StepCompiler(CompilationContext context, StepScope scope, 
         return !isError;
     }
 
-    /// <summary>Records the passed values, for the bounds of the client's arguments. A constant outside of its bounds is an error.</summary>
+    /// <summary>Records the passed values, for the bounds of the client's arguments. A constant must be within its bounds.</summary>
     private bool PassOn(ParameterDefinition parameter, Expression argument, Position position)
     {
         var isWhole = true;

@@ -1,10 +1,11 @@
+using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
 using Csmr.Composition.Plans;
 using Csmr.Composition.Yaml;
 
 namespace Csmr.Composition.Compiling;
 
-/// <summary>Lets a failed condition (<see cref="OperationDefinition.IsCondition"/>) stop its operation, unless a step looks at it.</summary>
+/// <summary>Lets a failed condition (<see cref="OperationDefinition.IsCondition"/>) stop its operation if no step looks at it.</summary>
 /// <param name="scope">The compiled steps.</param>
 /// <param name="nodes">For each step, the written step that it was made for.</param>
 /// <param name="referred">The parts of answers that the text refers to.</param>
@@ -20,9 +21,18 @@ internal sealed class UnseenConditions(StepScope scope, IReadOnlyList<StepNode> 
     ];
 
     /// <summary>Returns the steps of an operation that keeps them. Each later step is refused after such a condition.</summary>
-    public StepPlan[] StopBehind()
+    public StepPlan[] StopBehind(FindingList findings)
     {
         int[] unseen = [.. Enumerable.Range(0, scope.Steps.Count).Where(IsUnseen)];
+        foreach (var last in unseen.Where(one => IsOfOneNode(one, nodes.Count - 1) && !Shows(one, Outputs)))
+        {
+            findings.Add(
+                FindingCodes.BadRequire,
+                nodes[last].Operation.Position,
+                $"step '{nodes[last].Id.Value}' can answer false, and no caller would learn of it",
+                "return its 'ok', or let the operation roll back, or write 'require: true' at the step");
+        }
+
         return [.. scope.Steps.Select((step, index) => Stop(step, [.. unseen.Where(one => one < index && !IsOfOneNode(one, index))]))];
     }
 
@@ -34,7 +44,8 @@ internal sealed class UnseenConditions(StepScope scope, IReadOnlyList<StepNode> 
         HasUnnamedRequire = true,
     };
 
-    private CheckExpression Check(int step) => new(Ok(step), Demand.Met, Value.Of(true), $"step '{scope.Steps[step].Id}' has answered false");
+    private CheckExpression Check(int step) =>
+        new(Ok(step), Demand.Met, Value.Of(true), $"step '{scope.Steps[step].Id}' has answered false");
 
     private bool IsOfOneNode(int one, int other) => ReferenceEquals(nodes[one], nodes[other]);
 

@@ -160,7 +160,8 @@ public sealed class PlanText(Plan plan)
 
     /// <summary>Returns the steps that each step waits for, as far as the plan alone determines it.</summary>
     private static int[][] Awaited(OperationPlan operation) => StepOrder.Awaited(
-        [.. operation.Steps.Select(static step => new OrderedStep(step.Arguments, step.CheckedWhen, CompositeCall.MayEnd(step)) { Require = step.Require })],
+        [.. operation.Steps.Select(static step =>
+            new OrderedStep(step.Arguments, step.CheckedWhen, CompositeCall.MayEnd(step)) { Require = step.Require })],
         isUndoable: UndoRules.FindFirstPhase(operation).Contains(true));
 
     /// <summary>What a refusal means to a step of an operation that rolls its steps back.</summary>

@@ -35,6 +35,18 @@ internal sealed class DecimalArgument
                 .Where(static bound => !bound.Value.IsNull)
             : [];
 
+    /// <summary>Returns the check of a value for two parameters. Replicas repeat that of an entity, so it may be left out.</summary>
+    public static Func<Value, string?>? Narrow(ParameterDefinition own, ParameterDefinition other) =>
+        (own.CheckValue?.Target, other.CheckValue?.Target) switch
+        {
+            (DecimalArgument { _list: null } one, DecimalArgument { _list: null } two) => new DecimalArgument(
+                one._least.IsNull || Compare(one._least, two._least) < 0 ? two._least : one._least,
+                one._most.IsNull || Compare(one._most, two._most) > 0 ? two._most : one._most,
+                list: null).FindFlaw,
+            (not DecimalArgument, DecimalArgument) => other.CheckValue,
+            _ => own.CheckValue ?? other.CheckValue,
+        };
+
     /// <summary>Makes a parameter a decimal.</summary>
     /// <param name="parameter">The parameter.</param>
     /// <param name="bounds">Its map with <c>minimum</c> and <c>maximum</c>; null if it has none.</param>
@@ -52,11 +64,13 @@ internal sealed class DecimalArgument
     }
 
     /// <summary>Lets a list check its items, if decimals are among them.</summary>
-    public static ParameterDefinition CheckItems(ParameterDefinition list) => !list.Items.Any(IsDeclared) ? list : list with
+    public static ParameterDefinition CheckItems(ParameterDefinition list) => !HasDecimalItems(list) ? list : list with
     {
         Schema = list.Type.Element!.Fields.Count == 0 ? $$"""{"type":"array","items":{{list.Items[0].Schema}}}""" : null,
         CheckValue = new DecimalArgument(Value.Null, Value.Null, list).FindFlawOfItems,
     };
+
+    private static bool HasDecimalItems(ParameterDefinition list) => list.Type.Element is not null && list.Items.Any(IsDeclared);
 
     private static int? Compare(Value one, Value other) =>
         ExactNumber.Of(one) is { } left && ExactNumber.Of(other) is { } right ? left.CompareTo(right) : null;

@@ -46,5 +46,6 @@ public sealed record CheckExpression(Expression Source, Demand Demand, Value Bou
         _ => value == Bound,
     };
 
-    private int? Compare(Value value) => ExactNumber.Of(value) is { } own && ExactNumber.Of(Bound) is { } bound ? own.CompareTo(bound) : null;
+    private int? Compare(Value value) =>
+        ExactNumber.Of(value) is { } own && ExactNumber.Of(Bound) is { } bound ? own.CompareTo(bound) : null;
 }

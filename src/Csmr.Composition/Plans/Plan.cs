@@ -299,7 +299,7 @@ public sealed record OperationPlan
     public OperationPlan WithoutSpares(Func<GroupId, bool> isLeftOut) =>
         Access == OperationAccess.Read && Spread is { } spread ? spread.LeaveOut(this, isLeftOut) : this;
 
-    /// <summary>Returns the operation for a cluster at a level. Until an upgrade is finished, groups cannot read the checks of steps.</summary>
+    /// <summary>Returns the operation for a level. Until an upgrade is finished, groups cannot read the checks of steps.</summary>
     public OperationPlan AsOf(int level) => level < Levels.HoldsRules && Level >= Levels.HoldsRules
         ? (this with { Steps = [.. Steps.Select(static step => step with { Checks = [] })] }).ExposeIn(ApiVersion)
         : this;

@@ -78,7 +78,8 @@ public sealed class PlanRun : IEvaluationScope
     public PlanRun(OperationPlan plan, Value[] arguments, IKeyLocations? locations = null)
     {
         (_plan, _arguments, _locations) = (plan, arguments, locations);
-        _isPlain = plan.Return is null && plan.Steps is [{ CheckedWhen: null, Require: null, OnRefusal: RefusalRule.Stop } only] && IsClientsOwn(only.Arguments);
+        _isPlain = plan.Return is null && plan.Steps is [{ CheckedWhen: null, Require: null, OnRefusal: RefusalRule.Stop } only]
+            && IsClientsOwn(only.Arguments);
         _others = plan.Steps.Count > 1 ? new StepRecord[plan.Steps.Count - 1] : [];
         if (!_isPlain && plan.Steps.Any(static step => step.When is not null))
         {

@@ -30,8 +30,8 @@ public sealed record StepPlan
     internal IEnumerable<Expression> Expressions => Arguments.Concat(((Expression?[])[When, Require, .. Checks]).OfType<Expression>());
 
     /// <summary>
-    /// The step is refused (<c>step.not-met</c>) unless this is true when it has ended. Refers to this step and earlier ones. Null for no condition. Only in an operation with
-    /// <see cref="UndoRule.Undo"/>.
+    /// The step is refused (<c>step.not-met</c>) unless this is true when it has ended. Refers to this step and earlier ones.
+    /// Null for no condition. Only in an operation with <see cref="UndoRule.Undo"/>.
     /// </summary>
     public Expression? Require { get; init; }
 

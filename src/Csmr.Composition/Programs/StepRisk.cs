@@ -32,8 +32,12 @@ internal readonly record struct StepRisk
     /// <summary>Judges a step for all calls of its operation. The client's arguments, and values made of them alone, are taken to fit.</summary>
     /// <param name="plan">The step.</param>
     /// <returns>The risk.</returns>
-    public static StepRisk Of(StepPlan plan) =>
-        Of(plan, [.. plan.Arguments.Zip(plan.Operation.Parameters, static (expression, parameter) => new ProgramArgument(expression, expression.IsKnownAtStart() ? null : parameter))], plan.CheckedWhen, plan.Require);
+    public static StepRisk Of(StepPlan plan)
+    {
+        var arguments = plan.Arguments.Zip(
+            plan.Operation.Parameters, static (value, parameter) => new ProgramArgument(value, value.IsKnownAtStart() ? null : parameter));
+        return Of(plan, [.. arguments], plan.CheckedWhen, plan.Require);
+    }
 
     private static StepRisk Of(StepPlan plan, IReadOnlyList<ProgramArgument> arguments, Expression? when, Expression? require)
     {

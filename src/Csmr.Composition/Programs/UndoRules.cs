@@ -21,7 +21,8 @@ public static class UndoRules
             return new bool[plan.Steps.Count];
         }
 
-        OrderedStep[] steps = [.. plan.Steps.Zip(risks, static (step, risk) => new OrderedStep(step.Arguments, step.CheckedWhen, risk.MayEnd) { Require = step.Require })];
+        OrderedStep[] steps = [.. plan.Steps.Zip(risks, static (step, risk) =>
+            new OrderedStep(step.Arguments, step.CheckedWhen, risk.MayEnd) { Require = step.Require })];
         return StepOrder.FirstPhase(
             steps, StepOrder.Awaited(steps, isUndoable: true), (one, other) => plan.Steps[one].Router.Groups.Intersect(plan.Steps[other].Router.Groups).Any());
     }

@@ -4,7 +4,7 @@ using Csmr.Composition.Findings;
 
 namespace Csmr.Composition.Yaml;
 
-/// <summary>Refuses invisible characters, which often come from copied text: control characters, and spaces that YAML does not treat as spaces.</summary>
+/// <summary>Refuses invisible characters of copied text: control characters, and spaces that YAML does not treat as spaces.</summary>
 /// <param name="file">The name of the file.</param>
 /// <param name="text">Its text.</param>
 internal sealed partial class HiddenCharacters(string file, string text)

@@ -40,6 +40,25 @@ public sealed class ManifestRuleTests
     }
 
     [Fact]
+    public async Task ClientsDecimal_KeepsToTheBoundsOfEachOperationThatGetsIt()
+    {
+        var cluster = Start("in: {rates: {type: list, of: {rate: {type: decimal, minimum: 0}}, itemsMax: 2}}, "
+            + "steps: [{forEach: $in.rates, call: bank.pay, with: {amount: 1, rate: $item.rate}}]");
+
+        await Assert.ThrowsAsync<CsmrInvalidCallException>(() => CallAsync(cluster, "run", new { rates = new[] { new { rate = 1.5 } } }));
+        await Assert.ThrowsAsync<CsmrInvalidCallException>(() => CallAsync(cluster, "run", new { rates = new[] { new { rate = -0.5 } } }));
+        Assert.Equal("[1]", await CallAsync(cluster, "run", new { rates = new[] { new { rate = 0.5 } } }));
+    }
+
+    [Fact]
+    public void FailedCondition_ThatCouldStopNothing_AndThatNoCallerSees_IsAnError()
+    {
+        var result = ShippedCompiler.CompileText(Manifest($"steps: [{Acquire}}}], return: done, onRefusal: keep"));
+
+        Assert.Contains("error CSMR1017: step 'got' can answer false", $"{Assert.Single(result.Findings)}", StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Checks_ComeBackFromTheLog_AndWaitForTheEndOfAnUpgrade()
     {
         var plan = ShippedCompiler.CompileText(Manifest(PayComputed("amount: $had.value"))).Plan!;
@@ -94,7 +113,8 @@ public sealed class ManifestRuleTests
         var cluster = Start("steps: [{call: store.delete, with: {key: $in.key}}]", name: "delete");
         await CallAsync(cluster, "put", new { key = "a", value = 1 });
 
-        var refusal = await Assert.ThrowsAnyAsync<CsmrException>(() => CallAsync(cluster, "delete", new { key = "a", expectedVersion = 9 }));
+        var refusal = await Assert.ThrowsAnyAsync<CsmrException>(
+            () => CallAsync(cluster, "delete", new { key = "a", expectedVersion = 9 }));
 
         Assert.Contains("there is no argument 'expectedVersion'", refusal.Message, StringComparison.Ordinal);
         Assert.Equal("true", await CallAsync(cluster, "delete", new { key = "a" }));

@@ -8,7 +8,8 @@ namespace Csmr.Unit.Tests.Entities;
 /// <summary>G9: a build runs with its own libraries.</summary>
 public sealed class OwnLibraryTests
 {
-    private const string Wallet = "[Csmr.Entities.Creates, Csmr.Entities.Entity] public sealed class Wallet { public long Fee() => Fees.Of(); }";
+    private const string Wallet =
+        "[Csmr.Entities.Creates, Csmr.Entities.Entity] public sealed class Wallet { public long Fee() => Fees.Of(); }";
 
     [Theory]
     [InlineData("Microsoft.Sample.Fees")]
