@@ -24,6 +24,17 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
         ("taken back if a step is refused", "rolled back if a step is refused"),
     ];
 
+    /// <summary>The mistakes in the released manifests, each mended by its step of the changelog.</summary>
+    private static readonly (string File, string Then, string Now)[] Mended =
+    [
+        ("texts.yaml", "plain: yes", "plain: 'yes'"),
+        ("texts.yaml", "number: 007", "number: 7"),
+        ("texts.yaml", "hex: 0x1F", "hex: '0x1F'"),
+        ("change-walk.yaml", "amount: 1}}\n        return: {ok: true}", "amount: 1}}\n        return: {ok: true, amount: $in.amount}"),
+        ("expressions.yaml", "[$all.version, 0]}}}", "[$all.version, 0]}}, onRefusal: continue}"),
+        ("shop-step.yaml", "maximum: $o.value.limit", "maximum: {$first: [$o.value.limit, 1000000]}"),
+    ];
+
     private const int CallsPerOperation = 3;
     private static readonly int Variants = FurtherSeeds.Times(200);
 
@@ -70,7 +81,7 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
         var release = ReleasedFiles.Of(commit);
         var released = BuildContext.OfRelease(release);
         var today = new Build();
-        var variants = new ManifestVariants([.. Files(release).Select(File.ReadAllText)]);
+        var variants = new ManifestVariants([.. Files(release).Select(ReadMended)]);
         var file = Path.Combine(release.Manifests, "variant.yaml");
         var good = 0;
         for (var seed = FurtherSeeds.First; seed < FurtherSeeds.First + (ulong)Variants; seed++)
@@ -122,10 +133,13 @@ public sealed partial class ReleasedManifestTests(ITestOutputHelper output)
     private static string[] CompareAll(IBuild today, ReleasedFiles release) =>
     [
         .. Files(release).Append(ReleaseReplay.ManifestOf(release))
-            .Select(file => (file, difference: Compare(today, BuildContext.OfRelease(release), file, File.ReadAllText)))
+            .Select(file => (file, difference: Compare(today, BuildContext.OfRelease(release), file, ReadMended)))
             .Where(static compared => compared.difference is not "")
             .Select(static compared => $"{compared.file}: {compared.difference ?? "the release refuses it"}"),
     ];
+
+    private static string ReadMended(string path) => Mended.Where(one => one.File == Path.GetFileName(path))
+        .Aggregate(File.ReadAllText(path), static (text, one) => text.Replace(one.Then, one.Now, StringComparison.Ordinal));
 
     private static IEnumerable<string> Files(ReleasedFiles release) =>
         Directory.EnumerateFiles(release.Manifests, "*.yaml", SearchOption.AllDirectories).Order(StringComparer.Ordinal);

@@ -37,7 +37,7 @@ public sealed class ChangeWalkTests
                 steps:
                   - {id: one, call: store.delete, with: {key: $in.one}}
                   - {id: other, call: store.add, with: {key: $in.other, amount: 1}}
-                return: {ok: true}
+                return: {ok: true, amount: $in.amount}
                 onRefusal: keep
         expose: [api]
         changes: [store]
