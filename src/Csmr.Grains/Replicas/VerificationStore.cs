@@ -22,7 +22,7 @@ internal sealed record StateDigest(
 internal sealed class VerificationStore(TimeProvider clock)
 {
     /// <summary>How long a replica may take to reach the slot.</summary>
-    private static readonly TimeSpan LagLimit = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan LagLimit = TimeSpan.FromSeconds(30);
 
     // The verifier has died by then.
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(10);
@@ -71,10 +71,10 @@ internal sealed class VerificationStore(TimeProvider clock)
             var lease = views.Lease("a verification");
             expected.Digest.SetResult(LongWork.RunAsync(() => Hash(view, lease, isProven)));
         }
-        catch (Exception)
+        catch (Exception cause)
         {
-            // A user's machine may throw anything. It fails at each snapshot too, and the log says why.
-            expected.Digest.SetResult(Task.FromResult<StateDigest?>(null));
+            // A user's machine may throw anything.
+            expected.Digest.SetResult(Task.FromException<StateDigest?>(cause));
         }
     }
 
@@ -90,16 +90,25 @@ internal sealed class VerificationStore(TimeProvider clock)
         }
     }
 
-    /// <summary>Waits for a digest; null if the replica does not reach the slot in time, or gives no state.</summary>
+    /// <summary>Waits for a digest; null if the verification was not announced. It can be asked again.</summary>
+    /// <exception cref="InvalidOperationException">The replica does not reach the slot in time, or gives no state.</exception>
     public async Task<StateDigest?> GetAsync(GroupId group, string id)
     {
-        try
-        {
-            return Find(group, id) is { } expected ? expected.Result = await await expected.Digest.Task.WaitAsync(LagLimit, clock) : null;
-        }
-        catch (Exception)
+        if (Find(group, id) is not { } expected)
         {
             return null;
+        }
+
+        try
+        {
+            return expected.Result = await await expected.Digest.Task.WaitAsync(LagLimit, clock);
+        }
+        catch (Exception cause)
+        {
+            // The verifier may not know the type of the cause.
+            throw new InvalidOperationException(expected.Digest.Task.IsCompleted
+                ? $"the state could not be read ({cause.Message})."
+                : $"the replica has not reached the slot within {LagLimit.TotalSeconds:0} seconds.");
         }
     }
 

@@ -15,7 +15,8 @@ public sealed class ComparisonTests
         var digests = "aaab".Select((state, i) => new ReplicaDigest(five[i].Id, slot, $"{state}", IsProven: true));
         var verdict = Verdict.Of([.. five.Select(static member => member.Id)], slot, digests, earlier: [five[4].Id]);
 
-        var comparison = new Comparison(five, slot, verdict, RepairPlan.Of(verdict, GroupConfiguration.Initial(five), []));
+        var repair = RepairPlan.Of(verdict, GroupConfiguration.Initial(five), []);
+        var comparison = new Comparison(five, slot, verdict, repair, Failures: new Dictionary<string, string>());
 
         Assert.Equal(
             "r3@n3 differs from r0@n0 and r1@n1 and r2@n2. An earlier verification has found that r4@n4 may be wrong. "

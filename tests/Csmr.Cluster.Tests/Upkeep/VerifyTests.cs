@@ -2,6 +2,7 @@ using Csmr.Cli;
 using Csmr.Client;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Composition.Plans;
+using Csmr.Grains.Administration.Upkeep;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Silos;
 using Microsoft.Extensions.DependencyInjection;
@@ -79,6 +80,29 @@ public sealed class VerifyTests
         await ElectAsync(cluster, "more", "n2");
         await Until.TrueAsync(async () => await cluster.LeaderAsync("more") == "n1", "the leaders gather at n1");
         Assert.Equal("n3", await cluster.LeaderAsync("events"));
+    }
+
+    [Fact]
+    [Trait("Long", "silos")]
+    public async Task LostAnnouncement_IsSentAgain_AndAMissingDigestNamesItsCause()
+    {
+        await using var cluster = await _machines.StartAsync(_plan);
+        await using var rest = await RestHost.OverAsync(cluster);
+        await cluster.UntilEveryReplicaFollowsAsync("events");
+
+        FailAtThirdNode(nameof(IUpkeepGrain.ExpectAsync), times: 1);
+        await rest.RequireAsync(ExitCode.Good, "3 replicas are equal", "verify", "events");
+
+        FailAtThirdNode(nameof(IUpkeepGrain.ExpectAsync), times: 3);
+        await rest.RequireAsync(ExitCode.Bad, "no digest from r2@n3. The server n3 does not answer. The others", "verify", "events");
+
+        FailAtThirdNode(nameof(IUpkeepGrain.GetDigestAsync), times: 1);
+        await rest.RequireAsync(ExitCode.Bad, "no digest from r2@n3. At n3: It is lost. The others", "verify", "events");
+
+        void FailAtThirdNode(string method, int times) => _machines.Filter = call =>
+            call.MethodName == method && $"{call.TargetId.Key}" == ReplicaKey.OfSilo("n3") && Interlocked.Decrement(ref times) >= 0
+                ? throw new TimeoutException("It is lost.")
+                : call.Invoke();
     }
 
     [Fact]

@@ -6,7 +6,9 @@ namespace Csmr.Grains.Administration.Upkeep;
 
 /// <summary>One comparison of a group's replicas, and its words for people.</summary>
 /// <param name="Executing">The voters with a state.</param>
-internal sealed record Comparison(IReadOnlyList<Member> Executing, Slot Slot, Verdict Verdict, RepairPlan Repair)
+/// <param name="Failures">Why nodes have given no digest.</param>
+internal sealed record Comparison(
+    IReadOnlyList<Member> Executing, Slot Slot, Verdict Verdict, RepairPlan Repair, IReadOnlyDictionary<string, string> Failures)
 {
     public string Result => Verdict.Kind switch
     {
@@ -34,9 +36,7 @@ internal sealed record Comparison(IReadOnlyList<Member> Executing, Slot Slot, Ve
             VerdictKind.Equal => answered.Length == 1
                 ? "the only replica has none to be compared with."
                 : $"{answered.Length} replicas are equal.",
-            VerdictKind.Incomplete =>
-                $"no digest from {Name(Executing.Select(static member => member.Id).Except(answered))}. The others do not differ."
-                + earlier,
+            VerdictKind.Incomplete => $"{DescribeSilent(answered)} The others do not differ.{earlier}",
             VerdictKind.Undecided => $"the replicas differ: {string.Join(" against ", alike.Select(Name))}. "
                 + "Too few of them are proven to say which is right, so none is replaced. "
                 + "Name the right one with --trust (docs/operate/verify.md).",
@@ -55,6 +55,14 @@ internal sealed record Comparison(IReadOnlyList<Member> Executing, Slot Slot, Ve
            let isWrong = Verdict.Wrong.Contains(member.Id)
            select new VerifiedReplica($"{member.Id}", member.Node, digest?.Hash, digest?.IsProven ?? false, isWrong),
     ]);
+
+    private string DescribeSilent(ReplicaId[] answered)
+    {
+        var silent = Executing.ExceptBy(answered, static member => member.Id).ToList();
+        var causes = silent.Select(member =>
+            Failures.GetValueOrDefault(member.Node, $"The replica at {member.Node} has not executed the verification."));
+        return $"no digest from {Name(silent.Select(static member => member.Id))}. {string.Join(' ', causes)}";
+    }
 
     private string Name(IEnumerable<ReplicaId> replicas) =>
         string.Join(" and ", Executing.IntersectBy(replicas, static one => one.Id).Select(static one => $"{one.Id}@{one.Node}"));

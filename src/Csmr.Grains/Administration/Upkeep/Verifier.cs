@@ -63,15 +63,19 @@ internal sealed partial class Verifier(
         var nodes = configuration.Members.Select(static member => member.Node).ToArray();
         Member[] executing = [.. configuration.Members.Where(static member => member is { IsWitness: false, IsLearner: false })];
         var trusted = right is null ? null : FindMember(executing, right);
-        var notes = await Task.WhenAll(nodes.Select(node => grains.TryAskAsync(node, silo => silo.ExpectAsync(name, id.ToString()))));
-        var slot = await EnterAsync(group.Id, id);
+        var questions = new DigestQuestions(grains, clock, name, id.ToString());
+        var notes = await Task.WhenAll(nodes.Select(questions.AnnounceAsync));
+        if (triesLeft > 1 && status.Replicas.Any(replica => replica.IsReachable && questions.Failures.ContainsKey(replica.Node)))
+        {
+            // The server has just told its status, so only this message is lost or late.
+            return await CompareAsync(group, repairs, right, triesLeft - 1);
+        }
 
+        var slot = await EnterAsync(group.Id, id);
         var limit = ScanTimes.FindLimit(DigestLimit, status.Replicas.Max(static replica => replica.Status?.StateBytes ?? 0));
-        var digests = await Task.WhenAll(executing.Select(async member =>
-            notes[Array.IndexOf(nodes, member.Node)] is not null
-            && await grains.TryAskAsync(member.Node, silo => silo.GetDigestAsync(name, id.ToString()).WaitAsync(limit, clock)) is { } digest
-                ? new ReplicaDigest(member.Id, new Slot(digest.Slot), digest.Hash, digest.IsProven)
-                : null));
+        var digests = await Task.WhenAll(executing.Select(async member => await questions.CollectAsync(member.Node, limit) is { } digest
+            ? new ReplicaDigest(member.Id, new Slot(digest.Slot), digest.Hash, digest.IsProven)
+            : null));
         if (triesLeft > 1 && Array.Exists(digests, digest => digest is not null && digest.Slot != slot))
         {
             return await CompareAsync(group, repairs, right, triesLeft - 1);
@@ -97,7 +101,7 @@ internal sealed partial class Verifier(
         int[] suspects = [.. verdict.Suspects.Select(static suspect => suspect.Ordinal)];
         await grains.TellAsync(nodes, silo =>
             silo.ConcludeAsync(name, id.ToString(), (int)verdict.Kind, [.. repair.Begun.Select(RepairNote.Of)], suspects));
-        return new Comparison(executing, slot, verdict, repair);
+        return new Comparison(executing, slot, verdict, repair, questions.Failures);
     }
 
     private static Member FindMember(Member[] executing, string name) =>
