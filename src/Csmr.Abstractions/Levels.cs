@@ -305,6 +305,6 @@ public static class Levels
     /// <summary>The groups of an atomic call share the bytes of a page.</summary>
     public const int SharesPages = 11;
 
-    /// <summary>The result of a method has 16 MiB at most. Before, it had 64 MiB.</summary>
+    /// <summary>The result of a method has 4 MiB at most. Before, it had 64 MiB.</summary>
     public const int BoundsResults = 11;
 }

@@ -14,7 +14,7 @@ internal sealed class CallPlaces(int placesMax)
 
     private readonly ConcurrentDictionary<(string Service, string Node), Line> _lines = new();
 
-    /// <summary>For batches of reads, by their service and server. Each may bring 3 MiB, which are copied twice.</summary>
+    /// <summary>For batches of reads, by their service and server. Each may bring 2 MiB and one more answer, which are copied twice.</summary>
     public static CallPlaces OfReads { get; } = new((int)Math.Max(4, LimitBytes / (96 << 20)));
 
     /// <summary>For calls over several groups, by their service. A place stands for a mebibyte.</summary>

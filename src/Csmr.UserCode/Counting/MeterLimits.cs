@@ -37,7 +37,7 @@ internal sealed record MeterLimits(long Steps, long Bytes)
     public bool IsReplicated { get; init; } = true;
 
     /// <summary>The most bytes of a result. On its way to the caller it is copied several times, and that must fit into a small heap.</summary>
-    public int OutputBytes { get; private init; } = 16 << 20;
+    public int OutputBytes { get; private init; } = 4 << 20;
 
     /// <summary>Returns the limits for the log entries of a level.</summary>
     public MeterLimits AsOf(int level) => level < Levels.BoundsResults ? this with { OutputBytes = 64 << 20 } : this;

@@ -25,6 +25,8 @@ internal sealed class SmallCluster : IAsyncDisposable
             public int View() => ++Views;
             public string Echo() { Views++; return Text; }
             [Read] public string Show() => Text;
+            [Read] public string Report(int chars) => new string('r', chars);
+            public string Render(int chars) { Views++; return new string('r', chars); }
             [Read] public int CountViews() => Views;
             public void Remind(EntityContext context, int chars) => context.CallLater(nameof(Note), TimeSpan.FromDays(1), new string('r', chars));
             public void Tell(EntityContext context, int chars) => context.Send<Wall>("wall", nameof(Wall.Fail), new string('t', chars));
@@ -168,6 +170,19 @@ internal sealed class SmallCluster : IAsyncDisposable
     {
         RequireRunning();
         return _cluster.KillAndStartAsync(names);
+    }
+
+    /// <summary>Requires that the replicas of each group are equal. A failure names its group first, and has the logs.</summary>
+    public async Task VerifyAsync()
+    {
+        using var http = new HttpClient { BaseAddress = _http.BaseAddress, Timeout = Timeout.InfiniteTimeSpan };
+        foreach (var group in (await _cluster.Servers.GroupsAsync(Cancellation)).Select(static view => view.Group))
+        {
+            using var response = await http.PostAsJsonAsync($"/v1/groups/{group}/verify", new { repair = false }, Cancellation);
+            var answer = await response.Content.ReadFromJsonAsync<JsonElement>(Cancellation);
+            var detail = $"{answer.GetProperty("detail")}";
+            Assert.True(detail == "3 replicas are equal.", $"{group}: {detail}\n{answer}\n{_cluster.Servers.Tails()}");
+        }
     }
 
     /// <summary>Reads the metric of one use of the memory at the first server.</summary>

@@ -22,6 +22,9 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     public Task Reads_OfManyGroups_AreDoneOrRefused() => RunAsync(24, 48, static loads => loads.ReadManyGroupsAsync(), isWide: true);
 
     [Fact]
+    public Task LargeResults_AreAnsweredOrRefused() => RunAsync(1, 16, static loads => loads.ComputeLargeResultsAsync());
+
+    [Fact]
     public Task NewIndexes_AreBuiltOnDisk() => RunAsync(1, 1, static loads => loads.BuildIndexesAsync());
 
     [Fact]
@@ -55,7 +58,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
         await cluster.RestartAsync($"n{random.Next(1, 4)}");
         await cluster.RestartAsync("n1", "n2", "n3");
         await cluster.RequireAsync("bystander/put", new { key = "a", value = 2 });
-        await cluster.Cluster.CsmrAsync("verify");
+        await cluster.VerifyAsync();
         cluster.RequireRunning();
     }
 }

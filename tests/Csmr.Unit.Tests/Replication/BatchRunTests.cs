@@ -38,7 +38,7 @@ public sealed class BatchRunTests
     [Theory]
     [InlineData(Levels.BoundsResults, "entity.too-large")]
     [InlineData(Levels.BoundsResults - 1, "")]
-    public void Result_OfTwentyMegabytes_IsRefused_ButOlderEntriesKeepIt(int level, string code) =>
+    public void Result_OfFiveMegabytes_IsRefused_ButOlderEntriesKeepIt(int level, string code) =>
         Assert.Equal(code, Apply(Fill(level), [Call("render", 0)])[0].Outcome!.Code);
 
     [Fact]
@@ -119,6 +119,6 @@ public sealed class BatchRunTests
 
         public int Keep() => Views;
 
-        public string Render() => Text.PadRight(20_000_000);
+        public string Render() => Text.PadRight(5_000_000);
     }
 }
