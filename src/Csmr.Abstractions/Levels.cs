@@ -307,4 +307,10 @@ public static class Levels
 
     /// <summary>The result of a method has 4 MiB at most. Before, it had 64 MiB.</summary>
     public const int BoundsResults = 11;
+
+    /// <summary>
+    /// A group can drop old answers and keep their idempotency keys, as many as its memory holds. A key of a call that has come from
+    /// another service fits no call of the group's own.
+    /// </summary>
+    public const int KeepsKeys = 11;
 }

@@ -19,7 +19,7 @@ internal static class CallIdentity
     public static (string Argument, string Message)? TryMake(
         in CallRequest request, OperationPlan operation, CallLimits limits, out RequestIdentity identity)
     {
-        var flaw = TryRead(request, request.ExpiresAtMs > 0 ? default : limits.RepeatableRetention, out identity);
+        var flaw = TryRead(request, request.ExpiresAtMs > 0 ? default : limits.Retention, out identity);
         var isUpdate = operation.Access == OperationAccess.Update;
         if (!identity.IsRepeatable || !isUpdate || (request.WaitWhile is not null && operation.ChangesNothing))
         {
@@ -34,7 +34,7 @@ internal static class CallIdentity
     }
 
     private static (string Argument, string Message)? TryRead(
-        in CallRequest request, ResultRetention retention, out RequestIdentity identity)
+        in CallRequest request, TimeSpan retention, out RequestIdentity identity)
     {
         identity = default;
         if (request.IdempotencyKey is { } key)

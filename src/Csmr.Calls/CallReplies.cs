@@ -207,8 +207,9 @@ internal static class CallReplies
             CallStatus.Expired,
             Certainty.Unknown,
             Superseded,
-            "The request was answered before, and that answer does not hold any more: "
-            + "a later number has acknowledged it, its lease is over, it was erased, or a checkpoint was restored since. "
+            "The request was answered before, and is not executed again. That answer is gone or does not hold any more: "
+            + "a later number has acknowledged it, its lease is over, it was erased or dropped for lack of memory, "
+            + "or a checkpoint was restored since. "
             + "Look at what is there now; to have it done again, send a new request."),
         NotExecutedReason.Expired => new CallReply(
             CallStatus.Expired,

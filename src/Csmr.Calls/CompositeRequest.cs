@@ -11,7 +11,7 @@ internal readonly record struct PlannedKey(GroupId OriginalGroup, string Key);
 /// <param name="Command">The command.</param>
 /// <param name="Retention">For how long the command may be executed and its results are kept.</param>
 /// <param name="Keys">The keys that were moved, if previous groups may have executed an earlier try; else none.</param>
-internal sealed record CompositeRequest(IReadOnlyList<GroupId> Groups, Command Command, ResultRetention Retention, IReadOnlyCollection<PlannedKey> Keys)
+internal sealed record CompositeRequest(IReadOnlyList<GroupId> Groups, Command Command, TimeSpan Retention, IReadOnlyCollection<PlannedKey> Keys)
 {
     /// <summary>The steps that the command has.</summary>
     public required CompositeProgram Program { get; init; }

@@ -41,9 +41,9 @@ internal sealed class MemoryGroup
         return replies[0];
     }
 
-    public CommandReply Submit(Command command, ResultRetention retention)
+    public CommandReply Submit(Command command, TimeSpan retention)
     {
-        CommandBatch.Write([command with { ExpiresAtMs = Machine.TimeMs + retention.Ms }], _writer);
+        CommandBatch.Write([command with { ExpiresAtMs = Machine.TimeMs + (long)retention.TotalMilliseconds }], _writer);
         return CommandBatch.ReadReplies(Apply(_writer.ToArray()), 1)[0];
     }
 

@@ -203,7 +203,7 @@ internal static class SharedParts
     {
         ["IdempotencyKey"] = Header(
             HeaderNames.IdempotencyKey,
-            "A retry with the same key and arguments gets the first answer, while the group keeps it: an hour, or 90 s under high load.",
+            "A retry with the same key and arguments is not executed again for an hour. It gets the first answer, or 409 superseded.",
             new OpenApiSchema { Type = JsonSchemaType.String, MinLength = 1, MaxLength = HeaderReader.KeyLengthMax, Pattern = "^[ -~]+$" }),
         ["TimeoutMs"] = Header(
             HeaderNames.TimeoutMs,

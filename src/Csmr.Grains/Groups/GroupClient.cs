@@ -136,7 +136,7 @@ internal sealed class GroupClient : IGroups, IDisposable
     }
 
     /// <summary>Has a command of an administrator's job executed by one group. Repeats it until the group answers, or the time is over.</summary>
-    public async Task<GroupResult> SendForJobAsync(GroupId group, Command command, ResultRetention retention, TimeSpan limit)
+    public async Task<GroupResult> SendForJobAsync(GroupId group, Command command, TimeSpan retention, TimeSpan limit)
     {
         var deadline = Deadline.After(limit, _clock);
         for (var mayHaveRun = false; ;)
@@ -161,7 +161,7 @@ internal sealed class GroupClient : IGroups, IDisposable
         await _groups[group].Read(question, deadline, cancellationToken).Task;
 
     /// <summary>Sends a command to one group, and does not repeat it if the group refuses it.</summary>
-    public async Task<GroupResult> SendOnceAsync(GroupId group, Command command, ResultRetention retention, TimeSpan limit)
+    public async Task<GroupResult> SendOnceAsync(GroupId group, Command command, TimeSpan retention, TimeSpan limit)
     {
         var pending = _groups[group].Send(command, retention, Deadline.After(limit, _clock), CancellationToken.None);
         return (await pending.Task).AfterTries(pending.MayHaveRun);

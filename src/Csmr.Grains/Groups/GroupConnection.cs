@@ -49,7 +49,7 @@ internal sealed class GroupConnection : IChannelReceiver
 
     public PendingRequest Send(
         in Command command,
-        ResultRetention retention,
+        TimeSpan retention,
         Deadline deadline,
         CancellationToken cancellationToken,
         (TentativeReplies Replies, int Group)? tentative = null)

@@ -175,7 +175,6 @@ internal enum GroupReplyKind : byte
 /// <param name="Replies">The packed replies, if answered.</param>
 /// <param name="Leader">The node that leads as far as the replica knows, if the replica itself does not.</param>
 /// <param name="TimeMs">The group's time at the last executed entry, if answered.</param>
-/// <param name="HasManyResults">Whether the group should keep the results of further calls for a shorter time.</param>
 /// <param name="AgeMs">For a read that need not be answered by the leader: the age of the state. Every write that was answered before then is in it.</param>
 [GenerateSerializer, Immutable, Alias("csmr.GroupReply")]
 internal sealed record GroupReply(
@@ -183,8 +182,7 @@ internal sealed record GroupReply(
     [property: Id(1)] byte[] Replies,
     [property: Id(2)] string? Leader = null,
     [property: Id(3)] long TimeMs = 0,
-    [property: Id(4)] bool HasManyResults = false,
-    [property: Id(5)] long AgeMs = 0)
+    [property: Id(5)] long AgeMs = 0) // Servers of 1.3.0 send a member 4.
 {
     /// <summary>With an answer: why the group takes no new data; null if it has room.</summary>
     [Id(6)]
@@ -206,9 +204,7 @@ internal sealed record GroupReply(
     /// <summary>Every command has its reply.</summary>
     /// <param name="replies">The packed replies.</param>
     /// <param name="timeMs">The group's time.</param>
-    /// <param name="hasManyResults">Whether it holds very many results.</param>
-    public static GroupReply Answered(byte[] replies, long timeMs, bool hasManyResults = false) =>
-        new(GroupReplyKind.Answered, replies, TimeMs: timeMs, HasManyResults: hasManyResults);
+    public static GroupReply Answered(byte[] replies, long timeMs) => new(GroupReplyKind.Answered, replies, TimeMs: timeMs);
 
     /// <summary>This replica does not lead.</summary>
     /// <param name="leader">The node that leads, if known.</param>

@@ -13,7 +13,7 @@ namespace Csmr.Grains.Groups;
 /// <param name="retention">For how long after it is first sent it may be executed.</param>
 /// <param name="deadline">When its caller wants an answer.</param>
 /// <param name="abandoned">Cancelled when the caller does not wait any more.</param>
-internal sealed class PendingRequest(in Command command, ResultRetention retention, Deadline deadline, CancellationToken abandoned)
+internal sealed class PendingRequest(in Command command, TimeSpan retention, Deadline deadline, CancellationToken abandoned)
     : TaskCompletionSource<GroupResult>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
     // A command's other fields take at most this much in a batch.
@@ -25,7 +25,7 @@ internal sealed class PendingRequest(in Command command, ResultRetention retenti
     private const int Ended = 3;
 
     private Command _command = command;
-    private bool _isStamped = retention.Ms == 0;
+    private bool _isStamped = retention == TimeSpan.Zero;
     private bool _isStampedAgain;
     private int _phase;
     private bool _mayHaveRun;
@@ -63,13 +63,12 @@ internal sealed class PendingRequest(in Command command, ResultRetention retenti
 
     /// <summary>Gives the command its expiry when it is first sent. Each later try has the same.</summary>
     /// <param name="nowMs">The group's time.</param>
-    /// <param name="hasManyResults">Whether the group holds very many results.</param>
-    public Command Stamp(long nowMs, bool hasManyResults)
+    public Command Stamp(long nowMs)
     {
         if (!_isStamped)
         {
             _isStamped = true;
-            _command = _command with { ExpiresAtMs = nowMs + (hasManyResults ? retention.CrowdedMs : retention.Ms) };
+            _command = _command with { ExpiresAtMs = nowMs + (long)retention.TotalMilliseconds };
         }
 
         return _command;
@@ -82,7 +81,7 @@ internal sealed class PendingRequest(in Command command, ResultRetention retenti
     /// <returns>Whether it is sent once more.</returns>
     public bool TryStampAgain()
     {
-        if (retention.Ms == 0 || _mayHaveRun || _isStampedAgain)
+        if (retention == TimeSpan.Zero || _mayHaveRun || _isStampedAgain)
         {
             return false;
         }

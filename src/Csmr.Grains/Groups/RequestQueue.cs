@@ -43,7 +43,6 @@ internal sealed partial class RequestQueue(
     private readonly Stack<SentBatch> _free = [];
     private readonly GatherTime _gathering = new(clock, AwaitedMax);
     private long _waitingBytes;
-    private volatile bool _hasManyResults;
     private bool _isStarting;
 
     /// <summary>Says whether new calls should enter. The caller asks it, because an atomic call enters all its queues or none.</summary>
@@ -249,7 +248,7 @@ internal sealed partial class RequestQueue(
         var sending = default(KnownLeader.Sending);
         try
         {
-            var packed = isRead ? batch.PackReads() : batch.PackCommands(time.NowMs, _hasManyResults);
+            var packed = isRead ? batch.PackReads() : batch.PackCommands(time.NowMs);
             using var span = !CallTrace.IsOn ? null : CallTrace.StartTry(group, requests.Select(static request => request.Trace), isRead);
             batch.AskedAt = clock.GetTimestamp();
             sending = leader.Begin(packed.Length);
@@ -281,7 +280,6 @@ internal sealed partial class RequestQueue(
                 if (!isRead)
                 {
                     time.Learn(reply.TimeMs);
-                    _hasManyResults = reply.HasManyResults;
                     leaders.Shortage.Note(reply);
                 }
 

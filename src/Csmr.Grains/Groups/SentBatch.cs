@@ -37,12 +37,12 @@ internal sealed class SentBatch(RequestQueue queue)
         return _writer.Take();
     }
 
-    public byte[] PackCommands(long nowMs, bool hasManyResults)
+    public byte[] PackCommands(long nowMs)
     {
         _commands.Clear();
         foreach (var request in _requests)
         {
-            _commands.Add(request.Stamp(nowMs, hasManyResults));
+            _commands.Add(request.Stamp(nowMs));
         }
 
         CommandBatch.Write(_commands, _writer);

@@ -16,14 +16,14 @@ namespace Csmr.Grains.Replicas;
 /// <param name="runner">Reports exceptions.</param>
 /// <param name="clock">The time.</param>
 internal sealed class DueSender(
-    Func<long, Task<byte[][]>> packDue, Func<Command, ResultRetention, TimeSpan, Task<GroupResult>> send, Func<long?> findTimeIfDue,
+    Func<long, Task<byte[][]>> packDue, Func<Command, TimeSpan, TimeSpan, Task<GroupResult>> send, Func<long?> findTimeIfDue,
     DutyRunner runner, TimeProvider clock)
 {
     /// <summary>The most updates of one machine in a batch.</summary>
     public const int AtOnceMax = 512;
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
-    private static readonly ResultRetention Retention = new(30_000, 30_000);
+    private static readonly TimeSpan Retention = TimeSpan.FromSeconds(30);
 
     // A machine whose updates stay due must not fill the log.
     private static readonly TimeSpan PauseWithoutEffect = TimeSpan.FromMilliseconds(250);

@@ -283,7 +283,7 @@ internal sealed class ExecutionQueue(
             var shortage = FindShortage();
             foreach (var (token, replies) in result.Answers)
             {
-                var reply = IsWrong() ? GroupReply.LeadershipLost : GroupReply.Answered(replies, result.TimeMs, result.HasManyResults);
+                var reply = IsWrong() ? GroupReply.LeadershipLost : GroupReply.Answered(replies, result.TimeMs);
                 pending.Complete(token, reply with { Shortage = shortage, LargestRow = LargestRow });
             }
 

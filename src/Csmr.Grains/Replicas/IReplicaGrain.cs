@@ -128,10 +128,6 @@ internal sealed class ExecutionResult
     [Id(1)]
     public long TimeMs { get; set; }
 
-    /// <summary>Whether the group holds very many results of calls.</summary>
-    [Id(2)]
-    public bool HasManyResults { get; set; }
-
     /// <summary>The memory of the long answers that are kept for repetitions, in bytes.</summary>
     [Id(3)]
     public long KeptBytes { get; set; }

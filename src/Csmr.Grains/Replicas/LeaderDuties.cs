@@ -1,6 +1,7 @@
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Replicas.Builds;
 using Csmr.Grains.Replicas.Membership;
+using Csmr.Grains.Replicas.Room;
 using Csmr.Replication.Paxos;
 
 namespace Csmr.Grains.Replicas;
@@ -20,6 +21,8 @@ internal sealed class LeaderDuties(ILogNode node, ExecutionQueue execution, Repl
     /// <summary>FS1: proposes an empty batch, whose entry drops the answers that have expired.</summary>
     public required Func<Task> Sweep { get; init; }
 
+    public required AnswerDropper Dropper { get; init; }
+
     public required MessageCourier Courier { get; init; }
 
     public required LevelRaiser Raiser { get; init; }
@@ -37,6 +40,7 @@ internal sealed class LeaderDuties(ILogNode node, ExecutionQueue execution, Repl
         Stuck.Tick(isLeading, node.TimeMs);
         Due.Tick();
         Courier.Tick(isLeading, node.TimeMs, execution.MessagesAtMs);
+        Dropper.Tick(isLeading, execution.AppliedUpTo);
         Raiser.Tick();
         Switcher?.Tick();
         if (isLeading && node.TimeMs >= execution.SweepAtMs && _sweeping.IsCompleted)

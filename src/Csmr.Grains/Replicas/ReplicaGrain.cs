@@ -161,7 +161,6 @@ internal sealed class ReplicaGrain(LocalReplicas local, ICompositeLanguage langu
         result.MessagesAtMs = GroupOutboxes.FindDueTime(_machine);
         result.LastReset = _machine.LastReset;
         result.Suspicion = _machine.Suspicion;
-        result.HasManyResults = _machine.HasManyResults;
         result.KeptBytes = _machine.KeptBytes;
         result.HasWaitingWriters = _watches.HasWaitingWriters;
         result.Build = (_machine.Code, _machine.Build is not null);

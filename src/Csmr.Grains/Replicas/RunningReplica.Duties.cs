@@ -2,6 +2,8 @@ using Csmr.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas.Builds;
 using Csmr.Grains.Replicas.Membership;
+using Csmr.Grains.Replicas.Room;
+using Csmr.Grains.Routing;
 using Csmr.Grains.Silos;
 using Csmr.Replication.Machine;
 
@@ -23,12 +25,13 @@ internal sealed partial class RunningReplica
             Stuck = new StuckWatch(_executor, _execution, _local.Options, notice => _ = ProposeNowAsync(notice)),
             Due = new DueSender(_executor.PackDueAsync, SendAsync, FindTimeIfDue, runner, _clock),
             Sweep = SweepAsync,
+            Dropper = new AnswerDropper(HasManyAnswers, upTo => DropAnswersAsync(groups, upTo), _clock),
             Courier = new MessageCourier(_executor, messages, runner, _clock),
             Raiser = new LevelRaiser(Node, _group, levels, _pending, Step, Now, _execution, runner),
             Switcher = hasBuilds ? new BuildSwitcher(Node, _group, _execution, _local, groups, grains, runner, _clock) : null,
         };
 
-        Task<GroupResult> SendAsync(Command due, ResultRetention kept, TimeSpan limit) =>
+        Task<GroupResult> SendAsync(Command due, TimeSpan kept, TimeSpan limit) =>
             groups.SendOnceAsync(_group.Id, due with { MustNotGrow = _dueMustNotGrow }, kept, limit);
     }
 
@@ -37,6 +40,19 @@ internal sealed partial class RunningReplica
         var writer = new WireWriter();
         CommandBatch.Write([], writer);
         return ProposeAsync(writer.ToArray());
+    }
+
+    // Both marks come before those at which the group refuses new keys. Only a smaller follower may lack room earlier.
+    private bool HasManyAnswers() => Node.InForce.Level >= Levels.KeepsKeys
+        && (_execution.KeptBytes >= _local.Options.KeptBytesMax / 2
+            || _local.GetMemory(_group).Service.HasManyAnswers
+            || Room.Shortage?.Has(Lacks.Keys) == true);
+
+    private async Task<bool> DropAnswersAsync(GroupClient groups, long upTo)
+    {
+        var limit = TimeSpan.FromSeconds(5);
+        var command = new GatewaySession().Begin(default).ToCommand(0, TransferOperations.Pack(TransferOperations.DropAnswers, Value.Of(upTo)));
+        return (await groups.SendOnceAsync(_group.Id, command, CallLimits.Default.GetOwnRetention(limit), limit)).Outcome is { IsDone: true };
     }
 
     // FS1: a user's code may add data in a later call. The platform's machines only end what has expired, and plan runs.

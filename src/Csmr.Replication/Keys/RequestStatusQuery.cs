@@ -12,10 +12,14 @@ public readonly record struct RequestStatusQuery(RequestId Id, ulong Request, lo
 {
     private const string Name = "$kept";
 
+    /// <inheritdoc cref="Command.OriginalGroup"/>
+    internal GroupId? OriginalGroup { get; init; }
+
     /// <summary>Makes the query for a command.</summary>
     /// <param name="command">The command.</param>
     /// <returns>The query.</returns>
-    public static RequestStatusQuery For(in Command command) => new(command.Id, command.Request, command.ExpiresAtMs);
+    public static RequestStatusQuery For(in Command command) =>
+        new(command.Id, command.Request, command.ExpiresAtMs) { OriginalGroup = command.OriginalGroup };
 
     /// <summary>Packs the query as an invocation to read.</summary>
     /// <returns>The bytes.</returns>
@@ -26,6 +30,11 @@ public readonly record struct RequestStatusQuery(RequestId Id, ulong Request, lo
         Id.Write(writer);
         writer.UInt64(Request);
         writer.VarInt(ExpiresAtMs);
+        if (OriginalGroup is { } original)
+        {
+            writer.String(original.Name);
+        }
+
         return writer.ToArray();
     }
 
@@ -71,7 +80,10 @@ public readonly record struct RequestStatusQuery(RequestId Id, ulong Request, lo
         {
             var reader = new WireReader(packed);
             _ = reader.String();
-            query = new RequestStatusQuery(RequestId.Read(ref reader), reader.UInt64(), reader.VarInt());
+            query = new RequestStatusQuery(RequestId.Read(ref reader), reader.UInt64(), reader.VarInt())
+            {
+                OriginalGroup = reader.Remaining > 0 ? new GroupId(reader.String()) : null,
+            };
             return true;
         }
         catch (WireFormatException)

@@ -50,6 +50,9 @@ public readonly record struct Command(
     /// <summary>The fingerprint of the request. It is the same in every try, wherever the keys are.</summary>
     internal ulong Request => IsComposite ? Multicast.MulticastCall.GetRequestFingerprint(Invocation.Span) : SessionTable.Fingerprint(Keys.MovedKeyCall.Unwrap(Invocation).Span);
 
+    /// <summary>The original group of its key; null if that was never moved, and for a composite operation.</summary>
+    internal GroupId? OriginalGroup => !IsComposite && Keys.MovedKeyCall.TryRead(Invocation, out var moved) ? moved.OriginalGroup : null;
+
     // The request without the data that gateways add.
     private ReadOnlySpan<byte> Content => IsComposite ? Multicast.MulticastCall.GetContent(Invocation.Span) : Keys.MovedKeyCall.Unwrap(Invocation).Span;
 

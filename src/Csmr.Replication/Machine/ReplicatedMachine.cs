@@ -78,9 +78,6 @@ public sealed class ReplicatedMachine
     /// <summary>The entry time: the largest stamp of all applied entries.</summary>
     public long TimeMs { get; private set; }
 
-    /// <summary>Whether so many results are held (<see cref="SessionLimits.ResultsManyAt"/>) that those of further requests should expire sooner.</summary>
-    public bool HasManyResults => _sessions.HasManyResults;
-
     /// <summary>The memory that long answers take which are kept for repetitions, in bytes.</summary>
     public long KeptBytes => _sessions.LongBytes;
 
@@ -198,6 +195,11 @@ public sealed class ReplicatedMachine
         {
             _sessions.EraseUpTo(erased);
             Writes.Changes?.EraseUpTo(erased.Number);
+        }
+
+        if (_executor.Transfer.TakeDropped() is var dropped && dropped != Slot.None)
+        {
+            _sessions.DropUpTo(dropped);
         }
 
         Writes.EndEntry(slot, TimeMs);
@@ -342,7 +344,7 @@ public sealed class ReplicatedMachine
 
     private (SessionTable Sessions, AtomicMulticast Multicast) CreateState()
     {
-        var sessions = new SessionTable(_limits) { Level = Level };
+        var sessions = new SessionTable(_limits) { Group = _group, Level = Level };
         return (sessions, new AtomicMulticast(_group, _executor, sessions, _language));
     }
 

@@ -3,17 +3,8 @@ namespace Csmr.Replication.Machine;
 /// <summary>Bounds of the session table of a group, the same at every replica.</summary>
 public sealed record SessionLimits
 {
-    /// <summary>Kept results of all sessions together, at most.</summary>
-    public int ResultsMax { get; init; } = 2_000_000;
-
-    /// <summary>
-    /// From this number of kept results on, gateways should ask for a shorter retention. This changes nothing in the replicated state, so
-    /// it may differ between replicas.
-    /// </summary>
-    public int ResultsManyAt { get; init; } = 500_000;
-
-    /// <summary>The same limit for the memory of long answers, in bytes.</summary>
-    public long LongBytesManyAt { get; init; } = 64 << 20;
+    /// <summary>Kept results of all sessions together, at most. The budget of a server's memory mostly refuses new ones long before.</summary>
+    public int ResultsMax { get; init; } = 100_000_000;
 
     /// <summary>The most pending operations: composite ones, and commands that wait for them. The group refuses further ones.</summary>
     public int PendingMax { get; init; } = 20_000;

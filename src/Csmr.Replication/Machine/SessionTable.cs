@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text;
 
 namespace Csmr.Replication.Machine;
 
@@ -12,6 +13,9 @@ internal sealed class SessionTable(SessionLimits limits)
     // Without their results.
     private const int SingleBytes = 96;
     private const int SessionBytes = 200;
+
+    // Below Levels.KeepsKeys.
+    private const int EarlierResultsMax = 2_000_000;
 
     // A session is in one of the two tables. Most sessions are idempotency keys, which have a single request.
     private readonly SingleResults _singles = new();
@@ -29,11 +33,11 @@ internal sealed class SessionTable(SessionLimits limits)
 
     public SessionLimits Limits => limits;
 
+    /// <summary>The group that has the table.</summary>
+    public GroupId Group { get; init; }
+
     /// <summary>The group's level.</summary>
     public int Level { get; set; } = Levels.First;
-
-    /// <summary>Whether very many results are kept, or very long ones.</summary>
-    public bool HasManyResults => _results >= limits.ResultsManyAt || LongBytes >= limits.LongBytesManyAt;
 
     /// <summary>The memory that long answers take, in bytes.</summary>
     public long LongBytes { get; private set; }
@@ -81,7 +85,7 @@ internal sealed class SessionTable(SessionLimits limits)
         {
             if (session.Results.TryGet((command.Id.Sequence, command.Id.Step), out var kept))
             {
-                reply = Command.AreSame(kept.Fingerprint, command.GetFingerprint(Level), Level)
+                reply = Command.AreSame(kept.Fingerprint, GetFingerprint(command), Level)
                     ? MakeRepeatedReply(command.Id, kept.Reply)
                     : new CommandReply(CommandReplyKind.IdReused, Slot.None, null);
                 return false;
@@ -94,7 +98,7 @@ internal sealed class SessionTable(SessionLimits limits)
             }
         }
 
-        if (_results >= limits.ResultsMax)
+        if (_results >= limits.ResultsMax || (_results >= EarlierResultsMax && Level < Levels.KeepsKeys))
         {
             reply = new CommandReply(CommandReplyKind.SessionsFull, Slot.None, null);
             return false;
@@ -102,6 +106,19 @@ internal sealed class SessionTable(SessionLimits limits)
 
         return true;
     }
+
+    /// <summary>Computes the fingerprint that this group keeps for a command.</summary>
+    public ulong GetFingerprint(in Command command) => Qualify(command.GetFingerprint(Level), command.OriginalGroup);
+
+    /// <summary>
+    /// Mixes the name of a request's service into its fingerprint, if keys of another service were moved here. Otherwise equal calls of
+    /// two services would share an answer, if they have one idempotency key.
+    /// </summary>
+    /// <param name="originalGroup">Null if the request's key was never moved.</param>
+    public ulong Qualify(ulong fingerprint, GroupId? originalGroup) =>
+        originalGroup is { } original && Level >= Levels.KeepsKeys && GetService(original) is var service && service != GetService(Group)
+            ? fingerprint ^ Fingerprint(Encoding.UTF8.GetBytes(service))
+            : fingerprint;
 
     /// <summary>Finds the kept result of a request, even if it has expired.</summary>
     /// <returns>The answer and the fingerprint of the content; null if nothing is kept.</returns>
@@ -127,7 +144,7 @@ internal sealed class SessionTable(SessionLimits limits)
 
     /// <summary>Keeps the result of a command that was executed, and drops those that its session has acknowledged.</summary>
     public void Keep(in Command command, Slot slot, Outcome outcome) =>
-        Keep(command, command.GetFingerprint(Level), new CommandReply(CommandReplyKind.Replayed, slot, outcome));
+        Keep(command, GetFingerprint(command), new CommandReply(CommandReplyKind.Replayed, slot, outcome));
 
     /// <summary>Keeps an answer under a request's id, and drops those that its session has acknowledged.</summary>
     /// <param name="reply">The answer to a repetition.</param>
@@ -192,15 +209,31 @@ internal sealed class SessionTable(SessionLimits limits)
 
         foreach (var (id, session) in _sessions.Copy().All())
         {
-            foreach (var (request, kept) in session.Results.Copy().All())
+            EraseUpTo(last, id, session);
+        }
+    }
+
+    /// <summary>
+    /// Frees memory: replaces the callers' answers up to a slot, except those of a <see cref="SingleResult"/>. Each idempotency key becomes
+    /// one of these.
+    /// </summary>
+    public void DropUpTo(Slot last)
+    {
+        foreach (var (id, session) in _sessions.Copy().All().Where(static one => !GatewayMark.IsOn(one.Key)))
+        {
+            // Only a snapshot makes a single result of some short answers, so replicas differ in which table has them.
+            if (TryMakeSingle(id, session, out _))
             {
-                if (kept.Erase(last) is { } erased)
-                {
-                    var writable = GetWritable(id);
-                    Count(id, writable, sign: -1);
-                    writable.Results.Set(request, erased);
-                    Count(id, writable, sign: 1);
-                }
+                continue;
+            }
+
+            EraseUpTo(last, id, session);
+            if (_sessions.TryGet(id, out var erased) && TryMakeSingle(id, erased, out var single))
+            {
+                _sessions.Remove(id);
+                Count(id, erased, sign: -1);
+                _singles.TryAdd(id, single);
+                _results++;
             }
         }
     }
@@ -224,8 +257,7 @@ internal sealed class SessionTable(SessionLimits limits)
             var session = Session.Read(ref reader, _owner);
             SnapshotRules.Require(last is null || last.Value.CompareTo(id) < 0, "the sessions are not in order");
             last = id;
-            if (session.Results.Count == 1 && session.Results.All().First() is var ((sequence, step), kept)
-                && SingleResult.TryMake(new RequestId(id, sequence, step), session.AcknowledgedBelow, session.ExpiresAtMs, kept, _writer, out var single))
+            if (TryMakeSingle(id, session, out var single))
             {
                 _singles.TryAdd(id, single);
                 _results++;
@@ -254,6 +286,9 @@ internal sealed class SessionTable(SessionLimits limits)
         return hash;
     }
 
+    // A group has the name of its service, and a partition also a dot and more.
+    private static string GetService(GroupId group) => group.Name.Split('.')[0];
+
     private void Count(SessionId id, Session session, int sign)
     {
         _results += sign * session.Results.Count;
@@ -266,6 +301,27 @@ internal sealed class SessionTable(SessionLimits limits)
         {
             _callerBytes += sign * session.Results.Bytes;
         }
+    }
+
+    private void EraseUpTo(Slot last, SessionId id, Session session)
+    {
+        foreach (var (request, kept) in session.Results.Copy().All())
+        {
+            if (kept.Erase(last) is { } erased)
+            {
+                var writable = GetWritable(id);
+                Count(id, writable, sign: -1);
+                writable.Results.Set(request, erased);
+                Count(id, writable, sign: 1);
+            }
+        }
+    }
+
+    private bool TryMakeSingle(SessionId id, Session session, out SingleResult single)
+    {
+        single = default;
+        return session.Results.Count == 1 && session.Results.All().First() is var ((sequence, step), kept)
+            && SingleResult.TryMake(new RequestId(id, sequence, step), session.AcknowledgedBelow, session.ExpiresAtMs, kept, _writer, out single);
     }
 
     // A restore may have undone the effect, so a repetition must not rely on the old answer.

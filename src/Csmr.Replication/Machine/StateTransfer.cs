@@ -11,6 +11,7 @@ internal sealed class StateTransfer(MachineFactory factory)
 
     private StagedState? _staged;
     private Slot _erasedUpTo;
+    private Slot _droppedUpTo;
 
     /// <summary>The state cuts that were made and not taken yet. Not part of the replicated state.</summary>
     public List<StateCut> Cuts { get; } = [];
@@ -29,6 +30,14 @@ internal sealed class StateTransfer(MachineFactory factory)
         return upTo;
     }
 
+    /// <summary>The same for <see cref="TransferOperations.DropAnswers"/>.</summary>
+    public Slot TakeDropped()
+    {
+        var upTo = _droppedUpTo;
+        _droppedUpTo = Slot.None;
+        return upTo;
+    }
+
     /// <summary>The identity of the group's cluster; null before its first backup or its restore at the start. It never changes.</summary>
     public string? Identity { get; set; }
 
@@ -40,7 +49,7 @@ internal sealed class StateTransfer(MachineFactory factory)
 
         // G1: no step of an atomic operation is executed by one build and rolled back by another.
         BuildSwitch.Operation => Footprint.Everything,
-        TransferOperations.Verify or TransferOperations.Erase => Footprint.None,
+        TransferOperations.Verify or TransferOperations.Erase or TransferOperations.DropAnswers => Footprint.None,
         _ => Staging,
     };
 
@@ -62,6 +71,12 @@ internal sealed class StateTransfer(MachineFactory factory)
         {
             _erasedUpTo = new Slot(Math.Max(_erasedUpTo.Number, invocation[0].AsLong()));
             return Outcome.Done(Value.Of(slot.Number));
+        }
+
+        if (invocation.Operation.Name == TransferOperations.DropAnswers)
+        {
+            _droppedUpTo = new Slot(Math.Max(_droppedUpTo.Number, invocation[0].AsLong()));
+            return Outcome.Done();
         }
 
         var id = invocation[0].AsString();

@@ -25,6 +25,9 @@ public static class TransferOperations
     /// <summary>ER1: drops the content of the kept answers up to a slot, at the end of the entry. Answers the entry's slot.</summary>
     public const string Erase = "$erase";
 
+    /// <summary>Drops the longer answers that are kept for callers, up to a slot. Their requests stay known.</summary>
+    public const string DropAnswers = "$drop-answers";
+
     /// <summary>Starts a restore. A restore that was in progress is dropped.</summary>
     public const string Stage = "$stage";
 
@@ -95,6 +98,7 @@ public static class TransferOperations
             with { Since = Levels.NamesBuilds },
         Of(Verify, Id) with { Since = Levels.VerifiesReplicas },
         Of(Erase, new ParameterDefinition("upTo", ValueType.Long, "The last slot.")) with { Since = Levels.ErasesData },
+        Of(DropAnswers, new ParameterDefinition("upTo", ValueType.Long, "The last slot.")) with { Since = Levels.KeepsKeys },
         Of(Note, new ParameterDefinition("stay", ValueType.Json, "Where they live; the bytes are no JSON.")),
         Of(Locate, Range),
         Of(Export, [.. Range, new ParameterDefinition("into", ValueType.String, "The other group.")]),

@@ -37,9 +37,13 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
     /// <summary>Finds the answer to a request with the same content; null if the group knows nothing of it, and would have to.</summary>
     public CommandReply? Find(in RequestStatusQuery query, long timeMs)
     {
-        if ((FindOpen(query.Id) is { } open ? open.Command.Request : sessions.Find(query.Id)?.Fingerprint) is { } known)
+        var fingerprint = FindOpen(query.Id) is { } open
+            ? sessions.Qualify(open.Command.Request, open.Command.OriginalGroup)
+            : sessions.Find(query.Id)?.Fingerprint;
+        if (fingerprint is { } known)
         {
-            return Command.AreSame(known, query.Request, Level) ? Find(query.Id) : CommandReply.Of(CommandReplyKind.IdReused);
+            var isSame = Command.AreSame(known, sessions.Qualify(query.Request, query.OriginalGroup), Level);
+            return isSame ? Find(query.Id) : CommandReply.Of(CommandReplyKind.IdReused);
         }
 
         // A request that has expired may have been executed, and be forgotten.
@@ -62,7 +66,7 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
 
         if (sessions.Find(command.Id) is { } kept)
         {
-            var isSame = Command.AreSame(kept.Fingerprint, command.GetFingerprint(Level), Level);
+            var isSame = Command.AreSame(kept.Fingerprint, sessions.GetFingerprint(command), Level);
             return isSame ? CommandReplyKind.Expired : CommandReplyKind.IdReused;
         }
 
@@ -121,7 +125,7 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
             // M9: a read must not be confirmed later. A write has left no trace, so its client may retry it with the same key.
             if (composite.Command.GiveUp.IsRemembered())
             {
-                sessions.Keep(command, command.GetFingerprint(Level), CommandReply.Blocked(waitsFor));
+                sessions.Keep(command, sessions.GetFingerprint(command), CommandReply.Blocked(waitsFor));
             }
 
             return;
@@ -164,7 +168,8 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
     private Command Prolong(in Command command) =>
         command with { ExpiresAtMs = Math.Max(command.ExpiresAtMs, entry.TimeMs + KeptAfterReleaseMs) };
 
-    private bool IsSame(in Command one, in Command other) => Command.AreSame(one.GetFingerprint(Level), other.GetFingerprint(Level), Level);
+    private bool IsSame(in Command one, in Command other) =>
+        Command.AreSame(sessions.GetFingerprint(one), sessions.GetFingerprint(other), Level);
 
     private CommandReply ReplyPending(OrderedOperation operation) => operation is Composite { IsTentative: true } composite
         && composite.Run.IsFinished(composite.Self) && (!composite.Run.IsUndoable || composite.Votes[composite.Self] == true)

@@ -33,7 +33,6 @@ public sealed class CallRunnerTests : IDisposable
     private readonly CallRunner _runner;
     private readonly List<Command> _commands = [];
     private Queue<CommandReplyKind> _kinds = new();
-    private bool _hasManyResults;
     private bool _isReadOrdered;
     private bool _isSilent;
 
@@ -94,14 +93,12 @@ public sealed class CallRunnerTests : IDisposable
         Assert.Equal(5, Assert.Single(_commands).ExpiresAtMs);
     }
 
-    /// <summary>Another gateway may have waited for a leader since before, for as long as any caller may ask for.</summary>
     [Fact]
-    public async Task Result_OfACallWithAKey_OutlivesTheLongestTry_AlsoWhereAGroupHasManyResults()
+    public async Task Result_OfACallWithAKey_IsKeptForAnHour_WhateverItsTimeOut()
     {
-        _hasManyResults = true;
         await InvokeAsync("put", Put, "first");
         await InvokeAsync("put", Put, "second", timeoutMs: 1_000);
-        Assert.InRange(_commands[1].ExpiresAtMs - TimeMs, new GatewayOptions().CallTimeoutMsMax + 1, new GatewayOptions().RetentionMs / 2);
+        Assert.InRange(_commands[1].ExpiresAtMs - TimeMs, 3_600_000, 3_660_000);
     }
 
     /// <summary>No repetition would bring another answer.</summary>
@@ -242,7 +239,7 @@ public sealed class CallRunnerTests : IDisposable
         var writer = new WireWriter();
         var isAnswered = kind is CommandReplyKind.Executed or CommandReplyKind.Replayed;
         CommandBatch.WriteReply(new CommandReply(kind, new Slot(1), isAnswered ? Outcome.Done(Value.Of(true), Value.Of(1)) : null), writer);
-        return Task.FromResult(GroupReply.Answered(writer.ToArray(), TimeMs, _hasManyResults));
+        return Task.FromResult(GroupReply.Answered(writer.ToArray(), TimeMs));
     }
 
     // The interfaces have some twenty methods, of which a gateway needs three.

@@ -17,7 +17,7 @@ public sealed class GroupClientTests : IDisposable
 {
     private static readonly GroupId Kv = new("kv");
     private static readonly GroupId Events = new("events");
-    private static readonly ResultRetention Kept = new(60_000, 60_000);
+    private static readonly TimeSpan Kept = TimeSpan.FromMinutes(1);
 
     private readonly Ticker _ticker = new(Options.Create(new ReplicaOptions()), TimeProvider.System);
     private readonly KnownLocations _locations = new();

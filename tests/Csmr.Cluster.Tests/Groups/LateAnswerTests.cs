@@ -132,7 +132,7 @@ public sealed class LateAnswerTests
     private static PendingRequest NewRequest(int bytes) =>
         new(
             new Command { Invocation = new byte[bytes] },
-            new ResultRetention(1000, 1000),
+            TimeSpan.FromSeconds(1),
             Deadline.After(Limit, TimeProvider.System),
             CancellationToken.None);
 

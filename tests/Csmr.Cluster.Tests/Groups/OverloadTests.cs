@@ -63,7 +63,7 @@ public sealed class OverloadTests
         var group = cluster.ServicesOf("gateway").GetRequiredService<GroupClient>()[new GroupId("kv")];
         var command = new Command(new RequestId(new SessionId(1, 1), 1), 0, 0, IsCallerSession: false, new byte[40 << 20], IsComposite: true);
         var deadline = Deadline.After(TimeSpan.FromSeconds(20), TimeProvider.System);
-        var result = await group.Send(command, new ResultRetention(60_000, 60_000), deadline, TestContext.Current.CancellationToken).Task;
+        var result = await group.Send(command, TimeSpan.FromMinutes(1), deadline, TestContext.Current.CancellationToken).Task;
         Assert.Equal((OutcomeKind.Fault, "too-large"), (result.Outcome?.Kind, result.Outcome?.Code));
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put", """{"key": "a", "value": 1}""")).Status);
     }

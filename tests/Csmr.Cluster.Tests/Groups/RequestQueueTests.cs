@@ -90,27 +90,12 @@ public sealed class RequestQueueTests
         Assert.True(scheduler.MayBegin(queue, waiting: 1));
     }
 
-    [Fact]
-    public async Task Add_TheGroupHoldsVeryManyResults_ThoseOfFurtherCallsAreKeptForShorter()
-    {
-        var leader = new SilentLeader();
-        var queue = QueueTo(leader, new BatchScheduler(), isRead: false);
-        foreach (var hasManyResults in new[] { false, true, true, false, false })
-        {
-            leader.HasManyResults = hasManyResults;
-            await queue.AddAsync(NewRequest(new ResultRetention(Ms: 3_000_000, CrowdedMs: 2_000)));
-        }
-
-        // Told with the answer before.
-        Assert.Equal([true, true, false, false, true], leader.ExpiriesMs.Select(static expiresAtMs => expiresAtMs - SilentLeader.TimeMs > 1_000_000));
-    }
-
     /// <summary>A command whose answer had no room beside the others' is sent again under its own id.</summary>
     [Fact]
     public async Task Answer_HadNoRoom_IsAskedForAgain()
     {
         var leader = new SilentLeader { AsksAgainFirst = true };
-        var request = NewRequest(new ResultRetention(1000, 1000));
+        var request = NewRequest(TimeSpan.FromSeconds(1));
         var result = await QueueTo(leader, new BatchScheduler(), isRead: false).AddAsync(request).WaitAsync(Limit, TestContext.Current.CancellationToken);
         Assert.Equal((GroupResultKind.Answered, true), (result.Kind, request.MayHaveRun));
         Assert.Equal(2, leader.ExpiriesMs.Count);
@@ -123,7 +108,7 @@ public sealed class RequestQueueTests
     {
         var leader = new SilentLeader();
         var call = new PendingRequest(
-            new Command { Invocation = new byte[8] }, new ResultRetention(1000, 1000), deadline: default, CancellationToken.None);
+            new Command { Invocation = new byte[8] }, TimeSpan.FromSeconds(1), deadline: default, CancellationToken.None);
         var answer = await QueueTo(leader, new BatchScheduler(), isRead: false).AddAsync(call).WaitAsync(Limit, TestContext.Current.CancellationToken);
         Assert.Equal((GroupResultKind.NotExecuted, NotExecutedReason.Unavailable, false), (answer.Kind, answer.Reason, call.MayHaveRun));
         Assert.Empty(leader.ExpiriesMs);
@@ -167,7 +152,7 @@ public sealed class RequestQueueTests
             TimeProvider.System,
             isRead);
 
-    private static PendingRequest NewRequest(ResultRetention retention = default) =>
+    private static PendingRequest NewRequest(TimeSpan retention = default) =>
         new(new Command { Invocation = new byte[8] }, retention, Deadline.After(Limit, TimeProvider.System), CancellationToken.None);
 
     /// <summary>Leads, takes reads, and answers none; commands it answers.</summary>
@@ -179,8 +164,6 @@ public sealed class RequestQueueTests
         public const long TimeMs = 1_000_000_000_000;
 
         public int Reads => Volatile.Read(ref _reads);
-
-        public bool HasManyResults { get; set; }
 
         /// <summary>Whether the first command's answer has no room.</summary>
         public bool AsksAgainFirst { get; init; }
@@ -205,7 +188,7 @@ public sealed class RequestQueueTests
                 CommandBatch.WriteReply(new CommandReply(kind, new Slot(1), Outcome.Done(Value.Of(1))), writer);
             }
 
-            return Task.FromResult(GroupReply.Answered(writer.ToArray(), TimeMs, HasManyResults));
+            return Task.FromResult(GroupReply.Answered(writer.ToArray(), TimeMs));
         }
     }
 }

@@ -242,6 +242,24 @@ public sealed class MoveTests
         Assert.Contains("\"k\"", Text(Done(await RepeatAsync(cluster, "range-spare", "{}"))), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task EqualCalls_OfTwoServicesInOneGroup_ShareNoAnswer()
+    {
+        const string Put = """{"key": "k", "value": 1}""";
+        await using var cluster = await SiloCluster.StartAsync(TwoStores);
+        await MoveAsync(cluster, "spare", from: null, to: null, "store");
+        Done(await RepeatAsync(cluster, "put-spare", Put, key: "first"));
+        Done(await RepeatAsync(cluster, "put", Put, key: "second"));
+
+        Assert.Equal(CallStatus.KeyReused, (await RepeatAsync(cluster, "put", Put, key: "first")).Status);
+        Assert.Equal(CallStatus.KeyReused, (await RepeatAsync(cluster, "put-spare", Put, key: "second")).Status);
+        Assert.True(Done(await RepeatAsync(cluster, "put-spare", Put, key: "first")).IsReplayed);
+
+        await MoveAsync(cluster, "spare", from: null, to: null, "spare");
+        Assert.True(Done(await RepeatAsync(cluster, "put-spare", Put, key: "first")).IsReplayed);
+        Assert.Equal(CallStatus.KeyReused, (await RepeatAsync(cluster, "put-spare", Put, key: "second")).Status);
+    }
+
     private static Plan TwoStores => SamplePlan.OfText(Manifest("get, put"));
 
     private static string Manifest(string ofSpare) => $$"""

@@ -72,10 +72,22 @@ internal sealed class Loads(SmallCluster cluster, Random random, Action<string> 
         // No further call acknowledges the last answers, so they must expire.
         Assert.True(await Wait.SparinglyAsync(
             Data.DataCluster.Limit, async () => await cluster.ReadUsedBytesAsync("pages", "open-answers") < 4 * Mib, Cancellation));
+        await cluster.RequireAsync("pages/write", new { key = "once", chars });
+        Assert.True((await cluster.CallAsync("pages/echo", new { key = "once" }, key: "first")).IsDone);
         await FloodAsync("pages/echo", chars, static call => new { key = $"e{call % Pages}" }, "kept answers", hasKeys: true);
         Assert.InRange(await cluster.ReadUsedBytesAsync("pages", "kept-answers"), 50 * Mib, 200 * Mib);
         await cluster.RequireTextAsync("/v1/overview", "kept answers for idempotency keys of this service take");
         await cluster.RequireAsync("pages/view", new { key = "e0" });
+
+        // The groups drop the answers after 90 s, and keep their keys.
+        Assert.True(await Wait.SparinglyAsync(
+            2 * Data.DataCluster.Limit, async () => await cluster.ReadUsedBytesAsync("pages", "kept-answers") < 40 * Mib, Cancellation));
+        await Wait.SparinglyAsync(Data.DataCluster.Limit, async () => !(await RetryAsync()).IsDone, Cancellation);
+        Assert.Equal("superseded", (await RetryAsync()).Code);
+        Assert.Equal(1, (await cluster.RequireAsync("pages/count-views", new { key = "once" })).GetProperty("result").GetInt32());
+        Assert.True((await cluster.CallAsync("pages/echo", new { key = "e0" }, hasKey: true)).IsDone);
+
+        Task<Answer> RetryAsync() => cluster.CallAsync("pages/echo", new { key = "once" }, key: "first");
     }
 
     /// <summary>Small entities compute results near their limit, and beyond it.</summary>

@@ -123,14 +123,14 @@ internal sealed class SmallCluster : IAsyncDisposable
 
     /// <summary>Sends a call once.</summary>
     /// <param name="operation">As <c>service/operation</c>.</param>
-    public async Task<Answer> CallAsync(string operation, object arguments, bool hasKey = false)
+    public async Task<Answer> CallAsync(string operation, object arguments, bool hasKey = false, string? key = null)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, $"/v1/services/{operation}");
         request.Content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(arguments));
         request.Content.Headers.ContentType = new("application/json");
-        if (hasKey)
+        if (hasKey || key is not null)
         {
-            request.Headers.Add("Idempotency-Key", $"{Guid.NewGuid()}");
+            request.Headers.Add("Idempotency-Key", key ?? $"{Guid.NewGuid()}");
         }
 
         using var response = await _http.SendAsync(request, Cancellation);

@@ -68,15 +68,15 @@ public sealed class SessionTableTests
     public void Keep_LongAnswers_AreCountedByTheirMemory_UntilTheyGo()
     {
         const int Bytes = 10_000;
-        var table = new SessionTable(Limits with { LongBytesManyAt = 3 * Bytes });
+        var table = new SessionTable(Limits);
         var answer = Outcome.Done(Value.OfJson(new byte[Bytes]));
         table.Keep(Of(session: 1, sequence: 1, expiresAtMs: 1000), new Slot(1), answer);
         table.Keep(Of(session: 1, sequence: 1, expiresAtMs: 1000), new Slot(1), answer);
         table.Keep(Of(session: 1, sequence: 2, expiresAtMs: 1000), new Slot(2), answer);
-        Assert.Equal((2L * Bytes, false), (table.LongBytes, table.HasManyResults));
+        Assert.Equal(2L * Bytes, table.LongBytes);
         table.Keep(Of(session: 2, sequence: 1, expiresAtMs: 2000), new Slot(3), answer);
         table.Keep(Of(session: 3, sequence: 1, expiresAtMs: 2000), new Slot(4), Outcome.Done(Value.Of(1)));
-        Assert.Equal((3L * Bytes, true), (table.LongBytes, table.HasManyResults));
+        Assert.Equal(3L * Bytes, table.LongBytes);
         table = Restored(table);
         Assert.Equal(3L * Bytes, table.LongBytes);
 
@@ -89,18 +89,28 @@ public sealed class SessionTableTests
     }
 
     [Fact]
-    public void Keep_VeryManyResults_ReportsThemUntilTheyExpire()
+    public void DroppedAnswers_LeaveTheirKeysInFewBytes_AlikeAtARestoredReplica()
     {
-        var table = new SessionTable(Limits with { ResultsManyAt = 3 });
-        for (var session = 1; session <= 3; session++)
+        var table = new SessionTable(Limits);
+        Outcome[] answers = [Outcome.Done(Value.OfJson(new byte[60_000])), Outcome.Done(Value.Of(7))];
+        Command[] calls = [.. Enumerable.Range(1, 4).Select(session => Of(session, sequence: 1))];
+        for (var at = 0; at < calls.Length; at++)
         {
-            Assert.False(table.HasManyResults);
-            table.Keep(Of(session, sequence: 1, expiresAtMs: 1000 + session), new Slot(session), Outcome.Done(Value.Of(1)));
+            table.Keep(calls[at], new Slot(at + 1), answers[at % 2]);
         }
 
-        Assert.True(table.HasManyResults);
-        table.Expire(1001);
-        Assert.False(table.HasManyResults);
+        var restored = Restored(table);
+        table.DropUpTo(new Slot(2));
+        restored.DropUpTo(new Slot(2));
+
+        Assert.Equal(Written(table.Capture(Levels.Newest)), Written(restored.Capture(Levels.Newest)));
+        Assert.Equal(
+            [CommandReplyKind.Superseded, CommandReplyKind.Replayed, CommandReplyKind.Replayed, CommandReplyKind.Replayed],
+            calls.Select(Retry));
+        table.DropUpTo(new Slot(4));
+        Assert.Equal((0, 4 * 96), (table.LongBytes, table.CallerBytes));
+
+        CommandReplyKind? Retry(Command call) => table.IsNew(call, timeMs: 1, out var reply) ? null : reply.Kind;
     }
 
     private static Command Random(Random random, long timeMs)

@@ -19,7 +19,7 @@ internal sealed class TransferClient(GroupClient groups, TimeProvider clock)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     /// <summary>Longer than any repetition of a job's request can take: see <see cref="SessionTable"/>.</summary>
-    private static readonly ResultRetention Kept = new(3_600_000, 3_600_000);
+    private static readonly TimeSpan Kept = TimeSpan.FromHours(1);
 
     /// <summary>Executes an operation at one group.</summary>
     /// <param name="group">The group.</param>

@@ -20,7 +20,7 @@ internal sealed class ClusterErasure(
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan CallLimit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan CatchUpLimit = TimeSpan.FromSeconds(15);
-    private static readonly ResultRetention Retention = new(30_000, 30_000);
+    private static readonly TimeSpan Retention = TimeSpan.FromSeconds(30);
 
     // The longest time without progress. A snapshot that a peer has read stays for a minute.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(75);

@@ -20,7 +20,7 @@ internal sealed class BuildSwitcher(
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan SwitchLimit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
-    private static readonly ResultRetention Retention = new(30_000, 30_000);
+    private static readonly TimeSpan Retention = TimeSpan.FromSeconds(30);
 
     private readonly GatewaySession _session = new();
     private readonly SwitchOrder _order = new(group, local, groups, clock);

@@ -28,7 +28,7 @@ internal sealed class ServiceMemory(ServerMemory server, string name, MachineDef
         new(
             [MemoryUse.KeptAnswers],
             [Lacks.Keys, Lacks.Sessions],
-            "They end by themselves. Return less from updates, or give the server more memory."),
+            "Old ones are dropped. Return less from updates, or give the server more memory."),
         new([MemoryUse.OpenAnswers], [Lacks.OpenAnswers], "Send fewer calls at once, or give the server more memory."),
         new([MemoryUse.PendingCalls], [Lacks.PendingCalls], "Send fewer calls at once, and see whether a group is down."),
     ];
@@ -44,6 +44,9 @@ internal sealed class ServiceMemory(ServerMemory server, string name, MachineDef
 
     /// <summary>The size of its fullest pool, as a share of what that may hold. From 1 on, the service refuses calls.</summary>
     public double Fill => server.HasBudget ? Pools.Max(pool => (double)Measure(pool) / ComputeShare(pool, mark: 0)) : 0;
+
+    /// <summary>Whether its kept answers take so much that its groups should drop the old ones.</summary>
+    public bool HasManyAnswers => Used[MemoryUse.KeptAnswers] >= server.BudgetBytes / BriefPoolsInBudget;
 
     /// <summary>Why the service refuses some calls; null if it takes all.</summary>
     public Shortage? Shortage
