@@ -313,4 +313,10 @@ public static class Levels
     /// another service fits no call of the group's own.
     /// </summary>
     public const int KeepsKeys = 11;
+
+    /// <summary>Dead jobs, results of jobs, refused later calls, failed workflows and their events stay until somebody ends them.</summary>
+    public const int KeepsFailedWork = 11;
+
+    /// <summary>A rewind compares the type and the message of a failure with each cause of the instance's failure.</summary>
+    public const int FindsCauses = 11;
 }

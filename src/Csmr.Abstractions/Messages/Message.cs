@@ -11,6 +11,9 @@ internal readonly record struct Receiver(string Machine, string Key)
     /// <summary>The machine that gets the starts and events of workflows.</summary>
     public const string Workflow = "workflow";
 
+    /// <summary>Stands for the sender's own service, even if others have its machine too. No machine has this name.</summary>
+    public const string Self = "(self)";
+
     /// <summary>Whether it is the other one, or has an empty key and so stands for all receivers of the other's machine.</summary>
     public bool Covers(Receiver other) => Machine == other.Machine && (Key.Length == 0 || Key == other.Key);
 }

@@ -4,7 +4,7 @@ namespace Csmr.Client;
 /// <param name="LeaseSecondsDefault">The length of a lease if the worker names none.</param>
 /// <param name="AttemptsMax">The attempts before a job is dead.</param>
 /// <param name="JobsMax">The most jobs that are not dead.</param>
-/// <param name="DeadMax">The most dead jobs. One more drops the oldest.</param>
+/// <param name="DeadMax">The dead jobs that take no place of a living one. No dead job is dropped.</param>
 /// <param name="BodyBytesMax">The largest body as JSON.</param>
 public sealed record QueueSettings(long LeaseSecondsDefault, long AttemptsMax, long JobsMax, long DeadMax, long BodyBytesMax);
 
@@ -20,7 +20,7 @@ public sealed record QueueSettingsChange
     /// <summary>The most jobs that are not dead.</summary>
     public long? JobsMax { get; init; }
 
-    /// <summary>The most dead jobs. One more drops the oldest.</summary>
+    /// <summary>The dead jobs that take no place of a living one. No dead job is dropped.</summary>
     public long? DeadMax { get; init; }
 
     /// <summary>The largest body as JSON.</summary>

@@ -59,6 +59,12 @@ internal sealed class Worker(IServiceProvider services, string name, IWorkSource
             using var over = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, Aborted);
             var token = over.Token;
             var failure = await HandleAsync(scope => work.HandleAsync(scope, lease, token)).ConfigureAwait(false);
+            if (failure is null && token.IsCancellationRequested && !lease.IsCompleted)
+            {
+                // The handler may have left its loop with half of the work.
+                failure = new OperationCanceledException(token);
+            }
+
             if (failure is not null)
             {
                 span?.SetStatus(ActivityStatusCode.Error, failure.Message).SetTag("error.type", failure.GetType().FullName);

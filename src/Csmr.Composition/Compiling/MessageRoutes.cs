@@ -44,6 +44,12 @@ internal sealed class MessageRoutes(Plan plan, CompilationContext context)
             return;
         }
 
+        // A later call that was refused is a dead message to its own entity.
+        if (definition.IsEntity && context.Built(sender.Name.Value) is not null && ListRouters(sender.Name.Value).FirstOrDefault() is { } own)
+        {
+            _routes[(sender.Name.Value, Receiver.Self)] = own;
+        }
+
         // Messages of an earlier build may wait, so each machine gets a route if it can.
         var chosen = ReadChosen(sender);
         var needed = definition.Receivers.Union(context.Classes!.ListReceivers(sender.Name.Value)).ToArray();

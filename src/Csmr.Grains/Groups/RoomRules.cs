@@ -37,7 +37,7 @@ internal static class RoomRules
     /// <summary>Whether it is there to delete data.</summary>
     public static bool Frees(MachineDefinition machine, OperationDefinition operation) => machine.IsPartOfPlatform
         ? NameOf(operation) is "delete" or "delete-many" or "delete-all" or "truncate" or "complete" or "complete-many" or "cancel"
-            or "discard" or "purge" or "release" or "unregister" or "unschedule" or "purge-workflow"
+            or "discard" or "purge" or "purge-results" or "release" or "unregister" or "unschedule" or "purge-workflow"
         : operation.FreesRoom;
 
     // It ends or stops work that has begun, and stores a result or a reason.

@@ -3,6 +3,8 @@ namespace Csmr.Services.Queues;
 /// <content>The results of completed jobs.</content>
 internal sealed partial class JobQueue
 {
+    private const int EarlierResultsMax = 10_000;
+
     private OrderedMap<long, Job> _results = new();
     private OrderedMap<(long UntilMs, long Number), bool> _resultEnds = new();
 
@@ -26,14 +28,17 @@ internal sealed partial class JobQueue
 
     public Job? FindResult(long number) => _results.TryGet(number, out var job) ? job : null;
 
-    /// <summary>Stores a result. If the queue has too many, it drops the one that would expire first.</summary>
-    public void AddResult(Job done)
+    /// <summary>Below <see cref="Levels.KeepsFailedWork"/>, drops the result that would expire first if no further one fits.</summary>
+    public void MakeRoomForResult(int version)
     {
-        if (_results.Count >= QueueOperations.ResultsMax && _resultEnds.TryFirst(out var first, out _))
+        if (version < Levels.KeepsFailedWork && _results.Count >= EarlierResultsMax && _resultEnds.TryFirst(out var first, out _))
         {
             DropResult(first.Number);
         }
+    }
 
+    public void AddResult(Job done)
+    {
         Changed?.Add(done.Number);
         _results.Set(done.Number, done);
         Bytes += done.Bytes;
@@ -54,7 +59,7 @@ internal sealed partial class JobQueue
         return hasEnded;
     }
 
-    private void DropResult(long number)
+    public void DropResult(long number)
     {
         if (_results.Remove(number, out var done))
         {

@@ -42,7 +42,7 @@ internal sealed partial class JobQueue(QueueSettings defaults)
     /// <summary>The number of stored dead jobs.</summary>
     public int DeadCount => _dead.Count;
 
-    /// <summary>The number of dead jobs that were deleted because the maximum was reached, since the queue exists.</summary>
+    /// <summary>The number of dead jobs that were deleted below <see cref="Levels.KeepsFailedWork"/>, since the queue exists.</summary>
     public long Dropped { get; set; }
 
     /// <summary>Null if the queue has no limits and no settings of its own.</summary>
@@ -125,10 +125,11 @@ internal sealed partial class JobQueue(QueueSettings defaults)
     }
 
     /// <summary>Returns the numbers of jobs that are not dead, and of stored dead jobs, as <see cref="Settle"/> would leave them at a time.</summary>
-    public (int Alive, int Dead) CountAllAt(long nowMs)
+    public (int Alive, int Dead) CountAllAt(long nowMs, int version)
     {
         var alive = CountAt(nowMs);
-        return (alive, (int)Math.Min(Settings.DeadMax, _dead.Count + (_jobs.Count - alive)));
+        var dead = _dead.Count + (_jobs.Count - alive);
+        return (alive, version >= Levels.KeepsFailedWork ? dead : (int)Math.Min(Settings.DeadMax, dead));
     }
 
     /// <summary>Computes <see cref="QueueFigures.Unattended"/>, as <see cref="Settle"/> would leave the queue at a time.</summary>
@@ -193,7 +194,12 @@ internal sealed partial class JobQueue(QueueSettings defaults)
         Register(job);
         _dead.Set(++_lastDeath, job);
         _deaths.Set(job.Number, _lastDeath);
-        if (_dead.Count > Settings.DeadMax && _dead.TryFirst(out _, out var first))
+    }
+
+    /// <summary>Below <see cref="Levels.KeepsFailedWork"/>, drops the oldest dead jobs that are too many.</summary>
+    public void DropDead(int version)
+    {
+        while (version < Levels.KeepsFailedWork && _dead.Count > Settings.DeadMax && _dead.TryFirst(out _, out var first))
         {
             Forget(first);
             Dropped++;

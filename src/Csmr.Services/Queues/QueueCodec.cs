@@ -76,8 +76,8 @@ internal static class QueueCodec
             var queue = newQueue();
             queue.Dropped = hasMore ? SnapshotFormat.NotNegative(ref reader) : 0;
             queue.Limits = format == FormatOfLimits && reader.Bool() ? QueueLimits.Read(ref reader, version) : null;
-            Read(ref reader, state.LastNumber, queue, isDead: false, ofJobs);
-            Read(ref reader, state.LastNumber, queue, isDead: true, ofJobs);
+            Read(ref reader, state.LastNumber, queue, isDead: false, ofJobs, version);
+            Read(ref reader, state.LastNumber, queue, isDead: true, ofJobs, version);
             SnapshotFormat.Require(!queue.IsEmpty, "a queue is empty");
             state.Add(name, queue);
             state.EndChange(name, queue);
@@ -150,7 +150,7 @@ internal static class QueueCodec
         var reader = new WireReader(isFirst ? item.Body[1..] : item.Body);
         queue.Dropped += isFirst ? SnapshotFormat.Positive(ref reader) : 0;
         var isDead = isFirst ? (item.Body.Span[0] & DeadFlag) != 0 : reader.Bool();
-        ReadJob(ref reader, state.LastNumber, queue, isDead, queue.Newest?.Number ?? 0, version);
+        ReadJob(ref reader, state.LastNumber, queue, isDead, queue.Newest?.Number ?? 0, version, version);
         state.EndChange(item.Key, queue);
         reader.End();
     }
@@ -233,25 +233,26 @@ internal static class QueueCodec
         }
     }
 
-    private static void Read(ref WireReader reader, long lastNumber, JobQueue queue, bool isDead, int version)
+    private static void Read(ref WireReader reader, long lastNumber, JobQueue queue, bool isDead, int ofJobs, int version)
     {
         var previous = 0L;
         for (var left = reader.Count(6); left > 0; left--)
         {
-            previous = ReadJob(ref reader, lastNumber, queue, isDead, previous, version);
+            previous = ReadJob(ref reader, lastNumber, queue, isDead, previous, ofJobs, version);
         }
     }
 
-    private static long ReadJob(ref WireReader reader, long lastNumber, JobQueue queue, bool isDead, long previous, int version)
+    /// <param name="ofJobs">The version that decides the form of the job.</param>
+    private static long ReadJob(ref WireReader reader, long lastNumber, JobQueue queue, bool isDead, long previous, int ofJobs, int version)
     {
         var number = SnapshotFormat.Positive(ref reader);
         SnapshotFormat.Require(number <= lastNumber && (isDead || number > previous), "the numbers of jobs are not in order");
-        var job = ReadContent(ref reader, number, version) with
+        var job = ReadContent(ref reader, number, ofJobs) with
         {
             Attempts = SnapshotFormat.NotNegative(ref reader),
             Token = SnapshotFormat.NotNegative(ref reader),
             UntilMs = SnapshotFormat.NotNegative(ref reader),
-            LeaseSeconds = version >= Levels.QueuesCountDropped ? SnapshotFormat.NotNegative(ref reader) : 0,
+            LeaseSeconds = ofJobs >= Levels.QueuesCountDropped ? SnapshotFormat.NotNegative(ref reader) : 0,
         };
         SnapshotFormat.Require(job.Token <= lastNumber && (job.Token == 0 || job.UntilMs > 0), "a job is held without an end");
         SnapshotFormat.Require(job.LeaseSeconds == 0 || job.Token > 0, "a job that nobody has is leased");
@@ -260,12 +261,14 @@ internal static class QueueCodec
         if (job.IsDone)
         {
             SnapshotFormat.Require(isDead && queue.Find(number) is null && queue.FindResult(number) is null, "a job is completed, and is there again");
+            queue.MakeRoomForResult(version);
             queue.AddResult(job);
         }
         else if (isDead)
         {
             SnapshotFormat.Require(queue.FindDead(number) is null, "a dead job is there twice");
             queue.AddDead(job);
+            queue.DropDead(version);
         }
         else
         {

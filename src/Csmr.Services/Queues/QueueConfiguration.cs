@@ -34,7 +34,7 @@ internal static class QueueConfiguration
         Summary = "Changes settings of one queue. The settings that the call leaves out stay as they are.",
         Access = OperationAccess.Update,
         Parameters = [Queue, .. QueueSettings.Definitions.Select(Parameter)],
-        Refusals = [new RefusalDefinition(TooManyDead, "The queue has more dead jobs than the new deadMax. Remove or redrive some first.")],
+        Refusals = [new RefusalDefinition(TooManyDead, "Only below level 11: the queue has more dead jobs than the new deadMax.")],
     })
     {
         Apply = OnQueue(Change, Refuse),
@@ -43,8 +43,8 @@ internal static class QueueConfiguration
     private static Outcome? Refuse(QueueMachine machine, JobQueue queue, Invocation call, long nowMs)
     {
         var deadMax = queue.OwnSettings.With(call).Over(machine.Defaults).DeadMax;
-        var dead = queue.CountAllAt(nowMs).Dead;
-        return dead > deadMax
+        var dead = queue.CountAllAt(nowMs, machine.Version).Dead;
+        return dead > deadMax && machine.Version < Levels.KeepsFailedWork
             ? Outcome.Refused(TooManyDead, $"The queue has {dead} dead jobs, but deadMax would be {deadMax}. Remove or redrive some first.")
             : null;
     }

@@ -96,7 +96,7 @@ internal sealed class QueueMachine(MachineSettings settings)
 
     public IEnumerable<QueueFigures> CaptureFigures(long nowMs) => State.Copy().Queues.Select(pair =>
     {
-        var (alive, dead) = pair.Value.CountAllAt(nowMs);
+        var (alive, dead) = pair.Value.CountAllAt(nowMs, Version);
         return new QueueFigures(alive, dead, nowMs - (pair.Value.FindOldestTime(nowMs) ?? nowMs))
         {
             Name = pair.Key.Text,
@@ -141,6 +141,7 @@ internal sealed class QueueMachine(MachineSettings settings)
         {
             var seconds = resultSeconds.IsNull ? QueueOperations.ResultSecondsDefault : Math.Clamp(resultSeconds.AsLong(), isNewer ? 0 : 1, LeaseTime.SecondsMax);
             var untilMs = seconds == 0 ? long.MaxValue : LeaseTime.After(seconds, nowMs);
+            queue.MakeRoomForResult(Version);
             queue.AddResult(new Job(job.Number, result.IsNull ? [] : result.AsJson(), null) { IsDone = true, UntilMs = untilMs });
         }
 

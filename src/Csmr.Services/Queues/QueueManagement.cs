@@ -7,7 +7,7 @@ internal static class QueueManagement
 {
     private const long LimitMax = 1_000_000;
 
-    public static Operation<QueueMachine>[] Operations => [FindJob, Cancel, Purge, SetLimits];
+    public static Operation<QueueMachine>[] Operations => [FindJob, Cancel, Purge, PurgeResults, SetLimits];
 
     public static FieldDefinition[] StatsFields =>
     [
@@ -96,6 +96,21 @@ internal static class QueueManagement
             }
 
             return Outcome.Done(Value.Of(before - queue.Count - queue.DeadCount));
+        }),
+    };
+
+    private static Operation<QueueMachine> PurgeResults => new(Define("purge-results", "Removes the results of all completed jobs.") with
+    {
+        Since = Levels.KeepsFailedWork,
+        Fields = [new FieldDefinition("count", ValueType.Long, "The number of removed results.")],
+        Example = """{"count":130}""",
+    })
+    {
+        Apply = OnQueue(static (_, queue, _, nowMs) =>
+        {
+            var results = queue.Results.ToList();
+            results.ForEach(done => queue.DropResult(done.Number));
+            return Outcome.Done(Value.Of(results.Count(done => done.UntilMs > nowMs)));
         }),
     };
 

@@ -25,7 +25,7 @@ internal static partial class QueueOperations
             new FieldDefinition("taken", ValueType.Long, "The number of taken jobs."),
             new FieldDefinition("delayed", ValueType.Long, "The number of delayed jobs."),
             new FieldDefinition("dead", ValueType.Long, "The number of stored dead jobs."),
-            new FieldDefinition("dropped", ValueType.Long, "The number of dead jobs that were deleted because of the setting deadMax, "
+            new FieldDefinition("dropped", ValueType.Long, "The number of dead jobs that were deleted before the upgrade to level 11, "
                 + "since the queue was last empty.") { Since = Levels.QueuesCountDropped },
             .. QueueManagement.StatsFields,
         ],
@@ -177,7 +177,7 @@ internal static partial class QueueOperations
                 return Outcome.Done(items.EndList().ToValue(), Value.Of(next));
             }
 
-            var (jobs, dead) = isOnTime ? queue.CountAllAt(at.TimeMs) : (queue.Count, queue.DeadCount);
+            var (jobs, dead) = isOnTime ? queue.CountAllAt(at.TimeMs, machine.Version) : (queue.Count, queue.DeadCount);
             items.BeginObject().Member("queue").Text(name.Text).Member("jobs").Number(jobs).Member("dead").Number(dead).EndObject();
             (count, next) = (count + 1, name.Text);
         }

@@ -5,9 +5,6 @@ namespace Csmr.Services.Queues;
 /// <content>The operations for the results of jobs.</content>
 internal static partial class QueueOperations
 {
-    /// <summary>The maximum number of results of a queue.</summary>
-    public const int ResultsMax = 10_000;
-
     /// <summary>The default time for which a result is kept: a day.</summary>
     public const long ResultSecondsDefault = 86_400;
 

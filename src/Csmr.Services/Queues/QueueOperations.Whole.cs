@@ -51,7 +51,8 @@ internal static partial class QueueOperations
     };
 
     private static Outcome? RefuseRedrive(QueueMachine machine, JobQueue queue, Invocation call, long nowMs) =>
-        call["limit"].IsNull && queue.CountAllAt(nowMs) is (var alive, > 0 and var dead) && alive + dead > queue.Settings.JobsMax
+        call["limit"].IsNull && queue.CountAllAt(nowMs, machine.Version) is (var alive, > 0 and var dead)
+            && alive + dead > queue.Settings.JobsMax
             ? Outcome.Refused(Full, $"The queue has room for {Math.Max(queue.Settings.JobsMax - alive, 0)} of its {dead} dead jobs. "
                 + "Give limit to make a part of them ready.")
             : null;

@@ -63,7 +63,7 @@ internal static partial class QueueOperations
         [
             // A queue may have a lower limit than its service. Later steps wait for this one anyway, because the queue may be full.
             new RefusalDefinition(BodyTooLarge, "The body's JSON text is larger than the setting bodyBytesMax.") { OnlyAbove = new("body", BodyBytesMax) },
-            new RefusalDefinition(Full, "The queue contains as many jobs as the setting jobsMax allows."),
+            new RefusalDefinition(Full, "The queue contains as many jobs as the settings jobsMax and deadMax allow."),
         ],
         Example = """{"job":17,"isNew":true,"state":"ready"}""",
     })
@@ -71,12 +71,24 @@ internal static partial class QueueOperations
         Apply = OnQueueInContext(AddJob, RefuseJob),
     };
 
-    private static Outcome? RefuseJob(QueueMachine machine, JobQueue queue, Invocation call, long nowMs) =>
-        call["body"].AsJson().Length is var bytes && bytes > queue.Settings.BodyBytesMax
-            ? Outcome.Refused(BodyTooLarge, $"The body has {bytes} bytes; at most {queue.Settings.BodyBytesMax} are allowed.")
-        : queue.CountAt(nowMs) >= queue.Settings.JobsMax
-            ? Outcome.Refused(Full, $"The queue has {queue.Settings.JobsMax} jobs, as many as are allowed.")
-        : null;
+    private static Outcome? RefuseJob(QueueMachine machine, JobQueue queue, Invocation call, long nowMs)
+    {
+        var settings = queue.Settings;
+        if (call["body"].AsJson().Length is var bytes && bytes > settings.BodyBytesMax)
+        {
+            return Outcome.Refused(BodyTooLarge, $"The body has {bytes} bytes; at most {settings.BodyBytesMax} are allowed.");
+        }
+
+        var (alive, dead) = queue.CountAllAt(nowMs, machine.Version);
+        if (alive >= settings.JobsMax)
+        {
+            return Outcome.Refused(Full, $"The queue has {settings.JobsMax} jobs, as many as are allowed.");
+        }
+
+        return alive + dead < settings.JobsMax + settings.DeadMax
+            ? null
+            : Outcome.Refused(Full, $"The queue has {alive + dead} jobs, and {dead} of them are dead. Discard some of these.");
+    }
 
     private static Outcome AddJob(QueueMachine machine, JobQueue queue, Invocation call, ApplyContext at)
     {
@@ -229,16 +241,22 @@ internal static partial class QueueOperations
     private static Operation<QueueMachine> Discard => new(new()
     {
         Name = "discard",
-        Summary = "Deletes a dead job.",
+        Summary = "Deletes a dead job, or the result of a completed one.",
         Access = OperationAccess.Update,
         Parameters = [Queue, Job],
-        Fields = [Ok("whether the job was dead")],
+        Fields = [Ok("whether the job was dead or had a result")],
         KeyParameters = ["queue"],
         Example = """{"ok":true}""",
     })
     {
-        Apply = OnQueue(static (_, queue, call, _) =>
+        Apply = OnQueue(static (machine, queue, call, nowMs) =>
         {
+            if (machine.Version >= Levels.KeepsFailedWork && queue.FindResult(call.Number("job")) is { } done && done.UntilMs > nowMs)
+            {
+                queue.DropResult(done.Number);
+                return Outcome.Done(Value.Of(true));
+            }
+
             var job = queue.FindDead(call.Number("job"));
             if (job is not null)
             {
@@ -308,7 +326,9 @@ internal static partial class QueueOperations
             }
 
             queue.Settle(at.TimeMs, machine.State.KeepsMore ? "The lease of the last attempt ended." : null);
+            queue.DropDead(machine.Version);
             var outcome = change(machine, queue, call, at);
+            queue.DropDead(machine.Version);
             machine.State.EndChange(name, queue);
             return outcome;
         };

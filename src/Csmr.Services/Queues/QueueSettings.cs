@@ -15,7 +15,7 @@ internal sealed record QueueSettings(long LeaseSecondsDefault, long AttemptsMax,
             QueueOperations.DeadMax,
             1_000,
             100_000,
-            "The maximum number of dead jobs in a queue. If there are more, the oldest is deleted."),
+            "The number of dead jobs that a queue holds beside jobsMax. Each further one takes the place of a living job."),
         Define(QueueOperations.BodyBytesMax, 65_536, 64 << 20, "The maximum size of a body's JSON text in bytes."),
     ];
 

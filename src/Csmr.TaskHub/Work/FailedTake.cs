@@ -18,6 +18,10 @@ internal sealed record FailedTake(string Reason, bool IsLost = false)
         typeof(PayloadMisfitException).FullName!,
     ];
 
+    // What they report if they lack a workflow or an activity.
+    private static readonly string[] UnknownNameTypes =
+        ["OrchestratorTaskNotFound", "ActivityTaskNotFound", "OrchestratorNotRegisteredError", "ActivityNotRegisteredError"];
+
     public string Reason { get; } = string.Concat(Reason.EnumerateRunes().Take(FailingWork.ReasonBytesMax / BytesOfRuneMax));
 
     /// <summary>Whether another worker should get the work first.</summary>
@@ -28,12 +32,17 @@ internal sealed record FailedTake(string Reason, bool IsLost = false)
 
     public static FailedTake OfWorker(string reason) => new(reason) { IsFaultOfWorker = true };
 
-    /// <summary>Returns null unless a failure says that the worker's build does not fit the stored events. A better build can go on.</summary>
+    /// <summary>Returns null unless a failure says that the worker's build lacks the code, or does not fit the history.</summary>
     public static FailedTake? FindMisfit(byte[]? failure)
     {
         var json = failure is null ? default : JsonMembers.Parse(failure);
-        return MisfitTypes.Contains(json.FindText("errorType"))
-            ? OfWorker($"The code does not fit the history. {json.FindText("errorMessage")}")
-            : null;
+        var type = json.FindText("errorType");
+        var message = json.FindText("errorMessage");
+        if (UnknownNameTypes.Contains(type))
+        {
+            return OfWorker($"A worker lacks its code. {message}");
+        }
+
+        return MisfitTypes.Contains(type) ? OfWorker($"The code does not fit the history. {message}") : null;
     }
 }

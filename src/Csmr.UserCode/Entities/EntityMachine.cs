@@ -302,7 +302,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         _queries = type.Queries.Over(store.States, derived);
     }
 
-    // A refusal ends a later call. After a defect or a full outbox it stays, because nobody else would repeat it.
+    // A refusal makes a later call a dead message. After a defect or a full outbox it stays, because nobody else would repeat it.
     private Outcome RunLaterCall(string key, long id, in ApplyContext context)
     {
         var all = _store.LaterCalls.Find(key);
@@ -325,7 +325,8 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
             throw Defect(run.Misfit ?? outcome.Message);
         }
 
-        if ((!outcome.IsDone && !Outbox.IsNoRoom(outcome)) || method.IsRead)
+        var isRefused = !outcome.IsDone && !Outbox.IsNoRoom(outcome);
+        if (method.IsRead || (isRefused && (context.Level < Levels.KeepsFailedWork || _store.TryKeepRefused(key, due, outcome, context))))
         {
             _store.LaterCalls.Set(key, others);
         }

@@ -143,6 +143,20 @@ internal sealed class EntityStore
         }
     }
 
+    /// <summary>Keeps a later call that its method has refused as a dead message. Returns false if the outbox has no room for it.</summary>
+    public bool TryKeepRefused(string key, LaterCall refused, Outcome refusal, in ApplyContext context)
+    {
+        var message = refused.ToMessage(key);
+        if (message.Bytes > Outbox.FindRoom(key, context.Level).Bytes)
+        {
+            return false;
+        }
+
+        var failure = MessageFailure.Of(refusal, isTemporary: false) with { IsFinal = true };
+        Outbox.Add(new StoredMessage(key, ++States.Revision, context.TimeMs, message).After(failure, context.TimeMs));
+        return true;
+    }
+
     /// <summary>Goes on behind the store that a restore has replaced.</summary>
     public void Succeed(EntityStore former)
     {

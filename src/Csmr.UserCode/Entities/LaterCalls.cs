@@ -1,4 +1,5 @@
 using System.Buffers;
+using Csmr.Messages;
 using Csmr.Services;
 
 namespace Csmr.UserCode.Entities;
@@ -15,6 +16,18 @@ internal sealed record LaterCall(long Id, long AtMs, string Method, (string Name
         24 + Method.Length + Arguments.Sum(static one => one.Name.Length + (one.Value.IsNull ? 0 : one.Value.AsJson().Length));
 
     public Value Find(string name) => GivenArguments.Find(Arguments, name);
+
+    /// <summary>Makes the message that calls the same method.</summary>
+    public Message ToMessage(string key)
+    {
+        var body = new JsonBuilder().BeginObject();
+        foreach (var (name, value) in Arguments)
+        {
+            body.Member(name).Value(value);
+        }
+
+        return new Message(new Receiver(Receiver.Self, key), Method, body.EndObject().ToValue().AsJson());
+    }
 
     /// <summary>Counts a failure. The pause is one second, and doubles with each one.</summary>
     public LaterCall Postpone(long nowMs, int doublingsMax) =>

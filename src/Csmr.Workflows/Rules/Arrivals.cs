@@ -29,6 +29,7 @@ internal static class Arrivals
             EventTypes.BranchRewound when instance.HasLevel10 => Do(instance.ReopenBranch, arrived),
             EventTypes.ChildCompleted or EventTypes.ChildFailed when instance.HasLevel10 => Do(instance.TakeEndOfChild, arrived),
             EventTypes.Terminated when instance.HasLevel10 => instance.Terminate(arrived),
+            EventTypes.Raised when instance.AwaitsRepair => instance.Raise(arrived),
             _ when !instance.IsAlive => Unchanged,
             EventTypes.Raised => instance.Raise(arrived),
             EventTypes.Suspended => instance.Suspend(arrived),

@@ -3,7 +3,10 @@ using Csmr.Workflows.State;
 
 namespace Csmr.Workflows.Rules;
 
-/// <summary>Deletes an instance some time after its end. It stays until its last task has run (WF3), and its descendants have ended (WF10).</summary>
+/// <summary>
+/// Deletes an instance some time after its end, unless it has failed. It stays until its last task has run (WF3), and its descendants have
+/// ended (WF10).
+/// </summary>
 internal static class Expiries
 {
     // The number of the expiry of an instance that has waited for something. All drawn numbers are higher.
@@ -11,13 +14,19 @@ internal static class Expiries
 
     private static readonly WorkType Expiry = new(WorkKind.Expiry, "", "");
 
-    public static void BeginExpiry(this Instance instance) =>
-        instance.OfferWork(instance.NextNumber(), new WorkRow(Expiry, instance.Row.Execution, []), instance.NowMs + instance.Settings.KeepMs);
+    public static void BeginExpiry(this Instance instance)
+    {
+        if (!instance.AwaitsRepair)
+        {
+            var expiry = new WorkRow(Expiry, instance.Row.Execution, []);
+            instance.OfferWork(instance.NextNumber(), expiry, instance.NowMs + instance.Settings.KeepMs);
+        }
+    }
 
     /// <summary>Lets an instance that has ended expire, if its last task or descendant has just ended.</summary>
     public static void ResumeExpiry(this Instance instance)
     {
-        if (instance.HasLevel10 && !instance.IsAlive && !instance.IsNeeded() && !instance.Work.Any())
+        if (instance.HasLevel10 && !instance.IsAlive && !instance.AwaitsRepair && !instance.IsNeeded() && !instance.Work.Any())
         {
             var dueAtMs = instance.EndEvent.AtMs!.Value + instance.Settings.KeepMs;
             instance.SetWork(LateNumber, new WorkRow(Expiry, instance.Row.Execution, []) { DueAtMs = dueAtMs });
@@ -37,7 +46,12 @@ internal static class Expiries
     public static void Expire(this Instance instance, long number, WorkRow expiry)
     {
         instance.Upgrade();
-        if (!instance.IsNeeded())
+        if (instance.AwaitsRepair)
+        {
+            // It has failed at a lower level.
+            instance.SetWork(number, null);
+        }
+        else if (!instance.IsNeeded())
         {
             instance.State.Remove(instance.Key);
         }

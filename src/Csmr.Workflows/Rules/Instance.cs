@@ -29,6 +29,9 @@ internal sealed class Instance(WorkflowState state, WorkflowSettings settings, s
     /// <summary>Whether a turn may still come. After a failure, a rewind needs the results that have arrived meanwhile (WF9).</summary>
     public bool KeepsResults => IsAlive || (HasLevel10 && state.FindInstance(key)?.Status == WorkflowStatus.Failed);
 
+    /// <summary>Whether it has failed, and stays with its events until somebody rewinds or purges it.</summary>
+    public bool AwaitsRepair => Level >= Levels.KeepsFailedWork && state.FindInstance(key)?.Status == WorkflowStatus.Failed;
+
     public InstanceRow Row
     {
         get => state.FindInstance(key)!;

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Csmr.Workflows.Events;
 using Csmr.Workflows.State;
 
@@ -14,14 +13,14 @@ internal sealed record KeyedEvent(RowKey RowKey, WorkflowEvent Event);
 internal sealed class UndoneSteps
 {
     private readonly List<KeyedEvent> _events;
-    private readonly List<string> _causes;
+    private readonly HashSet<Answer> _causes;
+    private readonly HashSet<Answer> _certainCauses;
     private readonly List<Answer> _answers = [];
     private readonly int _border;
 
     public UndoneSteps(Instance instance)
     {
         _events = [.. instance.ListKeyed().Where(static one => !one.Event.IsUndone)];
-        _causes = [.. ListMessages(instance.EndEvent.Failure)];
         var actions = new Dictionary<long, int>();
         foreach (var (at, (_, one)) in _events.Index())
         {
@@ -37,6 +36,10 @@ internal sealed class UndoneSteps
 
         var failedTasks = _answers.Where(static one => one.Type == EventTypes.TaskFailed).Select(static one => one.Action).ToHashSet();
         _border = FindLast((at, type) => EventTypes.IsAction(type) && type != EventTypes.TimerCreated && !failedTasks.Contains(at));
+
+        var chain = new FailureChain(instance.EndEvent.Failure, instance.Level);
+        _causes = FindCauses(chain);
+        _certainCauses = instance.Level >= Levels.FindsCauses ? KeepNamed(_causes, [.. chain.NamedSteps]) : _causes;
     }
 
     /// <summary>
@@ -51,7 +54,7 @@ internal sealed class UndoneSteps
         var lastAction = FindLast(static (_, type) => EventTypes.IsAction(type));
         var lastNews = FindLast((at, type) => at < end && type is EventTypes.Raised or EventTypes.TimerFired);
         var ignoredFrom = Math.Max(lastAction, Math.Min(lastTurn, lastNews));
-        var failures = ListFailures().Where(one => one.At > _border && (one.At > ignoredFrom || IsCause(one))).ToList();
+        var failures = ListFailures().Where(one => one.At > _border && (one.At > ignoredFrom || _certainCauses.Contains(one))).ToList();
         var first = failures.Select(static one => one.At).Append(end).Min();
         int[] chosen =
         [
@@ -64,33 +67,34 @@ internal sealed class UndoneSteps
     }
 
     /// <summary>Returns the failures in front of the border that may have ended the instance, as that of a parallel branch does.</summary>
-    public IEnumerable<KeyedEvent> ChooseDoubtful() =>
-        ListFailures().Where(one => one.At < _border && IsCause(one)).SelectMany(ListPositions).Distinct().Select(at => _events[at]);
+    public IEnumerable<KeyedEvent> ChooseDoubtful() => ListFailures()
+        .Where(one => one.At < _border && _causes.Contains(one))
+        .SelectMany(ListPositions)
+        .Distinct()
+        .Select(at => _events[at]);
 
     // A child is not started again, so its start stays.
     private static int[] ListPositions(Answer failure) =>
         failure.Type == EventTypes.TaskFailed ? [failure.Action, failure.At] : [failure.At];
-
-    /// <summary>Lists the messages of a failure and of its causes.</summary>
-    private static IEnumerable<string> ListMessages(byte[]? failure)
-    {
-        var json = failure is null ? default : JsonMembers.Parse(failure);
-        for (; json.ValueKind == JsonValueKind.Object; json = json.Find("innerFailure"))
-        {
-            yield return json.FindText("errorMessage") ?? "";
-        }
-    }
 
     private IEnumerable<Answer> ListFailures() => _answers.Where(static one => EventTypes.IsFailure(one.Type));
 
     private int FindLast(Func<int, string, bool> fits) =>
         Enumerable.Range(0, _events.Count).LastOrDefault(at => fits(at, _events[at].Event.Type), -1);
 
-    /// <summary>Whether the failure of the instance has its message.</summary>
-    private bool IsCause(Answer failure)
+    private HashSet<Answer> FindCauses(FailureChain chain)
     {
-        var message = ListMessages(_events[failure.At].Event.Failure).FirstOrDefault() ?? "";
-        return _causes.Exists(cause => cause.Contains(message, StringComparison.Ordinal));
+        var found = ListFailures().Where(one => chain.Has(_events[one.At].Event.Failure)).ToHashSet();
+        return found.Count > 0 ? found : [.. ListFailures().Where(one => chain.Quotes(_events[one.At].Event.Failure))];
+    }
+
+    /// <summary>Several steps may have failed alike. If the instance's failure names one, only that and its other attempts are certain.</summary>
+    private HashSet<Answer> KeepNamed(HashSet<Answer> causes, HashSet<long> namedIds)
+    {
+        var named = causes.Where(one => namedIds.Contains(_events[one.Action].Event.Id!.Value)).Select(GetCall).ToHashSet();
+        return named.Count == 0 ? causes : [.. causes.Where(one => named.Contains(GetCall(one)))];
+
+        (string? Name, string? Input) GetCall(Answer one) => (_events[one.Action].Event.Name, _events[one.Action].Event.Data);
     }
 
     /// <summary>The positions of a result and of its action.</summary>

@@ -43,7 +43,7 @@ internal sealed class WorkflowSettings(MachineSettings given)
     };
 
     public static SettingDefinition Keep { get; } = new(
-        "keepSeconds", ValueType.Long, Value.Of(7 * 86_400), "The time for which an instance stays after its end.")
+        "keepSeconds", ValueType.Long, Value.Of(7 * 86_400), "The time for which an instance stays after its end, unless it has failed.")
     {
         Minimum = 1,
         Maximum = 100 * YearSeconds,

@@ -49,6 +49,19 @@ public sealed class WorkerTests : ClockedCluster
     }
 
     [Fact]
+    public async Task Handler_ThatReturnsAtItsCancellation_HasNotDoneItsJob()
+    {
+        await Jobs.EnqueueAsync("mail", 1);
+        await using var application = await WorkAsync(
+            async (_, token) => await _go.Task.WaitAsync(token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing));
+        await Until.TrueAsync(() => !_seen.IsEmpty, "the handler runs");
+
+        await application.StopAsync(new CancellationToken(canceled: true));
+
+        await UntilJobsAsync(ready: 1);
+    }
+
+    [Fact]
     public async Task Body_OfAnotherType_FailsItsJobAlone()
     {
         await Jobs.EnqueueAsync("mail", "text");

@@ -118,6 +118,53 @@ public sealed class WorkflowRepairTests : IAsyncDisposable
         Assert.Equal(("cash", 5), ((await _rig.EndOfAsync("c")).ReadOutputAs<string>(), await _rig.ReadCentsAsync("k")));
     }
 
+    [Theory]
+    [InlineData("", "The printer is off.")]
+    [InlineData("is off", "The printer is off.")]
+    [InlineData("It has failed.", "It has failed.")]
+    [InlineData("", "")]
+    public async Task Rewind_LeavesAHandledFailure_ThatLooksLikeItsCause(string ofCard, string ofPrinter)
+    {
+        await _rig.StartWorkerAsync(tasks => tasks
+            .AddActivityFunc<string, bool>("Try", (_, message) => _isBroken ? throw new IOException(message[1..]) : true)
+            .AddOrchestratorFunc("Cash", async context =>
+            {
+                var card = context.CallActivityAsync<bool>("Try", $"1{ofCard}");
+                if ((await Task.WhenAny(card)).IsFaulted)
+                {
+                    context.SetCustomStatus("pay in cash");
+                    await context.WaitForExternalEvent<bool>("paid");
+                }
+
+                await context.CallActivityAsync<bool>("Try", $"2{ofPrinter}");
+                return card.IsFaulted ? "cash" : "card";
+            }));
+        await UntilAsync(await _rig.StartAsync("Cash", "c"), static one => one.SerializedCustomStatus is not null);
+        await _rig.Client.RaiseEventAsync("c", "paid", true, _rig.Cancellation);
+        Assert.Equal(Failed, (await _rig.EndOfAsync("c")).RuntimeStatus);
+
+        _isBroken = false;
+        await _rig.Client.RewindInstanceAsync("c", "repaired", _rig.Cancellation);
+
+        Assert.Equal("cash", (await _rig.EndOfAsync("c")).ReadOutputAs<string>());
+    }
+
+    [Theory]
+    [InlineData("Old")]
+    [InlineData("New")]
+    public async Task Work_WhoseNameAWorkerLacks_WaitsForABetterBuild(string workflow)
+    {
+        await _rig.StartWorkerAsync(static tasks => tasks.AddOrchestratorFunc("Old", CountAsync));
+        await _rig.StartAsync(workflow, "w");
+        Assert.StartsWith("A worker lacks its code.", await _rig.UntilStuckAsync("w"), StringComparison.Ordinal);
+
+        await _rig.StartWorkerAsync(tasks => tasks.AddOrchestratorFunc(workflow, CountAsync).AddActivityFunc("Count", static _ => 7));
+
+        Assert.Equal(7, (await _rig.PassUntilEndAsync("w", Step)).ReadOutputAs<int>());
+
+        static Task<int> CountAsync(TaskOrchestrationContext context) => context.CallActivityAsync<int>("Count");
+    }
+
     [Fact]
     public async Task Rewind_OfALongHistory_DoesNotUseWhatTheHubHasKept()
     {

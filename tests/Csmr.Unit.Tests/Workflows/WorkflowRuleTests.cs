@@ -119,6 +119,22 @@ public sealed class WorkflowRuleTests
         Assert.Single(rig.Read(OperatorOperations.ListWork, "w").ListItems());
     }
 
+    [Theory]
+    [InlineData(Levels.KeepsFailedWork)]
+    [InlineData(Levels.KeepsFailedWork - 1)]
+    public void FailedInstance_StaysWithLaterEvents_UntilItIsRewound(int levelOfFailure)
+    {
+        var rig = Begin(levelOfFailure, "w");
+        rig.Turn("w", End(Failed));
+        rig.Machine.Raise(Levels.Newest);
+
+        rig.Call("raise-event", "w", ("name", "approved"));
+        rig.PassSeconds(2 * KeepSeconds);
+        rig.Call(ClientOperations.Rewind, "w");
+
+        Assert.Equal("approved", rig.Take("w")!.NewEvents.Last().Name);
+    }
+
     [Fact]
     public void Rewind_AfterAStepOfAnotherBranch_TakesTheFailureBack() => Assert.False(KeepsFailure(inputWithoutIt: "the same"));
 
