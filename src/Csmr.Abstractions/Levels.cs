@@ -319,4 +319,7 @@ public static class Levels
 
     /// <summary>A rewind compares the type and the message of a failure with each cause of the instance's failure.</summary>
     public const int FindsCauses = 11;
+
+    /// <summary>After a restore, versions, tokens and other numbers go on from the time in microseconds.</summary>
+    public const int SkipsNumbers = 11;
 }

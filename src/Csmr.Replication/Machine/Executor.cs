@@ -341,11 +341,11 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
 
     private Outcome ExecuteGroupOperation(Invocation invocation, in ApplyContext context) =>
         Locations.TryExecute(invocation, _machine, context, factory.Level)
-        ?? ExecuteTransfer(invocation, context.Slot, isCommit: invocation.Operation.Name == TransferOperations.Commit);
+        ?? ExecuteTransfer(invocation, context, isCommit: invocation.Operation.Name == TransferOperations.Commit);
 
-    private Outcome ExecuteTransfer(Invocation invocation, Slot slot, bool isCommit)
+    private Outcome ExecuteTransfer(Invocation invocation, in ApplyContext context, bool isCommit)
     {
-        var outcome = _transfer.Execute(invocation, slot, ref _machine, Locations);
+        var outcome = _transfer.Execute(invocation, context, ref _machine, Locations);
         _isStateReplaced = isCommit && outcome.IsDone && factory.Level >= Levels.RestoreEndsAnswers;
         return outcome;
     }

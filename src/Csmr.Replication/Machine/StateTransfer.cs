@@ -55,12 +55,13 @@ internal sealed class StateTransfer(MachineFactory factory)
 
     /// <summary>Executes an invocation.</summary>
     /// <param name="invocation">One of the operations.</param>
-    /// <param name="slot">The entry.</param>
+    /// <param name="context">The entry.</param>
     /// <param name="machine">The machine; replaced by a restore.</param>
     /// <param name="locations">The group's key locations.</param>
     /// <returns>The outcome.</returns>
-    public Outcome Execute(Invocation invocation, Slot slot, ref IStateMachine machine, KeyLocations locations)
+    public Outcome Execute(Invocation invocation, in ApplyContext context, ref IStateMachine machine, KeyLocations locations)
     {
+        var slot = context.Slot;
         if (invocation.Operation.Name == TransferOperations.Identify)
         {
             Identify(invocation[0]);
@@ -107,7 +108,7 @@ internal sealed class StateTransfer(MachineFactory factory)
             case TransferOperations.Ready:
                 return Check(id, invocation[1].AsLong());
             case TransferOperations.Commit:
-                return Commit(id, invocation[1], slot, ref machine);
+                return Commit(id, invocation[1], context, ref machine);
             default:
                 _staged = _staged?.Id == id ? null : _staged;
                 return Outcome.Done();
@@ -178,7 +179,7 @@ internal sealed class StateTransfer(MachineFactory factory)
         }
     }
 
-    private Outcome Commit(string id, Value identity, Slot slot, ref IStateMachine machine)
+    private Outcome Commit(string id, Value identity, in ApplyContext context, ref IStateMachine machine)
     {
         if (_staged?.Id != id)
         {
@@ -187,9 +188,14 @@ internal sealed class StateTransfer(MachineFactory factory)
 
         var next = _staged.Build();
         (next as IItemizedStateMachine)?.Succeed(machine);
+        if (factory.Level >= Levels.SkipsNumbers)
+        {
+            (next as INumberingStateMachine)?.SkipNumbers(context.TimeMs * TimeSpan.MicrosecondsPerMillisecond);
+        }
+
         (machine, _staged) = (next, null);
         Identify(identity);
-        return Outcome.Done(Value.Of(slot.Number));
+        return Outcome.Done(Value.Of(context.Slot.Number));
     }
 
     private Outcome Drop(WireFormatException cause)

@@ -23,7 +23,7 @@ public sealed class KvMachineType : IStateMachineType, IRowStore
 }
 
 internal sealed partial class KvMachine(long valueBytesMax)
-    : IDivisibleStateMachine, IFollowableStore, IStoredStateMachine, ISizedStateMachine
+    : IDivisibleStateMachine, IFollowableStore, IStoredStateMachine, ISizedStateMachine, INumberingStateMachine
 {
     private KvState _state = new();
     private int _version = MachineDefinition.FirstVersion;
@@ -93,6 +93,19 @@ internal sealed partial class KvMachine(long valueBytesMax)
     public void Observe(IKvObserver? observer) => _state.Entries.Observer = observer;
 
     public IEnumerable<Change> ReadFrom(string key) => _state.From(key).Select(static entry => new Change(ChangeKind.Put, entry.Key, entry.Version, entry.ValueToKeep));
+
+    public void SkipNumbers(long last)
+    {
+        // The new version of all keys must not be one that a lost cluster has given to another value.
+        if (_state.Restored > 0)
+        {
+            _state.Replace(last);
+        }
+        else
+        {
+            _state.RaiseRevision(last);
+        }
+    }
 
     public void Succeed(IStateMachine former)
     {

@@ -13,7 +13,8 @@ public sealed class LockMachineType : IStateMachineType
     public IStateMachine Create(MachineSettings settings) => new LockMachine(settings[LockOperations.LeaseSecondsDefault].AsLong());
 }
 
-internal sealed class LockMachine(long leaseSecondsDefault) : IDivisibleStateMachine, IStreamedStateMachine, ISizedStateMachine
+internal sealed class LockMachine(long leaseSecondsDefault) : IDivisibleStateMachine, IStreamedStateMachine, ISizedStateMachine,
+        INumberingStateMachine
 {
     private LeaseCodec<LockContent> _codec = LockContent.FirstCodec;
     private bool _keepsOldEnds;
@@ -50,6 +51,8 @@ internal sealed class LockMachine(long leaseSecondsDefault) : IDivisibleStateMac
     public IEnumerable<StateItem> ItemsIn(string from, string? to) => _codec.Items(State, from, to);
 
     void IDivisibleStateMachine.Forget(string key) => State.Remove(key);
+
+    public void SkipNumbers(long last) => State.RaiseToken(last);
 
     public void Succeed(IStateMachine former) => State.RaiseToken(((LockMachine)former).State.LastToken);
 

@@ -16,7 +16,7 @@ public sealed class QueueMachineType : IStateMachineType
 
 internal sealed class QueueMachine(MachineSettings settings)
     : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IAgingStateMachine, IMeasuredStateMachine, IMessageReceiver,
-        IStreamedStateMachine, ISizedStateMachine
+        IStreamedStateMachine, ISizedStateMachine, INumberingStateMachine
 {
     // In the copy that Save makes: the queue whose changes are recorded.
     private JobQueue? _tried;
@@ -69,6 +69,8 @@ internal sealed class QueueMachine(MachineSettings settings)
     public IEnumerable<StateItem> ItemsIn(string from, string? to) => QueueCodec.Items(State, from, to);
 
     public void Forget(string key) => State.Remove(key);
+
+    public void SkipNumbers(long last) => State.RaiseNumber(last);
 
     public void Succeed(IStateMachine former) => State.RaiseNumber(((QueueMachine)former).State.LastNumber);
 

@@ -15,12 +15,21 @@ internal static class RecordLogCodec
     private const byte Format = 1;
     private const byte GapFormat = 2;
 
+    // The skipped index follows, and then one of the other formats.
+    private const byte SkipFormat = 3;
+
     // Marks an item that contains the last index of a gap. No JSON text begins with this byte.
     private const byte GapMark = 0;
 
     public static void Write(RecordLogState state, IBufferWriter<byte> output)
     {
         var writer = new WireWriter();
+        if (state.Skipped > 0)
+        {
+            writer.Byte(SkipFormat);
+            writer.VarUInt((ulong)state.Skipped);
+        }
+
         writer.Byte(state.Gaps.Count == 0 ? Format : GapFormat);
         writer.VarUInt((ulong)state.Start);
         if (state.Gaps.Count > 0)
@@ -91,13 +100,23 @@ internal static class RecordLogCodec
     /// <exception cref="WireFormatException">The bytes are not a snapshot.</exception>
     public static RecordLogState Read(ref WireReader reader, bool mayHaveGaps)
     {
+        var skipped = 0L;
+        if (mayHaveGaps && reader.Peek() is SkipFormat)
+        {
+            reader.Byte();
+            skipped = SnapshotFormat.Positive(ref reader);
+        }
+
         var hasGaps = mayHaveGaps && reader.Peek() is GapFormat;
         SnapshotFormat.Require(ref reader, hasGaps ? GapFormat : Format);
         var start = SnapshotFormat.Positive(ref reader);
         var gaps = hasGaps ? ReadGaps(ref reader, start) : [];
         var entries = reader.IsHead() ? MapCodec.ReadFromHead(ref reader) : ReadEntries(ref reader, start, new(gaps));
         reader.End();
-        return RecordLogState.Of(start, gaps, entries);
+        var state = RecordLogState.Of(start, gaps, entries);
+        SnapshotFormat.Require(skipped == 0 || (skipped > state.End && skipped < long.MaxValue), "a log skips indexes that it has");
+        state.Skipped = skipped;
+        return state;
     }
 
     private static StoredMap ReadEntries(ref WireReader reader, long start, Queue<(long First, long Last)> gaps)

@@ -13,7 +13,8 @@ public sealed class RecordLogMachineType : IStateMachineType
     public IStateMachine Create(MachineSettings settings) => new RecordLogMachine(settings[RecordLogOperations.EntryBytesMax].AsLong());
 }
 
-internal sealed class RecordLogMachine(long entryBytesMax) : IItemizedStateMachine, IUndoableStateMachine, IStoredStateMachine
+internal sealed class RecordLogMachine(long entryBytesMax)
+    : IItemizedStateMachine, IUndoableStateMachine, IStoredStateMachine, INumberingStateMachine
 {
     private static readonly Footprint Reading = Footprint.Read(RecordLogCodec.Key);
     private static readonly Footprint Writing = Footprint.Write(RecordLogCodec.Key);
@@ -59,6 +60,8 @@ internal sealed class RecordLogMachine(long entryBytesMax) : IItemizedStateMachi
 
     public void Take(StateItem item) => RecordLogCodec.Take(item, ref _state, _mayHaveGaps);
 
+    public void SkipNumbers(long last) => _state.Skipped = last > _state.End ? last : 0;
+
     public void Succeed(IStateMachine former)
     {
         // Clients that follow the log by index must not miss new entries. Therefore no index that they may have read is assigned again.
@@ -68,17 +71,30 @@ internal sealed class RecordLogMachine(long entryBytesMax) : IItemizedStateMachi
         }
     }
 
-    /// <summary>Only <c>append</c> is rolled back (<see cref="OperationDefinition.CannotBeTakenBack"/>): the index of the last entry says all.</summary>
+    /// <summary>Only <c>append</c> is rolled back (<see cref="OperationDefinition.CannotBeTakenBack"/>). Its indexes say all.</summary>
     public ReadOnlyMemory<byte> Save(Invocation invocation, in ApplyContext context)
     {
         var writer = new WireWriter(16);
         writer.VarUInt((ulong)_state.End);
+        if (_state.Skipped > 0)
+        {
+            writer.VarUInt((ulong)_state.Start);
+            writer.VarUInt((ulong)_state.Skipped);
+        }
+
         return writer.ToArray();
     }
 
     public void PutBack(ReadOnlyMemory<byte> saved)
     {
         var reader = new WireReader(saved);
-        _state.RemoveBehind(SnapshotFormat.NotNegative(ref reader));
+        var end = SnapshotFormat.NotNegative(ref reader);
+        if (reader.Remaining == 0)
+        {
+            _state.RemoveBehind(end);
+            return;
+        }
+
+        _state.RemoveSkip(end, start: SnapshotFormat.Positive(ref reader), skipped: SnapshotFormat.Positive(ref reader));
     }
 }

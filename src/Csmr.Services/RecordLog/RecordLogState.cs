@@ -19,6 +19,9 @@ internal sealed class RecordLogState
     /// <summary>The last assigned index; <see cref="Start"/> minus 1 if there are no entries.</summary>
     public long End { get; private set; }
 
+    /// <summary>After a restore, the next entry follows this index; otherwise 0. Until then, the log ends where its checkpoint did.</summary>
+    public long Skipped { get; set; }
+
     /// <summary>The ranges of indexes between start and end without entries. These indexes were assigned before a restore and are not assigned again (<see cref="Levels.LogsGoOn"/>).</summary>
     public IReadOnlyList<LogGap> Gaps => _gaps;
 
@@ -56,6 +59,8 @@ internal sealed class RecordLogState
     /// <summary>Appends an entry and returns its index.</summary>
     public long Append(byte[] entry)
     {
+        GoOnBehind(Skipped);
+        Skipped = 0;
         Entries.Add(ToKey(End + 1), entry);
         return ++End;
     }
@@ -71,7 +76,7 @@ internal sealed class RecordLogState
     }
 
     /// <summary>Copies the log in constant time.</summary>
-    public RecordLogState Copy() => new(Start) { End = End, Entries = Entries.Copy(), _gaps = _gaps };
+    public RecordLogState Copy() => new(Start) { End = End, Skipped = Skipped, Entries = Entries.Copy(), _gaps = _gaps };
 
     /// <summary>Returns the entries in order. Each gap between them is represented by its last index.</summary>
     public IEnumerable<(byte[]? Entry, long Last)> All()
@@ -128,6 +133,19 @@ internal sealed class RecordLogState
         Entries.RemoveBelow(ToKey(index), count: index - Start - missing);
         _gaps = [.. _gaps.Where(gap => gap.First > index).Select(gap => gap with { MissingBefore = gap.MissingBefore - missing })];
         Start = index;
+    }
+
+    /// <summary>Rolls back to the state before the append that has made the gap of <see cref="Skipped"/>.</summary>
+    public void RemoveSkip(long end, long start, long skipped)
+    {
+        if (Skipped == 0)
+        {
+            RemoveBehind(skipped);
+            _gaps = [.. _gaps.Where(gap => gap.First <= end).Select(gap => gap with { Last = Math.Min(gap.Last, end) })];
+            Start = start;
+            End = end;
+            Skipped = skipped;
+        }
     }
 
     private long MissingBelow(long index) =>

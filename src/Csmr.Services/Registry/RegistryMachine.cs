@@ -15,7 +15,7 @@ public sealed class RegistryMachineType : IStateMachineType
 }
 
 internal sealed class RegistryMachine(long leaseSecondsDefault, long valueBytesMax)
-    : IDivisibleStateMachine, IStreamedStateMachine, ISizedStateMachine
+    : IDivisibleStateMachine, IStreamedStateMachine, ISizedStateMachine, INumberingStateMachine
 {
     private static readonly LeaseCodec<byte[]> Codec = new(
         static (writer, value) => writer.Bytes(value), static (ref WireReader reader) => reader.Bytes().ToArray(), Measure);
@@ -47,6 +47,8 @@ internal sealed class RegistryMachine(long leaseSecondsDefault, long valueBytesM
     public IEnumerable<StateItem> ItemsIn(string from, string? to) => Codec.Items(_state, from, to);
 
     public void Forget(string key) => _state.Remove(key);
+
+    public void SkipNumbers(long last) => _state.RaiseToken(last);
 
     public void Succeed(IStateMachine former) => _state.RaiseToken(((RegistryMachine)former)._state.LastToken);
 

@@ -14,7 +14,8 @@ public sealed class ScheduleMachineType : IStateMachineType
 
 /// <summary>The leader computes the time of each run in <see cref="FindDue"/>. Replicas only store it, because their time zone data may differ.</summary>
 internal sealed class ScheduleMachine
-    : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IMeasuredStateMachine, IStreamedStateMachine, ISizedStateMachine
+    : IDivisibleStateMachine, IUndoableStateMachine, ITimedStateMachine, IMeasuredStateMachine, IStreamedStateMachine, ISizedStateMachine,
+        INumberingStateMachine
 {
     public ScheduleState State { get; private set; } = new();
 
@@ -76,6 +77,8 @@ internal sealed class ScheduleMachine
             State.Set(key, name, null);
         }
     }
+
+    public void SkipNumbers(long last) => State.RaiseToken(last);
 
     public void Succeed(IStateMachine former) => State.RaiseToken(((ScheduleMachine)former).State.LastToken);
 

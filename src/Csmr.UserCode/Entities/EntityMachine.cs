@@ -22,7 +22,7 @@ namespace Csmr.UserCode.Entities;
 internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     : IDivisibleStateMachine, ITimedStateMachine, IFollowableStore, IHeirStateMachine, IParallelStateMachine,
         IIndexedStateMachine, ILeveledStateMachine, IMessageSender, IMessageReceiver, IRetryingMachine, IMethodRunner, IMigratingMachine,
-        IStoredStateMachine, ISizedStateMachine
+        IStoredStateMachine, ISizedStateMachine, INumberingStateMachine
 {
     // A later call that throws is tried again after 1, 2, 4 … seconds, and then each 68 minutes. A new build may mend it.
     private const int RetryDoublingsMax = 12;
@@ -229,6 +229,8 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         _store.Forget(key);
         Outbox.RemoveAfter(key, 0);
     }
+
+    public void SkipNumbers(long last) => _store.States.SkipNumbers(last);
 
     public void Succeed(IStateMachine former)
     {

@@ -65,8 +65,9 @@ public sealed class JobOrderTests
     }
 
     [Fact]
-    public void Results_AreDroppedAtTheirTime_OrWhenThereAreTooMany()
+    public void Results_AreDroppedAtTheirTime_OrByOldEntriesWhenThereAreTooMany()
     {
+        _jobs = new(new QueueMachineType(), ("attemptsMax", Value.Of(1))) { Version = Levels.KeepsFailedWork - 1 };
         for (var i = 0; i <= 10_000; i++)
         {
             _jobs.Call("enqueue", ("queue", "q"), ("body", "1"));

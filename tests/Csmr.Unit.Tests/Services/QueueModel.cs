@@ -6,7 +6,7 @@ namespace Csmr.Unit.Tests.Services;
 /// <summary>
 /// Every job there ever was, in one list, each with its attempts and how it ended; everything else is searched for.
 /// </summary>
-internal sealed class QueueModel((string Name, Value Value)[] settings, bool keepsLeases = false)
+internal sealed class QueueModel((string Name, Value Value)[] settings, bool keepsLeases = false, bool keepsDead = false)
 {
     private readonly List<Entry> _ever = [];
     private readonly Dictionary<(string Queue, string Name), long> _own = [];
@@ -84,7 +84,7 @@ internal sealed class QueueModel((string Name, Value Value)[] settings, bool kee
         entry.Died = ++_deaths;
         var dead = _ever.Where(other => other.Queue == entry.Queue && !other.IsGone && other.Died > 0)
             .OrderBy(static other => other.Died).ToList();
-        if (dead.Count > Get(entry.Queue, "deadMax"))
+        if (!keepsDead && dead.Count > Get(entry.Queue, "deadMax"))
         {
             dead[0].IsGone = true;
         }
@@ -99,7 +99,8 @@ internal sealed class QueueModel((string Name, Value Value)[] settings, bool kee
             return "queue.body-too-large";
         }
 
-        if (alive >= Get(call["queue"].AsString(), "jobsMax"))
+        var jobsMax = Get(call["queue"].AsString(), "jobsMax");
+        if (alive >= jobsMax || mine.Count >= jobsMax + Get(call["queue"].AsString(), "deadMax"))
         {
             return "queue.full";
         }
@@ -181,7 +182,7 @@ internal sealed class QueueModel((string Name, Value Value)[] settings, bool kee
 
     private string Configure(Invocation call, int dead)
     {
-        if (!call["deadMax"].IsNull && dead > OrDefault(call["deadMax"].AsLong(), "deadMax"))
+        if (!keepsDead && !call["deadMax"].IsNull && dead > OrDefault(call["deadMax"].AsLong(), "deadMax"))
         {
             return "queue.too-many-dead";
         }

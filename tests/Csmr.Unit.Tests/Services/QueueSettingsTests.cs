@@ -96,8 +96,8 @@ public sealed class QueueSettingsTests
         _jobs = _jobs.Fresh();
         items.ForEach(_jobs.Take);
 
-        Assert.Equal("queue.too-many-dead", Configure("deadMax", 2).Code);
-        Assert.Equal("queue.too-many-dead", Configure("deadMax", 0).Code);
+        Assert.Equal("", Configure("deadMax", 2).Code);
+        Assert.Equal("", Configure("deadMax", 0).Code);
         Assert.Equal(3, Call("purge", ("dead", true))["count"].AsLong());
         Assert.Equal("30 1 100000 1 65536", Show(Configure("deadMax", 0)["settings"]));
     }

@@ -176,13 +176,14 @@ public sealed class QueueTests
     }
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public void AnyCalls_WhileSettingsChange_AnswerAsTheNaiveModel(int seed)
+    [InlineData(1, Levels.KeepsFailedWork - 1)]
+    [InlineData(2, Levels.KeepsFailedWork)]
+    public void AnyCalls_WhileSettingsChange_AnswerAsTheNaiveModel(int seed, int level)
     {
         (string Name, Value)[] settings = [.. _queue.Type.Definition.Settings.Select(static setting => (setting.Name, Value.Of(3)))];
-        var queue = new MachineUnderTest(new QueueMachineType(), settings) { Version = Levels.Newest };
-        var model = new QueueModel(settings, keepsLeases: true);
+        var queue = new MachineUnderTest(new QueueMachineType(), settings) { Version = level };
+        var keepsDead = level >= Levels.KeepsFailedWork;
+        var model = new QueueModel(settings, keepsLeases: true, keepsDead);
         var generator = new InvocationGenerator(queue.Type.Definition.AsOf(MachineDefinition.FirstVersion), seed);
         var codes = new HashSet<string>();
         for (var i = 0; i < 12_000; i++)
@@ -200,7 +201,8 @@ public sealed class QueueTests
             codes.Add(outcome.Code);
         }
 
-        Assert.Superset(new HashSet<string> { "queue.full", "queue.body-too-large", "queue.too-many-dead" }, codes);
+        Assert.Superset(new HashSet<string> { "queue.full", "queue.body-too-large" }, codes);
+        Assert.Equal(!keepsDead, codes.Contains("queue.too-many-dead"));
     }
 
     private static (Value Ok, Value IsDead) Both(Answer answer) => (answer["ok"], answer["isDead"]);

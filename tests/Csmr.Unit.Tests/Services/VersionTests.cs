@@ -232,7 +232,7 @@ public sealed class VersionTests
         Assert.Equal(4, queue.Call("stats", ("queue", "q")).Outcome.Fields.Length);
 
         // Not every replica knows what was dropped before.
-        queue.Raise(Newest);
+        queue.Raise(Levels.KeepsFailedWork - 1);
         Die(3);
         foreach (var machine in new[] { queue, queue.Copy(), Restored(queue) })
         {

@@ -54,8 +54,11 @@ internal sealed class MachineRig(int level = Levels.Newest)
     public static TakenWork[] ReadWork(Answer answer) =>
         [.. JsonElement.Parse(answer["work"].AsJson()).ListItems().Select(static json => new TakenWork(json))];
 
-    public void Finish(TakenWork task, string type = EventTypes.TaskCompleted) =>
-        Call(HubOperations.FinishTask, task.Id.Instance, ("number", task.Id.Number), ("event", Value.OfJson(new WorkflowEvent(type).ToJson())));
+    public void Finish(TakenWork task, string type = EventTypes.TaskCompleted, byte[]? failure = null)
+    {
+        var result = new WorkflowEvent(type) { Failure = failure };
+        Call(HubOperations.FinishTask, task.Id.Instance, ("number", task.Id.Number), ("event", Value.OfJson(result.ToJson())));
+    }
 
     public void Release(TakenWork work, bool isLost) => Call(
         HubOperations.Release, work.Id.Instance, ("number", work.Id.Number), ("token", work.Token.Take), ("reason", "No."), ("isLost", isLost));

@@ -205,7 +205,8 @@ public sealed class WorkflowRuleTests
         Assert.Equal(("failed", "completed"), (rig.StatusOf("root"), rig.StatusOf("ended")));
         Assert.Equal(4, rig.Read(HubOperations.Children, "root").GetArrayLength());
         rig.PassSeconds(KeepSeconds);
-        Assert.All(["root", "ended", "grandchild"], key => Assert.Null(rig.StatusOf(key)));
+        Assert.All(["ended", "grandchild"], key => Assert.Null(rig.StatusOf(key)));
+        Assert.Equal("failed", rig.StatusOf("root"));
     }
 
     [Fact]
@@ -280,8 +281,9 @@ public sealed class WorkflowRuleTests
     private static bool KeepsFailure(string inputWithoutIt)
     {
         var rig = Begin(Levels.Newest, "w");
-        rig.Finish(ReadWork(rig.Turn("w", Task(0)))[0], EventTypes.TaskFailed);
-        rig.Turn("w", Task(1, Pay) with { Data = "the same" }, End(Failed) with { Failure = WorkflowEvent.Fail("Oops", "") });
+        var failure = WorkflowEvent.Fail("Oops", "");
+        rig.Finish(ReadWork(rig.Turn("w", Task(0)))[0], EventTypes.TaskFailed, failure);
+        rig.Turn("w", Task(1, Pay) with { Data = "the same" }, End(Failed) with { Failure = failure });
 
         rig.Call(ClientOperations.Rewind, "w");
         Assert.Empty(ReadWork(rig.Turn("w", Task(0), Task(1, Pay) with { Data = inputWithoutIt }, Task(2, Pay))));

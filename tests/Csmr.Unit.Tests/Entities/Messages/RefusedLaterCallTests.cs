@@ -24,7 +24,8 @@ public sealed class RefusedLaterCallTests
         var catalog = ShippedMachines.Catalog.With(MachineAssemblies.GetEntity(typeof(Bill)));
         var cluster = new PeerCluster(new Random(1), ManifestCompiler.Compile(ManifestSource.FromText("bills.yaml", manifest), catalog).Plan!, level);
         cluster.Execute("plan", new { key = "b", cents = 7 });
-        cluster.Pass(seconds: 5);
+        cluster.Pass(seconds: 2);
+        cluster.Execute(new GroupId("bills"), Assert.Single(cluster.Groups[1].Leader.PackDue(cluster.NowMs, countMax: 10)));
         cluster.Execute("open", new { key = "b" });
 
         foreach (var dead in cluster.ListFailed())
