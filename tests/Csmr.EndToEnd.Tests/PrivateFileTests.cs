@@ -50,7 +50,8 @@ public sealed class PrivateFileTests
 
     // A file that a running server has deleted meanwhile has the mode -1.
     private static IEnumerable<string> FindOpen(string[] paths) =>
-        paths.Where(static path => new FileInfo(path).UnixFileMode is > 0 and var mode && (mode & OfOthers) != 0);
+        paths.Where(static path => new FileInfo(path).UnixFileMode is > UnixFileMode.None and var mode
+            && (mode & OfOthers) != UnixFileMode.None);
 
     private static Task<string> RunAsync(ServerProcess server, params string[] command) =>
         Tool.RunAsync(ServerProcess.Command("Csmr.Cli", "csmr.dll", [.. command, "--url", $"{server.Http.BaseAddress}"]));

@@ -54,7 +54,8 @@ public static class PrivateFiles
     {
         try
         {
-            if (!OperatingSystem.IsWindows() && (entry.UnixFileMode & OfOthers) != 0 && !entry.UnixFileMode.HasFlag(UnixFileMode.StickyBit))
+            if (!OperatingSystem.IsWindows() && (entry.UnixFileMode & OfOthers) != UnixFileMode.None
+                && !entry.UnixFileMode.HasFlag(UnixFileMode.StickyBit))
             {
                 entry.UnixFileMode &= ~OfOthers;
             }
