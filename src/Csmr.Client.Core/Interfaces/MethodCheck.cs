@@ -19,11 +19,17 @@ internal sealed class MethodCheck
     /// <param name="name">The name of the method's operation in the composition.</param>
     /// <param name="operations">The cluster's operations by their names.</param>
     /// <param name="format">The format of the interface.</param>
+    /// <param name="isPartial">Whether the cluster has further operations, which the client may not call.</param>
     public MethodCheck(
-        OperationMethod method, string? service, string name, ILookup<string, DescribedOperation> operations, JsonSerializerOptions format)
+        OperationMethod method,
+        string? service,
+        string name,
+        ILookup<string, DescribedOperation> operations,
+        JsonSerializerOptions format,
+        bool isPartial)
     {
         (_format, Operations) = (format, operations);
-        if (Find(service ?? FindService(method.Class), name, method.Class) is { } operation)
+        if (Find(service ?? FindService(method.Class), name, isPartial ? method.Class : null) is { } operation)
         {
             Service = operation.Service;
             CheckArguments(method, operation);
@@ -80,10 +86,10 @@ internal sealed class MethodCheck
 
     private DescribedOperation? Find(string? service, string name, string? owner)
     {
-        // A partial list may lack the class's own service. A method of that name in another entity must not take its place.
+        // A partial list may lack the class's own service. An operation of that name in another machine must not take its place.
         var everywhere = Operations.SelectMany(static named => named).ToArray();
         var all = Array.FindAll(everywhere, one => service is null
-            ? owner is null || one.Entities?.Contains(owner) != false
+            ? owner is null || (one.Entities?.Contains(owner) ?? one.IsOfClass)
             : one.Service == service);
         var found = Array.FindAll(all, one => one.Name == name);
         var offered = Array.FindAll(found, static one => one.Removed is null);
@@ -95,8 +101,8 @@ internal sealed class MethodCheck
         _problems.Add(
             offered.Length > 1 ? $"Several services have it: {List(offered.Select(static one => one.Service))}. Name one of them."
             : found.Length > 0 ? $"It was removed: {found[0].Removed}"
-            : all.Length == 0
-                ? $"The cluster has no service '{service ?? owner}'. It has {List(everywhere.Select(static one => one.Service))}."
+            : service is null && owner is not null ? $"This client may not call it in a service of '{owner}'."
+            : all.Length == 0 ? $"The cluster has no service '{service}'. It has {List(everywhere.Select(static one => one.Service))}."
             : Operations[name].Any() ? $"Service '{service}' lacks it. Service '{Operations[name].First().Service}' has it."
             : "There is no such operation. Rename the method, or give it [CsmrName]. The operations are "
                 + $"{List(all.Where(static one => one.Removed is null).Select(static one => one.Name))}.");

@@ -162,7 +162,7 @@ internal class OperationProxy : DispatchProxy, IServiceProvider
             return check;
         }
 
-        check = new MethodCheck(method, service, key.Operation, operations, GetFormat(method));
+        check = new MethodCheck(method, service, key.Operation, operations, GetFormat(method), cluster.IsPartial);
         return check.Problem is null ? checks[key] = check : check;
     }
 

@@ -45,6 +45,15 @@ public sealed class CallerSightTests(CallerSightTests.Served served) : IClassFix
         changes: [tanks]
         """;
 
+    [CsmrClass("tank")]
+    public interface ITank
+    {
+        Task<int> AddAsync(string key, int litres);
+
+        /// <summary>A store has an operation that would fit.</summary>
+        Task DeleteAsync(string key);
+    }
+
     public interface ITanks
     {
         Task<int> AddAsync(string key, int litres);
@@ -152,6 +161,17 @@ public sealed class CallerSightTests(CallerSightTests.Served served) : IClassFix
         Assert.Equal("forbidden", refusal.Code);
     }
 
+    [Fact]
+    public async Task InterfaceOfAClass_WithAPartialList_FindsItsOwnService_AndNoOther()
+    {
+        await using var allowed = served.Connect("mixed");
+        await using var other = served.Connect("noting");
+
+        Assert.Equal(101, await allowed.Service<ITank>().AddAsync("own", 1));
+        var refusal = await Assert.ThrowsAsync<CsmrInvalidCallException>(() => other.Service<ITank>().DeleteAsync("own"));
+        Assert.Contains("may not call it in a service of 'tank'", refusal.Message, StringComparison.Ordinal);
+    }
+
     public sealed class Served : IAsyncLifetime
     {
         private static readonly (string Name, string Rights)[] Roles =
@@ -160,6 +180,7 @@ public sealed class CallerSightTests(CallerSightTests.Served served) : IClassFix
             ("noting", "call: [doors.*, notes.*]"),
             ("reading", "call: [doors.*, notes.*, pins.get, tanks.read-tank, tanks.list-tank]"),
             ("tanks", "call: [tanks.*, pumps.*]"),
+            ("mixed", "call: [tanks.*, notes.*]"),
             ("admin", "call: [doors.*, pins.put], administer: ['*']"),
         ];
 
