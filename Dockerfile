@@ -1,6 +1,7 @@
 # One image for all roles and for the command `csmr`:  docker build -t csmr-orleans .
-# Try it:  docker run --rm -p 127.0.0.1:8080:8080 csmr-orleans
-# Keep the data:  docker run -p 127.0.0.1:8080:8080 -v csmr:/var/lib/csmr csmr-orleans
+# Try it:  docker run --rm -p 127.0.0.1:8080:8080 csmr-orleans --open rest
+# Keep the data:  docker run -p 127.0.0.1:8080:8080 -v csmr:/var/lib/csmr csmr-orleans --open rest
+# Without --open rest, the server needs --access with an access file.
 # The base images come without a shell and run as user 1654; the root file system may be read-only (/tmp for diagnostics, /var/lib/csmr for data).
 ARG SDK=mcr.microsoft.com/dotnet/sdk:10.0
 # The variant "extra" has the time zones that schedules need.

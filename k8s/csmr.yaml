@@ -421,6 +421,8 @@ spec:
             - --silo-port=11111
             - --gateway-port=30000
             - --urls=http://*:8080;http://*:8081
+            - --silo-tls=/etc/csmr-silo-tls
+            - --access=/etc/csmr-access/access.yaml
             - --log=quiet
             - --startup-seconds=600
             - --drain-seconds=15
@@ -462,6 +464,8 @@ spec:
           volumeMounts:
             - {name: manifest, mountPath: /etc/csmr, readOnly: true}
             - {name: postgres, mountPath: /etc/csmr-postgres, readOnly: true}
+            - {name: silo-tls, mountPath: /etc/csmr-silo-tls, readOnly: true}
+            - {name: access, mountPath: /etc/csmr-access, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
         - name: manifest
@@ -473,6 +477,19 @@ spec:
             defaultMode: 0440
             items:
               - {key: "connection-string", path: connection-string}
+        - name: silo-tls
+          secret:
+            secretName: "csmr-silo-tls"
+            defaultMode: 0440
+            items:
+              - {key: tls.crt, path: tls.crt}
+              - {key: tls.key, path: tls.key}
+              - {key: ca.crt, path: ca.crt}
+        - name: access
+          secret:
+            # All of it: the access file may name a file with token keys beside it.
+            secretName: "csmr-access"
+            defaultMode: 0440
         - name: tmp
           emptyDir: {sizeLimit: 64Mi}
 ---
@@ -598,7 +615,7 @@ metadata:
     app.kubernetes.io/component: replica
   annotations:
     # Tells the next upgrade whether it replaces the pods.
-    checksum/pod: "64b35f13c4c853fc962f50422cce1d7648aec95daa24e938b9b168af598587c3"
+    checksum/pod: "91cc39600161b492ca88005271722b4784f4ce9c6893af9c04b5b4f743507b23"
 spec:
   serviceName: csmr-replica
   replicas: 3
@@ -687,6 +704,8 @@ spec:
             - --silo-port=11111
             - --gateway-port=30000
             - --urls=http://*:8080;http://*:8081
+            - --silo-tls=/etc/csmr-silo-tls
+            - --access=/etc/csmr-access/access.yaml
             - --log=quiet
             - --data=/var/lib/csmr
             - --checkpoints=/var/lib/csmr/checkpoints
@@ -731,6 +750,8 @@ spec:
           volumeMounts:
             - {name: manifest, mountPath: /etc/csmr, readOnly: true}
             - {name: postgres, mountPath: /etc/csmr-postgres, readOnly: true}
+            - {name: silo-tls, mountPath: /etc/csmr-silo-tls, readOnly: true}
+            - {name: access, mountPath: /etc/csmr-access, readOnly: true}
             - {name: tmp, mountPath: /tmp}
             - {name: data, mountPath: /var/lib/csmr}
       volumes:
@@ -743,6 +764,19 @@ spec:
             defaultMode: 0440
             items:
               - {key: "connection-string", path: connection-string}
+        - name: silo-tls
+          secret:
+            secretName: "csmr-silo-tls"
+            defaultMode: 0440
+            items:
+              - {key: tls.crt, path: tls.crt}
+              - {key: tls.key, path: tls.key}
+              - {key: ca.crt, path: ca.crt}
+        - name: access
+          secret:
+            # All of it: the access file may name a file with token keys beside it.
+            secretName: "csmr-access"
+            defaultMode: 0440
         - name: tmp
           emptyDir: {sizeLimit: 64Mi}
   # Must stay as it is in the life of a release, but for what Kubernetes allows to change: so no labels with versions.

@@ -4,3 +4,9 @@ manifest:
 postgres:
   trial:
     existingSecret: csmr-postgres
+upkeep: {balance: false, verifyMinutes: 0}
+backup: {enabled: false}
+tls:
+  siloSecret: csmr-silo-tls
+access:
+  secret: csmr-access

@@ -204,7 +204,7 @@ gateway:
     # -- Its annotations.
     annotations: {}
   ingress:
-    # -- Whether the chart makes an Ingress. Allow its controller in `networkPolicy.callers`. Without `access.secret`, everybody who reaches the Ingress may do everything.
+    # -- Whether the chart makes an Ingress. Allow its controller in `networkPolicy.callers`.
     enabled: false
     # -- Its class.
     className: ""
@@ -231,7 +231,7 @@ securityContext:
   container: {}
 
 tls:
-  # -- Whether the servers use TLS among each other, with a certificate that the chart provides. `auto`: yes in a new installation, if the network policy lets in no Orleans clients. With Argo CD or `helm template`, set `true` or `false`.
+  # -- Whether the servers use TLS among each other, with a certificate that the chart provides. `false` opens their ports to each pod that the network policy lets in. `auto`: yes in a new installation.
   betweenServers: auto
   # -- Whether REST uses TLS, with a certificate that the chart provides.
   rest: false
@@ -249,10 +249,14 @@ tls:
   siloSecret: ""
 
 access:
-  # -- A secret with the access file (`docs/operate/security.md`), and with the file of token keys if it names one. Default: everybody may do everything. Token keys at an address need `networkPolicy.egress`.
+  # -- A secret with the access file (`docs/operate/security.md`), and with the file of token keys if it names one. Default: the chart makes one, and puts its keys into the secret `RELEASE-csmr-keys`. Token keys at an address need `networkPolicy.egress`.
   secret: ""
   # -- The key of the access file in that secret.
   key: access.yaml
+  # -- Further grants for the chart's key `admin`: the generated reads of entities that it may call, such as `accounts.read-account`.
+  grants: []
+  # -- `true`: without `secret`, everybody who reaches REST may do everything. `auto`: not in a new installation.
+  open: auto
   # -- The requests of one client in a second. More get 429. 0: no limit.
   requestsPerSecond: 0
   # -- A file for administration and refused calls, on a volume of the pods (`extraVolumes`). Default: the log.
@@ -278,7 +282,7 @@ metrics:
     interval: 15s
     # -- Other labels, by which the operator finds it.
     labels: {}
-    # -- A secret with the API key of Prometheus, if there is an access file. Its principal needs `administer: [metrics]`.
+    # -- A secret with the API key of Prometheus, if you give `access.secret`. Its principal needs `administer: [metrics]`.
     keySecret: ""
     # -- The key in that secret.
     keyName: key
@@ -325,7 +329,7 @@ checks:
   podAnnotations: {}
   # -- Other labels of these pods.
   podLabels: {}
-  # -- A secret with an API key for scaling down, if there is an access file. Its principal needs `administer: [members]`, or `[status]` without `upkeep.balance`.
+  # -- A secret with an API key for scaling down, if you give `access.secret`. Its principal needs `administer: [members]`, or `[status]` without `upkeep.balance`.
   keySecret: ""
   # -- The key in that secret.
   keyName: key

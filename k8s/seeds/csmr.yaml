@@ -305,26 +305,6 @@ immutable: true
 data:
   manifest.yaml: "apiVersion: csmr/v1\nkind: Composition\nmetadata: {name: store, version: 1}\ndefaults: {f: 1}\nservices:\n  store: {machine: kv}\n  locks: {machine: lock}\nexpose: [store, locks]\nnodes: [csmr-replica-0, csmr-replica-1, csmr-replica-2]\n"
 ---
-# Source: csmr/templates/tls-guard.yaml
-# Other values decide what tls.betweenServers=auto means, and pods with TLS cannot join pods without it. If the meaning changes,
-# Kubernetes refuses this object, and Argo CD stops before the pods. Then set tls.betweenServers to the value that is stored here.
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: csmr-tls-auto
-  namespace: "csmr"
-  labels:
-    app.kubernetes.io/name: csmr
-    app.kubernetes.io/instance: "csmr"
-    app.kubernetes.io/version: "1.4.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: csmr-1.4.0
-  annotations:
-    argocd.argoproj.io/sync-wave: "-1"
-immutable: true
-data:
-  tls.betweenServers: "false"
----
 # Source: csmr/templates/backup.yaml
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -549,6 +529,8 @@ spec:
             - --silo-port=11111
             - --gateway-port=30000
             - --urls=http://*:8080;http://*:8081
+            - --silo-tls=/etc/csmr-silo-tls
+            - --access=/etc/csmr-access/access.yaml
             - --log=quiet
             - --startup-seconds=600
             - --drain-seconds=0
@@ -592,6 +574,8 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: manifest, mountPath: /etc/csmr, readOnly: true}
+            - {name: silo-tls, mountPath: /etc/csmr-silo-tls, readOnly: true}
+            - {name: access, mountPath: /etc/csmr-access, readOnly: true}
             - {name: tmp, mountPath: /tmp}
             - mountPath: /var/lib/csmr-backups
               name: backups
@@ -599,6 +583,19 @@ spec:
         - name: manifest
           configMap:
             name: "csmr-manifest-b211e4ccf1"
+        - name: silo-tls
+          secret:
+            secretName: "csmr-silo-tls"
+            defaultMode: 0440
+            items:
+              - {key: tls.crt, path: tls.crt}
+              - {key: tls.key, path: tls.key}
+              - {key: ca.crt, path: ca.crt}
+        - name: access
+          secret:
+            # All of it: the access file may name a file with token keys beside it.
+            secretName: "csmr-access"
+            defaultMode: 0440
         - name: tmp
           emptyDir: {sizeLimit: 64Mi}
         - name: backups
@@ -701,6 +698,8 @@ spec:
             - --silo-port=11111
             - --gateway-port=30000
             - --urls=http://*:8080;http://*:8081
+            - --silo-tls=/etc/csmr-silo-tls
+            - --access=/etc/csmr-access/access.yaml
             - --log=quiet
             - --startup-seconds=600
             - --drain-seconds=15
@@ -741,11 +740,26 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: manifest, mountPath: /etc/csmr, readOnly: true}
+            - {name: silo-tls, mountPath: /etc/csmr-silo-tls, readOnly: true}
+            - {name: access, mountPath: /etc/csmr-access, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
         - name: manifest
           configMap:
             name: "csmr-manifest-b211e4ccf1"
+        - name: silo-tls
+          secret:
+            secretName: "csmr-silo-tls"
+            defaultMode: 0440
+            items:
+              - {key: tls.crt, path: tls.crt}
+              - {key: tls.key, path: tls.key}
+              - {key: ca.crt, path: ca.crt}
+        - name: access
+          secret:
+            # All of it: the access file may name a file with token keys beside it.
+            secretName: "csmr-access"
+            defaultMode: 0440
         - name: tmp
           emptyDir: {sizeLimit: 64Mi}
 ---
@@ -764,7 +778,7 @@ metadata:
     app.kubernetes.io/component: replica
   annotations:
     # Tells the next upgrade whether it replaces the pods.
-    checksum/pod: "7ddb465a92cdd24dd11d1840efc4adf722b07ceeab039a08f89f16fd4c635e41"
+    checksum/pod: "a806a726d53b217eca4824ff4e57c70584391983e3fb3a86ff40fc359e71a7af"
 spec:
   serviceName: csmr-replica
   replicas: 3
@@ -866,6 +880,8 @@ spec:
             - --silo-port=11111
             - --gateway-port=30000
             - --urls=http://*:8080;http://*:8081
+            - --silo-tls=/etc/csmr-silo-tls
+            - --access=/etc/csmr-access/access.yaml
             - --log=quiet
             - --zone-from-service=csmr-replica
             - --data=/var/lib/csmr
@@ -911,6 +927,8 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: manifest, mountPath: /etc/csmr, readOnly: true}
+            - {name: silo-tls, mountPath: /etc/csmr-silo-tls, readOnly: true}
+            - {name: access, mountPath: /etc/csmr-access, readOnly: true}
             - {name: tmp, mountPath: /tmp}
             - {name: data, mountPath: /var/lib/csmr}
             - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
@@ -918,6 +936,19 @@ spec:
         - name: manifest
           configMap:
             name: "csmr-manifest-b211e4ccf1"
+        - name: silo-tls
+          secret:
+            secretName: "csmr-silo-tls"
+            defaultMode: 0440
+            items:
+              - {key: tls.crt, path: tls.crt}
+              - {key: tls.key, path: tls.key}
+              - {key: ca.crt, path: ca.crt}
+        - name: access
+          secret:
+            # All of it: the access file may name a file with token keys beside it.
+            secretName: "csmr-access"
+            defaultMode: 0440
         - name: tmp
           emptyDir: {sizeLimit: 64Mi}
         - name: account

@@ -36,7 +36,8 @@ public static class CsmrApplicationExtensions
             throw new InvalidOperationException("The application has a server or a client of CSMR already. Call only AddCsmr, and once.");
         }
 
-        services.AddSingleton(static provider => ApplicationSettings.Read(provider.GetRequiredService<IConfiguration>()));
+        services.AddSingleton(static provider =>
+            ApplicationSettings.Read(provider.GetRequiredService<IConfiguration>()) with { IsInApplication = true });
         services.AddOptions<HostOptions>().PostConfigure<ServerOptions>(AddDrainTime);
         ApplicationTelemetry.Add(services);
         services.AddSingleton<ApplicationServer>();

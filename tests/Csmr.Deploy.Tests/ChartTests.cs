@@ -182,7 +182,7 @@ public sealed class ChartTests
     public async Task Values_ThatAreWrong_AreRefused(string value, string named)
     {
         Assert.SkipWhen(HelmTool.WhyNot is not null, HelmTool.WhyNot ?? "");
-        var refusal = await Assert.ThrowsAsync<Csmr.Harness.HarnessException>(() => HelmTool.TemplateAsync("--set", value));
+        var refusal = await Assert.ThrowsAsync<Csmr.Harness.HarnessException>(() => RenderedChart.OfAsync("minimal", "--set", value));
         Assert.Contains(named, refusal.Message, StringComparison.Ordinal);
     }
 }

@@ -90,6 +90,8 @@ public sealed class GivenValueTests
             HelmTool.Chart,
             "--namespace",
             "2026",
+            "--values",
+            HelmTool.ValuesFile("minimal"),
             "--set-string",
             "fullnameOverride=no,tls.secret=1e5,access.secret=0123,access.audit=/var/log/a: b #c,image.pullSecrets={true},replica.priorityClassName=1000,manifest.key=on,manifest.files.7=x"));
         var pod = chart.Replicas.Spec.Template;
@@ -126,7 +128,7 @@ public sealed class GivenValueTests
     public async Task Values_ThatKubernetesRefuses_AreRefusedBefore(string value, string named)
     {
         Assert.SkipWhen(HelmTool.WhyNot is not null, HelmTool.WhyNot ?? "");
-        var error = await Assert.ThrowsAsync<HarnessException>(() => HelmTool.TemplateAsync("--set", value));
+        var error = await Assert.ThrowsAsync<HarnessException>(() => RenderedChart.OfAsync("minimal", "--set", value));
         Assert.Contains(named, error.Message, StringComparison.Ordinal);
     }
 
@@ -145,7 +147,8 @@ public sealed class GivenValueTests
         File.Copy(Repository.At("tests", "Csmr.Deploy.Tests", "Released", $"values-{released}.yaml"), Path.Combine(copy.Sub("csmr"), "values.yaml"), overwrite: true);
 
         // The password for trials is drawn anew in every rendering.
-        string[] arguments = ["--namespace", "csmr", "--set", "postgres.trial.existingSecret=trial"];
+        string[] arguments =
+            ["--namespace", "csmr", "--values", HelmTool.ValuesFile("minimal"), "--set", "postgres.trial.existingSecret=trial"];
         var reused = RenderedChart.Read(await HelmTool.HelmAsync("v35", ["template", "csmr", copy.Sub("csmr"), .. arguments]));
         var usual = RenderedChart.Read(await HelmTool.HelmAsync("v35", ["template", "csmr", HelmTool.Chart, .. arguments]));
         Assert.Equal(usual.Objects.Select(KubernetesYaml.Serialize), reused.Objects.Select(KubernetesYaml.Serialize));

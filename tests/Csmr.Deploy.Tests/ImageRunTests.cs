@@ -12,7 +12,7 @@ public sealed class ImageRunTests
     private static readonly string[] Lines = File.ReadAllText(Repository.At("Dockerfile")).Replace("\\\n", "", StringComparison.Ordinal).Split('\n');
 
     [Fact]
-    public async Task Image_WithoutArguments_AnswersFromOutsideAndKeepsItsData()
+    public async Task Image_OnlyIfItIsOpened_AnswersFromOutsideAndKeepsItsData()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "a network namespace needs root");
         using var folder = new TemporaryDirectory();
@@ -39,9 +39,17 @@ public sealed class ImageRunTests
                 $"ip link set lo up && ip address add {Address}/32 dev lo && exec setpriv --reuid={user} --regid={user} --clear-groups --no-new-privs \"$0\" \"$@\"",
             ],
         };
+        OwnedProcess Run(params string[] flags) =>
+            OwnedProcess.Start([Here(Value("ENTRYPOINT ").Trim('[', ']', '"')), .. flags], container, Here(Value("WORKDIR ")));
+        await using (var closed = Run())
+        {
+            Assert.Equal(2, await closed.WaitForExitAsync(TimeSpan.FromMinutes(2)));
+            Assert.Contains("give --open rest", closed.Output, StringComparison.Ordinal);
+        }
+
         async Task<string> CallAsync(string path, string body)
         {
-            await using var server = OwnedProcess.Start([Here(Value("ENTRYPOINT ").Trim('[', ']', '"'))], container, Here(Value("WORKDIR ")));
+            await using var server = Run("--open", "rest");
             string[] outside = ["nsenter", $"--net=/proc/{server.Id}/ns/net", "curl", "--silent", "--fail", "--max-time", "10"];
             var isReady = await Wait.UntilAsync(
                 TimeSpan.FromMinutes(2),

@@ -228,6 +228,7 @@ internal static class ObjectChecks
             var database = options.Seeds is null ? "Host=database" : null;
             var silo = pod.Owner.Name() == "csmr-backup" ? "csmr-backup" : "pod-0";
             Assert.Equal((silo, "10.1.2.3", database), (options.Name, options.Advertised.ToString(), options.Postgres));
+            PortRules.RequireClosed(options);
             Assert.Equal(Port(container, "silo"), options.SiloPort);
             Assert.Equal(Port(container, "orleans"), options.GatewayPort);
             var scheme = container.LivenessProbe.HttpGet.Scheme.ToLowerInvariant();

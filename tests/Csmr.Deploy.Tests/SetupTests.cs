@@ -11,7 +11,10 @@ namespace Csmr.Deploy.Tests;
 public sealed class SetupTests
 {
     private static readonly string[] OfNewOnes =
-        ["--clustering=seeds", "--balance=on", "--verify-minutes=10", "--silo-tls=/etc/csmr-silo-tls", "--zone-from-service=csmr-replica"];
+    [
+        "--clustering=seeds", "--balance=on", "--verify-minutes=10", "--silo-tls=/etc/csmr-silo-tls", "--zone-from-service=csmr-replica",
+        "--access=/etc/csmr-access/access.yaml",
+    ];
 
     public SetupTests() => Assert.SkipWhen(HelmTool.WhyNot is not null, HelmTool.WhyNot ?? "");
 
@@ -46,7 +49,7 @@ public sealed class SetupTests
         await using var kubernetes = await FakeKubernetes.StartAsync();
         const string Released =
             "membership.kind=postgres,upkeep.balance=false,upkeep.verifyMinutes=0,backup.enabled=false,tls.betweenServers=false";
-        await kubernetes.HelmAsync("v35", "install", "csmr", copy.Sub("csmr"), "--set", Released);
+        await kubernetes.HelmAsync("v35", "install", "csmr", copy.Sub("csmr"), "--set", Released, "--set", "access.open=true");
         var pod = PodOf(kubernetes);
 
         await kubernetes.HelmAsync("v35", "upgrade", "csmr", HelmTool.Chart, "--reset-values");
@@ -63,8 +66,13 @@ public sealed class SetupTests
     }
 
     [Fact]
-    public async Task Template_WhichCannotSeeTheCluster_StaysOnPostgres()
+    public async Task Template_WhichCannotSeeTheCluster_GuessesNothing()
     {
+        var refusal = (await Assert.ThrowsAsync<HarnessException>(() => HelmTool.TemplateAsync())).Message;
+        string[] asked =
+            ["membership.kind", "upkeep.balance", "upkeep.verifyMinutes", "backup.enabled", "tls.betweenServers", "access.secret"];
+        Assert.All(asked, value => Assert.Contains(value, refusal, StringComparison.Ordinal));
+
         var chart = await RenderedChart.OfAsync("minimal");
         Assert.Empty(OfNewOnes.Intersect(chart.Replicas.Spec.Template.Spec.Containers[0].Args));
         Assert.Single(chart.Of<V1Deployment>());
@@ -73,7 +81,8 @@ public sealed class SetupTests
 
     [Theory]
     [InlineData("postgres.existingSecret=mine", "--clustering=seeds")]
-    [InlineData("networkPolicy.orleansClients[0].podSelector.matchLabels.app=shop", "--silo-tls=/etc/csmr-silo-tls")]
+    [InlineData("networkPolicy.enabled=false,access.open=true", "--access=/etc/csmr-access/access.yaml")]
+    [InlineData("tls.betweenServers=false", "--silo-tls=/etc/csmr-silo-tls")]
     public async Task Install_WithValuesThatNeedTheEarlierDefault_GetsAllElse(string values, string missing)
     {
         await using var kubernetes = await FakeKubernetes.StartAsync();
@@ -139,25 +148,10 @@ public sealed class SetupTests
                 Convert.FromBase64String((string)kubernetes.Find("secrets", secret)!["data"]!["tls.crt"]!));
     }
 
-    [Theory]
-    [InlineData("tls.issuer=internal", true, "true")]
-    [InlineData("tls.issuer=internal,networkPolicy.enabled=false", false, "false")]
-    [InlineData("tls.issuer=", false, "false")]
-    [InlineData("tls.issuer=internal,networkPolicy.enabled=false,tls.betweenServers=true", true, null)]
-    public async Task Template_ThatGuessesTlsBetweenServers_StoresItsGuessInAnImmutableObject(string values, bool hasTls, string? stored)
-    {
-        var chart = await RenderedChart.OfAsync("minimal", $"--set=membership.kind=seeds,{values}");
-        var guard = chart.Of<V1ConfigMap>().SingleOrDefault(static map => map.Name() == "csmr-tls-auto");
-
-        Assert.Equal(hasTls, chart.Replicas.Spec.Template.Spec.Containers[0].Args.Contains("--silo-tls=/etc/csmr-silo-tls"));
-        Assert.Equal(stored, guard?.Data["tls.betweenServers"]);
-        Assert.True(guard is null || (guard.Immutable == true && guard.GetAnnotation("argocd.argoproj.io/sync-wave") == "-1"));
-    }
-
     [Fact]
     public async Task Objects_ThatHelmKeeps_AreKeptByArgoCdToo()
     {
-        var chart = await RenderedChart.OfAsync("minimal", "--set=membership.kind=seeds,manifest.withoutHooks=true");
+        var chart = await RenderedChart.OfAsync("minimal", "--set=membership.kind=seeds,backup.enabled=true,manifest.withoutHooks=true");
         var kept = chart.Objects.Where(static one => one.GetAnnotation("helm.sh/resource-policy") == "keep").ToArray();
 
         Assert.Contains(kept, static one => one.Name() == "csmr-backups");
@@ -233,7 +227,7 @@ public sealed class SetupTests
         Assert.SkipWhen(HelmTool.WhyNot is not null, HelmTool.WhyNot ?? "");
         var text = await HelmTool.TemplateAsync(
             "--set=membership.kind=seeds,tls.betweenServers=true,tls.issuer=own,tls.createIssuer=true,networkPolicy.enabled=false",
-            "--set=backup.to=s3://backups,backup.s3.serviceAccount=writer");
+            "--set=access.secret=access,backup.to=s3://backups,backup.s3.serviceAccount=writer");
         Assert.Equal(2, text.Split("\nkind: Issuer\n").Length - 1);
         Assert.Contains("  ca:\n    secretName: own\n", text, StringComparison.Ordinal);
         Assert.Contains("secretName: csmr-client-issued\n  dnsNames: [\"client.csmr-csmr\"]", text, StringComparison.Ordinal);

@@ -20,7 +20,8 @@ public sealed class OwnNetworkTests
             Wrapper = ["unshare", "--net", "sh", "-c", $"ip link set lo up && ip address delete 127.0.0.1/8 dev lo && ip address add {Address}/128 dev lo nodad && exec \"$0\" \"$@\""],
         };
         await using var server = ServerProcess.Start(
-            null, network, null, "--data", data.Path, "--advertise", "auto", "--urls", $"http://[{Address}]:8080", "--log-format", "json");
+            null, network, null, "--data", data.Path, "--advertise", "auto", "--urls", $"http://[{Address}]:8080", "--log-format", "json",
+            "--open", "rest,servers");
         string[] get = ["nsenter", $"--net=/proc/{server.Id}/ns/net", "curl", "--silent", "--fail", "--globoff", "--max-time", "10"];
         var isReady = await Wait.UntilAsync(
             TimeSpan.FromMinutes(2),

@@ -116,7 +116,7 @@ public sealed class ClusterServer : IAsyncDisposable
     {
         var url = Url is null ? null : new Uri($"http://{Place.Address}:{PortAllocator.Next()}");
         return ServerProcess.Start(
-            url, Place, _cluster.Sub($"{Name}-double.log"), Arguments(dataParent, url, PortAllocator.Next(), PortAllocator.Next()));
+            url, OpenPorts(), _cluster.Sub($"{Name}-double.log"), Arguments(dataParent, url, PortAllocator.Next(), PortAllocator.Next()));
     }
 
     public async ValueTask DisposeAsync()
@@ -158,7 +158,7 @@ public sealed class ClusterServer : IAsyncDisposable
             await old.DisposeAsync();
         }
 
-        Process = ServerProcess.Start(Url, Place, _cluster.Sub($"{Name}.log"), Arguments(null, Url, SiloPort, OrleansGateway.Port));
+        Process = ServerProcess.Start(Url, OpenPorts(), _cluster.Sub($"{Name}.log"), Arguments(null, Url, SiloPort, OrleansGateway.Port));
     }
 
     private async Task SuperviseAsync()
@@ -179,6 +179,10 @@ public sealed class ClusterServer : IAsyncDisposable
             });
         }
     }
+
+    // An address beyond loopback is in a network that the test has made. Servers of earlier releases pass over the variable.
+    private Place OpenPorts() =>
+        IPAddress.IsLoopback(IPAddress.Parse(Place.Address)) ? Place : Place.With("CSMR_OPEN", "rest,servers,clients");
 
     private List<string> Arguments(string? dataParent, Uri? url, int siloPort, int gatewayPort)
     {

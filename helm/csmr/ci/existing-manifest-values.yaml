@@ -4,3 +4,7 @@ postgres: {trial: {existingSecret: trial-database}}
 log: information
 gateway:
   service: {type: LoadBalancer, port: 8080, annotations: {example.com/internal: "true"}}
+upkeep: {balance: false, verifyMinutes: 0}
+backup: {enabled: false}
+tls: {siloSecret: silo-certificate}
+access: {secret: access}

@@ -4,3 +4,7 @@ postgres:
   existingSecret: database-app
   connectionKey: dotnet
 networkPolicy: {enabled: false}
+upkeep: {balance: false, verifyMinutes: 0}
+backup: {enabled: false}
+tls: {betweenServers: false}
+access: {secret: access}

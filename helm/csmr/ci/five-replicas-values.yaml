@@ -13,3 +13,8 @@ manifest:
       audit: {machine: log, f: 1}
     expose: [accounts, audit]
 gateway: {count: 1}
+membership: {kind: postgres}
+upkeep: {balance: false, verifyMinutes: 0}
+backup: {enabled: false}
+tls: {siloSecret: silo-certificate}
+access: {secret: access}

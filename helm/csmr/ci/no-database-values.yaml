@@ -1,6 +1,7 @@
 # Everything that a new installation gets, said in full: for Argo CD and 'helm template', which cannot see the cluster.
 membership: {kind: seeds}
 tls: {betweenServers: true, issuer: internal, issuerKind: ClusterIssuer, rest: true}
+access: {secret: access}
 backup:
   to: s3://backups/csmr
   restoreFrom: latest
@@ -10,4 +11,4 @@ gateway: {podLabels: {team: storage}}
 metrics:
   scrapers:
     - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}
-  serviceMonitor: {enabled: true}
+  serviceMonitor: {enabled: true, keySecret: metrics-key}

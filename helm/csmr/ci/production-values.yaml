@@ -59,3 +59,7 @@ networkPolicy:
     - ipBlock: {cidr: 10.20.0.0/24}
   postgresPort: 6432
 rest: {bodyKib: 4096, requestsAtOnce: 2000, connections: 5000}
+upkeep: {balance: true, verifyMinutes: 10}
+backup: {enabled: true}
+tls: {siloSecret: silo-certificate}
+access: {secret: access}

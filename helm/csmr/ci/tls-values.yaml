@@ -24,3 +24,6 @@ networkPolicy:
   egress:
     - {to: [{ipBlock: {cidr: 10.30.0.0/16}}], ports: [{protocol: TCP, port: 443}]}
 logFormat: json
+membership: {kind: postgres}
+upkeep: {balance: false, verifyMinutes: 0}
+backup: {enabled: false}

@@ -55,7 +55,7 @@ spec:
         {{- $flags | nindent 8 }}
       {{- end }}
       env:
-        {{- include "csmr.podEnvironment" .Values.gateway | nindent 8 }}
+        {{- include "csmr.podEnvironment" (list . .Values.gateway) | nindent 8 }}
         {{- if $program.command }}
         {{- include "csmr.flagsAsVariables" $flags | trim | nindent 8 }}
         # Unlike ASPNETCORE_URLS, this comes before the key Urls in appsettings.json.

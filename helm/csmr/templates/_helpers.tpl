@@ -271,7 +271,7 @@ capabilities: {drop: [ALL]}
 {{- if $setup.siloSecret }}
 - --silo-tls=/etc/csmr-silo-tls
 {{- end }}
-{{- if .Values.access.secret }}
+{{- if $setup.accessSecret }}
 - --access=/etc/csmr-access/{{ .Values.access.key }}
 {{- end }}
 {{- if .Values.access.requestsPerSecond }}
@@ -355,12 +355,16 @@ capabilities: {drop: [ALL]}
 {{ ternary "https" "http" (ne (include "csmr.restSecret" .) "") }}
 {{- end -}}
 
+{{/* It gets the root, and the values of the pod. The next upgrade reads here what the operator has opened. */}}
 {{- define "csmr.podEnvironment" -}}
 - name: POD_NAME
   valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
 - name: POD_IP
   valueFrom: {fieldRef: {apiVersion: v1, fieldPath: status.podIP}}
-{{- with .extraEnv }}
+{{- with (include "csmr.setup" (first .) | fromJson).open }}
+- {name: CSMR_OPEN, value: {{ . | quote }}}
+{{- end }}
+{{- with (last .).extraEnv }}
 {{ toYaml . }}
 {{- end }}
 {{- end -}}
@@ -405,7 +409,7 @@ readinessProbe:
 {{- if $setup.siloSecret }}
 - {name: silo-tls, mountPath: /etc/csmr-silo-tls, readOnly: true}
 {{- end }}
-{{- if .Values.access.secret }}
+{{- if $setup.accessSecret }}
 - {name: access, mountPath: /etc/csmr-access, readOnly: true}
 {{- end }}
 - {name: tmp, mountPath: /tmp}
@@ -444,7 +448,7 @@ readinessProbe:
       - {key: tls.key, path: tls.key}
       - {key: ca.crt, path: ca.crt}
 {{- end }}
-{{- with .Values.access.secret }}
+{{- with $setup.accessSecret }}
 - name: access
   secret:
     # All of it: the access file may name a file with token keys beside it.

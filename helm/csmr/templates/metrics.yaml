@@ -30,6 +30,12 @@ spec:
       authorization:
         type: Bearer
         credentials: {name: {{ . | quote }}, key: {{ $.Values.metrics.serviceMonitor.keyName | quote }}}
+      {{- else }}
+      {{- with (include "csmr.setup" . | fromJson).keySecret }}
+      authorization:
+        type: Bearer
+        credentials: {name: {{ . | quote }}, key: metrics}
+      {{- end }}
       {{- end }}
 {{- end }}
 {{- if .Values.metrics.dashboard.enabled }}

@@ -175,7 +175,7 @@ spec:
       args:
         {{- include "csmr.allArgs" (dict "args" (include "csmr.replicaArgs" .) "pod" .Values.replica "name" "replica") | nindent 8 }}
       env:
-        {{- include "csmr.podEnvironment" .Values.replica | nindent 8 }}
+        {{- include "csmr.podEnvironment" (list . .Values.replica) | nindent 8 }}
         {{- if $setup.hasZoneLabel }}
         - name: CSMR_ZONE
           valueFrom: {fieldRef: {apiVersion: v1, fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}

@@ -5,11 +5,14 @@
 {{- $service := lookup "v1" "Service" .Release.Namespace (printf "%s-gateway" $name) -}}
 {{- $port := (first (dig "spec" "ports" (list .Values.gateway.service) $service)).port -}}
 {{- $key := (.Values.checks).keySecret -}}
+{{- $keyName := (.Values.checks).keyName | default "key" -}}
 {{- $tls := "" -}}
 {{- $drains := not (empty (include "csmr.runsBalanced" .)) -}}
 {{- $command := ternary "drain" "verify-empty" $drains -}}
 {{- range dig "spec" "template" "spec" "volumes" list (lookup "apps/v1" "Deployment" .Release.Namespace (printf "%s-gateway" $name)) -}}
 {{- if eq .name "tls" }}{{ $tls = dig "secret" "secretName" "" . }}{{ end -}}
+{{- $own := and (eq .name "access") (not $key) (eq .secret.secretName (printf "%s-access" $name)) (lookup "v1" "Secret" $.Release.Namespace (printf "%s-keys" $name)) -}}
+{{- if $own }}{{ $key = $own.metadata.name }}{{ $keyName = "admin" }}{{ end -}}
 {{- if and (eq .name "access") (not $key) -}}
 {{- fail (printf "this upgrade takes away %s. To see to it that they have no replicas, the chart needs an API key for the area %s: give its secret as checks.keySecret. Or run 'csmr %s %s' yourself, and add --set checks.skipScaleDown=%d. Nothing was changed" $going (ternary "members" "status" $drains) $command $going $.Release.Revision) -}}
 {{- end -}}
@@ -71,7 +74,7 @@ spec:
             secretName: {{ . | quote }}
             defaultMode: 0440
             items:
-              - {key: {{ $.Values.checks.keyName | default "key" | quote }}, path: key}
+              - {key: {{ $keyName | quote }}, path: key}
         {{- end }}
         - name: tmp
           emptyDir: {sizeLimit: 64Mi}

@@ -19,9 +19,10 @@ internal static class CheckCommand
         var nodes = TypedArguments.RequireName(new Option<string?>("--nodes") { Description = "Names of your servers, separated by commas. Each one must be a node of the manifest." });
         var (assemblies, against) = (ManifestFiles.AssemblyOption(), StoredEntities.Option());
         var earlier = EarlierBuild.Option();
+        var access = WithheldReads.Option();
         var command = new Command("check", "Checks a manifest. The exit code is 1 if it has an error, and 2 if it cannot be read.")
         {
-            file, format, nodes, assemblies, against, earlier,
+            file, format, nodes, assemblies, against, earlier, access,
         };
         command.SetAction(result =>
         {
@@ -29,6 +30,11 @@ internal static class CheckCommand
             var compiled = ManifestFiles.Compile(path, result.GetValue(assemblies));
             var exitCode = Run(screen, path, compiled, result.GetRequiredValue(format));
             exitCode = exitCode == ExitCode.Good ? CheckNodes(screen, path, compiled.Plan!, result.GetValue(nodes)) : exitCode;
+            if (exitCode == ExitCode.Good && result.GetValue(access) is { } rules)
+            {
+                exitCode = WithheldReads.Check(screen, compiled.Plan!, rules);
+            }
+
             if (exitCode == ExitCode.Good && result.GetValue(earlier) is { } build)
             {
                 exitCode = EarlierBuild.Check(screen, compiled.Plan!, build);

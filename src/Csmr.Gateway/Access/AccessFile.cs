@@ -1,3 +1,4 @@
+using Csmr.Administration;
 using Csmr.Client.Security;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Manifests;
@@ -176,6 +177,11 @@ internal sealed class AccessFile
     /// <summary>Finds the operations for <c>service.operation</c> or <c>service.*</c>.</summary>
     private IEnumerable<string> FindOperations(MapReader reader, Located<string> grant)
     {
+        if (grant.Value == Grants.AllServices)
+        {
+            return _plan.Operations.Where(operation => Grants.Covers(_plan, grant.Value, operation)).Select(static one => one.UniqueName);
+        }
+
         var parts = grant.Value.Split('.');
         var ofService = _plan.Operations.Where(operation => operation.Service == parts[0]).ToArray();
         if (parts.Length != 2)

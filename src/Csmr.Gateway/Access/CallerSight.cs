@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Csmr.Administration;
 using Csmr.Composition.Plans;
 
 namespace Csmr.Gateway.Access;

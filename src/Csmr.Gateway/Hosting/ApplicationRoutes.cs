@@ -1,4 +1,5 @@
 using System.Security.Claims;
+using Csmr.Administration;
 using Csmr.Composition.Findings;
 using Csmr.Composition.Plans;
 using Csmr.Gateway.Access;
@@ -34,7 +35,8 @@ public sealed class ApplicationRoutes(IReadOnlyList<string>? grants, Func<Claims
     public void Open(Plan plan, RestOptions options, IServiceProvider silo)
     {
         var invoker = silo.GetRequiredService<IInvoker>();
-        var offered = grants?.SelectMany(grant => FindGranted(plan, grant)) ?? plan.Operations.Where(one => !Grants.ShowsStates(plan, one));
+        var offered = grants?.SelectMany(grant => FindGranted(plan, grant))
+            ?? plan.Operations.Where(one => Grants.Covers(plan, Grants.AllServices, one));
         Role[] roles = [new("", offered.Select(static one => one.UniqueName).ToHashSet(StringComparer.Ordinal), new HashSet<string>())];
         var unsent = silo.GetService<UnsentAnswers>() ?? new UnsentAnswers(options.UnsentBytesMax, TimeProvider.System);
         var endpoints = new OperationEndpoints(plan, options, invoker, silo.GetRequiredService<ILogger<InvocationEndpoint>>(), audit: null)

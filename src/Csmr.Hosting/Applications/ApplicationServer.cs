@@ -79,7 +79,7 @@ internal sealed class ApplicationServer(
         {
             if (application.GetService<IWebHostEnvironment>() is not null)
             {
-                ApplicationSettings.RequireTwoPorts(application.GetRequiredService<IConfiguration>(), SiloPlanner.GetUrls(options));
+                ApplicationSettings.RequireTwoPorts(application.GetRequiredService<IConfiguration>(), PortRules.GetUrls(options));
             }
 
             await _run.StartAsync(cancellationToken);

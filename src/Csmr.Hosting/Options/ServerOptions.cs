@@ -75,7 +75,7 @@ internal sealed record ServerOptions
     public Toggle Tuning { get; init; } = Toggle.On;
 
     [Topic("Network")]
-    [Flag("urls", "URLS", Form = ValueForm.Urls, Separator = ";", Default = $"`{DefaultUrls}`; none for a replica")]
+    [Flag("urls", "URLS", Form = ValueForm.Urls, Separator = ";", Default = $"`{DefaultUrls}`; none for a replica or an application")]
     [Description("The addresses at which the server serves REST, separated by semicolons. A host is `localhost`, an IP address of the "
         + "machine, or `*` for all interfaces. Port 0 is a free port")]
     public string? Urls { get; init; }
@@ -213,9 +213,14 @@ internal sealed record ServerOptions
     public int? DeadAfterSeconds { get; init; }
 
     [Topic("Security")]
-    [Flag("access", "FILE", Form = ValueForm.Path, Protects = true, Default = "none: every caller may do everything")]
-    [Description("The file that grants operations to callers")]
+    [Flag("access", "FILE", Form = ValueForm.Path, Protects = true, Default = "none: every caller on loopback may do everything")]
+    [Description("The file that grants operations to callers. With it, an Orleans client needs a certificate")]
     public string? AccessFile { get; init; }
+
+    [Flag("open", "PORTS", Form = ValueForm.OpenPorts, Separator = ",", Default = "none", Page = "docs/operate/security.md#ports")]
+    [Description("The ports at which everybody who reaches them may do everything, separated by commas: `rest` in place of `--access`, "
+        + "`servers` and `clients` in place of `--silo-tls`")]
+    public OpenPorts Open { get; init; }
 
     [Flag("hosts", "NAMES", Form = ValueForm.Hosts, Separator = ",", Protects = true,
         Default = "every name; on loopback without `--access`: names without a dot")]
@@ -266,6 +271,9 @@ internal sealed record ServerOptions
 
     /// <summary>The address that other silos connect to. It counts if <see cref="AdvertisedName"/> is null.</summary>
     public IPAddress Advertised { get; init; } = IPAddress.Loopback;
+
+    /// <summary>Whether the server runs beside the routes of an application.</summary>
+    public bool IsInApplication { get; init; }
 
     /// <summary>The limits and access rules of REST.</summary>
     public RestOptions Rest => new()

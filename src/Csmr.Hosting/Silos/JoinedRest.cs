@@ -36,6 +36,15 @@ internal sealed partial class JoinedRest(ServerOptions options, IServiceProvider
     {
         var plan = silo.GetService<Plan>() ?? throw new InvalidOperationException("AddCsmrRest needs AddCsmr on the same silo.");
         var urls = options.Urls ?? ServerOptions.DefaultUrls;
+        try
+        {
+            PortRules.RequireClosedRest(options, urls);
+        }
+        catch (StartException open)
+        {
+            throw ApplicationSettings.Explain(open);
+        }
+
         var workflowUrls = WorkflowAddresses.List(urls, options.WorkflowPort);
         _server = RestServer.Build(plan, urls, options.Rest, options.TlsDirectory, web =>
         {

@@ -258,6 +258,10 @@ internal sealed partial class SiloNode : IAsyncDisposable
         {
             SiloTls.Use(silo, directory, Settings.Cluster);
         }
+        else if (!Settings.ServesClients)
+        {
+            ClosedSilo.Use(silo, Settings.HasAllNodes);
+        }
 
         if (Settings.Directory is null)
         {

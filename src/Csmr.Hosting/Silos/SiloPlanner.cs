@@ -36,6 +36,7 @@ internal static class SiloPlanner
             CheckNodes(options.DataDirectory, cluster, plan, output);
         }
 
+        PortRules.RequireClosed(options);
         var clustering = await CreateClusteringAsync(options, cluster, output, cancellationToken);
         var siloNames = options.Role switch
         {
@@ -53,7 +54,8 @@ internal static class SiloPlanner
             Advertised = options.Advertised,
             SiloPort = options.SiloPort,
             GatewayPort = options.Role == ServerRole.All && plan.Nodes.Contains(name) ? 0 : options.GatewayPort ?? 0,
-            UsualGatewayPort = options is { Role: ServerRole.All, GatewayPort: null } && !plan.Nodes.Contains(name) && !HasUrlAt(options, ServerOptions.DefaultGatewayPort) ? ServerOptions.DefaultGatewayPort : 0,
+            UsualGatewayPort = TakesUsualPort(options) && !plan.Nodes.Contains(name) ? ServerOptions.DefaultGatewayPort : 0,
+            ServesClients = PortRules.ServesClients(options),
             Directory = plan.Nodes.Contains(name) ? Path.GetFullPath(Path.Combine(options.DataDirectory, name)) : null,
             CheckpointDirectory = plan.Nodes.Contains(name) && options.Role != ServerRole.Replica ? null : GetCheckpointDirectory(options),
             Retention = kept => SetRetention(kept, options),
@@ -76,7 +78,7 @@ internal static class SiloPlanner
             WorkflowPort = plan.Nodes.Contains(name) ? null : GetWorkflowPort(options, plan),
             TlsDirectory = options.TlsDirectory,
             SiloTlsDirectory = options.SiloTlsDirectory,
-            Urls = plan.Nodes.Contains(name) && options.Role != ServerRole.Replica ? null : GetUrls(options),
+            Urls = plan.Nodes.Contains(name) && options.Role != ServerRole.Replica ? null : PortRules.GetUrls(options),
         })];
     }
 
@@ -120,11 +122,13 @@ internal static class SiloPlanner
         };
     }
 
-    public static string? GetUrls(ServerOptions options) =>
-        options.Urls ?? (options.Role == ServerRole.Replica ? null : ServerOptions.DefaultUrls);
+    private static bool TakesUsualPort(ServerOptions options) =>
+        options is { Role: ServerRole.All, GatewayPort: null } && !HasUrlAt(options, ServerOptions.DefaultGatewayPort)
+        && (!options.IsInApplication || PortRules.ServesClients(options));
 
     private static bool HasUrlAt(ServerOptions options, int port) =>
-        GetUrls(options)?.Split(';', StringSplitOptions.RemoveEmptyEntries).Any(url => Addresses.GetEndpoint(url).Port == port) == true;
+        PortRules.GetUrls(options)?.Split(';', StringSplitOptions.RemoveEmptyEntries)
+            .Any(url => Addresses.GetEndpoint(url).Port == port) == true;
 
     private static string? GetCheckpointDirectory(ServerOptions options) =>
         options.Checkpoints is { } directory ? Path.GetFullPath(directory)

@@ -46,8 +46,8 @@ internal sealed partial class SiloSet : IAsyncDisposable
     /// <summary>Cancelled if a stopping silo cannot sign off. Orleans would try for minutes, so the silo is left behind.</summary>
     public CancellationToken CannotSignOff { get; init; }
 
-    /// <summary>The services of the silo that serves REST, or of the first silo if none does.</summary>
-    public IServiceProvider Services => (_nodes.Find(static node => node.Settings.Urls is not null) ?? _nodes[0]).Host.Services;
+    /// <summary>The services of the silo that serves REST, or of the last silo if none does.</summary>
+    public IServiceProvider Services => (_nodes.Find(static node => node.Settings.Urls is not null) ?? _nodes[^1]).Host.Services;
 
     /// <summary>Whether a silo has begun to stop.</summary>
     public bool IsStopping => _nodes.Exists(HasBegunToStop);

@@ -38,6 +38,9 @@ internal sealed record SiloSettings
     /// <summary>The preferred port for Orleans clients if <see cref="GatewayPort"/> is 0; 0 for none. If it is in use, a free port is chosen.</summary>
     public int UsualGatewayPort { get; init; }
 
+    /// <summary>Whether the port for Orleans clients serves any.</summary>
+    public bool ServesClients { get; init; } = true;
+
     /// <summary>The URLs of REST; null if the silo serves none.</summary>
     public string? Urls { get; init; }
 

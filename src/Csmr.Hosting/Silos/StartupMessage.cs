@@ -59,7 +59,7 @@ internal static class StartupMessage
             : options.Role == ServerRole.All ? "is still starting"
             : "is waiting for a quorum of replicas";
         await output.WriteLineAsync($"Composition {plan.Name}, version {plan.Version}, {state}.");
-        if (givesExamples && silos.Settings.FirstOrDefault(static silo => silo.Directory is null) is { } gateway)
+        if (givesExamples && silos.Settings.FirstOrDefault(static silo => silo is { Directory: null, ServesClients: true }) is { } gateway)
         {
             var client = $$"""{ "ClusterId": "{{gateway.Cluster}}", "Gateways": ["{{new IPEndPoint(gateway.Advertised, gateway.GatewayPort)}}"] }""";
             await output.WriteLineAsync($$"""For the .NET client, in appsettings.json: { "Csmr": {{client}} }""");
@@ -139,10 +139,15 @@ internal static class StartupMessage
             var data = silo.Directory is { } directory ? $", data in {directory}" : "";
 
             // If one process has all silos, clients need only its gateway.
-            var clients = options.Role == ServerRole.All && silo.Directory is not null
-                ? ""
+            var clients = options.Role == ServerRole.All && silo.Directory is not null ? ""
+                : !silo.ServesClients ? ", closed to Orleans clients"
                 : string.Create(CultureInfo.InvariantCulture, $", clients at {silo.GatewayPort}{taken}");
             await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"server {silo.Name}: {silo.Advertised}:{silo.SiloPort}{clients}{data}"));
+        }
+
+        if (options.IsInApplication && silos.Settings.All(static silo => silo.Urls is null))
+        {
+            await output.WriteLineAsync("REST and the console are off. To get them, set Csmr:Server:Urls or Csmr:Server:Access.");
         }
     }
 

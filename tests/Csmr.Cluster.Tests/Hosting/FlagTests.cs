@@ -165,7 +165,8 @@ public sealed class FlagTests
         Assert.Equal([0, 0, 0, 30000], silos.Select(static silo => silo.UsualGatewayPort));
         var free = await SiloPlanner.MakeAsync(CommandLine.Read(["--gateway-port", "0"], static _ => null), Plans.Store(), TextWriter.Null, TestContext.Current.CancellationToken);
         Assert.All(free, static silo => Assert.Equal((0, 0), (silo.GatewayPort, silo.UsualGatewayPort)));
-        var rest = await SiloPlanner.MakeAsync(CommandLine.Read(["--urls", "http://*:30000"], static _ => null), Plans.Store(), TextWriter.Null, TestContext.Current.CancellationToken);
+        var taken = CommandLine.Read(["--urls", "http://*:30000", "--open", "rest"], static _ => null);
+        var rest = await SiloPlanner.MakeAsync(taken, Plans.Store(), TextWriter.Null, TestContext.Current.CancellationToken);
         Assert.All(rest, static silo => Assert.Equal(0, silo.UsualGatewayPort));
     }
 }

@@ -43,13 +43,16 @@ public sealed class TeamApplication : IAsyncLifetime
 
     internal LogLines Log { get; } = new();
 
-    public WebApplicationBuilder CreateBuilder(params string[] arguments)
+    public WebApplicationBuilder CreateBuilder(params string[] arguments) =>
+        CreateBareBuilder(["--Csmr:Server:GatewayPort=0", $"--Csmr:Server:Urls=http://{ServerUrl.Authority}", .. arguments]);
+
+    /// <summary>One whose settings name no port of the server.</summary>
+    public WebApplicationBuilder CreateBareBuilder(string[] arguments)
     {
         var builder = WebApplication.CreateBuilder(
         [
-            "--urls=http://127.0.0.1:0", "--hostBuilder:reloadConfigOnChange=false", "--Csmr:Server:GatewayPort=0",
-            $"--Csmr:Server:Manifest={_place.Sub("csmr.yaml")}", $"--Csmr:Server:Data={_place.Sub("data")}",
-            $"--Csmr:Server:Urls=http://{ServerUrl.Authority}", .. arguments,
+            "--urls=http://127.0.0.1:0", "--hostBuilder:reloadConfigOnChange=false",
+            $"--Csmr:Server:Manifest={_place.Sub("csmr.yaml")}", $"--Csmr:Server:Data={_place.Sub("data")}", .. arguments,
         ]);
         builder.Logging.ClearProviders().AddProvider(Log);
         builder.Services.AddCsmrService<IVisits>("visits");

@@ -1,5 +1,6 @@
 using System.Net.Http.Headers;
 using System.Text;
+using Csmr.Cli;
 using Csmr.Cluster.Tests.Calls;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Composition.Plans;
@@ -33,6 +34,39 @@ public sealed class EntityReadRightsTests
 
         var allowed = Plan.Operations.Where(one => one.Needs.Count > 0 && caller.MayCall(one));
         Assert.Equal(expected, string.Join(' ', allowed.Select(static one => one.Name)));
+    }
+
+    [Theory]
+    [InlineData("api.*")]
+    [InlineData("'*'")]
+    public void Wildcard_GrantsTheMethods_ButNoGeneratedRead(string wildcard)
+    {
+        using var files = new AccessFiles();
+        files.Write($"apiVersion: csmr/v1\nkind: Access\nroles: {{a: {{call: [{wildcard}, api.list-runner]}}, b: {{call: []}}}}");
+        var rules = AccessFile.Read(files.Path, File.ReadAllBytes(files.Path), Plan, static cause => throw cause, static _ => { });
+
+        var caller = rules.GetBearer("somebody", ["a"]);
+        string[] lacking = [.. Plan.Operations.Where(one => one.Needs is [] && !caller.MayCall(one)).Select(static one => one.FullName)];
+        Assert.Equal(["api.count-runner-by-seconds", "api.find-runner-by-seconds", "api.read-runner"], lacking);
+    }
+
+    [Fact]
+    public void Check_OfAnAccessFile_NamesTheReadsThatAWildcardLeavesOut()
+    {
+        using var files = new AccessFiles();
+        files.Write("apiVersion: csmr/v1\nkind: Access\nroles: {a: {call: [api.*, api.list-tank]}, b: {call: [api.add]}}");
+        File.WriteAllText(
+            files.At("csmr.yaml"),
+            "apiVersion: csmr/v3\nkind: Composition\nmetadata: {name: a}\nservices: {api: {machine: tank}}\nexpose: [api]");
+        using var told = new StringWriter();
+        string[] check = ["check", files.At("csmr.yaml"), "--assembly", typeof(Tank).Assembly.Location, "--access"];
+
+        Assert.True(CommandLine.Run([.. check, files.Path], told, told) == ExitCode.Good, told.ToString());
+
+        Assert.EndsWith(
+            $"\n{files.Path}: role 'a' may not call api.read-tank. Name those that it needs.\n", told.ToString(), StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Bad, CommandLine.Run([.. check, files.At("csmr.yaml")], told, told));
+        Assert.Equal(ExitCode.Usage, CommandLine.Run([.. check, files.At("missing.yaml")], told, told));
     }
 
     [Fact]

@@ -1,22 +1,25 @@
 using Csmr.Composition.Plans;
 
-namespace Csmr.Gateway.Access;
+namespace Csmr.Administration;
 
 /// <summary>What a grant means, in an access file and in <c>MapCsmr</c>.</summary>
-internal static class Grants
+public static class Grants
 {
-    /// <summary>Whether <c>service.operation</c> or <c>service.*</c> grants an operation.</summary>
-    public static bool Covers(Plan plan, string grant, OperationPlan operation) =>
-        grant == operation.FullName || (grant == $"{operation.Service}.*" && !ShowsStates(plan, operation));
+    /// <summary>Stands for <c>service.*</c> of each service.</summary>
+    public const string AllServices = "*";
 
-    /// <summary>Whether it is a read that each entity gets. It shows private members, so only its own name grants it.</summary>
-    public static bool ShowsStates(Plan plan, OperationPlan operation) => operation.Steps.Any(step =>
-        (operation.Name == step.Operation.Name || operation.IsSpread || IsPassedOn(operation))
-        && FindEntity(plan, step) is { } entity && IsGeneratedRead(entity, step.Operation));
+    /// <summary>Whether <c>service.operation</c> or a wildcard grants an operation.</summary>
+    public static bool Covers(Plan plan, string grant, OperationPlan operation) =>
+        grant == operation.FullName || ((grant == AllServices || grant == $"{operation.Service}.*") && !ShowsStates(plan, operation));
 
     /// <summary>Returns the name of the entity that a step calls; null for another machine.</summary>
     public static string? FindEntity(Plan plan, StepPlan step) =>
         step.Router.Groups is [var first, ..] && plan.Group(first)?.Definition is { IsEntity: true } entity ? entity.Name : null;
+
+    /// <summary>Whether it is a read that each entity gets. It shows private members, so only its own name grants it.</summary>
+    private static bool ShowsStates(Plan plan, OperationPlan operation) => operation.Steps.Any(step =>
+        (operation.Name == step.Operation.Name || operation.IsSpread || IsPassedOn(operation))
+        && FindEntity(plan, step) is { } entity && IsGeneratedRead(entity, step.Operation));
 
     // Another name for a read does not change what it shows.
     private static bool IsPassedOn(OperationPlan operation) =>
