@@ -96,7 +96,8 @@ internal sealed class WorkflowRoutes(IWorkflowHost host)
         }
 
         var arguments = new JsonBuilder().BeginObject();
-        arguments.Member("prefix").Value(given[1]).Member("from").Value(given[2]).Member("limit").Value(given[3]);
+        arguments.Member("prefix").Text(given[1].IsNull ? "" : given[1].AsString());
+        arguments.Member("from").Value(given[2]).Member("limit").Value(given[3]);
         if (!given[0].IsNull)
         {
             arguments.Member("statuses").BeginList().Value(given[0]).EndList();

@@ -100,10 +100,11 @@ internal static class ClientOperations
                 List,
                 "Lists instances in the order of their ids. A page may be short, or empty, although more follow.",
                 [
-                    Optional("statuses", ValueType.ListOf(ValueType.String), $"Some of: {string.Join(", ", WorkflowStatuses.Names)}."),
-                    Optional("prefix", ValueType.String, "The beginning of the ids."),
-                    Optional("createdFromMs", ValueType.Long, "The earliest start, in milliseconds since 1970."),
-                    Optional("createdToMs", ValueType.Long, "The latest start."),
+                    Optional("statuses", ValueType.ListOf(ValueType.String), $"Some of: {string.Join(", ", WorkflowStatuses.Names)}.")
+                        .AsGuard(),
+                    Optional("prefix", ValueType.String, "The beginning of the ids.").AsGuard(),
+                    Optional("createdFromMs", ValueType.Long, "The earliest start, in milliseconds since 1970.").AsGuard(),
+                    Optional("createdToMs", ValueType.Long, "The latest start.").AsGuard(),
                     Optional("from", ValueType.String, "The first id: `next` of the previous page."),
                     Limit,
                     WithData,
