@@ -15,8 +15,8 @@ public sealed class RoomTests
     [InlineData(
         "None",
         "counter.add kv.delete kv.delete-all kv.delete-all-v3 kv.delete-many kv.expire lock.release lock.renew log.truncate prng.next "
-        + "queue.cancel queue.discard queue.drop-results queue.extend queue.purge queue.redrive queue.redrive-all queue.redrive-all-v3 "
-        + "queue.take queue.take-many registry.unregister schedule.abandon-run schedule.complete-run "
+        + "queue.cancel queue.discard queue.drop-results queue.extend queue.purge queue.purge-results queue.redrive queue.redrive-all "
+        + "queue.redrive-all-v3 queue.take queue.take-many registry.unregister schedule.abandon-run schedule.complete-run "
         + "schedule.extend-run schedule.pause-schedule schedule.plan-run schedule.resume-schedule schedule.run-now schedule.take-run "
         + "schedule.unschedule")]
     [InlineData("Results", "queue.abandon queue.complete queue.complete-many")]

@@ -33,7 +33,8 @@ public sealed class WorkflowRouteTests(WorkflowCluster flows) : IClassFixture<Wo
         Assert.StartsWith("bad/1?: Bad, failed\n", shown, StringComparison.Ordinal);
         Assert.Matches(@"(?s)  failure: Oops: a.+\n    at A\n    at B\n  caused by: Io: gone\n.* ended +failed Oops", shown);
         Assert.DoesNotContain('\u001b', shown);
-        await rest.RequireAsync(ExitCode.Bad, "has ended. Nothing was changed", "workflows", "raise", "bad/1?", "late");
+        await rest.RequireAsync(ExitCode.Good, "has got the event", "workflows", "raise", "bad/1?", "late");
+        await rest.RequireAsync(ExitCode.Bad, "Nothing was changed", "workflows", "suspend", "bad/1?");
         await rest.RequireAsync(ExitCode.Good, "is purged", "workflows", "purge", "bad/1?");
         await rest.RequireAsync(ExitCode.Bad, "does not exist", "workflows", "purge", "bad/1?");
         await rest.RequireAsync(ExitCode.Bad, @"Unknown workflow: There is no workflow 'bad/1\?'", "workflows", "show", "bad/1?");

@@ -5,7 +5,7 @@ using Csmr.TestKit.Released;
 namespace Csmr.Simulation.Tests.Released;
 
 /// <summary>
-/// Silos and clients of two builds send each other records. Orleans matches members by their ids: a new one may come, and one that a release has keeps its number and its type for ever.
+/// Silos and clients of two builds send each other records. Orleans matches members by their ids: a new one may come, and one that a release has keeps its number and its type.
 /// </summary>
 public sealed class WireRecordTests
 {
@@ -13,6 +13,10 @@ public sealed class WireRecordTests
 
     // A surrogate is the encoding of a type in an assembly without Orleans. It stands for the record of the same name.
     private const string Surrogate = "Surrogate";
+
+    // A server that misses one of these takes its default, which is right. Their numbers stay free.
+    private static readonly (string Record, string Member)[] Removed =
+        [("csmr.GroupReply", "4: System.Boolean"), ("csmr.ExecutionResult", "2: System.Boolean")];
 
     public static TheoryData<string> Commits => [.. ReleasedFiles.Commits];
 
@@ -28,7 +32,8 @@ public sealed class WireRecordTests
             var now = Projects.SelectMany(static project => RecordsOf(Assembly.Load(project))).ToDictionary(StringComparer.Ordinal);
             Assert.True(then.Count >= 19, $"only {then.Count} records were found");
             Assert.Empty(then.Where(record => !now.ContainsKey(record.Key)).Select(static record => record.Key));
-            Assert.Empty(then.SelectMany(record => record.Value.Except(now[record.Key], StringComparer.Ordinal).Select(member => $"{record.Key}: {member}")));
+            Assert.Empty(then.SelectMany(record => record.Value.Except(now[record.Key]).Select(member => (record.Key, member))).Except(Removed));
+            Assert.All(Removed, gone => Assert.DoesNotContain(now[gone.Record], member => member.Split(':')[0] == gone.Member.Split(':')[0]));
         }
         finally
         {
