@@ -99,17 +99,20 @@ internal sealed class VerificationStore(TimeProvider clock)
             return null;
         }
 
+        string failure;
         try
         {
             return expected.Result = await await expected.Digest.Task.WaitAsync(LagLimit, clock);
         }
         catch (Exception cause)
         {
-            // The verifier may not know the type of the cause.
-            throw new InvalidOperationException(expected.Digest.Task.IsCompleted
+            failure = expected.Digest.Task.IsCompleted
                 ? $"the state could not be read ({cause.Message})."
-                : $"the replica has not reached the slot within {LagLimit.TotalSeconds:0} seconds.");
+                : $"the replica has not reached the slot within {LagLimit.TotalSeconds:0} seconds.";
         }
+
+        // Only the text travels, because the verifier may lack the type of a user's exception.
+        throw new InvalidOperationException(failure);
     }
 
     public void Conclude(GroupId group, string id, VerdictKind verdict, int[] suspects, IEnumerable<PastRepair> begun)

@@ -242,7 +242,7 @@ internal static class QueueCodec
         }
     }
 
-    /// <param name="ofJobs">The version that decides the form of the job.</param>
+    // The form of the job is that of the version ofJobs. The machine may have a later one.
     private static long ReadJob(ref WireReader reader, long lastNumber, JobQueue queue, bool isDead, long previous, int ofJobs, int version)
     {
         var number = SnapshotFormat.Positive(ref reader);

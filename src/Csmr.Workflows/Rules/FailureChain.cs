@@ -17,7 +17,7 @@ internal sealed partial class FailureChain(byte[]? failure, int level)
     /// <summary>The numbers of steps in the messages. The SDKs write one as <c>#5</c> if they wrap a failure.</summary>
     public IEnumerable<long> NamedSteps => _links
         .SelectMany(static link => StepNumber().Matches(link.Message))
-        .Select(static match => long.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture));
+        .Select(static match => long.Parse(match.Groups["number"].ValueSpan, CultureInfo.InvariantCulture));
 
     /// <summary>Whether the failure of a step is among the causes.</summary>
     public bool Has(byte[]? ofStep)
@@ -43,7 +43,7 @@ internal sealed partial class FailureChain(byte[]? failure, int level)
         }
     }
 
-    [GeneratedRegex("#([0-9]{1,10})(?![0-9])")]
+    [GeneratedRegex("#(?<number>[0-9]{1,18})", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex StepNumber();
 
     private sealed record Link(string Type, string Message);
