@@ -34,12 +34,17 @@ async function readTail(reader, group, before = Infinity) {
       items.push(...result.map((value, i) => ({ key: first + i, value, group })));
       first = next;
     } catch (cause) {
-      // After a restore, some indexes have no entry.
-      if (cause.body?.code !== 'log.truncated') {
+      // A restore leaves a gap of very many indexes, and the refusal names its borders.
+      const gap = cause.body?.code === 'log.truncated' && /Entries (\d+) to (\d+) are gone/.exec(cause.body.detail);
+      if (!gap) {
         throw cause;
       }
 
-      first++;
+      if (Number(gap[2]) >= last) {
+        return readTail(reader, group, Number(gap[1]));
+      }
+
+      first = Number(gap[2]) + 1;
     }
   }
 
