@@ -134,9 +134,11 @@ public sealed class CheckpointTests
         Assert.Equal(["a"], await KeysAsync(cluster));
         Assert.Equal(["a", "b"], await EventsAsync(cluster));
 
-        // Versions go on from where they were, and the restored key has a new one.
+        // The restored key has a new version from the time, and further ones follow it.
+        var restored = JsonElement.Parse((await cluster.CallAsync("get", """{"key": "a"}""")).Body).GetProperty("version").GetInt64();
         var put = await cluster.CallAsync("put", """{"key": "c", "value": 1}""");
-        Assert.Equal(4, JsonDocument.Parse(put.Body).RootElement.GetProperty("version").GetInt64());
+        Assert.InRange(restored, 1_000_000_000_000_000, 1L << 53);
+        Assert.Equal(restored + 1, JsonElement.Parse(put.Body).GetProperty("version").GetInt64());
         foreach (var node in Plans.Nodes)
         {
             await cluster.KillSiloAsync(node);
