@@ -1,3 +1,4 @@
+using Csmr.Chaos.Upgrades;
 using Csmr.Client.Rest;
 using Csmr.Harness;
 using Csmr.Harness.Clusters;
@@ -21,7 +22,6 @@ internal sealed class DataCluster(TemporaryDirectory place, ServerCluster server
     public static async Task<DataCluster> StartAsync(string manifest, string source, Action<ServerClusterOptions>? change = null)
     {
         var place = new TemporaryDirectory();
-        SourceAssembly.Write(place.Sub("Entities.dll"), Head + source);
         var options = new ServerClusterOptions
         {
             Manifest = _ => $"{manifest}\nassemblies: [Entities.dll]\n",
@@ -36,6 +36,10 @@ internal sealed class DataCluster(TemporaryDirectory place, ServerCluster server
         options.KeepOnDisk("n1");
         options.KeepOnDisk("n2");
         change?.Invoke(options);
+
+        // An older server loads only entities that are compiled for its release.
+        var older = options.Belongings.OfType<ReleasedServer>().SingleOrDefault();
+        SourceAssembly.Write(place.Sub("Entities.dll"), Head + source, libraries: SourceAssembly.ListOfRelease(older?.Folder));
         return new DataCluster(place, await ServerCluster.StartAsync(options, Cancellation));
     }
 
