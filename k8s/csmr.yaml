@@ -417,6 +417,7 @@ spec:
             - --manifest=/etc/csmr/manifest.yaml
             - --clustering=postgres
             - --postgres-file=/etc/csmr-postgres/connection-string
+            - --verify-minutes=10
             - --advertise=$(POD_IP)
             - --silo-port=11111
             - --gateway-port=30000
@@ -615,7 +616,7 @@ metadata:
     app.kubernetes.io/component: replica
   annotations:
     # Tells the next upgrade whether it replaces the pods.
-    checksum/pod: "91cc39600161b492ca88005271722b4784f4ce9c6893af9c04b5b4f743507b23"
+    checksum/pod: "4a746b2712ac62ad3b6bb928aaaf6f5819bc3312784861aa51a904996565bb00"
 spec:
   serviceName: csmr-replica
   replicas: 3
@@ -700,6 +701,7 @@ spec:
             - --manifest=/etc/csmr/manifest.yaml
             - --clustering=postgres
             - --postgres-file=/etc/csmr-postgres/connection-string
+            - --verify-minutes=10
             - --advertise=$(POD_IP)
             - --silo-port=11111
             - --gateway-port=30000

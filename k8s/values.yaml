@@ -4,7 +4,7 @@ manifest:
 postgres:
   trial:
     existingSecret: csmr-postgres
-upkeep: {balance: false, verifyMinutes: 0}
+upkeep: {balance: false, verifyMinutes: 10}
 backup: {enabled: false}
 tls:
   siloSecret: csmr-silo-tls

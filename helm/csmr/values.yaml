@@ -66,7 +66,7 @@ membership:
 upkeep:
   # -- Whether the cluster replaces lost replicas, and spreads them over pods and zones. `balance` in the composition sets the details. `auto`: yes in a new installation.
   balance: auto
-  # -- The minutes between two comparisons of a group's replicas, if the composition has no `verify`. 0: never. `auto`: 10 in a new installation.
+  # -- The minutes between two comparisons of a group's replicas, if the composition has no `verify`. 0: never. `auto`: what the pods have been given, or 10.
   verifyMinutes: auto
 
 backup:

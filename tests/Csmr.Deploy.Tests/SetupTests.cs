@@ -55,6 +55,7 @@ public sealed class SetupTests
         await kubernetes.HelmAsync("v35", "upgrade", "csmr", HelmTool.Chart, "--reset-values");
         Assert.True(JsonNode.DeepEquals(pod, PodOf(kubernetes)));
         Assert.Empty(OfNewOnes.Intersect(FlagsOf(kubernetes)));
+        Assert.Contains("--verify-minutes=0", FlagsOf(kubernetes));
         Assert.NotNull(kubernetes.Find("statefulsets", "csmr-postgres"));
         Assert.Null(kubernetes.Find("deployments", "csmr-backup"));
 

@@ -33,7 +33,8 @@ The result is kept in the root object, because each lookup asks Kubernetes.
 {{- end -}}
 
 {{- $balances := eq "true" (include "csmr.unlessAuto" (list (.Values.upkeep).balance (or $isNew (eq ($has.balance | default "") "on")))) -}}
-{{- $minutes := include "csmr.unlessAuto" (list (.Values.upkeep).verifyMinutes (get $has "verify-minutes" | default (ternary 10 0 $isNew))) -}}
+{{- /* Without the flag, the default of the server counts. */ -}}
+{{- $minutes := include "csmr.unlessAuto" (list (.Values.upkeep).verifyMinutes (get $has "verify-minutes" | default (ternary "10" "" $isNew))) -}}
 
 {{- $backup := .Values.backup | default dict -}}
 {{- $usual = or $isNew $backup.to $backup.restoreFrom (lookup "apps/v1" "Deployment" $space (printf "%s-backup" $name)) | empty | not -}}
@@ -48,7 +49,7 @@ The result is kept in the root object, because each lookup asks Kubernetes.
 {{- fail "the chart cannot see the cluster, so it would make other certificates each time. Give tls.issuer for cert-manager, or tls.secret and tls.siloSecret. For a dry run, use --dry-run=server" -}}
 {{- end -}}
 
-{{- $setup := dict "running" $has "kind" $kind "seeds" $seeds "balances" $balances "verifyMinutes" (int $minutes) "backsUp" $backsUp -}}
+{{- $setup := dict "running" $has "kind" $kind "seeds" $seeds "balances" $balances "verifyMinutes" $minutes "backsUp" $backsUp -}}
 {{- $_ := set $setup "hasTrial" (and (eq $kind "postgres") (not .Values.postgres.existingSecret)) -}}
 {{- $needsZone := and $balances (ne .Values.replica.spreadOverZones "off") -}}
 {{- /* From 1.35 on, Kubernetes copies a host's zone to its pods. 'helm template' only guesses the version. */ -}}

@@ -6,7 +6,14 @@ public sealed record VerifySettings
     /// <summary>The limit of the times in <c>verify</c> and <c>balance</c>: a week.</summary>
     public const int MinutesMax = 7 * 24 * 60;
 
-    public TimeSpan Period { get; init; } = TimeSpan.FromMinutes(10);
+    public const int MinutesDefault = 10;
+
+    private static readonly TimeSpan UsualPeriod = TimeSpan.FromMinutes(MinutesDefault);
+
+    public TimeSpan Period { get; init; } = UsualPeriod;
+
+    /// <summary>The wait after a start. It has a limit, because a server may restart before a long period ends.</summary>
+    public TimeSpan PauseAfterStart => Period < UsualPeriod ? Period : UsualPeriod;
 
     /// <summary>Whether a wrong replica is replaced. Otherwise it is only reported.</summary>
     public bool Repairs { get; init; } = true;

@@ -54,7 +54,7 @@ internal sealed record ServerOptions
 
     [Flag("verify-minutes", "MINUTES", Max = VerifySettings.MinutesMax, Page = "docs/operate/verify.md")]
     [Description("Compare and repair replicas so often, if the manifest has no `verify`. 0 means never")]
-    public int VerifyMinutes { get; init; }
+    public int VerifyMinutes { get; init; } = VerifySettings.MinutesDefault;
 
     [Flag("zone", "NAME", Form = ValueForm.Trimmed, MayBeEmpty = true, Default = "unknown")]
     [Description("The zone of a replica's server, if the manifest names none for it. An empty name means unknown")]

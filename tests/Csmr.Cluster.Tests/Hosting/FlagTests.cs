@@ -158,6 +158,21 @@ public sealed class FlagTests
         Assert.Equal([("n1", 0), ("n2", 0), ("n3", 0), ("gateway", 30000)], silos.Select(static silo => (silo.Name, silo.GatewayPort)));
     }
 
+    [Theory]
+    [InlineData("", 10, 10)]
+    [InlineData("--verify-minutes=3", 3, 3)]
+    [InlineData("--verify-minutes=1440", 1440, 10)]
+    [InlineData("--verify-minutes=0", null, null)]
+    public async Task Replicas_AreVerified_UnlessAFlagTurnsItOff(string flag, int? period, int? pauseAfterStart)
+    {
+        var options = CommandLine.Read(flag.Split(' ', StringSplitOptions.RemoveEmptyEntries), static _ => null);
+        var silos = await SiloPlanner.MakeAsync(options, Plans.Store(), TextWriter.Null, TestContext.Current.CancellationToken);
+
+        var verify = Assert.Single(silos.Select(static silo => silo.Plan.Verify).Distinct());
+        Assert.Equal(period, (int?)verify?.Period.TotalMinutes);
+        Assert.Equal(pauseAfterStart, (int?)verify?.PauseAfterStart.TotalMinutes);
+    }
+
     [Fact]
     public async Task GatewayPort_OfOneProcess_HasADefault()
     {

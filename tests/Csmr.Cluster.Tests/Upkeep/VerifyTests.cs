@@ -144,6 +144,22 @@ public sealed class VerifyTests
         await cluster.UntilEqualAsync("kv", 3);
     }
 
+    [Fact]
+    public async Task Start_PutsOffTheRegularVerification_ButNotThatOfADifference()
+    {
+        await using var cluster = await _machines.StartAsync(_plan with { Verify = new VerifySettings() });
+        await using var rest = await RestHost.OverAsync(cluster);
+        await cluster.UntilEveryReplicaFollowsAsync("kv");
+        _machines.Corrupt("n2", "kv", "put", Value.Of("a"), Value.OfJson("8"u8.ToArray()));
+        await rest.RequireAsync(ExitCode.Bad, "differs from", "verify", "kv", "--no-repair");
+
+        // Each round looks at the other group first.
+        await Until.TrueAsync(
+            async () => await cluster.View.GetGroupAsync(new GroupId("kv")) is { Differs: false, Replicas: [_, _, { Id.Ordinal: 3 }] },
+            "the wrong replica is replaced");
+        Assert.All((await cluster.View.GetGroupAsync(Events))!.Replicas, static replica => Assert.Null(replica.Status!.Verification));
+    }
+
     /// <summary>Moves a leader without pinning it.</summary>
     private static Task ElectAsync(SiloCluster cluster, string group, string node) => Until.TrueAsync(
         async () =>

@@ -19,6 +19,8 @@ internal sealed partial class VerifyLoop(
 {
     private const int PeriodsPerLook = 6;
 
+    private readonly long _started = context.Clock.GetTimestamp();
+
     // The position of the group that the last round took.
     private int _position = -1;
 
@@ -47,7 +49,7 @@ internal sealed partial class VerifyLoop(
         }
 
         var group = plan.Groups[_position];
-        if (IsDue(await view.AskAsync(group), Pause))
+        if (IsDue(await view.AskAsync(group)))
         {
             await verifier.VerifyAsync(group, plan.Verify?.Repairs ?? false).WaitAsync(stopping);
         }
@@ -61,11 +63,15 @@ internal sealed partial class VerifyLoop(
         return true;
     }
 
-    // A replica that has started since the last verification is not proven. A difference blocks the balancer until it has gone.
-    private bool IsDue(GroupStatus group, TimeSpan pause) => group.FindLeader()?.Level >= Levels.VerifiesReplicas
-        && (group.Differs || (plan.Verify is { } verify && group.Replicas.Any(replica =>
-            replica.Status is { Role: "leader" or "follower" } status
-            && !(status.Verification?.Age < FindPeriod(verify, status) - (pause / 2)))));
+    // A difference blocks the balancer until it has gone.
+    private bool IsDue(GroupStatus group) => group.FindLeader()?.Level >= Levels.VerifiesReplicas
+        && (group.Differs || (plan.Verify is { } verify && IsPastStart(verify) && group.Replicas.Any(replica => IsDue(verify, replica))));
+
+    // A replica that has started since the last verification is not proven.
+    private bool IsDue(VerifySettings verify, ReplicaEntry replica) => replica.Status is { Role: "leader" or "follower" } status
+        && !(status.Verification?.Age < FindPeriod(verify, status) - (Pause / 2));
+
+    private bool IsPastStart(VerifySettings verify) => Clock.GetElapsedTime(_started) >= verify.PauseAfterStart;
 
     private static TimeSpan FindPeriod(VerifySettings verify, ReplicaStatus status) =>
         ScanTimes.FindPause(verify.Period, status.TableBytes is null ? 0 : status.StateBytes);
