@@ -14,7 +14,7 @@ internal static class StatesInterface
     {
         var entity = type.ToCode();
         var keys = CallParameter.WriteAll([new($"{Generic}.IEnumerable<string>", "keys")]);
-        var prefix = CallParameter.WriteAll([new("string", "prefix", isOptional: true)]);
+        var prefix = CallParameter.WriteAll([new("string", "prefix", isOptional: true) { Default = "\"\"" }]);
         var finds = indexes.Select(index => $"""
 
                     /// <summary>Reads a page of the entities that this index finds, at one moment.</summary>

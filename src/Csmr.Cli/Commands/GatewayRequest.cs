@@ -1,10 +1,14 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Csmr.Cli.Commands;
 
 /// <summary>A request to a gateway.</summary>
 internal sealed record GatewayRequest(HttpMethod Method, string Path)
 {
+    // A null is an option that the user has left out. A gateway refuses it for a filter.
+    private static readonly JsonSerializerOptions WithoutNulls = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
+
     /// <summary>The header of an answer with its tag.</summary>
     public const string AnswerTag = "Csmr-Answer-Tag";
 
@@ -26,7 +30,7 @@ internal sealed record GatewayRequest(HttpMethod Method, string Path)
 
     public static GatewayRequest Post(string path, object? body = null, string? idempotencyKey = null) => new(HttpMethod.Post, path)
     {
-        Json = body is null ? null : JsonSerializer.SerializeToUtf8Bytes(body),
+        Json = body is null ? null : JsonSerializer.SerializeToUtf8Bytes(body, WithoutNulls),
         Headers = idempotencyKey is null ? [] : [("Idempotency-Key", RequestKey.FormatHeader(idempotencyKey))],
     };
 }

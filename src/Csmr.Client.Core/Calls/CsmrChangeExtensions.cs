@@ -17,7 +17,7 @@ public static class CsmrChangeExtensions
 
     /// <summary>Returns all keys of a store, and then each change, in order. If the cluster does not answer, for example during a restart, the method keeps retrying.</summary>
     /// <param name="caller">A client.</param>
-    /// <param name="prefix">The prefix of the keys; null for all keys.</param>
+    /// <param name="prefix">The prefix of the keys; not null. Leave it out for all keys.</param>
     /// <param name="after">The <see cref="StoreChange.Id"/> of the last event that the program has; null to begin with all keys, or <see
     /// cref="StoreChange.Now"/>.</param>
     /// <param name="store">A store that the manifest lists under <c>changes</c>; null if there is only one.</param>
@@ -26,9 +26,11 @@ public static class CsmrChangeExtensions
     /// <exception cref="CsmrException">The call is invalid, the service refuses it, or the client was disposed of.</exception>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public static async IAsyncEnumerable<StoreChange> FollowChangesAsync(
-        this ICsmrCaller caller, string? prefix = null, string? after = null, string? store = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        this ICsmrCaller caller, string? prefix = "", string? after = null, string? store = null,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(caller);
+        prefix = Omitted.Require(prefix);
         while (true)
         {
             StoreChange[] changes = [];

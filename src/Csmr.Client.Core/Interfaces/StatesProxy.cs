@@ -44,6 +44,7 @@ internal class StatesProxy : DispatchProxy
     public async IAsyncEnumerable<KeyValuePair<string, T>> ListAsync<T>(
         string? prefix, CallOptions? options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        prefix = Omitted.Read(prefix, "");
         string? from = null;
         do
         {

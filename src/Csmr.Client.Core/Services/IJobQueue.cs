@@ -9,14 +9,15 @@ public interface IJobQueue
     /// <typeparam name="T">The type of the body, written as JSON.</typeparam>
     /// <param name="queue">The queue's name.</param>
     /// <param name="body">The content of the job; not null.</param>
-    /// <param name="id">An id that prevents duplicates: the job is added only if the queue has no job with it. Null for no check.</param>
+    /// <param name="id">An id that prevents duplicates: the job is added only if the queue has no job with it. Not null.</param>
     /// <param name="delaySeconds">The time before a worker can take the job; none if null.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The job's number, and whether it is new.</returns>
     /// <exception cref="CsmrException">The call failed. For <c>queue.full</c>, try again later.</exception>
     Task<EnqueuedJob> EnqueueAsync<T>(
-        string queue, T body, string? id = null, long? delaySeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default)
+        string queue, T body, string? id = Omitted.Text, long? delaySeconds = null,
+        CallOptions? options = null, CancellationToken cancellationToken = default)
         where T : notnull;
 
     /// <summary>Takes the first ready job. To wait for one, set <see cref="CallOptions.WaitWhile"/> to <see cref="AnswerTag.None"/>.</summary>
@@ -195,13 +196,13 @@ public interface IJobQueue
         throw MissingMethod.Of(this);
 
     /// <summary>Lists the queues that have jobs or results, a page at a time.</summary>
-    /// <param name="prefix">The prefix of their names; null for all.</param>
+    /// <param name="prefix">The prefix of their names; not null. Leave it out for all.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The queues, sorted by name.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     IAsyncEnumerable<ListedQueue> ListQueuesAsync(
-        string? prefix = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        string? prefix = "", CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw MissingMethod.Of(this);
 
     /// <summary>Shows all that the queue knows of a job. It needs <c>csmr/v3</c>.</summary>
@@ -235,6 +236,15 @@ public interface IJobQueue
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<long> PurgeAsync(
         string queue, bool dead = false, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw MissingMethod.Of(this);
+
+    /// <summary>Removes the results of all completed jobs. It needs <c>csmr/v3</c> and level 11.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="options">Options for the call; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The number of removed results.</returns>
+    /// <exception cref="CsmrException">The call failed.</exception>
+    Task<long> PurgeResultsAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw MissingMethod.Of(this);
 
     /// <summary>Replaces the limits of a queue. They hold for all workers together. It needs <c>csmr/v3</c>.</summary>
@@ -295,7 +305,8 @@ public sealed record TakenJob(long Job, JsonElement Body, long Token, long Attem
 public sealed record JobOptions
 {
     /// <summary>An id that prevents duplicates: the job is added only if the queue has no job with it.</summary>
-    public string? Id { get; init; }
+    /// <exception cref="ArgumentNullException">It is set to null. Leave it out for no check.</exception>
+    public string? Id { get; init => field = Omitted.Read(value, name: nameof(Id)); }
 
     /// <summary>The time before a worker can take the job.</summary>
     public long? DelaySeconds { get; init; }
@@ -304,7 +315,8 @@ public sealed record JobOptions
     public long? Priority { get; init; }
 
     /// <summary>Jobs with the same order key are taken one at a time, in the order in which they were added.</summary>
-    public string? OrderKey { get; init; }
+    /// <exception cref="ArgumentNullException">It is set to null. Leave it out for no order.</exception>
+    public string? OrderKey { get; init => field = Omitted.Read(value, name: nameof(OrderKey)); }
 
     /// <summary>
     /// Whether the worker's handler continues the current trace. The body must be an object, and gets the member <c>traceparent</c>.

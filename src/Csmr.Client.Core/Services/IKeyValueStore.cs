@@ -59,15 +59,16 @@ public interface IKeyValueStore
         where T : notnull;
 
     /// <summary>Lists keys and values in the order of the keys.</summary>
-    /// <param name="from">The first key; null for the smallest one.</param>
-    /// <param name="to">The end of the range (exclusive); null for no end.</param>
+    /// <param name="from">The first key; not null. Leave it out for the smallest one.</param>
+    /// <param name="to">The end of the range (exclusive); not null. Leave it out for no end.</param>
     /// <param name="limit">The maximum number of items; the service's default if null.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The items, and the start of the next page.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<KeyRange> RangeAsync(
-        string? from = null, string? to = null, long? limit = null, CallOptions? options = null, CancellationToken cancellationToken = default);
+        string? from = "", string? to = Omitted.Text, long? limit = null,
+        CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Sets the value of a key, which is deleted after a time.</summary>
     /// <typeparam name="T">The type of the value, written as JSON.</typeparam>
@@ -162,8 +163,8 @@ public interface IKeyValueStore
     /// <summary>Adds an amount to the integer under a key. A missing key counts as 0.</summary>
     /// <param name="key">The key.</param>
     /// <param name="amount">The amount; a negative one is subtracted.</param>
-    /// <param name="minimum">The smallest allowed sum; null for no limit.</param>
-    /// <param name="maximum">The largest allowed sum; null for no limit.</param>
+    /// <param name="minimum">The smallest allowed sum; not null. Leave it out for no limit.</param>
+    /// <param name="maximum">The largest allowed sum; not null. Leave it out for no limit.</param>
     /// <param name="ttlSeconds">The time to live, unless the key has one already; null for no change.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -174,8 +175,8 @@ public interface IKeyValueStore
     Task<long> AddAsync(
         string key,
         long amount = 1,
-        long? minimum = null,
-        long? maximum = null,
+        long? minimum = long.MinValue,
+        long? maximum = long.MaxValue,
         long? ttlSeconds = null,
         CallOptions? options = null,
         CancellationToken cancellationToken = default) =>

@@ -13,54 +13,57 @@ public interface ILockService
     /// may hold it too, so it stays until it is released or its lease ends, and the same call again returns it. <see cref="CsmrServiceExtensions.HoldAsync"/> gives it back in every case.
     /// </remarks>
     /// <param name="key">The lock's name: 1 to 1,024 bytes.</param>
-    /// <param name="owner">The owner's name; null for the caller's session.</param>
+    /// <param name="owner">The owner's name; not null. Leave it out for the caller's session.</param>
     /// <param name="leaseSeconds">The time after which the lock is free by itself; the service's default if null.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>Whether the caller holds the lock, and its token.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<LockGrant> AcquireAsync(
-        string key, string? owner = null, long? leaseSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default);
+        string key, string? owner = Omitted.Text, long? leaseSeconds = null,
+        CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Takes several locks, or none if one of them is not free. The cluster must allow transactions (<see cref="CsmrTransaction"/>).</summary>
     /// <param name="keys">The names of the locks, at most 64.</param>
-    /// <param name="owner">The owner's name; null for the caller's session.</param>
+    /// <param name="owner">The owner's name; not null. Leave it out for the caller's session.</param>
     /// <param name="leaseSeconds">The time after which the locks are free by themselves; the service's default if null.</param>
     /// <param name="options">Options for the call; null for the defaults. With <see cref="CallOptions.WaitWhile"/> = <see cref="AnswerTag.None"/>, it waits until all are free.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>One grant for each name, in the same order; an empty list if no lock was taken.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<IReadOnlyList<LockGrant>> AcquireAllAsync(
-        IReadOnlyCollection<string> keys, string? owner = null, long? leaseSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        IReadOnlyCollection<string> keys, string? owner = Omitted.Text, long? leaseSeconds = null,
+        CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw MissingMethod.Of(this);
 
     /// <summary>Releases a lock.</summary>
     /// <param name="key">The lock's name.</param>
-    /// <param name="owner">The owner's name; null for the caller's session.</param>
-    /// <param name="token">The token from acquire, to release only this grant.</param>
+    /// <param name="owner">The owner's name; not null. Leave it out for the caller's session.</param>
+    /// <param name="token">The token from acquire, to release only this grant; not null.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>Whether it was released; false if the lock is not held by this owner and token.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<bool> ReleaseAsync(
-        string key, string? owner = null, long? token = null, CallOptions? options = null, CancellationToken cancellationToken = default);
+        string key, string? owner = Omitted.Text, long? token = Omitted.Number,
+        CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Renews the lease of a lock that the caller holds.</summary>
     /// <param name="key">The lock's name.</param>
-    /// <param name="owner">The owner's name; null for the caller's session.</param>
+    /// <param name="owner">The owner's name; not null. Leave it out for the caller's session.</param>
     /// <param name="leaseSeconds">
     /// The new lease; as long as the previous one if null. Before a cluster's upgrade to level 7 is finished, null means the service's default.
     /// </param>
-    /// <param name="token">The token from acquire, to renew only this grant.</param>
+    /// <param name="token">The token from acquire, to renew only this grant; not null.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>Whether the lease was renewed, and its end.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<LockGrant> RenewAsync(
         string key,
-        string? owner = null,
+        string? owner = Omitted.Text,
         long? leaseSeconds = null,
-        long? token = null,
+        long? token = Omitted.Number,
         CallOptions? options = null,
         CancellationToken cancellationToken = default);
 
@@ -95,13 +98,13 @@ public interface ILockService
         throw MissingMethod.Of(this);
 
     /// <summary>Lists the held locks, a page at a time.</summary>
-    /// <param name="prefix">The prefix of their names; null for all.</param>
+    /// <param name="prefix">The prefix of their names; not null. Leave it out for all.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The locks, sorted by name.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     IAsyncEnumerable<ListedLock> ListAsync(
-        string? prefix = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        string? prefix = "", CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw MissingMethod.Of(this);
 
     /// <summary>Lists the claims of a lock.</summary>

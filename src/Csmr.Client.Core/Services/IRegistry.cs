@@ -45,14 +45,14 @@ public interface IRegistry
     Task<Registration?> FindAsync(string key, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Lists registrations in the order of the keys.</summary>
-    /// <param name="prefix">Only keys with this prefix; null for all.</param>
+    /// <param name="prefix">Only keys with this prefix; not null. Leave it out for all.</param>
     /// <param name="after">Only keys behind this one: <see cref="RegistrationPage.Next"/> of the previous page.</param>
     /// <param name="limit">The maximum number of items; 100 if null.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>A page.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<RegistrationPage> ListAsync(string? prefix = null, string? after = null, long? limit = null, CallOptions? options = null, CancellationToken cancellationToken = default);
+    Task<RegistrationPage> ListAsync(string? prefix = "", string? after = null, long? limit = null, CallOptions? options = null, CancellationToken cancellationToken = default);
 }
 
 /// <summary>The lease of a registration.</summary>

@@ -117,13 +117,13 @@ public interface ISchedules
         throw MissingMethod.Of(this);
 
     /// <summary>Lists the queues that have schedules, a page at a time. It needs <c>csmr/v3</c>.</summary>
-    /// <param name="prefix">The prefix of the names; null for all.</param>
+    /// <param name="prefix">The prefix of the names; not null. Leave it out for all.</param>
     /// <param name="options">Options for the call; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>Their names, in order.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     IAsyncEnumerable<string> ListQueuesAsync(
-        string? prefix = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        string? prefix = "", CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw MissingMethod.Of(this);
 }
 

@@ -9,7 +9,8 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
     private const int ReasonCharsMax = 1024;
 
     Task<EnqueuedJob> IJobQueue.EnqueueAsync<T>(string queue, T body, string? id, long? delaySeconds, CallOptions? options, CancellationToken cancellationToken) =>
-        ((IJobQueue)this).SubmitAsync(queue, body, new JobOptions { Id = id, DelaySeconds = delaySeconds }, options, cancellationToken);
+        ((IJobQueue)this).SubmitAsync(
+            queue, body, new JobOptions { Id = Omitted.Require(id), DelaySeconds = delaySeconds }, options, cancellationToken);
 
     async Task<EnqueuedJob> IJobQueue.SubmitAsync<T>(string queue, T body, JobOptions job, CallOptions? options, CancellationToken cancellationToken)
     {
@@ -181,6 +182,9 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
         (await caller.InvokeAsync("purge", options, cancellationToken, ("queue", queue), ("dead", dead)).ConfigureAwait(false))
         .Result.GetInt64();
 
+    async Task<long> IJobQueue.PurgeResultsAsync(string queue, CallOptions? options, CancellationToken cancellationToken) =>
+        (await caller.InvokeAsync("purge-results", options, cancellationToken, ("queue", queue)).ConfigureAwait(false)).Result.GetInt64();
+
     Task IJobQueue.SetLimitsAsync(string queue, QueueLimits limits, CallOptions? options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(limits);
@@ -217,8 +221,8 @@ internal sealed class JobQueue(ServiceCaller caller) : IJobQueue
 
     IAsyncEnumerable<ListedQueue> IJobQueue.ListQueuesAsync(string? prefix, CallOptions? options, CancellationToken cancellationToken) =>
         caller.ReadPagesAsync(
-            "queues", ("prefix", prefix), static (item, _) => item.Deserialize<ListedQueue>(JsonArguments.Options)!, options,
-            cancellationToken);
+            "queues", ("prefix", Omitted.Read(prefix, "")), static (item, _) => item.Deserialize<ListedQueue>(JsonArguments.Options)!,
+            options, cancellationToken);
 
     /// <summary>Whether an answer of <c>abandon</c> says that the job is dead.</summary>
     public static bool IsDead(CallResult abandoned) => abandoned.Json.Find("isDead")?.GetBoolean() == true;

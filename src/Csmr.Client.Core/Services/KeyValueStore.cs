@@ -68,7 +68,9 @@ internal sealed class KeyValueStore(ServiceCaller caller) : IKeyValueStore
 
     async Task<KeyRange> IKeyValueStore.RangeAsync(string? from, string? to, long? limit, CallOptions? options, CancellationToken cancellationToken)
     {
-        var answer = await caller.ReadAsync("range", options, cancellationToken, ("from", from), ("to", to), ("limit", limit)).ConfigureAwait(false);
+        var answer = await caller.ReadAsync(
+            "range", options, cancellationToken, ("from", Omitted.Read(from, "")), ("to", Omitted.Read(to)), ("limit", limit))
+            .ConfigureAwait(false);
         return new KeyRange([.. answer.Result.EnumerateArray().Select(ParseItem)], answer.Field("next").GetString());
     }
 
@@ -144,7 +146,11 @@ internal sealed class KeyValueStore(ServiceCaller caller) : IKeyValueStore
             "add",
             options,
             cancellationToken,
-            [("key", key), ("amount", amount), ("minimum", minimum), ("maximum", maximum), ("ttlSeconds", ttlSeconds)])
+            ("key", key),
+            ("amount", amount),
+            ("minimum", Omitted.Read(minimum, long.MinValue)),
+            ("maximum", Omitted.Read(maximum, long.MaxValue)),
+            ("ttlSeconds", ttlSeconds))
             .ConfigureAwait(false);
         return answer.Result.GetInt64();
     }
@@ -157,6 +163,7 @@ internal sealed class KeyValueStore(ServiceCaller caller) : IKeyValueStore
 
     private async IAsyncEnumerable<JsonElement> ReadPagesAsync(string operation, string prefix, long? limit, CallOptions? options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        ArgumentNullException.ThrowIfNull(prefix);
         for (var from = ""; from is not null;)
         {
             var page = await caller.ReadAsync(operation, options, cancellationToken, ("from", from), ("prefix", prefix), ("limit", limit)).ConfigureAwait(false);

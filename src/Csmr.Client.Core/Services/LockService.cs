@@ -12,6 +12,8 @@ internal sealed class LockService(ServiceCaller caller) : ILockService
     async Task<LockGrant> ILockService.AcquireAsync(
         string key, string? owner, long? leaseSeconds, CallOptions? options, CancellationToken cancellationToken)
     {
+        owner = Omitted.Read(owner);
+
         // Without an owner's name, only this call can release the lock. With a name, another task may share it.
         var given = options ?? new CallOptions();
         given = owner is null && given.IdempotencyKey is null && !caller.IsSession ? given with { OnLateAnswer = late => ReleaseLateAsync(key, late) } : given;
@@ -22,6 +24,7 @@ internal sealed class LockService(ServiceCaller caller) : ILockService
         IReadOnlyCollection<string> keys, string? owner, long? leaseSeconds, CallOptions? options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(keys);
+        owner = Omitted.Read(owner);
         if (keys.Count == 0)
         {
             return [];
@@ -50,14 +53,16 @@ internal sealed class LockService(ServiceCaller caller) : ILockService
     async Task<bool> ILockService.ReleaseAsync(string key, string? owner, long? token, CallOptions? options, CancellationToken cancellationToken)
     {
         var answer = await caller.InvokeAsync(
-            "release", options, cancellationToken, ("key", key), ("owner", owner), ("token", token)).ConfigureAwait(false);
+            "release", options, cancellationToken, ("key", key), ("owner", Omitted.Read(owner)), ("token", Omitted.Read(token)))
+            .ConfigureAwait(false);
         return answer.Result.GetBoolean();
     }
 
     async Task<LockGrant> ILockService.RenewAsync(
         string key, string? owner, long? leaseSeconds, long? token, CallOptions? options, CancellationToken cancellationToken) =>
         ParseGrant(await caller.InvokeAsync(
-            "renew", options, cancellationToken, ("key", key), ("owner", owner), ("leaseSeconds", leaseSeconds), ("token", token)).ConfigureAwait(false));
+            "renew", options, cancellationToken, ("key", key), ("owner", Omitted.Read(owner)), ("leaseSeconds", leaseSeconds),
+            ("token", Omitted.Read(token))).ConfigureAwait(false));
 
     async Task<bool> ILockService.CheckAsync(string key, long token, CallOptions? options, CancellationToken cancellationToken)
     {
@@ -81,7 +86,8 @@ internal sealed class LockService(ServiceCaller caller) : ILockService
     }
 
     IAsyncEnumerable<ListedLock> ILockService.ListAsync(string? prefix, CallOptions? options, CancellationToken cancellationToken) =>
-        caller.ReadPagesAsync("list", ("prefix", prefix), static (item, _) => ParseListed(item), options, cancellationToken);
+        caller.ReadPagesAsync(
+            "list", ("prefix", Omitted.Read(prefix, "")), static (item, _) => ParseListed(item), options, cancellationToken);
 
     async Task<IReadOnlyList<LockClaim>> ILockService.ListClaimsAsync(string key, CallOptions? options, CancellationToken cancellationToken)
     {

@@ -37,7 +37,9 @@ internal sealed class Registry(ServiceCaller caller) : IRegistry
 
     async Task<RegistrationPage> IRegistry.ListAsync(string? prefix, string? after, long? limit, CallOptions? options, CancellationToken cancellationToken)
     {
-        var answer = await caller.ReadAsync("list", options, cancellationToken, ("prefix", prefix), ("after", after), ("limit", limit)).ConfigureAwait(false);
+        var answer = await caller.ReadAsync(
+            "list", options, cancellationToken, ("prefix", Omitted.Read(prefix, "")), ("after", after), ("limit", limit))
+            .ConfigureAwait(false);
         return new RegistrationPage([.. answer.Result.EnumerateArray().Select(ParseRegistration)], answer.Field("next").GetString());
     }
 

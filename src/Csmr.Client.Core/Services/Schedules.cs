@@ -30,7 +30,8 @@ internal sealed class Schedules(ServiceCaller caller) : ISchedules
 
     IAsyncEnumerable<string> ISchedules.ListQueuesAsync(string? prefix, CallOptions? options, CancellationToken cancellationToken) =>
         caller.ReadPagesAsync(
-            "schedule-queues", ("prefix", prefix), static (item, _) => item.GetProperty("queue").GetString()!, options, cancellationToken);
+            "schedule-queues", ("prefix", Omitted.Read(prefix, "")), static (item, _) => item.GetProperty("queue").GetString()!, options,
+            cancellationToken);
 
     Task<bool> ISchedules.UnscheduleAsync(string queue, string name, CallOptions? options, CancellationToken cancellationToken) =>
         ChangeAsync("unschedule", queue, name, options, cancellationToken);

@@ -40,7 +40,8 @@ public sealed record ChangeRequest(FollowedStore Store, string Prefix, string? A
         Parameters =
         [
             new("store", ValueType.String, "A store that the manifest lists under 'changes'. It can be left out if there is only one.") { IsOptional = true, BytesMax = 64 },
-            new("prefix", ValueType.String, "The prefix of the keys; any key by default.") { IsOptional = true, BytesMax = 1024 },
+            new ParameterDefinition("prefix", ValueType.String, "The prefix of the keys; any key by default.")
+                { IsOptional = true, BytesMax = 1024 }.AsGuard(),
             new("after", ValueType.String, "The id of the last event that the client has. Without it, the events begin with all keys. With 'now' (csmr/v3), they begin with the next change.") { IsOptional = true, BytesMax = 16_384 },
             new("waitSeconds", ValueType.Long, "How long to wait for an event, within the call's time; 0 by default.") { IsOptional = true, Minimum = 0, Maximum = 60 },
             ProjectionReport.Parameter,

@@ -38,7 +38,12 @@ internal sealed class EventStream(HttpContext context, IChangeReader pages, Unse
     public static InvocationRequest CreateRequest(Value store, Value prefix, Value after, int waitSeconds = 0) => new()
     {
         Operation = ChangeRequest.OperationName,
-        Arguments = new JsonBuilder().BeginObject().Member("store").Value(store).Member("prefix").Value(prefix).Member("after").Value(after).Member("waitSeconds").Number(waitSeconds).EndObject().ToUtf8(),
+        Arguments = new JsonBuilder().BeginObject()
+            .Member("store").Value(store)
+            .Member("prefix").Text(prefix.IsNull ? "" : prefix.AsString())
+            .Member("after").Value(after)
+            .Member("waitSeconds").Number(waitSeconds)
+            .EndObject().ToUtf8(),
         TimeoutMs = TimeoutMs,
     };
 

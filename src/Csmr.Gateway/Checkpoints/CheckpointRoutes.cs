@@ -64,7 +64,7 @@ internal static class CheckpointRoutes
         {
             SavesFirst = json.Member("saveFirst")?.GetBoolean() ?? false,
             Services = json.Member("services")?.EnumerateObject().ToDictionary(static pair => pair.Name, static pair => RequestedNames.Of(pair.Value.GetString() ?? ""), StringComparer.Ordinal),
-        });
+        }, "services");
         if (body is not null)
         {
             var (key, problem) = ReadKey(context);

@@ -16,8 +16,10 @@ internal static class JsonBody
     /// The allowed members and their kinds. <see cref="JsonValueKind.True"/> means a truth value. Arrays and objects must contain strings.
     /// </param>
     /// <param name="read">Creates the result with <see cref="Member"/>. The kinds are already checked.</param>
+    /// <param name="filters">The members that narrow what the request affects. They may be missing, but not null.</param>
     /// <returns>The result; null if the body was invalid and the request was answered with a problem. An empty body counts as an object without members.</returns>
-    public static async Task<T?> ReadAsync<T>(HttpContext context, (string Name, JsonValueKind Kind)[] members, Func<JsonElement, T> read)
+    public static async Task<T?> ReadAsync<T>(
+        HttpContext context, (string Name, JsonValueKind Kind)[] members, Func<JsonElement, T> read, params string[] filters)
         where T : class
     {
         if (await BodyReader.ReadAsync(context.Request, BytesMax) is not { } bytes)
@@ -36,7 +38,7 @@ internal static class JsonBody
         try
         {
             using var document = JsonDocument.Parse(text.AsSpan().Trim(" \t\r\n"u8).IsEmpty ? "{}"u8.ToArray() : text);
-            if (FindFault(document.RootElement, members) is not { } fault)
+            if ((FindFault(document.RootElement, members) ?? FindNull(document.RootElement, filters)) is not { } fault)
             {
                 return read(document.RootElement);
             }
@@ -83,6 +85,11 @@ internal static class JsonBody
             : kind == JsonValueKind.Object ? FindTwice(member.Value) ?? FindOther(member, member.Value.EnumerateObject().Select(static inner => inner.Value))
             : null;
     }
+
+    private static string? FindNull(JsonElement body, string[] filters) =>
+        Array.Find(filters, name => body.TryGetProperty(name, out var member) && member.ValueKind == JsonValueKind.Null) is { } filter
+            ? $"'{filter}' is null. Give a value, or leave it out for no filter"
+            : null;
 
     private static string? FindOther(JsonProperty member, IEnumerable<JsonElement> values) =>
         values.Where(static value => value.ValueKind != JsonValueKind.String).Select(static value => DescribeKind(value.ValueKind)).FirstOrDefault() is { } other

@@ -54,7 +54,7 @@ internal static class MessageRoutes
 
     private static async Task EndAsync(HttpContext context, Plan plan, IClusterMessages messages, bool sendsAgain)
     {
-        if (await JsonBody.ReadAsync(context, sendsAgain ? Members : MembersOfDrop, Read) is not { } body)
+        if (await JsonBody.ReadAsync(context, sendsAgain ? Members : MembersOfDrop, Read, "number", "to") is not { } body)
         {
             return;
         }

@@ -21,7 +21,7 @@ internal static class MoveRoutes
             Into = json.Member("into")?.GetString(),
             From = json.Member("from")?.GetString(),
             To = json.Member("to")?.GetString(),
-        });
+        }, "from", "to");
         if (body is null)
         {
             return;

@@ -68,7 +68,7 @@ internal sealed class WorkflowPurgeRoutes(IWorkflowHost host)
 
     private async Task PurgeManyAsync(HttpContext context)
     {
-        if (await JsonBody.ReadAsync(context, OfMany, Read) is not { } request)
+        if (await JsonBody.ReadAsync(context, OfMany, Read, "statuses", "prefix", "name", "endedBeforeMs") is not { } request)
         {
             return;
         }

@@ -69,7 +69,7 @@ internal sealed class EntityQueries
         {
             Name = $"list-{_entity}",
             Summary = $"Lists the keys and stored states of {_entity}, sorted by key. An answer has at most about 1 MiB.",
-            Parameters = [.. Range.Parameters.Select(DefineOfList)],
+            Parameters = [.. Range.Parameters.Select(static parameter => parameter with { Since = MachineDefinition.FirstVersion })],
             Example = null,
         }),
         StateOperations.Named(GetMany with
@@ -106,13 +106,6 @@ internal sealed class EntityQueries
     /// <param name="states">The store's states.</param>
     /// <param name="derived">What is known about these states already; null for nothing.</param>
     public StoreQueries Over(KvMachine states, DerivedMaps? derived = null) => new(this, states, derived);
-
-    // States.ListAsync of the clients of 1.3.0 sends null for a prefix that its caller has left out, and for the first page.
-    private static ParameterDefinition DefineOfList(ParameterDefinition parameter) => parameter with
-    {
-        Since = MachineDefinition.FirstVersion,
-        Null = parameter.Name is "prefix" or "from" ? NullMeaning.Missing : parameter.Null,
-    };
 
     private static bool HasTooManyItems(DeclaredIndex index, string key, EntityBytes state)
     {

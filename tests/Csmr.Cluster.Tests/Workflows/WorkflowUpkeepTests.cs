@@ -1,4 +1,5 @@
 using Csmr.Cli;
+using Csmr.Cluster.Tests.Gateway;
 using Csmr.Cluster.Tests.Upkeep;
 using Csmr.Gateway.Hosting;
 using Microsoft.DurableTask.Protobuf;
@@ -41,6 +42,13 @@ public sealed class WorkflowUpkeepTests(WorkflowCluster flows) : IClassFixture<W
         await flows.StartAsync("old-3", "Old");
         var child = new OrchestratorAction { CreateSubOrchestration = new() { InstanceId = "left", Name = "Left" } };
         await flows.RunTurnAsync("Old", child, End(OrchestrationStatus.Completed));
+
+        foreach (var filter in (string[])["statuses", "prefix", "name", "endedBeforeMs"])
+        {
+            using var body = Bodies.Json($$"""{"{{filter}}": null}""");
+            using var refusal = await rest.Http.PostAsync("/v1/cluster/workflows/purge-many", body);
+            Assert.Contains($"'{filter}' is null", await refusal.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        }
 
         await PurgeAsync(ExitCode.Usage, "either an id, or a filter");
         await PurgeAsync(ExitCode.Usage, "say --all", "--prefix", "");

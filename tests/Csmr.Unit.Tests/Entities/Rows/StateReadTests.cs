@@ -30,6 +30,19 @@ public sealed class StateReadTests
         Assert.Same(SlipStage.Open, slip.Stage);
     }
 
+    [Theory]
+    [InlineData("prefix")]
+    [InlineData("from")]
+    public async Task List_RefusesANullFilter(string filter)
+    {
+        var cluster = InMemoryCluster.FromText(Head + "services: {slips: {machine: slip}}\nexpose: [slips]");
+
+        var refusal = await Assert.ThrowsAsync<CsmrInvalidCallException>(
+            () => cluster.InvokeAsync("list-slip", new Dictionary<string, object?> { [filter] = null }, null, Cancellation));
+
+        Assert.Equal(filter, refusal.Argument);
+    }
+
     [Fact]
     public async Task Reads_OfMoreThanOneAnswerHolds_BringEachEntityOnce()
     {
@@ -43,6 +56,8 @@ public sealed class StateReadTests
         Assert.Equal(
             keys, await _slips.States.ListAsync(cancellationToken: Cancellation).Select(static one => one.Key).ToArrayAsync(Cancellation));
         Assert.Equal(10, await _slips.States.ListAsync("s29", cancellationToken: Cancellation).CountAsync(Cancellation));
+        await Assert.ThrowsAsync<ArgumentNullException>(
+            "prefix", async () => await _slips.States.ListAsync(null, cancellationToken: Cancellation).CountAsync(Cancellation));
         var found = new List<string>();
         for (string? after = null; found.Count == 0 || after is not null;)
         {
