@@ -322,4 +322,7 @@ public static class Levels
 
     /// <summary>After a restore, versions, tokens and other numbers go on from the time in microseconds.</summary>
     public const int SkipsNumbers = 11;
+
+    /// <summary>A lock refuses a claim with both <c>shared</c> and <c>places</c>. Before, it ignored the first.</summary>
+    public const int IgnoresNoArguments = 11;
 }

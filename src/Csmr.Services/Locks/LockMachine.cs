@@ -21,6 +21,8 @@ internal sealed class LockMachine(long leaseSecondsDefault) : IDivisibleStateMac
 
     public LeaseState<LockContent> State { get; private set; } = new(LockContent.Measure);
 
+    public bool IgnoresNoArguments { get; private set; }
+
     public long DataBytes => State.Bytes;
 
     public long LeaseSecondsDefault => leaseSecondsDefault;
@@ -41,6 +43,7 @@ internal sealed class LockMachine(long leaseSecondsDefault) : IDivisibleStateMac
     {
         State.Raise(version);
         _keepsOldEnds = version >= Levels.OldLeasesKeepEnd;
+        IgnoresNoArguments = version >= Levels.IgnoresNoArguments;
         _codec = version >= Levels.LocksHaveClaims ? LockContent.Codec : LockContent.FirstCodec;
     }
 

@@ -37,7 +37,7 @@ internal static partial class LockOperations
             {
                 IsOptional = true,
             },
-            new("places", ValueType.Long, "The most holders at once, as in a semaphore. If it is given, shared has no effect.")
+            new("places", ValueType.Long, "The most holders at once, as in a semaphore. Give either this or shared.")
             {
                 IsOptional = true,
                 Minimum = 1,
@@ -54,7 +54,7 @@ internal static partial class LockOperations
         KeyParameters = ["key"],
         Refusals =
         [
-            new RefusalDefinition(OtherClaim, "The owner has a claim with other values of shared or places."),
+            new RefusalDefinition(OtherClaim, "The owner has a claim with other values of shared or places, or both are given."),
             new RefusalDefinition(TooManyClaims, "The lock has 1,000 claims."),
         ],
         Example = """{"token":7,"isHeld":false,"ahead":2,"expiresAtMs":1767225600000}""",
@@ -67,6 +67,11 @@ internal static partial class LockOperations
     private static Outcome AddClaim(LockMachine locks, Invocation call, long nowMs)
     {
         var (key, isShared, places) = (call.Text("key"), call["shared"] == Value.Of(true), call["places"]);
+        if (locks.IgnoresNoArguments && !places.IsNull && !call["shared"].IsNull)
+        {
+            return Outcome.Refused(OtherClaim, "Give either shared for any number of holders, or places for a semaphore.");
+        }
+
         var wanted = new Claim(call.Text("owner"), !places.IsNull ? Math.Max(places.AsLong(), 1) : isShared ? Claim.Unlimited : 1);
         var line = LockLine.From(locks.State.Find(key), Math.Max(nowMs, locks.State.NowMs));
         var position = line.Find(wanted.Owner, Value.Null);

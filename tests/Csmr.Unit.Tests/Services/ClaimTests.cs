@@ -65,6 +65,18 @@ public sealed class ClaimTests
             Call("claims")["claims"].ToString());
     }
 
+    [Theory]
+    [InlineData(Levels.IgnoresNoArguments, true, "lock.other-claim")]
+    [InlineData(Levels.IgnoresNoArguments, false, "lock.other-claim")]
+    [InlineData(Levels.IgnoresNoArguments - 1, true, "")]
+    public void Claim_WithSharedAndPlaces_IsRefused(int level, bool shared, string code)
+    {
+        _locks = new(new LockMachineType()) { Version = level };
+
+        Assert.Equal(code, Call("claim", ("owner", "anna"), ("shared", shared), ("places", 2)).Code);
+        Assert.Equal(code.Length > 0, Call("claims")["claims"].ToString() == "[]");
+    }
+
     [Fact]
     public void Claim_BeyondTheLimit_IsRefused()
     {
