@@ -110,6 +110,9 @@ public sealed class ConsoleStoreTests(ConsoleShop shop)
         await page.ClickAsync("text=Remove all dead jobs …");
         await page.ClickAsync("dialog >> text=Remove jobs");
         await Expect(page.Locator(".notice")).ToHaveTextAsync("1 job is removed");
+        await page.ClickAsync("text=Remove all results …");
+        await page.ClickAsync("dialog >> text=Remove results");
+        await Expect(page.Locator(".notice")).ToHaveTextAsync("0 results are removed");
         Assert.Empty(shop.Complaints);
     }
 

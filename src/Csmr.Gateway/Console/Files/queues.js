@@ -62,6 +62,8 @@ class Queues extends Listing {
         <div class="path"><a href=${this.addressOf()}>All queues</a><h2 class="name">${showName(name)}</h2></div>
         <form role="search" class="last short" @submit=${find}>
           <input type="search" name="job" required inputmode="numeric" placeholder="Go to job" aria-label="Go to job"></form>
+        ${stats && exposed.find('purge-results')
+          ? html`<button class="plain danger" @click=${() => this.#purgeResults()}>Remove all results …</button>` : nothing}
         ${stats && exposed.find('set-limits') ? html`<button @click=${() => this.#limit()}>Set limits …</button>` : nothing}</div>
         ${!queue ? this.#reading() : stats ? html`<div class="figures"><div>
           <div class="tiles">${states.map(state => html`<div><b class=${state === 'dead' && stats.dead ? 'bad' : ''}>${count(stats[state])}</b> ${state}</div>`)}</div>
@@ -146,6 +148,18 @@ class Queues extends Listing {
       verb: 'Remove jobs',
     })) {
       await this.run('purge', { queue: name, dead: isDead }, ({ result }) => `${some(Number(result), 'job')} ${result === 1 ? 'is' : 'are'} removed`);
+    }
+  }
+
+  async #purgeResults() {
+    const { name } = this.queue;
+    if (await ask({
+      title: `Remove the results of all completed jobs of ${showName(name)}?`,
+      text: 'Only a checkpoint can bring them back.',
+      verb: 'Remove results',
+    })) {
+      const tell = ({ result }) => `${some(Number(result), 'result')} ${result === 1 ? 'is' : 'are'} removed`;
+      await this.run('purge-results', { queue: name }, tell);
     }
   }
 
