@@ -10,6 +10,7 @@ using Csmr.Replication.Machine;
 using Csmr.Replication.Messages;
 using Csmr.Replication.Multicast;
 using Csmr.Replication.Paxos;
+using Csmr.Replication.Ports;
 using Csmr.Services;
 using Csmr.Unit.Tests.Changes;
 using Csmr.Unit.Tests.Services;
@@ -34,11 +35,11 @@ internal sealed class PeerCluster : IKeyLocations
     }
 
     /// <summary>Runs other machines in the same way.</summary>
-    public PeerCluster(Random random, Plan plan, int level = Levels.Newest)
+    public PeerCluster(Random random, Plan plan, int level = Levels.Newest, IBuilds? builds = null)
     {
         _random = random;
         Plan = plan;
-        Groups = [.. Plan.Groups.Select(group => new PeerGroup(group, level))];
+        Groups = [.. Plan.Groups.Select(group => new PeerGroup(group, level, group.Machine.Definition.IsEntity ? builds : null))];
         _planners = Groups.ToDictionary(static group => group, _ => new DeliveryPlanner(Plan, this));
     }
 

@@ -2,6 +2,7 @@ using Csmr.Composition.Plans;
 using Csmr.Grains.Replicas;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Paxos;
+using Csmr.Replication.Ports;
 
 namespace Csmr.Unit.Tests.Entities.Messages;
 
@@ -9,10 +10,12 @@ namespace Csmr.Unit.Tests.Entities.Messages;
 internal sealed class PeerGroup
 {
     private readonly ReplicatedMachine _follower;
+    private readonly IBuilds? _builds;
 
-    public PeerGroup(GroupPlan plan, int level)
+    public PeerGroup(GroupPlan plan, int level, IBuilds? builds = null)
     {
         Plan = plan;
+        _builds = builds;
         (Leader, _follower) = (Create(), Create());
         var raised = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(level, MachineDefinition.FirstVersion);
         Apply(Entry.Read(Entry.Pack(1, raised)));
@@ -59,5 +62,5 @@ internal sealed class PeerGroup
         Assert.Equal(_follower.Digest(), Leader.Digest());
     }
 
-    private ReplicatedMachine Create() => new(Plan.Machine, Plan.Settings, limits: null, Plan.Id, new CompositeLanguage());
+    private ReplicatedMachine Create() => new(Plan.Machine, Plan.Settings, Plan.Id, new CompositeLanguage(), _builds);
 }
