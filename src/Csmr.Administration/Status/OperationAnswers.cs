@@ -53,6 +53,9 @@ public sealed record Declaration(
     [property: Description("The most items of a list.")] long? ItemsMax = null,
     [property: Description("A JSON Schema as a text, if it says more than the type.")] string? Schema = null)
 {
+    [Description("For an optional argument: true if a null is refused or is a value. Otherwise a null is a missing argument.")]
+    public bool? NullDiffers { get; init; }
+
     public DeclaredType ToType() => new(Type, Element, Fields);
 }
 

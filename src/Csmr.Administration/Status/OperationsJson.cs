@@ -36,6 +36,7 @@ public static class OperationsJson
     private static Declaration Describe(ParameterDefinition parameter) => Declare(parameter.Name, parameter.Type, parameter.Summary) with
     {
         Optional = parameter.IsOptional,
+        NullDiffers = ArgumentBinder.TellsNullFromMissing(parameter) ? true : null,
         Minimum = parameter.Minimum,
         Maximum = parameter.Maximum,
         BytesMin = parameter.BytesMin,

@@ -43,6 +43,9 @@ internal sealed class CSharpClient
     private static string NameInCluster(string derived, string name) =>
         derived == name ? "" : $"[{Client}.CsmrName({CSharpText.ToLiteral(name)})] ";
 
+    // C# has no conversions from an object, an interface or a collection expression.
+    private static bool ConvertsToGiven(string type) => type != "object?" && type.IndexOfAny(['<', '[']) < 0;
+
     private void Line(string line) => _text.Append(line).Append('\n');
 
     private void WriteInterface(string service, IEnumerable<OperationAnswer> operations)
@@ -69,7 +72,14 @@ internal sealed class CSharpClient
         {
             var name = scope.Take(CSharpText.ToCamel(argument.Name));
             var type = _types.Map(argument, stem + CSharpText.ToPascal(argument.Name), isArgument: true);
-            Add(name, argument.Summary, NameInCluster(name, argument.Name) + type, argument.Optional == true ? " = null" : "");
+            var otherwise = argument.Optional == true ? " = null" : "";
+            if (argument.NullDiffers == true && ConvertsToGiven(type))
+            {
+                type = $"{Client}.Given<{type}>";
+                otherwise = " = default";
+            }
+
+            Add(name, argument.Summary, NameInCluster(name, argument.Name) + type, otherwise);
         }
 
         Add(scope.Take("options"), "Options for the call; null for the defaults.", $"{Client}.CallOptions?", " = null");

@@ -52,7 +52,9 @@ public interface IRegistry
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>A page.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<RegistrationPage> ListAsync(string? prefix = "", string? after = null, long? limit = null, CallOptions? options = null, CancellationToken cancellationToken = default);
+    Task<RegistrationPage> ListAsync(
+        string? prefix = "", string? after = null, long? limit = null,
+        CallOptions? options = null, CancellationToken cancellationToken = default);
 }
 
 /// <summary>The lease of a registration.</summary>

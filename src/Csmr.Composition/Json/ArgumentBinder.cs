@@ -18,6 +18,10 @@ public static class ArgumentBinder
     // The canonicaliser reports deep nesting with a clear message. The reader's own limit is higher, so that it does not come first.
     private static readonly JsonReaderOptions Options = new() { MaxDepth = JsonCanonicaliser.DepthMax + 8 };
 
+    /// <summary>Whether a null for an optional argument is refused or is a value, so that a client must not leave it out.</summary>
+    public static bool TellsNullFromMissing(ParameterDefinition parameter) =>
+        parameter is { IsOptional: true, Null: not NullMeaning.Missing };
+
     /// <summary>Reads arguments.</summary>
     /// <param name="parameters">The declared parameters.</param>
     /// <param name="utf8Json">The JSON object, with or without a byte order mark. An empty text means no arguments.</param>

@@ -61,6 +61,15 @@ public sealed class GenerateCommandTests : IDisposable
                 long index = await client.Service<IAudit>().AppendAsync("opened");
                 try
                 {
+                    await bank.AddAsync("ben", 0, minimum: 0);
+                    return $"{await bank.AddAsync("ben", -99, minimum: null)}";
+                }
+                catch (CsmrInvalidCallException invalid) when (invalid.Argument == "minimum")
+                {
+                }
+
+                try
+                {
                     return $"{await bank.TransferAsync("anna", "ben", 71)}";
                 }
                 catch (CsmrRefusedException refusal) when (refusal.Code == BankRefusals.KvOutOfBounds)
