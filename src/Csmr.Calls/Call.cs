@@ -30,6 +30,9 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
     /// <inheritdoc cref="StepSight.FindHidden"/>
     public bool[]? Hidden { get; init; }
 
+    /// <summary>Whether the caller may not read the manifest. The text of a condition has its constants.</summary>
+    public bool HidesConditions { get; init; }
+
     /// <summary>If the client cannot repeat the call, <see cref="StepRunner"/> adds a number of the gateway's session.</summary>
     public required RequestIdentity Identity { get; set; }
 
@@ -73,6 +76,7 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
         Identity = Identity with { FirstStep = Identity.IsRepeatable ? number * plan.Steps.Count : 0 },
         Deadline = Deadline,
         Hidden = Hidden,
+        HidesConditions = HidesConditions,
         Abandoned = Abandoned,
         Try = new WaitingTry(waitWhile),
     };

@@ -88,6 +88,7 @@ internal sealed class CallBinder(Plan plan, IKeyLocations? locations, CallLimits
             {
                 Identity = identity,
                 Hidden = request.MayCall is { } mayCall ? _sight.FindHidden(operation, mayCall) : null,
+                HidesConditions = request.MayCall is not null,
                 AgeMsMax = request.AgeMsMax,
                 Deadline = Deadline.After(request.Timeout, clock),
                 Abandoned = gone,

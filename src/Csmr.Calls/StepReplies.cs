@@ -69,7 +69,7 @@ internal static class StepReplies
         if (call.Hidden is not { } hidden || NamedCalls.IsRefusal(failed) || Outbox.IsNoRoom(failed)
             || (step is not null && !hidden[call.Plan.Steps.Index().First(one => one.Item.Id == step.Id).Index]))
         {
-            return MessageOf(call.Plan, step, failed);
+            return MessageOf(call, step, failed);
         }
 
         var code = NamedRefusals.GetCode(step, failed);
@@ -78,17 +78,6 @@ internal static class StepReplies
         return $"{subject} {(failed.Kind == OutcomeKind.Refused ? "was refused" : "failed")} ({code}). {meaning}".TrimEnd();
     }
 
-    /// <summary>The sentence of a refusal or fault. Groups do not know how the manifest writes the condition of a step.</summary>
-    public static string MessageOf(OperationPlan plan, StepPlan? step, Outcome failed) => step switch
-    {
-        { Require: { } condition } when failed.Code == ProgramRun.NotMet =>
-            $"Step '{step.Id}' does not meet its condition {Shorten(ExpressionText.Of(condition, plan))}.",
-        null => failed.Message,
-        _ when !IsNamed(plan, step) || failed.Code is ProgramRun.InvalidArgument or ProgramRun.Overflow => failed.Message,
-        _ when failed.Kind != OutcomeKind.Refused => $"Step '{step.Id}' failed: {failed.Message}",
-        _ => $"Step '{step.Id}' was refused ({failed.Code}): {failed.Message}",
-    };
-
     /// <summary>The end of the sentence of a call's refusal: the answers that have not met a condition.</summary>
     public static string DescribeTold(Call call) => string.Concat(FindTold(call)?.Select(told =>
         $" Step '{call.Plan.Steps[told.Key].Id}' answered {Shorten(Encoding.UTF8.GetString(told.Value))}.") ?? []);
@@ -96,12 +85,26 @@ internal static class StepReplies
     private static IReadOnlyDictionary<int, byte[]>? FindTold(Call call) =>
         call.Plan.Level >= Levels.RefusalsTellAnswers && call.Run.Ending is not null ? ToldAnswers.Read(call.Plan, call.Run) : null;
 
+    /// <summary>The sentence of a refusal or fault. Groups do not know how the manifest writes the condition of a step.</summary>
+    private static string MessageOf(Call call, StepPlan? step, Outcome failed) => step switch
+    {
+        { Require: { } condition } when failed.Code == ProgramRun.NotMet =>
+            $"Step '{step.Id}' does not meet its condition{Quote(call, " ", condition)}.",
+        null => failed.Message,
+        _ when !IsNamed(call.Plan, step) || failed.Code is ProgramRun.InvalidArgument or ProgramRun.Overflow => failed.Message,
+        _ when failed.Kind != OutcomeKind.Refused => $"Step '{step.Id}' failed: {failed.Message}",
+        _ => $"Step '{step.Id}' was refused ({failed.Code}): {failed.Message}",
+    };
+
+    private static string? Quote(Call call, string lead, Expression condition) =>
+        call.HidesConditions ? null : lead + Shorten(ExpressionText.Of(condition, call.Plan));
+
     private static bool IsNamed(OperationPlan plan, StepPlan step) =>
         step.RefuseAs is not null
         || (plan.Steps.Count > 1 && plan.ApiVersion.Has(Levels.StepsNameRefusals) && !plan.IsSpread && !IsMethod(plan, step));
 
     // The author of a C# method has written no steps.
-    public static bool IsMethod(OperationPlan plan, StepPlan step) => step.Operation.PassesStates && step.Id == plan.Name;
+    private static bool IsMethod(OperationPlan plan, StepPlan step) => step.Operation.PassesStates && step.Id == plan.Name;
 
     // Several steps can be refused. The code shows the one whose refusal is the answer.
     private static string FindEndingCode(Call call, StepPlan step, Outcome refusal) =>
@@ -146,9 +149,9 @@ internal static class StepReplies
             Code = trace.Outcome is { IsDone: false } failed ? NamedRefusals.GetCode(step, failed) : "",
             Detail = trace switch
             {
-                { Outcome.IsDone: false } => MessageOf(call.Plan, step, trace.Outcome!),
+                { Outcome.IsDone: false } => MessageOf(call, step, trace.Outcome!),
                 { State: StepState.Undone } => $"Rolled back, because step '{call.Run.Ending?.Id}' ended the operation.",
-                { State: StepState.Skipped } => $"The condition does not hold: {Shorten(ExpressionText.Of(step.When!, call.Plan))}",
+                { State: StepState.Skipped } => $"The condition does not hold{Quote(call, ": ", step.When!) ?? "."}",
                 { EndedBy: { } cause } => $"Step '{cause}' ended the operation.",
                 _ => "",
             },

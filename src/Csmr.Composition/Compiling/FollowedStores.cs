@@ -43,7 +43,12 @@ internal static class FollowedStores
                 context.Findings.Add(FindingCodes.NotFollowable, name.Position, $"'{name.Value}' {flaw}", remedy);
             }
 
-            followed.Add(new FollowedStore(name.Value, own, readers) { All = all, FollowsMoves = followsMoves });
+            followed.Add(new FollowedStore(name.Value, own, readers)
+            {
+                All = all,
+                FollowsMoves = followsMoves,
+                WholeReads = read is null ? [] : ListWholeReads(read, exposed.Where(one => FindGroups(one).Length > 0), exposed),
+            });
         }
 
         return [.. followed];
@@ -52,6 +57,21 @@ internal static class FollowedStores
             && step.Router.Groups.All(group => readOperations.GetValueOrDefault(group) == step.Operation.Name)
             ? [.. step.Router.Groups.Distinct().OrderBy(static group => group.Name, StringComparer.Ordinal)]
             : [];
+    }
+
+    // A step that covers a whole store only deletes.
+    private static OperationPlan[][] ListWholeReads(OperationPlan own, IEnumerable<OperationPlan> reads, IEnumerable<OperationPlan> exposed)
+    {
+        var groups = own.Steps[0].Router.Groups.ToHashSet();
+        var whole = reads.Where(KeyReach.HasBoundsOfMachine).Select(static read => (Plan: read, Keys: new KeyReach(read.Steps))).ToArray();
+        var writes = exposed.SelectMany(static operation => operation.Steps)
+            .Where(static step => step is { Store: null, Operation: { Access: OperationAccess.Update, ChangesNothing: false } });
+        return
+        [
+            .. KeyReach.ListPaths(own.Steps.Concat(writes)).Where(path => groups.Contains(path.Group))
+                .Select(path => whole.Where(read => read.Keys.Includes(path)).Select(static read => read.Plan).ToArray())
+                .DistinctBy(static plans => string.Join(' ', plans.Select(static plan => plan.FullName))),
+        ];
     }
 
     private static bool IsNamedAsItsStep(OperationPlan operation) => operation.Name == operation.Steps[0].Operation.Name;

@@ -182,8 +182,7 @@ public sealed class TransactionCompiler
             Steps = isStrict ? new UnseenConditions(scope, sources, scope.Referred).Require() : scope.Steps,
             Return = [result],
         };
-        operation = FailingSteps.Mark(operation, context);
-        operation = _plan.ApiVersion.Has(Levels.RefusalsTellAnswers) ? MarkToldAnswers(operation, sources) : operation;
+        operation = MarkOwnSteps(FailingSteps.Mark(operation, context), sources);
         return new TransactionChecks(_plan, findings).Check(operation) ? operation.ExposeIn(_plan.ApiVersion) : null;
     }
 
@@ -191,14 +190,15 @@ public sealed class TransactionCompiler
     /// An operation of the manifest may hide the answers of its steps, or give one only together with an audit entry. So only unchanged
     /// operations of machines tell theirs.
     /// </summary>
-    private OperationPlan MarkToldAnswers(OperationPlan operation, List<StepNode> sources)
+    private OperationPlan MarkOwnSteps(OperationPlan operation, List<StepNode> sources)
     {
+        bool[] own = [.. sources.Select(GetCallee).Select(static callee => SingleStepPlans.IsPlain(callee) || callee.IsSpread)];
         var told = operation.Steps.SelectMany(static (step, index) => step.Require is { } rule ? ToldAnswers.FindSteps(index, rule) : [])
-            .Where(step => GetCallee(sources[step]) is var callee && (SingleStepPlans.IsPlain(callee) || callee.IsSpread))
+            .Where(step => own[step] && _plan.ApiVersion.Has(Levels.RefusalsTellAnswers))
             .ToHashSet();
         return operation with
         {
-            Steps = [.. operation.Steps.Select((step, at) => told.Contains(at) ? step with { TellsAnswer = true } : step)],
+            Steps = [.. operation.Steps.Select((step, at) => step with { IsOfCaller = own[at], TellsAnswer = told.Contains(at) })],
         };
     }
 

@@ -13,6 +13,12 @@ public sealed record FollowedStore(string Name, IReadOnlyList<GroupId> Groups, I
     /// <summary>Its groups, with the spare ones if <see cref="FollowsMoves"/>.</summary>
     public required StoreGroups All { get; init; }
 
+    /// <summary>
+    /// For each set of keys that the manifest can write in its groups, the exposed operations that read all of them. A reader may be
+    /// narrower than its groups. So a client with limited rights needs one operation of each list too.
+    /// </summary>
+    public IReadOnlyList<IReadOnlyList<OperationPlan>> WholeReads { get; init; } = [];
+
     /// <summary>Whether its keys can be moved between its groups.</summary>
     public bool FollowsMoves { get; init; }
 }

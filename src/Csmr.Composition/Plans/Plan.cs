@@ -304,6 +304,9 @@ public sealed record OperationPlan
         ? (this with { Steps = [.. Steps.Select(static step => step with { Checks = [] })] }).ExposeIn(ApiVersion)
         : this;
 
+    /// <summary>Whether its steps were made for a method in C#.</summary>
+    internal bool IsMethod { get; init; }
+
     /// <summary>Not null for an unchanged operation of a store that a partition can offer too.</summary>
     internal Compiling.SpreadOperation? Spread { get; init; }
 

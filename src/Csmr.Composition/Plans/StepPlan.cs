@@ -50,6 +50,9 @@ public sealed record StepPlan
     /// <summary>Whether a refusal shows its answer, if that is why a condition is not met (<see cref="ToldAnswers"/>).</summary>
     public bool TellsAnswer { get; init; }
 
+    /// <summary>Whether the caller of a transaction has written the step, and gives each of its arguments.</summary>
+    internal bool IsOfCaller { get; init; }
+
     /// <summary>The position of the step's item if the step is repeated for the items of a list, starting at 1; otherwise 0.</summary>
     public int Item { get; init; }
 

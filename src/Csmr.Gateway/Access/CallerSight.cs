@@ -14,11 +14,21 @@ internal static class CallerSight
             ? caller
             : null;
 
+    /// <summary>Names a permission that a caller lacks for a stream; null if it can read each key that the stream gives.</summary>
+    public static string? FindMissing(this Principal caller, FollowedStore store) =>
+        (caller.MayAdminister(AdministrationArea.Everything) ? [] : store.WholeReads).Prepend(store.Readers)
+            .FirstOrDefault(reads => !reads.Any(caller.MayCall)) switch
+        {
+            null => null,
+            [var read, ..] => AccessMiddleware.DescribePermission(read, RouteAccess.Default),
+            _ => $"administer {AdministrationArea.Everything}",
+        };
+
     /// <summary>Returns the plan with only the caller's operations and streams.</summary>
     public static Plan Limit(this HttpContext context, Plan plan) => context.FindLimitedCaller() is not { } caller ? plan : plan with
     {
         Operations = [.. plan.Operations.Where(caller.MayCall)],
-        Followed = [.. plan.Followed.Where(store => store.Readers.Any(caller.MayCall))],
+        Followed = [.. plan.Followed.Where(store => caller.FindMissing(store) is null)],
     };
 
     /// <summary>Returns the answer to <c>GET /v1/operations</c> with only the caller's operations.</summary>

@@ -40,13 +40,20 @@ internal sealed class ChangeRoutes(Plan plan, IInvoker invoker, IClusterView vie
         BrowserFollowers.Map(routes);
     }
 
-    private Task<bool> TryRefuseAsync(HttpContext context, byte[] arguments) =>
-        AccessMiddleware.TryRefuseAsync(context, FindMissing(context.Features.Get<CallerIdentity>()?.Principal, arguments), audit);
+    private async Task<bool> TryRefuseAsync(HttpContext context, byte[] arguments)
+    {
+        if (context.Features.Get<CallerIdentity>()?.Principal is not { } principal || FindMissing(principal, arguments) is not { } needed)
+        {
+            return false;
+        }
 
-    /// <summary>Returns the operations of which the caller would need one; none if it may follow the store, or if the request is invalid anyway.</summary>
-    private IReadOnlyList<OperationPlan> FindMissing(Principal? principal, byte[] arguments) =>
-        principal is not null && ChangeRequest.TryRead(plan, arguments, out var request, out _)
-        && !request.Store.Readers.Any(principal.MayCall) ? request.Store.Readers : [];
+        await AccessMiddleware.RefuseAsync(context, AccessMiddleware.CreateRefusal(principal, needed), needed, audit);
+        return true;
+    }
+
+    /// <summary>Names a permission that the caller lacks; null if it may follow the store, or if the request is invalid anyway.</summary>
+    private string? FindMissing(Principal principal, byte[] arguments) =>
+        ChangeRequest.TryRead(plan, arguments, out var request, out _) ? principal.FindMissing(request.Store) : null;
 
     private async Task StreamAsync(HttpContext context)
     {
@@ -99,5 +106,5 @@ internal sealed class ChangeRoutes(Plan plan, IInvoker invoker, IClusterView vie
 
     // Keys and tokens expire, and roles are withdrawn, while a stream is open.
     private async ValueTask<bool> IsStillAllowedAsync(HttpContext context, byte[] arguments) =>
-        control is null || ((await control.IdentifyAsync(context.Request)).Principal is { } principal && FindMissing(principal, arguments).Count == 0);
+        control is null || ((await control.IdentifyAsync(context.Request)).Principal is { } principal && FindMissing(principal, arguments) is null);
 }

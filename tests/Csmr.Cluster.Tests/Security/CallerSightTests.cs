@@ -26,7 +26,17 @@ public sealed class CallerSightTests(CallerSightTests.Served served) : IClassFix
           notes: {machine: kv}
           tanks: {machine: tank}
           visits: {machine: counter}
+          main: {machine: kv}
+          world: {machine: kv}
+          early: {machine: kv}
+          late: {machine: kv}
         compose:
+          store: {partition: {by: {get: key}, prefixes: [{prefix: public/, service: main}], default: world}}
+          halves: {partition: {by: {get: key, put: key}, ranges: [{to: n, service: early}, {from: n, service: late}]}}
+          narrow:
+            extend: pins
+            operations:
+              get: {in: {key: {type: string, bytesMax: 3}}, steps: [{call: pins.get}]}
           doors:
             extend: visits
             operations:
@@ -41,8 +51,23 @@ public sealed class CallerSightTests(CallerSightTests.Served served) : IClassFix
                 in: {user: string}
                 steps: [{id: taken, call: pins.add, with: {key: $in.user, amount: 0, maximum: 0}}]
                 return: true
-        expose: [doors, pins, notes, tanks, pumps]
-        changes: [tanks]
+              take: {steps: [{call: pins.add, with: {key: anna, amount: 0, maximum: 0}}]}
+              take-as: {steps: [{call: pins.add, with: {key: anna, amount: 0, maximum: 0}, refuseAs: no-money}]}
+              try-take: {steps: [{call: pins.add, with: {key: anna, amount: 0, maximum: 0}, onRefusal: continue}]}
+              guess:
+                in: {code: long}
+                steps: [{id: motto, call: notes.get, with: {key: motto}, require: {equals: [$in.code, 7391846]}}]
+              try-guess:
+                in: {code: long}
+                steps: [{id: motto, call: notes.get, with: {key: motto}, when: {equals: [$in.code, 7391846]}}]
+              peek:
+                steps:
+                  - {id: narrowed, call: pins.get, with: {key: anna}}
+                  - {id: direct, call: main.get, with: {key: pin/anna}}
+                  - {id: routed, call: store.get, with: {key: public/motto}}
+                return: false
+        expose: [doors, pins, notes, tanks, pumps, store, main, world, narrow, halves]
+        changes: [tanks, store, narrow, halves]
         """;
 
     [CsmrClass("tank")]
@@ -90,6 +115,8 @@ public sealed class CallerSightTests(CallerSightTests.Served served) : IClassFix
     [Theory]
     [InlineData("/v1/spend", """{"user": "anna"}""")]
     [InlineData("/v1/spend?explain=true", """{"user": "anna"}""")]
+    [InlineData("/v1/take", "{}")]
+    [InlineData("/v1/take-as", "{}")]
     [InlineData("/v1/transactions?explain=true", """{"steps": [{"id": "a", "call": "spend", "with": {"user": "anna"}}]}""")]
     public async Task Refusal_OfAHiddenStep_HasItsCode_ButNotItsText(string path, string body)
     {
@@ -100,6 +127,57 @@ public sealed class CallerSightTests(CallerSightTests.Served served) : IClassFix
         Assert.Equal($"{JsonElement.Parse(whole).GetProperty("code")}", $"{JsonElement.Parse(text).GetProperty("code")}");
         Assert.Contains(Secret, whole, StringComparison.Ordinal);
         Assert.DoesNotContain(Secret, text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/v1/try-take?explain=true", "{}")]
+    [InlineData("/v1/guess?explain=true", """{"code": 1}""")]
+    [InlineData("/v1/try-guess?explain=true", """{"code": 1}""")]
+    [InlineData("/v1/transactions", """{"steps": [{"call": "guess", "with": {"code": 1}}]}""")]
+    public async Task OnlyStep_ShowsNoState_AndNoConstantOfTheManifest(string path, string body)
+    {
+        var (status, text) = await served.SendAsync("noting", path, body);
+        var whole = await served.SendAsync("admin", path, body);
+
+        Assert.Equal(whole.Status, status);
+        Assert.Contains(Secret, whole.Text, StringComparison.Ordinal);
+        Assert.DoesNotContain(Secret, text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("partial", "hidden hidden done")]
+    [InlineData("parts", "done done done")]
+    public async Task Step_IsShown_OnlyIfTheCallerReachesAllItsKeys(string role, string states)
+    {
+        var (_, text) = await served.SendAsync(role, "/v1/peek?explain=true", "{}");
+
+        var steps = JsonElement.Parse(text).GetProperty("steps").EnumerateArray();
+        Assert.Equal(states, string.Join(' ', steps.Select(static step => step.GetProperty("state"))));
+    }
+
+    [Fact]
+    public async Task Transaction_ShowsTheCallersOwnStep_AlsoOfANarrowOperation()
+    {
+        const string Body = """{"steps": [{"call": "narrow.get", "with": {"key": "a"}}]}""";
+
+        var (_, text) = await served.SendAsync("partial", "/v1/transactions?explain=true", Body);
+
+        Assert.Equal("done", JsonElement.Parse(text).GetProperty("steps")[0].GetProperty("state").GetString());
+    }
+
+    [Theory]
+    [InlineData("partial", "store", "call main.get")]
+    [InlineData("partial", "narrow", "call pins.get")]
+    [InlineData("partial", "halves", null)]
+    [InlineData("parts", "store", null)]
+    [InlineData("parts", "narrow", null)]
+    [InlineData("admin", "store", null)]
+    public async Task Stream_IsOnlyForACallerThatReachesAllItsKeys(string role, string store, string? needed)
+    {
+        var (status, text) = await served.SendAsync(role, "/v1/changes", $$"""{"store": "{{store}}"}""");
+
+        Assert.True(status == (needed is null ? HttpStatusCode.OK : HttpStatusCode.Forbidden), text);
+        Assert.Contains(needed ?? "synced", text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -181,7 +259,9 @@ public sealed class CallerSightTests(CallerSightTests.Served served) : IClassFix
             ("reading", "call: [doors.*, notes.*, pins.get, tanks.read-tank, tanks.list-tank]"),
             ("tanks", "call: [tanks.*, pumps.*]"),
             ("mixed", "call: [tanks.*, notes.*]"),
-            ("admin", "call: [doors.*, pins.put], administer: ['*']"),
+            ("partial", "call: [doors.*, store.get, narrow.get, halves.get]"),
+            ("parts", "call: [doors.*, store.get, main.get, world.get, narrow.get, pins.get]"),
+            ("admin", "call: [doors.*, pins.put, store.get], administer: ['*']"),
         ];
 
         private readonly AccessFiles _files = new();
