@@ -62,7 +62,7 @@ internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions o
             return null;
         }
 
-        if (request.QueryString.HasValue && FindMisplaced(request.Query, body) is { } name)
+        if (request.QueryString.HasValue && FindMisplaced(request.Query) is { } name)
         {
             await ProblemWriter.WriteAsync(context, new Problem(
                 ProblemTypes.InvalidArgument, $"argument '{name}' is in the query string, but belongs in the body: send {{\"{name}\": …}}") { Argument = name });
@@ -165,10 +165,9 @@ internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions o
     private static UnsentAnswers GetUnsent(HttpContext context) =>
         context.Features.Get<UnsentAnswers>() ?? context.RequestServices.GetRequiredService<UnsentAnswers>();
 
-    /// <summary>Finds an argument in the query string if the body has no arguments. Without this check, the operation would be called without it.</summary>
-    private string? FindMisplaced(IQueryCollection query, byte[] body) => body.AsSpan().SequenceEqual("{}"u8)
-        ? operation.Parameters.Select(static parameter => parameter.Name).FirstOrDefault(name => name != CallHeaders.ExplainQuery && query.ContainsKey(name))
-        : null;
+    /// <summary>Finds an argument in the query string. Without this check, the operation would be called without it.</summary>
+    private string? FindMisplaced(IQueryCollection query) => operation.Parameters.Select(static parameter => parameter.Name)
+        .FirstOrDefault(name => name != CallHeaders.ExplainQuery && query.ContainsKey(name));
 
     // The message names both limits, because raising only one of them would not help.
     private static string TooLarge(int bytesMax) =>

@@ -37,6 +37,8 @@ public sealed class BadRequestTests(RestHost host) : IClassFixture<RestHost>
     [InlineData("/v1/get?key=apple", "", "key")]
     [InlineData("/v1/retrieve?last=2&first=1", "{}", "first")]
     [InlineData("/v1/services/api/get?explain=true&key=apple", "", "key")]
+    [InlineData("/v1/get?key=pear", """{"key":"apple"}""", "key")]
+    [InlineData("/v1/retrieve?last=2", """{"first":1}""", "last")]
     public async Task Post_ArgumentsInTheAddress_Is400(string path, string body, string argument)
     {
         using var response = await host.Http.PostAsync(path, Bodies.Json(body));
@@ -46,9 +48,9 @@ public sealed class BadRequestTests(RestHost host) : IClassFixture<RestHost>
     }
 
     [Fact]
-    public async Task Post_ArgumentsInBothPlaces_TakesTheBody()
+    public async Task Post_OtherNamesInTheAddress_AreNoArguments()
     {
-        using var response = await host.Http.PostAsync("/v1/get?key=pear", Bodies.Json("""{"key":"apple"}"""));
+        using var response = await host.Http.PostAsync("/v1/get?source=pear", Bodies.Json("""{"key":"apple"}"""));
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
     }
 
