@@ -126,7 +126,8 @@ public static class DefinitionRules
             yield return $"it replaces '{replaced}', which is not the name of an older operation.";
         }
 
-        if (operation is { IsCondition: true, Fields: [var first, ..] } && !ReferenceEquals(first.Type, ValueType.Bool))
+        if (operation is { IsCondition: true, Fields: [var first, ..] } && !ReferenceEquals(first.Type, ValueType.Bool)
+            && !(ReferenceEquals(first.Type.Element, ValueType.Bool) && operation.Parameters.Any(static one => one.ItemsMax is not null)))
         {
             yield return "the first field of a condition is a bool.";
         }

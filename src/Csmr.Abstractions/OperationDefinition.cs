@@ -198,7 +198,8 @@ public sealed record OperationDefinition
 
     /// <summary>
     /// Whether the first field is a bool that says if the caller's condition holds: the key has the expected version, or the caller has
-    /// the lock. False refuses an operation or a transaction whose steps do not look at the field.
+    /// the lock. False refuses an operation or a transaction whose steps do not look at the field. It may be a list, with one bool for
+    /// each item of the first argument that has <see cref="ParameterDefinition.ItemsMax"/>. Then all of them must be true.
     /// </summary>
     public bool IsCondition { get; init; }
 

@@ -165,6 +165,7 @@ public sealed class TransactionCompiler
             return null;
         }
 
+        Expression[] referred = [.. scope.Referred];
         var result = returned is null ? AnswerOfSteps(nodes, scope) : new ExpressionCompiler(scope, findings).Value(returned);
         var isStrict = _plan.ApiVersion.IsStrict;
         var called = nodes.Select(node => (node, GetCallee(node)));
@@ -173,13 +174,14 @@ public sealed class TransactionCompiler
             return null;
         }
 
+        var unseen = new UnseenConditions(scope, sources, referred) { Outputs = returned is null ? [] : [result] };
         var operation = Entry with
         {
             Access = scope.Steps.Any(static step => step.Operation.Access == OperationAccess.Update) ? OperationAccess.Update : OperationAccess.Read,
             Parameters = [],
             Fields = [scope.CreateField(OutcomeJson.ResultName, result)],
             Refusals = NamedRefusals.Declare(scope.Steps),
-            Steps = isStrict ? new UnseenConditions(scope, sources, scope.Referred).Require() : scope.Steps,
+            Steps = isStrict ? unseen.Require() : scope.Steps,
             Return = [result],
         };
         operation = MarkOwnSteps(FailingSteps.Mark(operation, context), sources);

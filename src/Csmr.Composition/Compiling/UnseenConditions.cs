@@ -17,13 +17,14 @@ internal sealed class UnseenConditions(StepScope scope, IReadOnlyList<StepNode> 
     /// <summary>Returns the steps of an operation that can roll them back. Each such step requires its condition.</summary>
     public StepPlan[] Require() =>
     [
-        .. scope.Steps.Select((step, index) => IsUnseen(index) ? step with { Require = StepInliner.Both(step.Require, Ok(index)) } : step),
+        .. scope.Steps.Select((step, index) =>
+            IsUnseen(index, rollsBack: true) ? step with { Require = StepInliner.Both(step.Require, Ok(index)) } : step),
     ];
 
     /// <summary>Returns the steps of an operation that keeps them. Each later step is refused after such a condition.</summary>
     public StepPlan[] StopBehind(FindingList findings)
     {
-        int[] unseen = [.. Enumerable.Range(0, scope.Steps.Count).Where(IsUnseen)];
+        int[] unseen = [.. Enumerable.Range(0, scope.Steps.Count).Where(one => IsUnseen(one, rollsBack: false))];
         foreach (var last in unseen.Where(one => IsOfOneNode(one, nodes.Count - 1) && !Shows(one, Outputs)))
         {
             findings.Add(
@@ -36,7 +37,22 @@ internal sealed class UnseenConditions(StepScope scope, IReadOnlyList<StepNode> 
         return [.. scope.Steps.Select((step, index) => Stop(step, [.. unseen.Where(one => one < index && !IsOfOneNode(one, index))]))];
     }
 
-    private static FieldExpression Ok(int step) => new(step, 0, ValueType.Bool);
+    private Expression Ok(int index)
+    {
+        var step = scope.Steps[index];
+        var answer = new FieldExpression(index, 0, step.Operation.Fields[0].Type);
+        if (answer.Type.Element is null)
+        {
+            return answer;
+        }
+
+        // The answer of a skipped step is null, and so is its condition.
+        var (parameter, items) = step.Operation.Parameters.Zip(step.Arguments).First(static one => one.First.ItemsMax is not null);
+        var count = items is ListExpression list ? list.Items.Count : parameter.ItemsMax!.Value;
+        Expression[] met = [.. Enumerable.Repeat(new ConstantExpression(Value.Of(true), ValueType.Bool), Math.Max(1, count))];
+        var hasRun = new NotExpression(new EqualsExpression(answer, ConstantExpression.Null));
+        return new WhenExpression(hasRun, new EqualsExpression(answer, new EachExpression(items, met, ValueType.Bool)));
+    }
 
     private StepPlan Stop(StepPlan step, int[] conditions) => conditions.Length == 0 ? step : step with
     {
@@ -49,7 +65,11 @@ internal sealed class UnseenConditions(StepScope scope, IReadOnlyList<StepNode> 
 
     private bool IsOfOneNode(int one, int other) => ReferenceEquals(nodes[one], nodes[other]);
 
-    private bool IsUnseen(int index)
+    private bool IsOfOneItem(int one, int other) =>
+        IsOfOneNode(one, other) && (nodes[one].ForEach is null || scope.Steps[one].Item == scope.Steps[other].Item);
+
+    // An operation that keeps its steps has asked for a result of each item. A refusal would hide those that are done.
+    private bool IsUnseen(int index, bool rollsBack)
     {
         if (scope.Steps[index] is not { Operation.IsCondition: true, OnRefusal: RefusalRule.Stop } step
             || nodes[index].Require is YamlScalar { Bool: true } || Shows(index, [.. referred, step.Require]))
@@ -59,7 +79,7 @@ internal sealed class UnseenConditions(StepScope scope, IReadOnlyList<StepNode> 
 
         // A called operation has dealt with false itself, unless it passes the answer on.
         scope.TryFind(nodes[index].Id.Value, out var answer);
-        var changesMore = scope.Steps.Where((_, other) => !IsOfOneNode(index, other))
+        var changesMore = scope.Steps.Where((_, other) => !(rollsBack ? IsOfOneItem(index, other) : IsOfOneNode(index, other)))
             .Any(static other => other.Operation is { Access: OperationAccess.Update, ChangesNothing: false });
         return Shows(index, answer!.Outputs) && (changesMore || !Shows(index, Outputs));
     }

@@ -65,6 +65,7 @@ internal static partial class LockOperations
     private static Operation<LockMachine> Release => new(new()
     {
         Name = "release",
+        IsCondition = true,
         Summary = "Releases a lock that the caller holds.",
         Access = OperationAccess.Update,
         Parameters = [Key, Owner, Token],

@@ -50,6 +50,7 @@ internal static partial class QueueOperations
     private static Operation<QueueMachine> CompleteMany => new(new()
     {
         Name = "complete-many",
+        IsCondition = true,
         Summary = "Removes several finished jobs from the queue.",
         Access = OperationAccess.Update,
         Since = Levels.QueuesOrderJobs,

@@ -188,6 +188,7 @@ internal static partial class QueueOperations
     private static Operation<QueueMachine> Abandon => new(new()
     {
         Name = "abandon",
+        IsCondition = true,
         Summary = "Returns a failed job. It becomes ready again, at once or after a delay. After its last attempt, it is dead.",
         Access = OperationAccess.Update,
         Parameters =

@@ -91,6 +91,7 @@ internal static class RegistryOperations
     private static Operation<RegistryMachine> Unregister => new(new()
     {
         Name = "unregister",
+        IsCondition = true,
         Summary = "Removes a registration.",
         Access = OperationAccess.Update,
         Parameters = [Key, Token],

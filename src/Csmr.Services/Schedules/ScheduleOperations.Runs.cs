@@ -100,7 +100,10 @@ internal static partial class ScheduleOperations
         "Gives a run back. A worker can take it again.",
         HasRun,
         Token,
-        Seconds("delaySeconds", "The number of seconds until the run is ready; none by default.") with { Minimum = 0 }))
+        Seconds("delaySeconds", "The number of seconds until the run is ready; none by default.") with { Minimum = 0 }) with
+    {
+        IsCondition = true,
+    })
     {
         Apply = OnSchedule(static (_, before, call, nowMs) =>
         {

@@ -107,6 +107,85 @@ public sealed class ManifestRuleTests
         Assert.Equal($"{keys}", await CallAsync(cluster, "count"));
     }
 
+    [Theory]
+    [InlineData("locks.release, with: {key: door, owner: ben, token: 9}")]
+    [InlineData("jobs.abandon, with: {queue: mail, job: 1, token: 9}")]
+    [InlineData("jobs.complete-many, with: {queue: mail, jobs: [{job: 1, token: 9}]}")]
+    [InlineData("names.unregister, with: {key: web, token: 9}")]
+    [InlineData("times.abandon-run, with: {queue: mail, name: daily, token: 9}")]
+    public async Task WrongToken_StopsItsOperation(string call)
+    {
+        var cluster = Start($"steps: [{{call: {call}}}, {Put}}}], return: $put.ok");
+
+        var refusal = await Assert.ThrowsAsync<CsmrRefusedException>(() => CallAsync(cluster, "run"));
+
+        Assert.Equal("step.not-met", refusal.Code);
+        Assert.Equal("0", await CallAsync(cluster, "count"));
+    }
+
+    [Fact]
+    public async Task Lock_WithoutAnOwner_IsReleasedByItsKeyAlone()
+    {
+        var cluster = Start($"steps: [{{call: locks.release, with: {{key: door}}}}, {Put}}}], return: $put.ok");
+        await CallAsync(cluster, "acquire", new { key = "door" });
+
+        Assert.Equal("true", await CallAsync(cluster, "run"));
+    }
+
+    [Theory]
+    [InlineData("undo")]
+    [InlineData("keep")]
+    public async Task ListOfConditions_MustBeTrueForEachItem_UnlessItsStepIsSkipped(string rule)
+    {
+        var cluster = Start("in: {all: {type: list, of: {job: long, token: long}, itemsMax: 3}, isWanted: bool}, return: $put.ok, "
+            + $"onRefusal: {rule}, steps: [{{call: jobs.complete-many, with: {{queue: q, jobs: $in.all}}, when: $in.isWanted}}, {Put}}}]");
+        object[] held = [await TakeAsync(), await TakeAsync(), await TakeAsync()];
+        object[] mixed = [held[0], new { job = 99, token = 99 }];
+
+        var refusal = await Assert.ThrowsAsync<CsmrRefusedException>(() => CallAsync(cluster, "run", new { all = mixed, isWanted = true }));
+        var transaction = cluster.NewTransaction().Call("done", "complete-many", new { queue = "q", jobs = mixed });
+
+        Assert.Equal(("step.not-met", "0"), (refusal.Code, await CallAsync(cluster, "count")));
+        Assert.Equal("step.not-met", (await Assert.ThrowsAsync<CsmrRefusedException>(() => transaction.RunAsync(null, Token))).Code);
+        Assert.Equal("true", await CallAsync(cluster, "run", new { all = held[1..], isWanted = true }));
+        Assert.Equal("true", await CallAsync(cluster, "run", new { all = mixed, isWanted = false }));
+
+        async Task<object> TakeAsync()
+        {
+            await CallAsync(cluster, "enqueue", new { queue = "q", body = 1 });
+            var taken = await cluster.InvokeAsync("take", new { queue = "q" }, null, Token);
+            return new { job = taken.ResultAs<long>(), token = taken.Field("token").GetInt64() };
+        }
+    }
+
+    [Fact]
+    public async Task FailedCondition_OfOneItem_RollsTheOtherItemsBack()
+    {
+        var cluster = Start("in: {keys: {type: list, of: string, itemsMax: 4}}, return: $got.ok, "
+            + "steps: [{id: got, forEach: $in.keys, call: locks.acquire, with: {key: $item, owner: ben}}]");
+        await CallAsync(cluster, "acquire", new { key = "door", owner = "anna" });
+        string[] keys = ["gate", "door"];
+
+        var refusal = await Assert.ThrowsAsync<CsmrRefusedException>(() => CallAsync(cluster, "run", new { keys }));
+
+        Assert.Equal("step.not-met", refusal.Code);
+        Assert.Equal("true", await CallAsync(cluster, "acquire", new { key = "gate", owner = "anna" }));
+    }
+
+    [Fact]
+    public async Task ReturnOfATransaction_PassesAFailedConditionOn_OnlyIfNothingElseChanges()
+    {
+        var cluster = Start($"steps: [{Put}}}]");
+        await CallAsync(cluster, "acquire", new { key = "door", owner = "anna" });
+        CsmrTransaction Begin() => cluster.NewTransaction().Call("got", "acquire", new { key = "door", owner = "ben" });
+
+        var refusal = await Assert.ThrowsAsync<CsmrRefusedException>(
+            () => Begin().Call("put", "put", new { key = "a", value = 1 }).Return("$got.ok").RunAsync(null, Token));
+
+        Assert.Equal(("step.not-met", "0"), (refusal.Code, await CallAsync(cluster, "count")));
+        Assert.False((await Begin().Return("$got.ok").RunAsync(null, Token)).ResultAs<bool>());
+    }
+
     [Fact]
     public async Task Override_OffersOnlyTheInheritedArgumentsThatItUses()
     {
@@ -143,6 +222,9 @@ public sealed class ManifestRuleTests
         services:
           store: {machine: kv, partitions: {ranges: [{to: n}, {from: n}]}}
           locks: {machine: lock}
+          jobs: {machine: queue}
+          names: {machine: registry}
+          times: {machine: schedule}
         compose:
           bank:
             extend: store
@@ -161,7 +243,7 @@ public sealed class ManifestRuleTests
             extend: bank
             operations:
               {{{name}}}: { {{{operation}}} }
-        expose: [api, locks]
+        expose: [api, locks, jobs]
         """;
 
     private static string PayComputed(string arguments) =>

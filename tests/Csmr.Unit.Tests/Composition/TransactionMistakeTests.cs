@@ -93,8 +93,10 @@ public sealed class TransactionMistakeTests
     [InlineData($$"""[{"call":"check","with":{"key":"k","token":1} },{{{Put}}}]""", true)]
     [InlineData($$"""[{"call":"complete","with":{"queue":"q","job":1,"token":2} },{{{Put}}}]""", true)]
     [InlineData($$"""[{"call":"audited-cas","with":{"key":"k"} },{{{Put}}}]""", true)]
+    [InlineData($$"""[{{{Cas}}},{{{Put}}}],"return":{"won":"$a"}""", true)]
+    [InlineData($$"""[{"call":"release","with":{"key":"k"} },{{{Put}}}]""", true)]
     [InlineData($$"""[{{{Cas}}},{{{Put}},"when":{"not":"$a.ok"} }]""", false)]
-    [InlineData($$"""[{{{Cas}}},{{{Put}}}],"return":{"won":"$a"}""", false)]
+    [InlineData($$"""[{{{Cas}}}],"return":{"won":"$a"}""", false)]
     [InlineData($$"""[{{{Cas}},"require":true},{{{Put}}}]""", false)]
     [InlineData($$"""[{{{Cas}},"onRefusal":"continue"},{{{Put}}}]""", false)]
     [InlineData($$"""[{{{Cas}},"when":false},{{{Put}}}]""", false)]
@@ -102,7 +104,7 @@ public sealed class TransactionMistakeTests
     [InlineData($$"""[{"call":"audited-cas","with":{"key":"k"},"require":true},{{{Put}}}]""", false)]
     [InlineData($$"""[{"id":"a","call":"audited-cas","with":{"key":"k"} },{{{Put}},"when":{"not":"$a.ok"} }]""", false)]
     [InlineData($$"""[{"call":"put-if-missing","with":{"key":"k"} },{{{Put}}}]""", false)]
-    [InlineData($$"""[{"call":"delete","with":{"key":"k"} },{"call":"release","with":{"key":"k"} },{{{Put}}}]""", false)]
+    [InlineData($$"""[{"call":"delete","with":{"key":"k"} },{{{Put}}}]""", false)]
     public void FalseCondition_RefusesFromTheThirdVersionOn_IfNothingLooksAtIt(string steps, bool isRefused)
     {
         Assert.Equal(("", false), Run(Second, $$"""{"steps":{{steps}}}"""));
