@@ -1,7 +1,3 @@
-using System.ComponentModel;
-using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
-
 namespace Csmr.Entities;
 
 /// <summary>
@@ -13,27 +9,10 @@ public sealed class EntityAttribute : Attribute
 {
     /// <summary>Marks a class. It must also say <see cref="CreatesAttribute">which calls create its entity</see>.</summary>
     /// <param name="name">The name in manifests. By default it follows from the class: <c>StockItem</c> is <c>stock-item</c>.</param>
-    /// <param name="level">Leave it out. The compiler writes it into the assembly, so a server knows the rules of its release.</param>
-    [OverloadResolutionPriority(1)]
-    [SuppressMessage("ApiDesign", "RS0026", Justification = "The priority decides between the two.")]
-    public EntityAttribute(string? name = null, int level = Levels.DemandsCreates)
-    {
-        Name = name;
-        Level = level;
-    }
-
-    /// <summary>The assemblies of releases up to 1.3.0 call this one. Groups keep and replay them.</summary>
-    /// <param name="name">The name in manifests.</param>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    [SuppressMessage("ApiDesign", "RS0026", Justification = "The priority decides between the two.")]
-    [SuppressMessage("ApiDesign", "RS0027", Justification = "The priority decides between the two.")]
     public EntityAttribute(string? name = null) => Name = name;
 
     /// <summary>The name in manifests; null if it follows from the class. Give it before you rename the class.</summary>
     public string? Name { get; }
-
-    /// <summary>The level of the rules that the class was compiled for; 0 for a release up to 1.3.0.</summary>
-    public int Level { get; }
 
     /// <summary>A class whose properties are the settings that a manifest may give (<see cref="EntityContext.Settings{T}"/>).</summary>
     public Type? Settings { get; set; }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Csmr.UserCode.Entities;
 using Mono.Cecil;
 
 namespace Csmr.UserCode.Builds;
@@ -18,9 +19,9 @@ internal static class MemberLevels
     public static NeededLevel Find(IEnumerable<string> files)
     {
         var needed = new NeededLevel(Levels.NamesBuilds, Member: null);
-        foreach (var name in files.Where(static file => Build.ReadReferences(file).Any(IsOfCsmr)).SelectMany(ListUsed))
+        foreach (var (name, level) in files.Where(static file => Build.ReadReferences(file).Any(IsOfCsmr)).SelectMany(ListUsed))
         {
-            if (Table.Value.GetValueOrDefault(name) is var level && level > needed.Level)
+            if (level > needed.Level)
             {
                 needed = new NeededLevel(level, name.Split('(')[0]);
             }
@@ -45,7 +46,7 @@ internal static class MemberLevels
 
     private static bool IsOfCsmr(string assembly) => assembly.StartsWith("Csmr.", StringComparison.Ordinal);
 
-    private static string[] ListUsed(string file)
+    private static (string Name, int Level)[] ListUsed(string file)
     {
         using var references = new DefaultAssemblyResolver();
         references.AddSearchDirectory(AppContext.BaseDirectory);
@@ -57,7 +58,13 @@ internal static class MemberLevels
             where IsOfCsmr(attribute.AttributeType.Scope.Name)
             from property in attribute.Properties
             select $"{attribute.AttributeType.FullName}.{property.Name}";
-        return [.. module.GetTypeReferences().Concat(module.GetMemberReferences()).Select(NameOf), .. properties];
+        var members = module.GetTypeReferences().Concat(module.GetMemberReferences()).Select(NameOf).Concat(properties);
+        return
+        [
+            .. members.Select(static name => (name, Table.Value.GetValueOrDefault(name))),
+            .. module.AssemblyReferences.Where(static one => one.Name == CodeRules.Library)
+                .Select(static one => ($"{one.Name} {one.Version.ToString(3)}", CodeRules.GetLevel(one.Version))),
+        ];
     }
 
     private static Dictionary<string, int> ReadTable()

@@ -14,7 +14,7 @@ public sealed record CodeFinding(bool IsError, string Method, SourceLine? Line, 
 
     /// <summary>Lists findings, errors first. A doubt is an error too, unless an earlier release has compiled the class.</summary>
     internal static IEnumerable<CodeFinding> Judge(IEnumerable<CodeFinding> findings, Type written) =>
-        (CodeRules.Of(written).Level < Levels.RefusesDoubts ? findings : findings.Select(static one => one with { IsError = !one.IsHint }))
+        (CodeRules.GetLevel(written) < Levels.RefusesDoubts ? findings : findings.Select(static one => one with { IsError = !one.IsHint }))
         .Distinct().OrderBy(static finding => !finding.IsError);
 
     public override string ToString() => Line is null ? $"{Method} {Text}" : $"{Method} ({Line}) {Text}";

@@ -7,6 +7,18 @@ namespace Csmr.UserCode.Entities;
 /// <summary>Finds what the code of a class trusts, and its limits.</summary>
 internal static class CodeRules
 {
+    /// <summary>The name of the assembly whose version tells for which release some code was compiled.</summary>
+    public const string Library = "Csmr.Entities";
+
+    /// <summary>Returns the level of the rules that a class was compiled for. Groups replay the assemblies of all releases.</summary>
+    public static int GetLevel(Type type) =>
+        !EntityType.IsEntity(type) ? OperationClasses.ListEntities(type).Max(GetLevel)
+        : type.IsDefined(typeof(EarlierRulesAttribute)) ? Levels.NamesBuilds
+        : GetLevel(type.Assembly.GetReferencedAssemblies().Where(static one => one.Name == Library).Min(static one => one.Version));
+
+    /// <summary>Returns the level of the rules for code that refers to a version of <see cref="Library"/>.</summary>
+    public static int GetLevel(Version? library) => library >= new Version(1, 4) ? Levels.DemandsCreates : Levels.NamesBuilds;
+
     /// <summary>Operations run the methods of their entities, so they may do all that one of these may.</summary>
     public static EntityAttribute Of(Type type)
     {
@@ -16,7 +28,7 @@ internal static class CodeRules
         }
 
         EntityAttribute[] all = [.. OperationClasses.ListEntities(type).Select(Of)];
-        return new EntityAttribute(level: all.Max(static one => one.Level))
+        return new EntityAttribute
         {
             TrustedAssemblies = [.. all.SelectMany(static one => one.TrustedAssemblies).Distinct()],
             TrustedMembers = [.. all.SelectMany(static one => one.TrustedMembers).Distinct()],
@@ -25,3 +37,7 @@ internal static class CodeRules
         };
     }
 }
+
+/// <summary>Lets a class of a test count as compiled for an earlier release.</summary>
+[AttributeUsage(AttributeTargets.Class)]
+internal sealed class EarlierRulesAttribute : Attribute;

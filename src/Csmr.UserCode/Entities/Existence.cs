@@ -8,7 +8,7 @@ namespace Csmr.UserCode.Entities;
 internal static class Existence
 {
     /// <summary>Tells what a class must add; null if it says enough. In an assembly of an earlier release, each call may create.</summary>
-    public static string? FindSilence(Type entity) => IsDeclared(entity) || CodeRules.Of(entity).Level < Levels.DemandsCreates
+    public static string? FindSilence(Type entity) => IsDeclared(entity) || CodeRules.GetLevel(entity) < Levels.DemandsCreates
         ? null
         : $"{entity.Name} does not say which calls create it. Add the line [Creates] above each method that may take an unknown key. "
             + $"Or add it above the class {entity.Name}: then each update creates it, also a late message.";

@@ -60,6 +60,11 @@ public sealed class BuildLevelTests
         Assert.False(Assert.Single(Load(folder.Compile("Earlier", Doubtful, libraries: WriteReleased(folder))).Code.Findings).IsError);
     }
 
+    // Before C# 13, a compiler knows no priority of overloads.
+    [Fact]
+    public void Attribute_HasOneConstructor_SoEachVersionOfTheLanguageGetsTheSameRules() =>
+        Assert.Single(typeof(Csmr.Entities.EntityAttribute).GetConstructors());
+
     private static EntityType Load(string file) => MachineAssemblies.GetEntity(Build.LoadToCompare(file).GetType("Hall")!);
 
     private static string WriteReleased(BuildFolder folder)

@@ -122,7 +122,8 @@ public sealed partial class EntityCheckTests
         public int Divide(int by) => Count / by;
     }
 
-    [Entity(level: Levels.RefusesDoubts - 1)]
+    [Entity]
+    [EarlierRules]
     [Creates]
     private sealed class WithTable
     {

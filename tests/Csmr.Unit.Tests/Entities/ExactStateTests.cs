@@ -281,7 +281,8 @@ public sealed class ExactStateTests
         public int Run(string text) => _words[text] = 1;
     }
 
-    [Entity(level: Levels.RefusesDoubts - 1)]
+    [Entity]
+    [EarlierRules]
     [Creates]
     private sealed class Rights
     {
@@ -414,7 +415,8 @@ public sealed class ExactStateTests
             writer.WriteNumberValue((int)value);
     }
 
-    [Entity(level: Levels.RefusesDoubts - 1)]
+    [Entity]
+    [EarlierRules]
     [Creates]
     private sealed class Odd
     {

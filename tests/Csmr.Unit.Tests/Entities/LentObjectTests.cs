@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using Csmr.Entities;
 using Csmr.TestKit.Machines;
 using Csmr.UserCode;
+using Csmr.UserCode.Entities;
 
 namespace Csmr.Unit.Tests.Entities;
 
@@ -60,7 +61,8 @@ public sealed class LentObjectTests
         public List<int> Notes { get; } = [];
     }
 
-    [Entity(level: Levels.RefusesDoubts - 1)]
+    [Entity]
+    [EarlierRules]
     [Creates]
     private sealed class Home
     {
