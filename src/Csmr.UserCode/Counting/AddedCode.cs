@@ -5,7 +5,9 @@ using Mono.Cecil.Rocks;
 namespace Csmr.UserCode.Counting;
 
 /// <summary>Makes the instructions by which one module calls the platform.</summary>
-internal sealed class AddedCode(ModuleDefinition module)
+/// <param name="module">The module.</param>
+/// <param name="ownTypes">The full names of the entities, of their base classes, and of the classes of operations.</param>
+internal sealed class AddedCode(ModuleDefinition module, HashSet<string> ownTypes)
 {
     private readonly Dictionary<(Type, string), MethodReference> _imported = [];
 
@@ -13,9 +15,6 @@ internal sealed class AddedCode(ModuleDefinition module)
 
     /// <summary>Whether the module reads all captures of a group of a regular expression.</summary>
     public bool ReadsCaptures { get; } = module.GetTypeReferences().Any(static type => type.Name == "CaptureCollection");
-
-    /// <inheritdoc cref="CountedAssembly.ListOwnMethods"/>
-    public HashSet<MethodDefinition> OwnMethods { get; } = [.. CountedAssembly.ListOwnMethods(module)];
 
     public static Instruction Op(OpCode code) => Instruction.Create(code);
 
@@ -47,6 +46,9 @@ internal sealed class AddedCode(ModuleDefinition module)
         IModifierType modified => Fill(modified.ElementType, member),
         _ => type,
     };
+
+    /// <summary>Whether an entity or a class of operations has a method.</summary>
+    public bool IsOwn(MethodDefinition method) => ownTypes.Contains(method.DeclaringType.FullName);
 
     public MethodReference Import(Type owner, string method)
     {

@@ -33,7 +33,7 @@ internal sealed class CopyRules(string root, string[] trusted, int[] initializer
             return;
         }
 
-        var added = new AddedCode(module);
+        var added = new AddedCode(module, [.. ListOwnTypes(module), .. path == root ? [] : ListTypesOfRoot(module)]);
         foreach (var method in module.GetTypes().SelectMany(static type => type.Methods).Where(static method => method.HasBody))
         {
             CountedMethod.Rewrite(method, added);
@@ -46,6 +46,21 @@ internal sealed class CopyRules(string root, string[] trusted, int[] initializer
         || (attribute.AttributeType.Name == nameof(DebuggableAttribute) && !Debugger.IsAttached);
 
     private static bool IsOfOrleans(string name) => name.StartsWith("Orleans.", StringComparison.Ordinal);
+
+    private static string[] ListOwnTypes(ModuleDefinition module) =>
+        [.. CountedAssembly.ListOwnTypes(module).Select(static type => type.FullName)];
+
+    // A library does not know which of its classes an entity inherits from.
+    private string[] ListTypesOfRoot(ModuleDefinition library)
+    {
+        using var module = ModuleDefinition.ReadModule(root, new ReaderParameters
+        {
+            AssemblyResolver = library.AssemblyResolver,
+            MetadataResolver = library.MetadataResolver,
+            InMemory = true,
+        });
+        return ListOwnTypes(module);
+    }
 
     private void RemoveInitializers(ModuleDefinition module)
     {

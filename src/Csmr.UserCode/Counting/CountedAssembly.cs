@@ -27,16 +27,17 @@ internal sealed record CountedAssembly(byte[] Code, byte[]? Symbols)
         }
     }
 
-    /// <summary>Lists the methods of the entities and operations in a module, with those that they inherit within it.</summary>
-    public static IEnumerable<MethodDefinition> ListOwnMethods(ModuleDefinition module)
-    {
-        string?[] marks = [typeof(EntityAttribute).FullName, typeof(OperationsAttribute).FullName];
-        return module.GetTypes().Where(type => type.CustomAttributes.Any(one => marks.Contains(one.AttributeType.FullName)))
-            .SelectMany(ListMethods);
+    /// <summary>Whether a class is an entity, or has operations.</summary>
+    public static bool IsMarked(TypeDefinition type) => type.CustomAttributes.Select(static one => one.AttributeType.FullName)
+        .Any(static name => name == typeof(EntityAttribute).FullName || name == typeof(OperationsAttribute).FullName);
 
-        static IEnumerable<MethodDefinition> ListMethods(TypeDefinition type) =>
-            type.BaseType?.GetElementType() is TypeDefinition above ? type.Methods.Concat(ListMethods(above)) : type.Methods;
-    }
+    /// <summary>Lists the entities and the classes of operations in a module, with their base classes from each assembly.</summary>
+    public static IEnumerable<TypeDefinition> ListOwnTypes(ModuleDefinition module) =>
+        module.GetTypes().Where(IsMarked).SelectMany(ListUpwards);
+
+    /// <summary>Lists a class and its base classes.</summary>
+    public static IEnumerable<TypeDefinition> ListUpwards(TypeDefinition type) =>
+        type.BaseType is { Namespace: not nameof(System) } above ? ListUpwards(above.Resolve()).Prepend(type) : [type];
 
     // A kept build has no file of symbols, so a damaged one must make no difference.
     private static CountedAssembly? TryWithSymbols(string path, CopyRules rules, string[] folders)
@@ -77,7 +78,8 @@ internal sealed record CountedAssembly(byte[] Code, byte[]? Symbols)
     /// </summary>
     private static void KeepFrames(ModuleDefinition module)
     {
-        foreach (var method in ListOwnMethods(module).Where(static one => one is { HasBody: true, IsSpecialName: false }))
+        var methods = ListOwnTypes(module).Where(type => type.Module == module).SelectMany(static type => type.Methods);
+        foreach (var method in methods.Where(static one => one is { HasBody: true, IsSpecialName: false }))
         {
             method.AggressiveInlining = false;
             method.NoInlining = true;

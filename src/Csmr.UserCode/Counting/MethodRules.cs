@@ -46,6 +46,28 @@ public static class MethodRules
         }
     }
 
+    /// <summary>Returns a list for a lazy sequence. A rule can count it, and a method gets the items that were checked.</summary>
+    /// <typeparam name="T">The type of the items.</typeparam>
+    /// <param name="items">An argument.</param>
+    /// <returns>The argument itself if it is a collection.</returns>
+    public static IEnumerable<T>? Copy<T>(IEnumerable<T>? items)
+    {
+        if (items is null or string or ICollection or IReadOnlySet<T>)
+        {
+            return items;
+        }
+
+        var copy = new List<T>();
+        foreach (var item in items)
+        {
+            Meter.Current.Spend(StepsOfValue);
+            Meter.Current.CheckSize((copy.Count + 1.0) * Unsafe.SizeOf<T>());
+            copy.Add(item);
+        }
+
+        return copy;
+    }
+
     private static void CheckObjects(object? argument)
     {
         if (argument is null)
@@ -65,7 +87,7 @@ public static class MethodRules
         }
     }
 
-    /// <summary>Returns the values in it. A lazy sequence has none, because its method must be the first to run it.</summary>
+    /// <summary>Returns the values in it.</summary>
     private static List<object?> CheckObject(object value)
     {
         var type = Types.GetOrAdd(value.GetType(), ReadType);
@@ -136,7 +158,7 @@ public static class MethodRules
             {
                 if (ListRules(field, field.FieldType) is var rules && (rules.Length > 0 || MayHaveRules(field.FieldType)))
                 {
-                    yield return new RuledMember(field.Name, rules, field.GetValue);
+                    yield return new RuledMember(field.Name, rules, ReadWhole(field.FieldType, field.GetValue));
                 }
             }
 
@@ -145,10 +167,21 @@ public static class MethodRules
                 if (property.GetMethod is { } get && get.GetParameters() is []
                     && ListRules(property, property.PropertyType) is [_, ..] rules)
                 {
-                    yield return new RuledMember(property.Name, rules, MethodInvoker.Create(get).Invoke);
+                    yield return new RuledMember(property.Name, rules, ReadWhole(get.ReturnType, MethodInvoker.Create(get).Invoke));
                 }
             }
         }
+    }
+
+    private static Func<object, object?> ReadWhole(Type type, Func<object, object?> read)
+    {
+        if (!type.IsGenericType || type.GetGenericTypeDefinition() != typeof(IEnumerable<>))
+        {
+            return read;
+        }
+
+        var copy = MethodInvoker.Create(typeof(MethodRules).GetMethod(nameof(Copy))!.MakeGenericMethod(type.GenericTypeArguments));
+        return owner => copy.Invoke(obj: null, read(owner));
     }
 
     // The rule of a record's member stands at the parameter of its constructor.

@@ -55,7 +55,7 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
         {
             Settings = new EntitySettings(entity.GetCustomAttribute<EntityAttribute>()!.Settings, comments, flaws);
             operations.AddRange(ReadClass(comments, flaws));
-            flaws.AddRange(MigrationRules.ListFlaws(this));
+            flaws.AddRange(MigrationRules.ListFlaws(this).Concat(MisplacedRules.List(entity)));
         }
         catch (Exception cause) when (EntityCode.Explain(cause) is { } flaw)
         {

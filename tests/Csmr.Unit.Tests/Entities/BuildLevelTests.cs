@@ -60,6 +60,42 @@ public sealed class BuildLevelTests
         Assert.False(Assert.Single(Load(folder.Compile("Earlier", Doubtful, libraries: WriteReleased(folder))).Code.Findings).IsError);
     }
 
+    [Theory]
+    [InlineData("class Hall { [Range(0, 9)] public int Seats { get; set; }", "Hall.Seats has [Range], but only arguments are checked.")]
+    [InlineData("class Hall : IHall {", "Parameter 'seats' of IHall.Book has [Range], but a rule of an interface is not checked.")]
+    public void Rule_ThatNoCallChecks_IsRefused_UnlessAnEarlierReleaseHasCompiledIt(string head, string message)
+    {
+        using var folder = new BuildFolder();
+        var source = $$"""
+            using Csmr.Entities; using System.ComponentModel.DataAnnotations;
+            public interface IHall { int Book([Range(1, 9)] int seats); void Free([Range(1, 9)] int seats); }
+            [Entity, Creates] public {{head}} public int Book([Range(1, 99)] int seats) => seats;
+                public void Free([Range(1, 9)] int seats) { } }
+            """;
+
+        var refusal = Assert.Throws<MachineCatalogException>(() => Load(folder.Compile("Today", source)));
+
+        Assert.Contains(message, refusal.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("Free", refusal.Message, StringComparison.Ordinal);
+        Load(folder.Compile("Earlier", source, libraries: WriteReleased(folder)));
+    }
+
+    [Fact]
+    public void Method_OfABaseClassInALibrary_ChecksItsObjects()
+    {
+        using var folder = new BuildFolder();
+        var library = folder.Compile("Rooms", """
+            public sealed record Party([System.ComponentModel.DataAnnotations.Range(1, 9)] int Guests);
+            public abstract class Room { protected int Seat(Party party) => party.Guests; }
+            """);
+        var hall = new MachineUnderTest(Load(folder.Compile("Halls", """
+            [Csmr.Entities.Entity, Csmr.Entities.Creates] public class Hall : Room { public int Book(int n) => Seat(new Party(n)); }
+            """, libraries: library)));
+
+        Assert.Equal(Value.Of(5), hall.Call("book", ("key", "a"), ("n", 5)).Outcome.Fields[0]);
+        Assert.Equal("entity.invalid-argument", hall.Call("book", ("key", "a"), ("n", -5)).Code);
+    }
+
     // Before C# 13, a compiler knows no priority of overloads.
     [Fact]
     public void Attribute_HasOneConstructor_SoEachVersionOfTheLanguageGetsTheSameRules() =>

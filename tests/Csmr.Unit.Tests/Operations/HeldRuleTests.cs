@@ -18,6 +18,10 @@ public sealed class HeldRuleTests
     [InlineData("pour-by-override", "Argument 'coins' of Piggy.Drop is not valid.")]
     [InlineData("pour-by-helper", "Argument 'value' of Piggies.Pass is not valid.")]
     [InlineData("pour-rolls", "Argument 'rolls' of Piggy.FeedRolls is not valid. The field coins must be between 1 and 50.")]
+    [InlineData("pour-lazily", "Argument 'rolls' of Piggy.FeedAll is not valid. The field coins must be between 1 and 50.")]
+    [InlineData("pour-few", "Argument 'coins' of Piggy.FeedFew is not valid.")]
+    [InlineData("pour-box", "Argument 'box' of Piggy.FeedBox is not valid. The field coins must be between 1 and 50.")]
+    [InlineData("pour-privately", "Argument 'roll' of Piggy.Unwrap is not valid. The field coins must be between 1 and 50.")]
     [InlineData("pour-bag", "Argument 'bag' of Piggy.FeedBag is not valid. A bag is never empty.")]
     public async Task Operation_ThatBreaksARule_IsRefused_AndChangesNothing(string operation, string message)
     {
@@ -66,6 +70,8 @@ public abstract class CoinSlot<T>
 {
     internal abstract long Drop([Range(1, 1000)] T coins);
 
+    internal abstract long FeedFew([MaxLength(2)] IEnumerable<T> coins);
+
     internal static T Keep([Required] T value, ReadOnlySpan<char> note, out int length)
     {
         length = note.Length;
@@ -101,10 +107,22 @@ public sealed class Piggy : CoinSlot<long>
 
     internal long FeedRolls(Dictionary<string, CoinRoll[]> rolls) => _coins += rolls.Values.Sum(static all => all.Sum(one => one.Coins));
 
+    internal long FeedAll(IEnumerable<CoinRoll> rolls) => _coins += rolls.Sum(static roll => roll.Coins);
+
+    internal override long FeedFew(IEnumerable<long> coins) => _coins += coins.Sum();
+
+    internal long FeedBox(CoinBox box) => _coins += box.Rolls.Sum(static roll => roll.Coins);
+
+    internal long FeedRoll(long coins) => Unwrap(new CoinRoll(coins));
+
     internal long FeedBag(in CoinBag bag) => _coins += bag.Coins;
+
+    private long Unwrap(CoinRoll roll) => _coins += roll.Coins;
 }
 
 public sealed record CoinRoll([Range(1, 50)] long Coins);
+
+public sealed record CoinBox([MaxLength(2)] IEnumerable<CoinRoll> Rolls);
 
 public readonly record struct CoinBag(long Coins) : IValidatableObject
 {
@@ -149,6 +167,31 @@ public static class Piggies
     {
         from.Shake(1);
         return to.FeedBag(new CoinBag(coins));
+    }
+
+    // A second run of the sequence would give another number.
+    public static long PourLazily(Piggy from, Piggy to, long coins)
+    {
+        from.Shake(1);
+        return to.FeedAll(Enumerable.Range(0, 1).Select(_ => new CoinRoll(coins++)));
+    }
+
+    public static long PourFew(Piggy from, Piggy to, long coins)
+    {
+        from.Shake(1);
+        return to.FeedFew(new[] { coins, 0, 0 }.Where(one => one != 0 || coins < 0));
+    }
+
+    public static long PourBox(Piggy from, Piggy to, long coins)
+    {
+        from.Shake(1);
+        return to.FeedBox(new CoinBox(new[] { coins }.Select(static one => new CoinRoll(one))));
+    }
+
+    public static long PourPrivately(Piggy from, Piggy to, long coins)
+    {
+        from.Shake(1);
+        return to.FeedRoll(coins);
     }
 
     private static T Pass<T>([Range(0, 9)] T value) => value;
