@@ -67,9 +67,9 @@ public sealed class EntityType : IStateMachineType, IComparedBuild, IRowStore
         operations.AddRange([.. Queries.Define(), .. StateOperations.All, .. EntitySteps.All, .. ReadStatics()]);
         flaws.AddRange(operations.CountBy(static operation => operation.Name).Where(static named => named.Value > 1).Select(named =>
             $"Two operations of {entity.Name} would be named '{named.Key}'. Rename a method."));
-        if (Existence.FindSilence(entity) is { } silence)
+        if (Existence.FindFlaw(entity) is { } unclear)
         {
-            flaws.Add(silence);
+            flaws.Add(unclear);
         }
 
         if (flaws.Count > 0)

@@ -7,11 +7,16 @@ namespace Csmr.UserCode.Entities;
 /// <summary>Reads what a class says with <see cref="CreatesAttribute"/>.</summary>
 internal static class Existence
 {
-    /// <summary>Tells what a class must add; null if it says enough. In an assembly of an earlier release, each call may create.</summary>
-    public static string? FindSilence(Type entity) => IsDeclared(entity) || CodeRules.GetLevel(entity) < Levels.DemandsCreates
-        ? null
-        : $"{entity.Name} does not say which calls create it. Add the line [Creates] above each method that may take an unknown key. "
-            + $"Or add it above the class {entity.Name}: then each update creates it, also a late message.";
+    /// <summary>Tells what a class must change; null if it is clear. In an assembly of an earlier release, each call may create.</summary>
+    public static string? FindFlaw(Type entity) =>
+        CodeRules.GetLevel(entity) < Levels.DemandsCreates ? null
+        : !IsDeclared(entity)
+            ? $"{entity.Name} does not say which calls create it. Add the line [Creates] above each method that may take an unknown key. "
+                + $"Or add it above the class {entity.Name}: then each update creates it, also a late message."
+        : Creates(entity) && EntityMethod.ListMethods(entity).FirstOrDefault(Creates) is { } method
+            ? $"{entity.Name} has [Creates] at the class and at {method.Name}. Remove it at the class: then only the marked methods "
+                + "take an unknown key. Or remove it at each method: then each update creates the entity."
+        : null;
 
     /// <summary>Whether only the calls with the attribute take an unknown key.</summary>
     public static bool IsStrict(Type entity) => !Creates(entity) && IsDeclared(entity);
@@ -40,7 +45,13 @@ internal static class Existence
             : null;
     }
 
-    private static bool IsDeclared(Type entity) => Creates(entity) || EntityMethod.ListMethods(entity).Any(Creates);
+    private static bool IsDeclared(Type entity) =>
+        Creates(entity) || EntityMethod.ListMethods(entity).Any(Creates) || IsCreatedByOperation(entity);
+
+    // In an assembly of an earlier release, a parameter alone does not make the other calls refuse.
+    private static bool IsCreatedByOperation(Type entity) => CodeRules.GetLevel(entity) >= Levels.DemandsCreates
+        && OperationClasses.List(entity.Assembly).SelectMany(OperationClasses.ListMethods).SelectMany(static one => one.GetParameters())
+            .Any(one => one.IsDefined(typeof(CreatesAttribute)) && KeyParameter.FindEntity(one.ParameterType) == entity);
 
     private static bool Creates(MemberInfo member) => member.IsDefined(typeof(CreatesAttribute), inherit: true);
 }

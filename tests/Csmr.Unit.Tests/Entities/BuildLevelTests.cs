@@ -96,6 +96,34 @@ public sealed class BuildLevelTests
         Assert.Equal("entity.invalid-argument", hall.Call("book", ("key", "a"), ("n", -5)).Code);
     }
 
+    [Fact]
+    public void Creates_AtTheClassAndAtAMethod_IsRefused_UnlessAnEarlierReleaseHasCompiledIt()
+    {
+        using var folder = new BuildFolder();
+        const string Source = "using Csmr.Entities; [Entity, Creates] public class Hall { [Creates] public int Open() => 1; }";
+
+        var refusal = Assert.Throws<MachineCatalogException>(() => Load(folder.Compile("Today", Source)));
+
+        Assert.Contains("Hall has [Creates] at the class and at Open.", refusal.Message, StringComparison.Ordinal);
+        Load(folder.Compile("Earlier", Source, libraries: WriteReleased(folder)));
+    }
+
+    [Fact]
+    public void Class_ThatOnlyAnOperationCreates_RefusesUnknownKeys_UnlessAnEarlierReleaseHasCompiledIt()
+    {
+        using var folder = new BuildFolder();
+        const string Source = """
+            using Csmr.Entities;
+            [Entity] public class Hall { int _seats; public int Book() => ++_seats; }
+            [Operations] public static class Halls { public static int Build([Creates] Hall hall) => hall.Book(); }
+            """;
+        var today = new MachineUnderTest(Load(folder.Compile("Today", Source)));
+        var earlier = new MachineUnderTest(Load(folder.Compile("Earlier", Source, libraries: WriteReleased(folder))));
+
+        Assert.Equal("entity.not-found", today.Call("book", ("key", "new")).Code);
+        Assert.Equal(Value.Of(1), earlier.Call("book", ("key", "new")).Outcome.Fields[0]);
+    }
+
     // Before C# 13, a compiler knows no priority of overloads.
     [Fact]
     public void Attribute_HasOneConstructor_SoEachVersionOfTheLanguageGetsTheSameRules() =>
