@@ -79,8 +79,8 @@ public sealed class TransactionCompiler
 
     /// <summary>Returns the exposed operations that a transaction calls.</summary>
     /// <param name="utf8Json">The transaction.</param>
-    /// <returns>The operations in the order of the steps; none if the text is not a transaction.</returns>
-    public IReadOnlyList<OperationPlan> FindCalls(ReadOnlySpan<byte> utf8Json)
+    /// <returns>The operations in the order of the steps, with null for unknown ones; none if the text is not a transaction.</returns>
+    public IReadOnlyList<OperationPlan?> FindCalls(ReadOnlySpan<byte> utf8Json)
     {
         if (!ArgumentBinder.TryBind(Parameters, utf8Json, out var members, out _))
         {
@@ -91,7 +91,6 @@ public sealed class TransactionCompiler
         return [.. steps.RootElement.EnumerateArray()
             .Select(static step => step.ValueKind == JsonValueKind.Object && step.TryGetProperty("call", out var call) && call.ValueKind == JsonValueKind.String ? call.GetString()! : "")
             .Select(name => _operations.Find(name))
-            .OfType<OperationPlan>()
             .Distinct()];
     }
 

@@ -42,6 +42,16 @@ internal sealed class ChangeRoutes(Plan plan, IInvoker invoker, IClusterView vie
 
     private async Task<bool> TryRefuseAsync(HttpContext context, byte[] arguments)
     {
+        // The error of an unknown store lists the others. They must be the caller's own.
+        if (context.FindLimitedCaller() is not null && plan.Followed.Count > 0
+            && !ChangeRequest.TryRead(plan, arguments, out _, out var problem) && problem.Argument == "store")
+        {
+            var own = context.Limit(plan).Followed.Select(static store => store.Name).DefaultIfEmpty("none");
+            var message = $"argument 'store' must name a store that the caller may follow: {string.Join(", ", own)}";
+            await ProblemWriter.WriteAsync(context, Problem.Of(problem with { Message = message }));
+            return true;
+        }
+
         if (context.Features.Get<CallerIdentity>()?.Principal is not { } principal || FindMissing(principal, arguments) is not { } needed)
         {
             return false;
@@ -106,5 +116,6 @@ internal sealed class ChangeRoutes(Plan plan, IInvoker invoker, IClusterView vie
 
     // Keys and tokens expire, and roles are withdrawn, while a stream is open.
     private async ValueTask<bool> IsStillAllowedAsync(HttpContext context, byte[] arguments) =>
-        control is null || ((await control.IdentifyAsync(context.Request)).Principal is { } principal && FindMissing(principal, arguments) is null);
+        control is null
+        || ((await control.IdentifyAsync(context.Request)).Principal is { } principal && FindMissing(principal, arguments) is null);
 }

@@ -2,6 +2,7 @@ using Csmr.Composition.Compiling;
 using Csmr.Composition.Plans;
 using Csmr.Gateway.Access;
 using Csmr.Gateway.Hosting;
+using Csmr.Gateway.Problems;
 using Csmr.Grains.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.Primitives;
@@ -46,9 +47,28 @@ internal sealed class OperationEndpoints(Plan plan, RestOptions options, IInvoke
         var compiler = new TransactionCompiler(plan);
         var endpoint = new InvocationEndpoint(invoker, options, TransactionCompiler.Entry, null, log)
         {
-            TryRefuseAsync = (context, body) => AccessMiddleware.TryRefuseAsync(context, context.Features.Get<CallerIdentity>() is null ? [] : compiler.FindCalls(body), audit),
+            TryRefuseAsync = TryRefuseAsync,
         };
         return Make(TransactionsPath, new RouteAccess(RoutePermission.Principal, ""), endpoint.HandleAsync, order: -1);
+
+        async Task<bool> TryRefuseAsync(HttpContext context, byte[] body)
+        {
+            var called = context.Features.Get<CallerIdentity>() is null ? [] : compiler.FindCalls(body);
+            if (await AccessMiddleware.TryRefuseAsync(context, called.OfType<OperationPlan>(), audit))
+            {
+                return true;
+            }
+
+            // The error of an unknown name suggests other operations. They must be the caller's own.
+            if (context.FindLimitedCaller() is null || called.All(static operation => operation is not null)
+                || new TransactionCompiler(context.Limit(plan)).TryCompile(body, out _, out var problem))
+            {
+                return false;
+            }
+
+            await ProblemWriter.WriteAsync(context, Problem.Of(problem));
+            return true;
+        }
     }
 
     private static RequestDelegate Handler(OperationPlan operation, string? service, RestOptions options, IInvoker invoker, ILogger<InvocationEndpoint> log) =>

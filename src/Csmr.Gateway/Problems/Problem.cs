@@ -1,4 +1,5 @@
 using Csmr.Client;
+using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
 using Csmr.Gateway.Invocations;
 
@@ -74,6 +75,10 @@ internal readonly record struct Problem(ProblemType Type, string Detail)
             IdempotencyKey = reply.Certainty == Certainty.Unknown ? request.IdempotencyKey : null,
         };
     }
+
+    /// <summary>Creates the problem of an argument that the gateway refuses itself.</summary>
+    public static Problem Of(ArgumentProblem problem) =>
+        new(ProblemTypes.InvalidArgument, problem.Message) { Code = problem.Code, Argument = problem.Argument };
 
     /// <summary>Creates the problem of a path that leads to no operation.</summary>
     public static Problem OfUnknownOperation(Plan plan, string? service, string operation)

@@ -214,11 +214,26 @@ public sealed class CallerSightTests(CallerSightTests.Served served) : IClassFix
     [InlineData("/v1/operations")]
     [InlineData("/openapi/v1.json")]
     [InlineData("/v1/list-tanq", "{}")]
+    [InlineData("/v1/transactions", """{"steps": [{"call": "list-tanq"}]}""")]
     public async Task Descriptions_NameOnlyWhatTheCallerMayCall(string path, string? body = null)
     {
         Assert.Contains("list-tank", (await served.SendAsync("admin", path, body)).Text, StringComparison.Ordinal);
         Assert.DoesNotContain("list-tank", (await served.SendAsync("doors", path, body)).Text, StringComparison.Ordinal);
         Assert.Contains("list-tank", (await served.SendAsync("reading", path, body)).Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/v1/changes", "{}")]
+    [InlineData("/v1/changes", """{"store": "other"}""")]
+    [InlineData("/v1/changes?store=other", null)]
+    [InlineData("/v1/transactions", """{"steps": [{"call": "get"}]}""")]
+    public async Task Error_NamesOnlyTheCallersServices(string path, string? body)
+    {
+        var (status, text) = await served.SendAsync("doors", path, body);
+
+        Assert.True(status == HttpStatusCode.BadRequest, text);
+        Assert.DoesNotContain("halves", text, StringComparison.Ordinal);
+        Assert.Contains("halves", (await served.SendAsync("partial", path, body)).Text, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -165,7 +165,8 @@ public sealed class TransactionCompilerTests
     [Fact]
     public void Calls_AreFoundWithoutCompiling()
     {
-        Assert.Equal(["get", "put"], Sharded.FindCalls("""{"steps":[{"call":"get"},{"call":"put","nonsense":1},{"call":"get"},{"call":"unknown"},7]}"""u8).Select(static operation => operation.Name));
+        var called = Sharded.FindCalls("""{"steps":[{"call":"get"},{"call":"put","nonsense":1},{"call":"get"},{"call":"unknown"},7]}"""u8);
+        Assert.Equal(["get", "put", null], called.Select(static one => one?.Name));
         Assert.Empty(Sharded.FindCalls("""{"steps":[{"call":"get","call":"put"}]}"""u8));
     }
 
