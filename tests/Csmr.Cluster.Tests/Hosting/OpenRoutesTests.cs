@@ -17,6 +17,7 @@ public sealed class OpenRoutesTests
         [
             static app => app.MapCsmr("/staff"),
             static app => app.MapCsmr("/staff").RequireAuthorization(),
+            static app => app.MapCsmr("/staff").RequireAuthorization("users"),
             static app => app.MapCsmr("/staff").RequireAuthorization(static policy => policy.RequireAuthenticatedUser()),
         ];
         foreach (var map in open)
@@ -41,7 +42,8 @@ public sealed class OpenRoutesTests
         await using var team = new TeamApplication();
         var builder = team.CreateBuilder().AddCsmr();
         builder.Services.AddSingleton<ICsmrCaller>(InMemoryCluster.FromEntities([typeof(Tank)]));
-        builder.Services.AddAuthorizationBuilder().AddPolicy("staff", static policy => policy.RequireRole("staff"));
+        builder.Services.AddAuthorizationBuilder().AddPolicy("staff", static policy => policy.RequireRole("staff"))
+            .AddPolicy("users", static policy => policy.RequireAuthenticatedUser());
         await using var app = builder.Build();
         map(app);
         await app.StartAsync(TestContext.Current.CancellationToken);
