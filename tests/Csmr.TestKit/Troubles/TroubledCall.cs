@@ -50,6 +50,8 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
     /// <summary>The lists that the cuts of this try have.</summary>
     public List<(string Key, long[] Items)> CutLists { get; } = [];
 
+    private bool HasLostLead => _split is not null && _replies.ContainsKey(asked[_split.Lead]) && groups.Down.Contains(asked[_split.Lead]);
+
     public void Try(long clock)
     {
         _hasLostTry |= _tries++ > 0 && !IsRefused;
@@ -159,6 +161,13 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
                 Confirm([.. asked.Select((_, position) => _tentative[position])]);
             }
 
+            return;
+        }
+
+        // M12: only the lost lead had answered, so the reset has rolled the call back. The gateway says that the outcome is unknown.
+        if (reply.Kind == CommandReplyKind.Expired && HasLostLead && groups.All[group].Machine.LastReset > 0)
+        {
+            IsOver = true;
             return;
         }
 
