@@ -76,7 +76,7 @@ internal static class GroupTrouble
         var quorum = (voters.Length / 2) + 1;
         var missing = states.Where(static replica => replica.State is not null).ToArray();
         return voters.Length - missing.Length >= quorum
-            ? ExplainState(asked) ?? ExplainBuild(asked) ?? ExplainVerdict(asked)
+            ? ExplainState(asked) ?? ExplainBuild(asked) ?? ExplainVerdict(asked) ?? ExplainReplay(asked)
                 ?? "A majority of its replicas is there: they elect a leader."
             : $"{quorum} of its {voters.Length} replicas must be there, and {voters.Length - missing.Length} {(voters.Length - missing.Length == 1 ? "is" : "are")}: "
                 + string.Join(", ", missing.Select(static replica => $"{replica.Node} {replica.State}")) + ".";
@@ -89,6 +89,18 @@ internal static class GroupTrouble
             ? $"Its snapshot is missing or damaged on {Join([.. running.Select(static answer => answer.Node)])}. "
                 + "Start its other servers. If they have no state either, the group is lost (docs/operate/failures.md)."
             : null;
+    }
+
+    // L3: a replica with much left to execute does not stand for election.
+    private static string? ExplainReplay(IReadOnlyList<(string Node, ReplicaStatus? Status)> asked)
+    {
+        var (node, first) = asked.Where(static answer => CanLead(answer.Status))
+            .OrderBy(static answer => answer.Status!.ChosenUpTo - answer.Status.AppliedUpTo).FirstOrDefault();
+        return first is null || first.AppliedUpTo >= first.ChosenUpTo
+            ? null
+            : string.Create(
+                CultureInfo.InvariantCulture,
+                $"Each replica replays its log: {node} is at slot {first.AppliedUpTo:N0} of {first.ChosenUpTo:N0}. Then one of them leads.");
     }
 
     private static string? ExplainBuild(IReadOnlyList<(string Node, ReplicaStatus? Status)> asked)

@@ -78,6 +78,20 @@ public sealed class GroupTroubleTests
         GroupTrouble.Of(Plans.Store().Groups[0], [("n1", null), ("n2", new ReplicaStatus { Role = "leader", AppliedUpTo = 512, ChosenUpTo = 1011 })]),
         StringComparison.Ordinal);
 
+    [Fact]
+    public void Group_WhoseReplicasAllReplayTheirLogs_SaysHowFarTheFirstIs()
+    {
+        var group = Plans.Store().Groups[0];
+        (string, ReplicaStatus?)[] asked =
+        [
+            ("n1", StatusOf(group, "follower", 0) with { AppliedUpTo = 100, ChosenUpTo = 9000 }),
+            ("n2", StatusOf(group, "follower", 1) with { AppliedUpTo = 4000, ChosenUpTo = 9000 }),
+            ("n3", null),
+        ];
+
+        Assert.StartsWith("Each replica replays its log: n2 is at slot 4,000 of 9,000.", GroupTrouble.Of(group, asked), StringComparison.Ordinal);
+    }
+
     /// <summary>The first start needs every node, and so does a service that comes into a running composition.</summary>
     [Fact]
     public async Task FirstStart_WithoutOneNode_NamesItInTheRefusal()
