@@ -305,7 +305,10 @@ public static class Levels
     /// <summary>The groups of an atomic call share the bytes of a page.</summary>
     public const int SharesPages = 11;
 
-    /// <summary>The result of a method has 4 MiB at most. Before, it had 64 MiB.</summary>
+    /// <summary>
+    /// The result of a method has 4 MiB at most, and 1 MiB if a group keeps it. Before, it had 64 MiB. The groups of an atomic call share a
+    /// limit for its results.
+    /// </summary>
     public const int BoundsResults = 11;
 
     /// <summary>

@@ -9,7 +9,8 @@ namespace Csmr.Composition.Plans;
 public static class NamedRefusals
 {
     // These refusals say nothing about the caller's business, and callers must be able to tell them from a named one.
-    private static readonly string[] OfPlatform = [ProgramRun.InvalidArgument, ProgramRun.Overflow, "step.too-much-to-save", "keys-moved"];
+    private static readonly string[] OfPlatform =
+        [ProgramRun.InvalidArgument, ProgramRun.Overflow, "step.too-much-to-save", LongResults.TooMuch, "keys-moved"];
 
     /// <summary>Returns the code that the caller gets.</summary>
     /// <param name="step">The step; null if no step has the outcome.</param>

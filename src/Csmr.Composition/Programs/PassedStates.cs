@@ -24,7 +24,7 @@ public static class PassedStates
                 return -1;
             }
 
-            method = method < 0 && !IsTaking(step) ? i : method;
+            method = method < 0 && !IsTaking(step.Operation) ? i : method;
         }
 
         return method;
@@ -54,8 +54,7 @@ public static class PassedStates
         return bytes > EntitySteps.BytesMax;
     }
 
-    private static bool IsStore(ProgramStep step) => step.Operation == EntitySteps.Store.Signature;
+    internal static bool IsTaking(string? signature) => signature == EntitySteps.Take.Signature || signature == EntitySteps.Look.Signature;
 
-    private static bool IsTaking(ProgramStep step) =>
-        step.Operation == EntitySteps.Take.Signature || step.Operation == EntitySteps.Look.Signature;
+    private static bool IsStore(ProgramStep step) => step.Operation == EntitySteps.Store.Signature;
 }

@@ -312,6 +312,11 @@ public sealed class ProgramRun(CompositeProgram program) : IEvaluationScope
                 return new StepTurn(index, [], StepEnd.Of(EntitySteps.TooManyBytes));
             }
 
+            if (LongResults.FindRefusal(this, index) is { } refusal)
+            {
+                return new StepTurn(index, [], StepEnd.Of(refusal));
+            }
+
             var arguments = new Value[step.Arguments.Count];
             for (var i = 0; i < arguments.Length; i++)
             {

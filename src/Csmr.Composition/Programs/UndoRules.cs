@@ -34,12 +34,19 @@ public static class UndoRules
     internal static ProgramStep[]? MakeUndoable(IReadOnlyList<StepPlan> plans, IReadOnlyList<ProgramStep> steps)
     {
         var risks = new StepRisk[steps.Count];
+        var mayAnswerTooMuch = LongResults.NeedMarks(plans, steps);
         for (var i = 0; i < risks.Length; i++)
         {
             risks[i] = StepRisk.Of(plans[i], steps[i]);
         }
 
-        return NeedUndo(risks) ? [.. steps.Zip(risks, static (step, risk) => step with { MayBeRefused = risk.MayBeRefused })] : null;
+        return mayAnswerTooMuch || NeedUndo(risks) ? [.. steps.Select(Mark)] : null;
+
+        ProgramStep Mark(ProgramStep step, int at) => step with
+        {
+            MayBeRefused = risks[at].MayBeRefused
+                || (mayAnswerTooMuch && LongResults.IsCounted(step) && LongResults.MayBeLong(plans[at].Operation)),
+        };
     }
 
     private static bool NeedUndo(ReadOnlySpan<StepRisk> risks)

@@ -367,7 +367,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
     private MethodRun CreateRun(
         EntityMethod method, string key, LaterCall[] laterCalls, CallArguments given, ApplyContext context, long? sentAtMs = null)
     {
-        return new MethodRun(type, _store, method, key, Begin, given, context.Level);
+        return new MethodRun(type, _store, method, key, Begin, given, context.Level) { IsStep = context.Parts > 0 };
 
         EntityCall Begin(EntityBytes? stored) => new(type, settings, key, context, _store.States.Revision)
         {

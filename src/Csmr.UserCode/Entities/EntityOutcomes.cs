@@ -1,4 +1,5 @@
 using Csmr.Comparing;
+using Csmr.Composition.Json;
 using Csmr.Composition.Methods;
 using Csmr.Entities;
 using Csmr.UserCode.Counting;
@@ -44,6 +45,15 @@ internal static class EntityOutcomes
     }
 
     public static Outcome RefuseSize(string reason) => Outcome.Refused(TooLarge, reason);
+
+    /// <summary>FS4: a group counts an answer only when it has it, so it keeps none that is larger than an entity.</summary>
+    public static bool IsTooLongToKeep(Value answer) =>
+        answer.Kind is ValueKind.String or ValueKind.Json && ArgumentBounds.GetSize(answer) > BytesMax;
+
+    public static Outcome RefuseKeeping(string method) => Outcome.Refused(
+        TooLarge,
+        $"The result of {method} has more than {BytesMax} bytes. Nothing was changed. "
+        + "Return the data in pages. A [Read] method that is called by itself may return four times as much.");
 
     public static long CountBytes(EntityBytes state, LaterCall[] laterCalls) =>
         state.Json.Length + state.Notes.Length + laterCalls.Sum(static later => later.Bytes);

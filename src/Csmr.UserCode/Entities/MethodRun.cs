@@ -31,6 +31,11 @@ internal sealed class MethodRun(
     /// <summary>Why the arguments do not fit the method; null if they do.</summary>
     public string? Misfit { get; private set; }
 
+    /// <summary>Whether the call is a step of an atomic one.</summary>
+    public bool IsStep { get; init; }
+
+    protected override bool IsKept => IsStep || !method.IsRead;
+
     protected override string Title => $"{type.Class.Name}.{method.Method.Name}";
 
     protected override ExactState Exact => type.Exact;
@@ -77,7 +82,7 @@ internal sealed class MethodRun(
         }
     }
 
-    protected override void Invoke() =>
+    protected override Value Invoke() =>
         _result = _call.Loss is null ? method.Invoke(_entity, _arguments, _call, given.IsAnswered) : Value.Null;
 
     protected override Outcome? Finish()

@@ -33,6 +33,9 @@ internal abstract class UserCall(MeterLimits limits, int level)
     /// <summary>Whether the methods that the code calls check their arguments.</summary>
     protected virtual bool HoldsRules => level >= Levels.HoldsRules;
 
+    /// <summary>Whether a group keeps the answer for retries.</summary>
+    protected virtual bool IsKept => true;
+
     private SharedObjects? Shared { get; set; }
 
     /// <summary>Runs the steps.</summary>
@@ -61,7 +64,8 @@ internal abstract class UserCall(MeterLimits limits, int level)
     /// <param name="sharedStatics">The static objects of their states that the method could change; null for none.</param>
     protected abstract Outcome? Load(out List<StaticInstance>? sharedStatics);
 
-    protected abstract void Invoke();
+    /// <summary>Runs the method, and returns its result.</summary>
+    protected abstract Value Invoke();
 
     /// <summary>Writes the objects after the method has returned.</summary>
     protected abstract Outcome? Finish();
@@ -128,16 +132,17 @@ internal abstract class UserCall(MeterLimits limits, int level)
     [MethodImpl(MethodImplOptions.NoInlining)]
     private Outcome? InvokeAndFinish()
     {
+        Value result;
         try
         {
             Meter.Current.Shared = Shared;
             Meter.Current.HoldsRules = HoldsRules;
-            Invoke();
+            result = Invoke();
         }
         catch (RefusedException refusal)
         {
             Meter.Current.CheckOutput(Encoding.UTF8.GetByteCount(refusal.Message));
-            return Outcome.Refused(refusal.Code, refusal.Message);
+            return RefuseLong(Value.Of(refusal.Message)) ?? Outcome.Refused(refusal.Code, refusal.Message);
         }
         finally
         {
@@ -145,6 +150,9 @@ internal abstract class UserCall(MeterLimits limits, int level)
             Meter.Current.HoldsRules = false;
         }
 
-        return Finish();
+        return RefuseLong(result) ?? Finish();
     }
+
+    private Outcome? RefuseLong(Value answer) =>
+        IsKept && level >= Levels.BoundsResults && EntityOutcomes.IsTooLongToKeep(answer) ? EntityOutcomes.RefuseKeeping(Title) : null;
 }

@@ -83,7 +83,11 @@ internal sealed class MigrationRun(EntityType type, string key, EntityBytes stor
         }
     }
 
-    protected override void Invoke() => _migrate(_entity);
+    protected override Value Invoke()
+    {
+        _migrate(_entity);
+        return Value.Null;
+    }
 
     protected override Outcome? Finish()
     {

@@ -69,7 +69,7 @@ internal sealed class OperationRun(OperationMethod method, Invocation invocation
         return null;
     }
 
-    protected override void Invoke() => _result = method.Call.Invoke(entity: null, _arguments, isAnswered: true, out _loss);
+    protected override Value Invoke() => _result = method.Call.Invoke(entity: null, _arguments, isAnswered: true, out _loss);
 
     protected override Outcome? Finish() => _loss is null ? TryFinishAll() : EntityOutcomes.LosesValue(_loss);
 

@@ -36,10 +36,18 @@ public sealed class BatchRunTests
     }
 
     [Theory]
-    [InlineData(Levels.BoundsResults, "entity.too-large")]
-    [InlineData(Levels.BoundsResults - 1, "")]
-    public void Result_OfFiveMegabytes_IsRefused_ButOlderEntriesKeepIt(int level, string code) =>
-        Assert.Equal(code, Apply(Fill(level), [Call("render", 0)])[0].Outcome!.Code);
+    [InlineData("report-much", Levels.BoundsResults, "entity.too-large")]
+    [InlineData("report-much", Levels.BoundsResults - 1, "")]
+    [InlineData("report", Levels.BoundsResults, "")]
+    [InlineData("render", Levels.BoundsResults, "entity.too-large")]
+    [InlineData("render", Levels.BoundsResults - 1, "")]
+    public void Result_AboveItsLimit_IsRefused_ButOlderEntriesKeepIt(string method, int level, string code)
+    {
+        var machine = Fill(level);
+
+        Assert.Equal(code, Apply(machine, [Call(method, 0)])[0].Outcome!.Code);
+        Assert.Equal(method == "render" && code == "" ? 1 : 0, Apply(machine, [Call("keep", 0)])[0].Outcome!.Fields[0].AsLong());
+    }
 
     [Fact]
     public void Batch_ThatIsSentAgain_GoesOn_AndExecutesEachCommandOnce()
@@ -119,6 +127,12 @@ public sealed class BatchRunTests
 
         public int Keep() => Views;
 
-        public string Render() => Text.PadRight(5_000_000);
+        public string Render() => Text.PadRight(1_100_000 + ++Views);
+
+        [Read]
+        public string Report() => Text.PadRight(4_000_000);
+
+        [Read]
+        public string ReportMuch() => Text.PadRight(5_000_000);
     }
 }
