@@ -192,7 +192,7 @@ internal static class CallReplies
 
     private static CallReply NotExecuted(in GroupResult result, GroupId group) => result.Reason switch
     {
-        NotExecutedReason.Overloaded => Overloaded($"Group '{group}' has more waiting than it takes. Try again after a while."),
+        NotExecutedReason.Overloaded => Overloaded(result.Trouble ?? $"Group '{group}' has more waiting than it takes. Try again after a while."),
         NotExecutedReason.Full =>
             Overloaded($"Group '{group}' holds as many results and open operations as it may. Try again after a while."),
         NotExecutedReason.OutboxFull => NoRoom(),

@@ -61,7 +61,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         _indexes = new IndexCheck(groups, clock);
         _indexReads = new IndexReads(groups, _steps, clock);
         _room = new RoomCheck(groups, _steps.Session, clock);
-        _wideCalls = new WideCalls(groups, clock);
+        _wideCalls = new WideCalls(groups, _options.ServersInProcess, clock);
         _offered = new OfferedPlan(plan, groups);
         _reads = new GroupReads(plan);
         _changes = new ChangeCalls(plan, groups, _levels, gate, clock);
@@ -201,8 +201,8 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         }
 
         var needed = _wideCalls.CountPlaces(call);
-        using var places = needed > 0 ? await _wideCalls.TakeAsync(call, needed) : default(CallPlaces.Taken);
-        if (places is null)
+        using var places = needed > 0 ? await _wideCalls.TakeAsync(call, needed) : null;
+        if (needed > 0 && places is null)
         {
             return Report(call.Plan, WideCalls.Refusal, begunAt, span);
         }
@@ -211,6 +211,11 @@ internal sealed class CallRunner : IInvoker, IServiceReader
             ?? (_indexes.IsNeeded(call.Plan) ? await _indexReads.TryReadAsync(call) ?? await _indexes.RefuseAsync(call) : null)
             ?? (KnownShortage.MayExist ? await _room.RefuseAsync(call) : null)
             ?? await _steps.RunAsync(call);
+        if (KnownShortage.MayExist)
+        {
+            _room.NoteEnd(call);
+        }
+
         Workers.Note(call, request.Worker);
         return Report(call.Plan, reply, begunAt, span);
     }

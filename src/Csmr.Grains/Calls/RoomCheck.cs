@@ -17,8 +17,10 @@ internal sealed class RoomCheck(GroupClient groups, GatewaySession session, Time
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    // The number of the last call that has gone to each group while that had too many open answers.
-    private readonly Dictionary<GroupConnection, long> _acknowledging = [];
+    private readonly Acknowledger _acknowledger = new(groups, session, clock);
+
+    // The number of the last call that has gone to each service while that had too many open answers.
+    private readonly Dictionary<string, long> _admitted = new(StringComparer.Ordinal);
 
     /// <summary>Finds a group's shortage. Before an old one refuses anything, the leader confirms it.</summary>
     public static async ValueTask<Shortage?> FindAsync(GroupConnection group)
@@ -44,6 +46,7 @@ internal sealed class RoomCheck(GroupClient groups, GatewaySession session, Time
         var shortages = new Dictionary<GroupConnection, Shortage>();
         foreach (var group in steps.Select(static step => step.Group).Distinct())
         {
+            await _acknowledger.WaitAsync(group.Group.Service);
             if (await FindAsync(group) is { } found)
             {
                 shortages[group] = found;
@@ -61,9 +64,21 @@ internal sealed class RoomCheck(GroupClient groups, GatewaySession session, Time
         }
 
         var crowded = shortages.Where(one => !call.Identity.IsRepeatable && one.Value.Has(Lacks.OpenAnswers)).ToList();
-        return crowded.Count == 0 || TryToAcknowledge(call, crowded.ConvertAll(static one => one.Key))
+        return crowded.Count == 0 || TryToGoAlone(call, crowded.ConvertAll(static one => one.Key.Group.Service))
             ? null
             : CallReplies.StorageFull(crowded[0].Value.Reason);
+    }
+
+    /// <summary>A call has ended. If one of its groups has too many open answers, those of its whole service are acknowledged.</summary>
+    public void NoteEnd(Call call)
+    {
+        foreach (var destination in call.Run.Call.Destinations)
+        {
+            if (groups.Find(destination) is { } group && group.Leaders.Shortage.Lacks.HasFlag(Lacks.OpenAnswers))
+            {
+                _acknowledger.Begin(group.Group.Service);
+            }
+        }
     }
 
     // Whatever its steps do, a call leaves its answer, and an atomic one is pending for a while.
@@ -108,20 +123,18 @@ internal sealed class RoomCheck(GroupClient groups, GatewaySession session, Time
         && RoomRules.CanForbidGrowth(group.Group.Definition, group.Leaders.Level)
         && call.Run.Call.Program.ToBytes().Length <= TriedBytesMax;
 
-    /// <summary>
-    /// Only a later call tells a group that it may drop open answers. So one call at a time goes on, if it acknowledges the last one.
-    /// </summary>
-    private bool TryToAcknowledge(Call call, List<GroupConnection> crowded)
+    /// <summary>The open answers may be those of a gateway that has stopped. So one call at a time goes on, if it acknowledges the last one.</summary>
+    private bool TryToGoAlone(Call call, List<string> services)
     {
-        lock (_acknowledging)
+        lock (_admitted)
         {
-            if (!crowded.TrueForAll(group => session.Acknowledges(_acknowledging.GetValueOrDefault(group))))
+            if (!services.TrueForAll(service => session.Acknowledges(_admitted.GetValueOrDefault(service))))
             {
                 return false;
             }
 
             call.Identity = session.Begin(call.Identity);
-            crowded.ForEach(group => _acknowledging[group] = call.Identity.Sequence);
+            services.ForEach(service => _admitted[service] = call.Identity.Sequence);
             return true;
         }
     }
@@ -151,6 +164,6 @@ internal sealed class RoomCheck(GroupClient groups, GatewaySession session, Time
         asking.Ignore();
         await ((Task)asking).WaitAsync(Patience, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return asking.IsCompletedSuccessfully && await asking is { Kind: GroupReplyKind.Answered } reply
-            && CommandBatch.ReadReplies(reply.Replies, 1)[0].Kind != CommandReplyKind.SendAgain;
+            && CommandBatch.ReadReplies(reply.Replies, 1)[0].Kind is not (CommandReplyKind.SendAgain or CommandReplyKind.Deferred);
     }
 }

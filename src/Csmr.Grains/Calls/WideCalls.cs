@@ -1,13 +1,15 @@
 using Csmr.Calls;
+using Csmr.Composition.Programs;
 using Csmr.Grains.Groups;
 
 namespace Csmr.Grains.Calls;
 
 /// <summary>
-/// FS7: lets few calls over several groups run at once, if each may cost much. Their steps are executed when all groups have accepted them,
+/// FS7: lets few calls with several steps run at once, if each may cost much. Their steps are executed when all groups have accepted them,
 /// so no batch counts them in time.
 /// </summary>
-internal sealed class WideCalls(GroupClient groups, TimeProvider clock)
+/// <param name="servers">The servers that share the memory of this process.</param>
+internal sealed class WideCalls(GroupClient groups, int servers, TimeProvider clock)
 {
     // The limit of requests at once bounds the calls on smaller rows.
     private const int SmallRowBytes = 8 << 10;
@@ -16,34 +18,56 @@ internal sealed class WideCalls(GroupClient groups, TimeProvider clock)
     private const int CopiesOfARow = 2;
 
     // A call passes on 4 MiB at most.
-    private const int UpdatePlacesMax = 16;
+    private const int RowPlacesMax = 16;
 
     public static CallReply Refusal { get; } = CallReplies.Overloaded(
         "Other calls over the groups of this service fill their share of the memory. Send fewer at once, or give the server more memory.");
 
-    /// <summary>Counts the mebibytes that a call may cost; 0 if it needs no place. Each group may answer a read with a whole page.</summary>
+    /// <summary>Counts the mebibytes that a call may cost; 0 if it needs no place.</summary>
     public int CountPlaces(Call call)
     {
-        var destinations = call.Run.Call.Destinations;
-        if (destinations.Count < 2 || call.Plan.Access == OperationAccess.Read)
+        if (call.Plan.Steps.Count < 2 || call.Run.Call is not { Program.Steps: { Count: > 1 } steps } composite)
         {
-            return destinations.Count < 2 ? 0 : destinations.Count;
+            return 0;
         }
 
         var largest = 0L;
-        for (var at = 0; at < destinations.Count; at++)
+        var longResults = 0;
+        for (var at = 0; at < steps.Count; at++)
         {
-            largest = Math.Max(largest, groups.Find(destinations[at])?.Leaders.Shortage.LargestRow ?? 0);
+            var group = groups.Find(composite.Destinations[steps[at].Group]);
+            var operation = call.Plan.Steps[composite.PlanSteps[at]].Operation;
+            largest = Math.Max(largest, group?.Leaders.Shortage.LargestRow ?? 0);
+            longResults += LongResults.MayBeLong(operation) && !AnswersOneRow(group, operation) ? 1 : 0;
         }
 
-        var bytes = CopiesOfARow * largest * call.Run.Call.Program.Steps.Count;
-        return largest < SmallRowBytes ? 0 : (int)Math.Min(UpdatePlacesMax, (bytes >> 20) + 1);
+        var ofRows = largest < SmallRowBytes ? 0 : (int)Math.Min(RowPlacesMax, ((CopiesOfARow * largest * steps.Count) >> 20) + 1);
+        var ofResults = Math.Min(longResults, composite.Destinations.Count + (LongResults.BytesMax >> 20));
+        return servers * Math.Max(ofRows, ofResults);
     }
 
     /// <summary>Waits for half of the call's time at most; null if it has got no places.</summary>
-    public ValueTask<CallPlaces.Taken?> TakeAsync(Call call, int places)
+    /// <remarks>A call that waits for a group without a leader must hold up no other. So it has places only while all have one.</remarks>
+    public async ValueTask<CallPlaces.Taken?> TakeAsync(Call call, int places)
     {
-        var service = groups.Find(call.Run.Call.Destinations[0])?.Group.Service ?? "";
-        return CallPlaces.OfWideCalls.TakeAsync((service, ""), places, call.Deadline.Left / 2, clock);
+        var destinations = call.Run.Call.Destinations;
+        var needsAll = call.AgeMsMax <= 0 && AtomicCall.IsNeeded(call);
+        if (needsAll && await groups.Atomic.AwaitLeadersAsync(destinations, call.Deadline, call.Abandoned) is not null)
+        {
+            // The call will end with the same reason, and no group gets it.
+            places = 0;
+        }
+
+        var service = groups.Find(destinations[0])?.Group.Service ?? "";
+        var taken = await CallPlaces.OfWideCalls.TakeAsync((service, ""), places, call.Deadline.Left / 2, clock);
+        for (var at = 0; at < destinations.Count; at++)
+        {
+            taken?.EndWith(groups.Find(destinations[at])?.Leaders.Known?.Lost ?? default);
+        }
+
+        return taken;
     }
+
+    private static bool AnswersOneRow(GroupConnection? group, OperationDefinition operation) =>
+        operation.KeyParameters.Count > 0 && group?.Group.Definition is { IsPartOfPlatform: true, Name: "kv" };
 }

@@ -17,7 +17,7 @@ internal sealed class CallPlaces(int placesMax)
     /// <summary>For batches of reads, by their service and server. Each may bring 2 MiB and one more answer, which are copied twice.</summary>
     public static CallPlaces OfReads { get; } = new((int)Math.Max(4, LimitBytes / (96 << 20)));
 
-    /// <summary>For calls over several groups, by their service. A place stands for a mebibyte.</summary>
+    /// <summary>For calls with several steps, by their service. A place stands for a mebibyte.</summary>
     public static CallPlaces OfWideCalls { get; } = new((int)Math.Max(16, LimitBytes / (8 << 20)));
 
     /// <summary>Waits for places; null if they do not come in time. A call that needs more than there are takes all.</summary>
@@ -26,6 +26,10 @@ internal sealed class CallPlaces(int placesMax)
         var deadline = Deadline.After(patience, clock);
         var line = _lines.GetOrAdd(owner, static (_, count) => new Line(new SemaphoreSlim(1), new SemaphoreSlim(count)), placesMax);
         var needed = Math.Min(places, placesMax);
+        if (needed == 0)
+        {
+            return new Taken(line.Free, 0);
+        }
 
         // One call at a time gathers its places, or two could each hold a part.
         if (!await WaitAsync(line.Turn, deadline, clock))
@@ -53,6 +57,11 @@ internal sealed class CallPlaces(int placesMax)
     {
         using var ended = new CancellationTokenSource();
         var waiting = semaphore.WaitAsync(ended.Token);
+        if (waiting.IsCompletedSuccessfully)
+        {
+            return true;
+        }
+
         await waiting.WaitAsync(deadline.Left, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // The place may still come while the wait is given up.
@@ -62,13 +71,26 @@ internal sealed class CallPlaces(int placesMax)
     }
 
     /// <summary>Places until they are disposed.</summary>
-    internal readonly struct Taken(SemaphoreSlim free, int count) : IDisposable
+    internal sealed class Taken(SemaphoreSlim free, int count) : IDisposable
     {
+        private List<CancellationTokenRegistration>? _ends;
+        private int _count = count;
+
+        /// <summary>Frees the places early, if a token is cancelled.</summary>
+        public void EndWith(CancellationToken token) =>
+            (_ends ??= []).Add(token.UnsafeRegister(static taken => ((Taken)taken!).Free(), this));
+
         public void Dispose()
         {
-            if (count > 0)
+            _ends?.ForEach(static end => end.Unregister());
+            Free();
+        }
+
+        private void Free()
+        {
+            if (Interlocked.Exchange(ref _count, 0) is > 0 and var freed)
             {
-                free.Release(count);
+                free.Release(freed);
             }
         }
     }

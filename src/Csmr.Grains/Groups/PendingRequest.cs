@@ -113,6 +113,15 @@ internal sealed class PendingRequest(in Command command, TimeSpan retention, Dea
         Interlocked.CompareExchange(ref _phase, WaitingAgain, Sent);
     }
 
+    /// <summary>The group has it in its order no more.</summary>
+    /// <param name="isCertain">Whether it was certainly not executed there. Then only a try without any reply may still be on its way.</param>
+    public void MarkDropped(bool isCertain)
+    {
+        _hasLostTry |= !isCertain;
+        _mayHaveRun = _hasLostTry;
+        Interlocked.CompareExchange(ref _phase, _mayHaveRun ? WaitingAgain : Waiting, WaitingAgain);
+    }
+
     /// <summary>The group replied.</summary>
     /// <param name="reply">The reply.</param>
     /// <param name="timeMs">The group's time, if it refused the command as expired.</param>
@@ -150,20 +159,20 @@ internal sealed class PendingRequest(in Command command, TimeSpan retention, Dea
     public bool MustBeShed(Lacks lacks, TimeProvider clock) => !KnownLacks.HasFlag(lacks) || clock.GetElapsedTime(Arrival.At) > deadline.Left;
 
     /// <summary>Ends it as overloaded, unless a try may have been executed.</summary>
-    public void RefuseIfCertain()
+    public void RefuseIfCertain(string? reason = null)
     {
         if (!MayHaveRun)
         {
-            EndOverloaded();
+            EndOverloaded(reason);
         }
     }
 
     /// <summary>The group has no room. To be called only while it is not sent, and if no try may have been executed.</summary>
-    public void EndOverloaded()
+    public void EndOverloaded(string? reason = null)
     {
         if (Interlocked.Exchange(ref _phase, Ended) != Ended)
         {
-            TrySetResult(GroupResult.NotExecuted(NotExecutedReason.Overloaded));
+            TrySetResult(GroupResult.NotExecuted(NotExecutedReason.Overloaded) with { Trouble = reason });
         }
     }
 

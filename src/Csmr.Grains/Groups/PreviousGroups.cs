@@ -128,7 +128,6 @@ internal sealed class PreviousGroups(IReadOnlyDictionary<GroupId, GroupConnectio
     private readonly record struct Answer(GroupResult Result, CommandReply? Kept, bool IsSilent)
     {
         /// <summary>The command waits for other groups, or may yet be void: the group is asked again.</summary>
-        public bool IsOpen =>
-            Kept?.Kind is CommandReplyKind.Waiting or CommandReplyKind.Moved or CommandReplyKind.Blocked or CommandReplyKind.OutboxFull;
+        public bool IsOpen => Kept is { Kind: CommandReplyKind.Waiting } or { IsTemporary: true };
     }
 }

@@ -55,8 +55,9 @@ internal sealed partial class RequestQueue
                 for (var i = 0; i < replies.Length; i++)
                 {
                     locations.Learn(replies[i]);
-                    if (replies[i].Kind == CommandReplyKind.SendAgain)
+                    if (replies[i].Kind is CommandReplyKind.SendAgain or CommandReplyKind.Deferred)
                     {
+                        requests[i].MarkDropped(isCertain: IsDeferred(replies[i]));
                         AddAgain(requests[i]);
                     }
                     else if (replies[i].Kind != CommandReplyKind.Waiting)

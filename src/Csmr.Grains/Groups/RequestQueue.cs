@@ -297,7 +297,7 @@ internal sealed partial class RequestQueue(
                 break;
             case GroupReplyKind.Overloaded:
                 MarkReturned(requests, isCertain: true);
-                requests.ForEach(static request => request.RefuseIfCertain());
+                requests.ForEach(request => request.RefuseIfCertain(reply.Shortage?.Reason));
                 leaders.Shortage.Note(reply);
                 Shed(requests);
                 await Task.Delay(OverloadPause, clock);

@@ -13,6 +13,12 @@ internal static class RoomRules
     public static bool ReplacesAnswers(in Command command) =>
         (command.IsCallerSession || command.AcknowledgedBelow > 0) && command.Id.Sequence - command.AcknowledgedBelow < UnacknowledgedMax;
 
+    /// <summary>Finds the pool of a command's answer. A command without an invocation only acknowledges earlier answers.</summary>
+    public static Lacks FindNeedOfAnswer(in Command command) =>
+        GatewayMark.IsOn(command.Id.Session) ? (command.Invocation.IsEmpty ? Lacks.None : Lacks.OpenAnswers)
+        : ReplacesAnswers(command) ? Lacks.Sessions
+        : Lacks.Keys;
+
     /// <summary>Finds the lack at which a group refuses an operation; <see cref="Lacks.None"/> if it cannot make the state grow.</summary>
     public static Lacks FindNeed(MachineDefinition machine, OperationDefinition operation, int level)
     {

@@ -1,26 +1,33 @@
 using Csmr.Grains.Groups;
+using Csmr.Grains.Replicas.Room;
+using Csmr.Grains.Routing;
 using Csmr.Replication.Machine;
 
 namespace Csmr.Grains.Replicas;
 
 /// <summary>
-/// Refuses new commands while the answers that the group keeps for repetitions take too much memory. A leader admits repetitions, commands whose answers are kept
-/// briefly, and atomic calls, which other groups may have admitted already. Messages of other groups and the group's time do not come here.
+/// Refuses new commands while answers of their kind take too much memory. A leader admits repetitions, and atomic calls, which other groups
+/// may have admitted already. Messages of other groups and the group's time do not come here.
 /// </summary>
 internal static class AdmissionControl
 {
     private static readonly CommandReply Full = new(CommandReplyKind.SessionsFull, Slot.None, null);
 
+    /// <summary>Finds the answers that have no room.</summary>
+    /// <param name="keepsTooMuch">Whether this group alone has its limit of long answers.</param>
+    public static Lacks FindLacks(ReplicaRoom room, bool keepsTooMuch) => room.Refused | (keepsTooMuch ? Lacks.Keys : Lacks.None);
+
     /// <summary>Proposes the admitted commands of a batch.</summary>
     /// <param name="findReplies">Finds the replies to earlier requests; see <see cref="IPaxosLogGrain.AwaitAsync"/>.</param>
-    /// <param name="patience">The time limit of <paramref name="findReplies"/>. After it, all commands are proposed, since each may be a repetition.</param>
+    /// <param name="patienceMs">The time limit of that. After it, all commands are proposed, since each may be a repetition.</param>
     public static async Task<GroupReply> ProposeAsync(
-        byte[] batch, Func<byte[], Task<GroupReply>> findReplies, Func<byte[], Task<GroupReply>> propose,
-        TimeSpan patience, TimeProvider clock)
+        byte[] batch, Lacks lacks, Func<byte[], Task<GroupReply>> findReplies, Func<byte[], Task<GroupReply>> propose,
+        int patienceMs, TimeProvider clock)
     {
         var commands = CommandBatch.Read(batch);
-        RequestId[] ids = [.. commands.Where(static command => !IsAlwaysAdmitted(command)).Select(static command => command.Id)];
-        var isNew = await FindNewAsync(ids, asked => findReplies(asked).WaitAsync(patience, clock));
+        var atRisk = commands.Where(command => !command.IsComposite && (RoomRules.FindNeedOfAnswer(command) & lacks) != Lacks.None);
+        var patience = TimeSpan.FromMilliseconds(patienceMs);
+        var isNew = await FindNewAsync([.. atRisk.Select(static one => one.Id)], asked => findReplies(asked).WaitAsync(patience, clock));
         Command[] admitted = [.. commands.Where(command => !isNew.Contains(command.Id))];
         var writer = new WireWriter(batch.Length);
         CommandBatch.Write(admitted, writer);
@@ -55,19 +62,12 @@ internal static class AdmissionControl
                 return [];
             }
 
-            // A long message may lack the replies behind its last answer.
             var replies = CommandBatch.ReadReplies(reply.Replies, ids.Length);
-            var known = reply.Replies.Length > ReplicatedMachine.AnswerBytesMax
-                ? Array.FindLastIndex(replies, static one => one.Kind != CommandReplyKind.SendAgain)
-                : replies.Length;
-            return [.. ids.Take(known).Where((_, i) => replies[i].Kind == CommandReplyKind.SendAgain)];
+            return [.. ids.Where((_, i) => replies[i].Kind is CommandReplyKind.SendAgain or CommandReplyKind.Deferred)];
         }
         catch (TimeoutException)
         {
             return [];
         }
     }
-
-    private static bool IsAlwaysAdmitted(Command command) =>
-        command.IsComposite || GatewayMark.IsOn(command.Id.Session) || RoomRules.ReplacesAnswers(command);
 }

@@ -9,11 +9,16 @@ namespace Csmr.Grains.Replicas;
 /// </summary>
 internal sealed class RequestWaiters(ReplicatedMachine machine, TimeProvider clock)
 {
+    private const int DeferredMax = 50_000;
+
     // No gateway waits for longer.
     private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<RequestId, List<Waiter>> _byId = [];
     private readonly Queue<Waiter> _oldestFirst = new();
+
+    // A gateway may ask long after the entry that has deferred its command. It can refuse the call only if it hears of that.
+    private readonly HashSet<RequestId> _deferred = [];
     private readonly WireWriter _writer = new(256);
     private ReplicatedMachine _machine = machine;
 
@@ -56,8 +61,18 @@ internal sealed class RequestWaiters(ReplicatedMachine machine, TimeProvider clo
     /// <summary>Answers the questions about requests that the last entry has released.</summary>
     public void Release(List<(long Token, byte[] Replies)> answers)
     {
-        foreach (var (id, _) in _machine.Released)
+        if (_deferred.Count > DeferredMax)
         {
+            _deferred.Clear();
+        }
+
+        foreach (var (id, reply) in _machine.Released)
+        {
+            if (reply.Kind == CommandReplyKind.Deferred)
+            {
+                _deferred.Add(id);
+            }
+
             if (_byId.TryGetValue(id, out var waiters))
             {
                 foreach (var waiter in waiters.ToArray())
@@ -89,8 +104,12 @@ internal sealed class RequestWaiters(ReplicatedMachine machine, TimeProvider clo
         _writer.Clear();
         foreach (var id in waiter.Ids)
         {
-            var reply = _writer.Length > ReplicatedMachine.AnswerBytesMax ? null : _machine.FindAwaited(id);
-            CommandBatch.WriteReply(reply ?? CommandReply.Of(CommandReplyKind.SendAgain), _writer);
+            var reply = _machine.FindAwaited(id)
+                ?? CommandReply.Of(_deferred.Contains(id) ? CommandReplyKind.Deferred : CommandReplyKind.SendAgain);
+
+            // The gateway asks again for an answer that has no room in this message.
+            var hasNoRoom = reply.Outcome is not null && _writer.Length > ReplicatedMachine.AnswerBytesMax;
+            CommandBatch.WriteReply(hasNoRoom ? CommandReply.Of(CommandReplyKind.Waiting) : reply, _writer);
         }
 
         answers.Add((waiter.Token, _writer.Take()));

@@ -341,10 +341,10 @@ internal sealed partial class RunningReplica
         _pace.OnTick(HasWork);
     }
 
-    private Task<GroupReply> AdmitAsync(byte[] batch) => _isServing && Room.Warn() is { } warning ? Task.FromResult(warning)
-        : _execution.KeptBytes < _local.Options.KeptBytesMax ? ProposeNowAsync(batch)
-        : AdmissionControl.ProposeAsync(
-            batch, Waits.AwaitAsync, ProposeNowAsync, TimeSpan.FromMilliseconds(_local.Options.RepetitionPatienceMs), _clock);
+    private Task<GroupReply> AdmitAsync(byte[] batch) => _isServing && Room.Warn(batch) is { } warning ? Task.FromResult(warning)
+        : AdmissionControl.FindLacks(Room, _execution.KeptBytes >= _local.Options.KeptBytesMax) is not Lacks.None and var lacks
+            ? AdmissionControl.ProposeAsync(batch, lacks, Waits.AwaitAsync, ProposeNowAsync, _local.Options.RepetitionPatienceMs, _clock)
+        : ProposeNowAsync(batch);
 
     private Task<GroupReply> ProposeNowAsync(byte[] batch) =>
         SubmitAsync(batch, static (node, token, batch, now) => node.Propose(token, batch, now));

@@ -273,7 +273,11 @@ internal sealed partial class SiloNode : IAsyncDisposable
         }
 
         silo.AddCsmrBackups(Settings.Backups);
-        silo.Configure<Csmr.Grains.Hosting.GatewayOptions>(options => RestServer.Fit(options, Settings.Rest));
+        silo.Configure<Csmr.Grains.Hosting.GatewayOptions>(options =>
+        {
+            RestServer.Fit(options, Settings.Rest);
+            options.ServersInProcess = Settings.HasAllNodes ? Settings.Plan.Nodes.Count : 1;
+        });
         if (Settings.HasOrleansDashboard)
         {
             silo.AddDashboard(static dashboard => dashboard.HideTrace = true);

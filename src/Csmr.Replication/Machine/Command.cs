@@ -230,6 +230,10 @@ public readonly record struct CommandReply(CommandReplyKind Kind, Slot Slot, Out
     /// <summary>The group that does not answer, for <see cref="CommandReplyKind.Blocked"/>.</summary>
     public GroupId WaitsFor { get; init; }
 
+    /// <summary>Whether the request was not executed and is not remembered, so a later try may be executed.</summary>
+    public bool IsTemporary =>
+        Kind is CommandReplyKind.Moved or CommandReplyKind.Blocked or CommandReplyKind.OutboxFull or CommandReplyKind.Deferred;
+
     /// <summary>The reply to a request that would have to wait for a group.</summary>
     public static CommandReply Blocked(GroupId waitsFor) => Of(CommandReplyKind.Blocked) with { WaitsFor = waitsFor };
 

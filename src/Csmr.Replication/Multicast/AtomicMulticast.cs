@@ -77,6 +77,7 @@ internal sealed class AtomicMulticast : IOrderedActions
     public void BeginEntry(Slot slot, long timeMs)
     {
         (_entry.Slot, _entry.TimeMs) = (slot, timeMs);
+        _entry.WaitedBytes = 0;
         Requests.Released.Clear();
     }
 
@@ -188,10 +189,18 @@ internal sealed class AtomicMulticast : IOrderedActions
             return;
         }
 
+        if (_entry.WaitedBytes >= _sessions.Limits.BatchBytesMax && _sessions.Level >= Levels.BoundsBatches)
+        {
+            // FS4: the end of one operation may let thousands of commands run. They are bounded like a batch.
+            command.Reply = CommandReply.Of(CommandReplyKind.Deferred);
+            return;
+        }
+
         command.Reply = _executor.ServesKeyOf(command.Command.Invocation, out var originalGroup, out var range)
             ? Answer(_steps.Execute(command.Command, command.Command.Invocation))
             : MovedKeys.MakeReply(originalGroup, range);
         _sessions.OnExecuted(command.Command.Id, _entry.Slot);
+        _entry.WaitedBytes += new KeptResult(Fingerprint: 0, command.Reply).Bytes.Long;
     }
 
     bool IOrderedActions.Proceed(Composite composite)

@@ -9,6 +9,9 @@ internal sealed class CurrentEntry
 
     public long TimeMs { get; set; }
 
+    /// <summary>The long answers of the commands that had waited for their turn, in bytes.</summary>
+    public long WaitedBytes { get; set; }
+
     public ApplyContext GetContext(in Command command) =>
         new(Slot, TimeMs, command.IsCallerSession ? command.Id.Session : SessionId.None)
         {

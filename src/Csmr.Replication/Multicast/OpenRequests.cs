@@ -187,7 +187,7 @@ internal sealed class OpenRequests(SessionTable sessions, CurrentEntry entry)
     {
         foreach (var (released, reply) in Released)
         {
-            if (released == id && reply.Kind is CommandReplyKind.Moved or CommandReplyKind.Blocked or CommandReplyKind.OutboxFull)
+            if (released == id && reply.IsTemporary)
             {
                 return reply;
             }

@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using System.Text;
+using Csmr.Calls;
 using Csmr.Client;
 using Csmr.Client.InMemory;
 using Csmr.Cluster.Tests.Gateway;
+using Csmr.Composition.Plans;
 using Csmr.Grains;
 using Csmr.Grains.Calls;
 using Csmr.Grains.Groups;
@@ -22,13 +24,14 @@ internal sealed class ClockedGateway : IDisposable
 {
     private readonly ApplicationLifetime _lifetime = new(NullLogger<ApplicationLifetime>.Instance);
     private readonly Dictionary<GroupId, Leader> _leaders;
+    private readonly Plan _plan;
     private readonly Ticker _ticker;
     private readonly GroupClient _groups;
     private readonly CallRunner _runner;
 
     public ClockedGateway(string manifest, GatewayOptions options, params IEnumerable<IStateMachineType> machines)
     {
-        var plan = SamplePlan.OfText(manifest, machines);
+        var plan = _plan = SamplePlan.OfText(manifest, machines);
         _leaders = plan.Groups.ToDictionary(
             static group => group.Id, group => new Leader(new MemoryGroup(group, 0, (_, _, _) => { }), Clock));
         _ticker = new Ticker(Options.Create(new ReplicaOptions()), Clock);
@@ -51,6 +54,17 @@ internal sealed class ClockedGateway : IDisposable
     {
         var request = new InvocationRequest { Operation = operation, Arguments = Encoding.UTF8.GetBytes(arguments), IdempotencyKey = key };
         return _runner.InvokeAsync(request with { TimeoutMs = timeoutMs, WaitWhile = waitWhile }).AsTask().WaitAsync(Until.Limit);
+    }
+
+    /// <summary>Counts the places that a call would take.</summary>
+    public int CountPlaces(string operation, string arguments, int servers)
+    {
+        var options = new GatewayOptions();
+        var binder = new CallBinder(_plan, Locations, options.Limits, Clock) { Level = new SiloLevelInMemory() };
+        var request = new InvocationRequest { Operation = operation, Arguments = Encoding.UTF8.GetBytes(arguments) }.ToCallRequest(null, options);
+        Assert.True(binder.TryFind(request, out var found, out var refusal), refusal.Message);
+        Assert.True(binder.TryBind(found, request, CancellationToken.None, out var call, out refusal), refusal.Message);
+        return new WideCalls(_groups, servers, Clock).CountPlaces(call);
     }
 
     /// <summary>A new gateway makes its first atomic request anew when the leaders have told their levels.</summary>
@@ -119,6 +133,17 @@ internal sealed class ClockedGateway : IDisposable
         public int Level { get; set; } = Levels.Newest;
 
         public Shortage? Shortage { get; set; }
+
+        public long OpenAnswerBytes
+        {
+            get
+            {
+                lock (_lock)
+                {
+                    return MemoryUsage.Of(group.Machine).OpenAnswers;
+                }
+            }
+        }
 
         public int Batches => Volatile.Read(ref _batches);
 

@@ -17,11 +17,11 @@ public sealed class CallPlacesTests
         var narrow = TakeAsync(1);
         Assert.NotNull(await TakeAsync(4, "other"));
 
-        first!.Value.Dispose();
+        first!.Dispose();
         var all = await wide;
         Assert.False(narrow.IsCompleted);
 
-        all!.Value.Dispose();
+        all!.Dispose();
         Assert.NotNull(await narrow);
     }
 
@@ -35,6 +35,21 @@ public sealed class CallPlacesTests
 
         Assert.Null(await wide);
         Assert.NotNull(await TakeAsync(3));
+    }
+
+    [Fact]
+    public async Task Call_WhoseLeaderIsLost_FreesItsPlacesOnce()
+    {
+        using var lost = new CancellationTokenSource();
+        var stalled = await TakeAsync(4);
+        stalled!.EndWith(lost.Token);
+        var next = TakeAsync(4);
+
+        await lost.CancelAsync();
+        Assert.NotNull(await next);
+
+        stalled.Dispose();
+        Assert.False(TakeAsync(1).IsCompleted);
     }
 
     private Task<CallPlaces.Taken?> TakeAsync(int places, string service = "store") =>

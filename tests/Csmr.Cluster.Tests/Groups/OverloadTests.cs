@@ -4,6 +4,7 @@ using Csmr.Client;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Replicas;
+using Csmr.Grains.Routing;
 using Csmr.Replication.Machine;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -14,7 +15,7 @@ public sealed class OverloadTests
 {
     private const int WaitingMax = 8;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private const int PatienceMs = 10_000;
 
     [Fact]
     public async Task Calls_BeyondTheBound_AreRefusedAtOnceAndNotDone()
@@ -87,26 +88,28 @@ public sealed class OverloadTests
         Assert.All(replies.Where(static (_, i) => i % 2 == 1), static reply => Assert.Equal(CallStatus.Done, reply.Status));
     }
 
-    /// <summary>Long answers that are known fill the message that tells what is new: what stands before them is new all the same, what stands behind may be known.</summary>
+    /// <summary>A gateway cannot refuse a call that an earlier leader may have executed, so the leader must.</summary>
     [Fact]
-    public async Task AdmissionControl_BehindLongAnswers_TakesWhatMayBeKnown_AndNothingThatIsNew()
+    public async Task AdmissionControl_WithoutRoomForOpenAnswers_TakesOnlyRepetitionsAndAcknowledgements()
     {
-        var known = new SessionId(1, 2);
-        Command[] commands = [Of(new SessionId(1, 1)), Of(known), Of(new SessionId(1, 3))];
+        var gateway = new GatewaySession().Id;
+        CommandReplyKind[] known = [CommandReplyKind.SendAgain, CommandReplyKind.Deferred, CommandReplyKind.Waiting, CommandReplyKind.SendAgain];
+        Command[] commands = [Of(0, bytes: 1), Of(1, bytes: 1), Of(2, bytes: 1), Of(3, bytes: 0)];
         var writer = new WireWriter();
         CommandBatch.Write(commands, writer);
+        var done = new CommandReply(CommandReplyKind.Executed, new Slot(1), Outcome.Done());
         var reply = await AdmissionControl.ProposeAsync(
             writer.ToArray(),
-            ids => AnsweredAsync(CommandBatch.ReadIds(ids), id => id.Session == known
-                ? new CommandReply(CommandReplyKind.Replayed, Slot.None, Outcome.Done(Value.Of(new string('v', ReplicatedMachine.AnswerBytesMax + 1))))
-                : new CommandReply(CommandReplyKind.SendAgain, Slot.None, null)),
-            batch => AnsweredAsync(CommandBatch.Read(batch).Select(static command => command.Id), static _ => new CommandReply(CommandReplyKind.Executed, new Slot(1), Outcome.Done(Value.Of(1)))),
-            Patience, TimeProvider.System);
+            Lacks.OpenAnswers,
+            ids => AnsweredAsync(CommandBatch.ReadIds(ids), id => CommandReply.Of(known[id.Sequence])),
+            batch => AnsweredAsync(CommandBatch.Read(batch).Select(static command => command.Id), _ => done),
+            PatienceMs,
+            TimeProvider.System);
         Assert.Equal(
-            [CommandReplyKind.SessionsFull, CommandReplyKind.Executed, CommandReplyKind.Executed],
+            [CommandReplyKind.SessionsFull, CommandReplyKind.SessionsFull, CommandReplyKind.Executed, CommandReplyKind.Executed],
             CommandBatch.ReadReplies(reply.Replies, commands.Length).Select(static answer => answer.Kind));
 
-        static Command Of(SessionId id) => new(new RequestId(id, 1), 1000, 0, false, new byte[] { 1 });
+        Command Of(long sequence, int bytes) => new(new RequestId(gateway, sequence), 1000, 0, false, new byte[bytes]);
     }
 
     /// <summary>What was executed before is answered again, whatever the room: else it would be executed twice one day.</summary>
@@ -117,7 +120,7 @@ public sealed class OverloadTests
         Command[] commands = [Of(key, 1), Of(silo, 7), Of(known, 1), Of(session, 20, acknowledgedBelow: 15), Of(session, 40, acknowledgedBelow: 15), Of(key, 2, isComposite: true)];
         var writer = new WireWriter();
         CommandBatch.Write(commands, writer);
-        var reply = await AdmissionControl.ProposeAsync(writer.ToArray(), AskAsync, ProposeAsync, Patience, TimeProvider.System);
+        var reply = await AdmissionControl.ProposeAsync(writer.ToArray(), Lacks.Keys, AskAsync, ProposeAsync, PatienceMs, TimeProvider.System);
 
         var kinds = CommandBatch.ReadReplies(reply.Replies, commands.Length).Select(static answer => (answer.Kind, answer.Slot.Number));
         Assert.Equal(

@@ -1,3 +1,4 @@
+using Csmr.Calls;
 using Csmr.Grains.Groups;
 using Csmr.Grains.Replicas.Room;
 using Csmr.Grains.Routing;
@@ -58,12 +59,35 @@ public sealed class BudgetTests
     [Theory]
     [InlineData(99, "")]
     [InlineData(100, "OpenAnswers")]
-    public void OpenAnswers_TakeAQuarterOfTheBudgetAtMost(int mib, string lacks)
+    [InlineData(200, "OpenAnswers, AcceptedCalls")]
+    public void OpenAnswers_AreFullAtAQuarterOfTheBudget(int mib, string lacks)
     {
         var store = Open("store", "kv");
         store.Used[MemoryUse.OpenAnswers] = mib * Mib;
 
         Assert.Equal(lacks, store.Shortage?.Lacks.ToString() ?? "");
+    }
+
+    [Fact]
+    public void NewLack_RefusesTheBatchesThatWouldAddToIt_ForAMoment()
+    {
+        var clock = new FakeTimeProvider();
+        var warning = new AnswerWarning(clock);
+        var (keyed, plain) = (Pack(new SessionId(1, 1)), Pack(new GatewaySession().Id));
+
+        Assert.False(warning.Refuses(keyed, Lacks.Data));
+        Assert.Equal((true, false), (warning.Refuses(keyed, Lacks.Keys), warning.Refuses(plain, Lacks.Keys)));
+
+        clock.Advance(TimeSpan.FromMilliseconds(201));
+        Assert.False(warning.Refuses(keyed, Lacks.Keys));
+        Assert.True(warning.Refuses(plain, Lacks.Keys | Lacks.OpenAnswers));
+
+        static byte[] Pack(SessionId session)
+        {
+            var writer = new WireWriter();
+            CommandBatch.Write([new Command(new RequestId(session, 1), 1000, 0, false, new byte[] { 1 })], writer);
+            return writer.ToArray();
+        }
     }
 
     [Fact]
@@ -102,7 +126,7 @@ public sealed class BudgetTests
         (MemoryUse Use, Lacks Last)[] kinds =
         [
             (MemoryUse.Data, Lacks.Results), (MemoryUse.KeptAnswers, Lacks.Sessions),
-            (MemoryUse.OpenAnswers, Lacks.OpenAnswers), (MemoryUse.PendingCalls, Lacks.PendingCalls),
+            (MemoryUse.OpenAnswers, Lacks.AcceptedCalls), (MemoryUse.PendingCalls, Lacks.PendingCalls),
         ];
         var pools = services.SelectMany(_ => kinds, static (service, kind) => (service, kind.Use, kind.Last)).ToArray();
         random.Shuffle(pools);

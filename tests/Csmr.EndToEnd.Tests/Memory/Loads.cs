@@ -8,7 +8,7 @@ using Csmr.TestKit.Machines;
 namespace Csmr.EndToEnd.Tests.Memory;
 
 /// <summary>Ordinary kinds of work, each larger than the heap of a <see cref="SmallCluster"/>. A seed draws their sizes.</summary>
-internal sealed class Loads(SmallCluster cluster, Random random, Action<string> log)
+internal sealed partial class Loads(SmallCluster cluster, Random random, Action<string> log)
 {
     private const int Mib = 1 << 20;
 
@@ -88,28 +88,6 @@ internal sealed class Loads(SmallCluster cluster, Random random, Action<string> 
         Assert.True((await cluster.CallAsync("pages/echo", new { key = "e0" }, hasKey: true)).IsDone);
 
         Task<Answer> RetryAsync() => cluster.CallAsync("pages/echo", new { key = "once" }, key: "first");
-    }
-
-    /// <summary>Small entities compute results near their limit, and beyond it.</summary>
-    public async Task ComputeLargeResultsAsync()
-    {
-        const int Pages = 64;
-        var chars = Draw("chars of a result", 3 * Mib, (4 * Mib) - 1000);
-        await RunAsync(Pages, clients: 4, page => cluster.RequireAsync("pages/write", new { key = $"c{page}", chars = 1 }));
-        foreach (var operation in (string[])["pages/report", "pages/render"])
-        {
-            await RunAsync((int)(FloodBytes / chars), Draw($"clients of {operation}", 16, 128), async call =>
-            {
-                var answer = await cluster.CallAsync(operation, new { key = $"c{call % Pages}", chars });
-                Assert.True(answer.IsDone || answer.IsRefused, $"{answer.Body}");
-            });
-        }
-
-        await RunAsync(calls: 50, clients: 16, async call =>
-        {
-            var answer = await cluster.CallAsync("pages/report", new { key = $"c{call}", chars = 10 * Mib });
-            Assert.True(answer.IsRefused || answer.Code == "entity.too-large", $"{answer.Status}");
-        });
     }
 
     /// <summary>Keys on disk get expiry times, which stay in memory.</summary>

@@ -123,9 +123,12 @@ internal sealed class SmallCluster : IAsyncDisposable
 
     /// <summary>Sends a call once.</summary>
     /// <param name="operation">As <c>service/operation</c>.</param>
-    public async Task<Answer> CallAsync(string operation, object arguments, bool hasKey = false, string? key = null)
+    public Task<Answer> CallAsync(string operation, object arguments, bool hasKey = false, string? key = null) =>
+        PostAsync($"/v1/services/{operation}", arguments, hasKey, key);
+
+    public async Task<Answer> PostAsync(string route, object arguments, bool hasKey = false, string? key = null)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, $"/v1/services/{operation}");
+        using var request = new HttpRequestMessage(HttpMethod.Post, route);
         request.Content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(arguments));
         request.Content.Headers.ContentType = new("application/json");
         if (hasKey || key is not null)
@@ -141,7 +144,7 @@ internal sealed class SmallCluster : IAsyncDisposable
         }
         else if (answer.Status >= HttpStatusCode.InternalServerError)
         {
-            Assert.Fail($"{operation}: {answer.Body}\n{_cluster.Servers.Tails()}");
+            Assert.Fail($"{route}: {answer.Body}\n{_cluster.Servers.Tails()}");
         }
 
         return answer;
@@ -166,10 +169,21 @@ internal sealed class SmallCluster : IAsyncDisposable
         }
     }
 
-    public Task RestartAsync(params string[] names)
+    /// <summary>Kills servers, and waits until each group serves again. A group has no leader while all its replicas replay a long log.</summary>
+    public async Task RestartAsync(params string[] names)
     {
         RequireRunning();
-        return _cluster.KillAndStartAsync(names);
+        await _cluster.KillAndStartAsync(names);
+        string[] waiting = [];
+        await Wait.SparinglyAsync(DataCluster.Limit, HaveLeadersAsync, Cancellation);
+        Assert.True(waiting.Length == 0, $"{string.Join(", ", waiting)} have no leader\n{_cluster.Servers.Tails()}");
+
+        async Task<bool> HaveLeadersAsync()
+        {
+            var groups = await _cluster.Servers.GroupsAsync(Cancellation);
+            waiting = [.. groups.Where(static view => view.Leader is null).Select(static view => view.Group)];
+            return waiting.Length == 0;
+        }
     }
 
     /// <summary>Requires that the replicas of each group are equal. A failure names its group first, and has the logs.</summary>

@@ -22,7 +22,10 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     public Task Reads_OfManyGroups_AreDoneOrRefused() => RunAsync(24, 48, static loads => loads.ReadManyGroupsAsync(), isWide: true);
 
     [Fact]
-    public Task LargeResults_AreAnsweredOrRefused() => RunAsync(1, 16, static loads => loads.ComputeLargeResultsAsync());
+    public Task LargeResults_AreAnsweredOrRefused() => RunAsync(16, 48, static loads => loads.ComputeLargeResultsAsync());
+
+    [Fact]
+    public Task LargeResults_OfSteps_AreAnsweredOrRefused() => RunAsync(2, 16, static loads => loads.ComputeResultsInStepsAsync());
 
     [Fact]
     public Task NewIndexes_AreBuiltOnDisk() => RunAsync(1, 1, static loads => loads.BuildIndexesAsync());

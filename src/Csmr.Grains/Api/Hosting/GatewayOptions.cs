@@ -75,6 +75,9 @@ public sealed partial class GatewayOptions
     /// <summary>The most bytes of calls that wait for one group.</summary>
     public long WaitingBytesMax { get; set; } = 64 << 20;
 
+    /// <summary>How many servers with replicas share the memory of this process. Each of them keeps the results of a call.</summary>
+    public int ServersInProcess { get; set; } = 1;
+
     internal CallLimits Limits => new(ArgumentsBytesMax, CallTimeoutMax, Retention, ExpiryMargin);
 
     /// <summary>The time that a call has. Its caller wants 0 ms if it does not say.</summary>

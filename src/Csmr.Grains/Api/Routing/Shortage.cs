@@ -57,4 +57,7 @@ internal enum Lacks
 
     /// <summary>A further atomic call.</summary>
     PendingCalls = 32,
+
+    /// <summary>Also the answers to calls that gateways have accepted already. The leader refuses these.</summary>
+    AcceptedCalls = 64,
 }

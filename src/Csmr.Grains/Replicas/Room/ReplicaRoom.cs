@@ -17,14 +17,13 @@ internal sealed class ReplicaRoom(ILogNode node, string silo, PeerLinks peers, F
     // A replica that is down or removed holds nothing up.
     private static readonly TimeSpan ReportLife = TimeSpan.FromSeconds(10);
 
-    // The batches that a gateway has sent before it hears of a lack arrive within this time.
-    private static readonly TimeSpan WarningTime = TimeSpan.FromMilliseconds(200);
-
     private readonly Dictionary<string, (RoomReport Report, Deadline End)> _ofPeers = new(StringComparer.Ordinal);
+    private readonly AnswerWarning _warning = new(clock);
     private RoomReport _reported;
     private Deadline _nextReport;
-    private Lacks _warnedOf;
-    private Deadline _warningEnd;
+
+    /// <summary>The answers for which the leader refuses new commands itself, as of the last <see cref="Warn"/>.</summary>
+    public Lacks Refused { get; private set; }
 
     /// <summary>The worst shortage of the group; null if it has room.</summary>
     public Shortage? Shortage
@@ -43,17 +42,13 @@ internal sealed class ReplicaRoom(ILogNode node, string silo, PeerLinks peers, F
         }
     }
 
-    /// <summary>
-    /// FS4: refuses batches for a moment when the service has begun to lack room for answers. A gateway knows only what each group has told
-    /// it, so the first batches of all other groups would still add theirs.
-    /// </summary>
-    public GroupReply? Warn()
+    /// <summary>Finds the refusal of a whole batch (<see cref="AnswerWarning"/>); null if it goes on.</summary>
+    public GroupReply? Warn(byte[] batch)
     {
         var shortage = Shortage;
-        var lacks = (shortage?.Lacks ?? Lacks.None) & (Lacks.Keys | Lacks.Sessions | Lacks.OpenAnswers);
-        _warningEnd = _warnedOf.HasFlag(lacks) ? _warningEnd : Deadline.After(WarningTime, clock);
-        _warnedOf = lacks;
-        return lacks == Lacks.None || _warningEnd.IsOver ? null : GroupReply.Overloaded with { Shortage = shortage };
+        var lacks = shortage?.Lacks ?? Lacks.None;
+        Refused = lacks.HasFlag(Lacks.AcceptedCalls) ? Lacks.OpenAnswers : Lacks.None;
+        return _warning.Refuses(batch, lacks) ? GroupReply.Overloaded with { Shortage = shortage } : null;
     }
 
     public void NotePeer(string peer, RoomReport report)

@@ -29,7 +29,10 @@ internal sealed class ServiceMemory(ServerMemory server, string name, MachineDef
             [MemoryUse.KeptAnswers],
             [Lacks.Keys, Lacks.Sessions],
             "Old ones are dropped. Return less from updates, or give the server more memory."),
-        new([MemoryUse.OpenAnswers], [Lacks.OpenAnswers], "Send fewer calls at once, or give the server more memory."),
+        new(
+            [MemoryUse.OpenAnswers],
+            [Lacks.OpenAnswers, Lacks.AcceptedCalls],
+            "Send fewer calls at once, or give the server more memory."),
         new([MemoryUse.PendingCalls], [Lacks.PendingCalls], "Send fewer calls at once, and see whether a group is down."),
     ];
 
@@ -105,7 +108,7 @@ internal sealed class ServiceMemory(ServerMemory server, string name, MachineDef
         var room = counted + server.FreeBytes + (mark * budget / MarksInBudget);
         var small = budget / SmallPoolsInBudget / server.Services.Count;
         var isBrief = pool.Uses is [MemoryUse.OpenAnswers or MemoryUse.PendingCalls];
-        var share = Math.Min(room / (TimesFree + 1) * TimesFree, isBrief ? budget / BriefPoolsInBudget : room);
+        var share = Math.Min(room / (TimesFree + 1) * TimesFree, isBrief ? (mark + 1) * budget / BriefPoolsInBudget : room);
         return Math.Max(share, Math.Max(1, small * (mark + 1)));
     }
 

@@ -1,0 +1,185 @@
+using System.Text;
+using Csmr.Composition.Compiling;
+using Csmr.Composition.Manifests;
+using Csmr.Composition.Plans;
+using Csmr.Composition.Programs;
+using Csmr.Replication.Machine;
+using Csmr.Replication.Multicast;
+using Csmr.Replication.Paxos;
+using Csmr.Replication.Ports;
+using Csmr.Services;
+using Csmr.TestKit.Simulation;
+using Csmr.Unit.Tests.Entities.Messages;
+
+namespace Csmr.Unit.Tests.Replication;
+
+/// <summary>FS8 and FS4: atomic calls that read a large value many times, and commands that wait for such calls.</summary>
+public sealed class LongResultTests
+{
+    // The figures of the invariant. They are not taken from the product, which must keep them.
+    private const int CallBytesMax = 8 << 20;
+    private const int ValueBytes = 1_000_000;
+
+    private const long TimeMs = 1_000;
+
+    private static readonly Value Large = Value.OfJson(Encoding.UTF8.GetBytes($"\"{new string('v', ValueBytes - 2)}\""));
+
+    private readonly Dictionary<(GroupId From, GroupId To), long> _received = [];
+    private PeerGroup[] _groups = [];
+    private ulong _requests;
+
+    [Theory]
+    [InlineData(0, 12)]
+    [InlineData(12, 100, Traits = ["Long", "seeds"])]
+    public void Call_WithManyLongResults_StaysWithinItsBytes_AndIsDoneWholeOrNotAtAll(int skipped, int seeds)
+    {
+        var refusals = FurtherSeeds.Run(FurtherSeeds.After(skipped, seeds), static seed => new LongResultTests().Simulate(seed));
+
+        Assert.Equal([false, true], refusals.Distinct().Order());
+    }
+
+    [Theory]
+    [InlineData(Levels.BoundsResults, 9)]
+    [InlineData(Levels.BoundsResults - 1, 20)]
+    public void TwentyReads_InOneGroup_EndAtTheLimit_ButOlderEntriesDoNot(int level, int executed)
+    {
+        var call = Start(1, level, Enumerable.Range(0, 20).Select(static step => Get(step, group: 0)));
+
+        var results = Finish(Submit(call, new Random(1)), new Random(1));
+
+        Assert.Equal(executed, results.Count(static one => WasExecuted(one.Result)));
+    }
+
+    [Fact]
+    public void Call_WithFewLongResults_NeedsNoVotes()
+    {
+        string[] steps = [Put(0, group: 0, "1"), .. Enumerable.Range(1, 6).Select(static step => Get(step, step % 2))];
+
+        Assert.False(Start(2, Levels.Newest, steps).Program.IsUndoable);
+    }
+
+    [Theory]
+    [InlineData(Levels.BoundsBatches, "xx........")]
+    [InlineData(Levels.BoundsBatches - 1, "xxxxxxxxxx")]
+    public void Commands_ThatWaitForOneCall_AreBoundedLikeABatch(int level, string executed)
+    {
+        var touch = "{id: s0, call: g0.touch, with: {key: large, ttlSeconds: 600}}";
+        var call = ToCommand(Start(2, level, [touch, Get(1, group: 1)]));
+        Apply(_groups[0], call);
+        Command[] reads = [.. Enumerable.Range(0, 10).Select(_ => MakeCommand(TransferOperations.Pack("get", Value.Of("large"))))];
+        Assert.All(reads, read => Assert.Equal(CommandReplyKind.Waiting, Apply(_groups[0], read).Kind));
+
+        Send(_groups[0], _groups[1]);
+        Send(_groups[1], _groups[0]);
+
+        var replies = Array.ConvertAll(reads, read => _groups[0].Leader.FindAwaited(read.Id)!.Value);
+        Assert.Equal(executed, string.Concat(replies.Select(static reply => reply.Kind == CommandReplyKind.Deferred ? '.' : 'x')));
+        _groups[0].Restart();
+        Assert.All(reads, read => Assert.Equal(Large, Apply(_groups[0], read).Outcome!.Fields[0]));
+    }
+
+    private static string Get(int step, int group) => $"{{id: s{step}, call: g{group}.get, with: {{key: large}}}}";
+
+    private static string Put(int step, int group, string value) =>
+        $"{{id: s{step}, call: g{group}.put, with: {{key: k{step}, value: {value}}}}}";
+
+    private static bool WasExecuted(StepResult result) => result.Kind == StepResultKind.Undone || result.Outcome is { IsDone: true };
+
+    private static CommandReply Apply(PeerGroup group, Command command)
+    {
+        var writer = new WireWriter();
+        CommandBatch.Write([command], writer);
+        return CommandBatch.ReadReplies(group.Apply(new Entry(TimeMs, [writer.ToArray()]))[0], 1)[0];
+    }
+
+    /// <summary>Draws reads, writes and copies. Returns whether the call was refused.</summary>
+    private bool Simulate(int seed)
+    {
+        var random = new Random(seed);
+        var groups = random.Next(1, 5);
+        int[] places = [.. Enumerable.Range(0, seed % 2 == 0 ? random.Next(2, 5) : random.Next(30, 65)).Select(_ => random.Next(groups))];
+        var isRead = Array.ConvertAll(places, _ => random.Next(4) > 0);
+        var steps = places.Select((group, step) => isRead[step] ? Get(step, group)
+            : Put(step, group, step > 0 && isRead[step - 1] && random.Next(2) == 0 ? $"{{$first: [$s{step - 1}.value, 0]}}" : "1"));
+        var call = Start(groups, Levels.Newest, [.. steps]);
+
+        var results = Finish(Submit(call, random), random);
+
+        var readBytes = (long)ValueBytes * results.Count(one => isRead[one.Step] && WasExecuted(one.Result));
+        Assert.InRange(readBytes, 0, CallBytesMax + ((long)groups * ValueBytes));
+        var refusals = results.Select(static one => one.Result.Outcome).Where(static outcome => outcome is { IsDone: false }).ToList();
+        Assert.All(refusals, static refusal => Assert.Equal("step.too-much-to-answer", refusal!.Code));
+        var fits = places.Where((_, step) => isRead[step]).CountBy(static group => group).All(one => one.Value * ValueBytes <= CallBytesMax / groups);
+        Assert.True(refusals.Count == 0 || !fits, "a call within the limit was refused");
+        foreach (var step in Enumerable.Range(0, places.Length).Where(step => !isRead[step]))
+        {
+            var stored = Apply(_groups[places[step]], MakeCommand(TransferOperations.Pack("get", Value.Of($"k{step}"))));
+            Assert.Equal(refusals.Count > 0, stored.Outcome!.IsNegative);
+        }
+
+        return refusals.Count > 0;
+    }
+
+    /// <summary>Starts stores that each have the large value, and makes a call with some steps.</summary>
+    private CompositeCall Start(int groups, int level, IEnumerable<string> steps)
+    {
+        var manifest = $$"""
+            apiVersion: csmr/v3
+            kind: Composition
+            metadata: {name: long}
+            services: { {{string.Join(", ", Enumerable.Range(0, groups).Select(static group => $"g{group}: {{machine: kv}}"))}} }
+            compose: {api: {extend: g0, operations: {many: {in: {}, steps: [{{string.Join(", ", steps)}}], return: true} } } }
+            expose: [api]
+            """;
+        var compiled = ManifestCompiler.Compile(ManifestSource.FromText("test.yaml", manifest), ShippedMachines.Catalog);
+        var plan = compiled.Plan ?? throw new InvalidOperationException(string.Join('\n', compiled.Findings));
+        _groups = [.. Enumerable.Range(0, groups).Select(group => new PeerGroup(plan.Group(new GroupId($"g{group}"))!, level))];
+        Array.ForEach(_groups, group => Apply(group, MakeCommand(TransferOperations.Pack("put", Value.Of("large"), Large))));
+        return new PlanRun(plan.Operations.Single(static operation => operation.Name == "many"), []).Call;
+    }
+
+    private (RequestId Id, PeerGroup[] Groups) Submit(CompositeCall call, Random random)
+    {
+        var command = ToCommand(call) with { AllowsTentative = random.Next(2) == 0, SuggestedClock = (TimeMs * 1000) + 1 };
+        var groups = Array.FindAll(_groups, group => call.Destinations.Contains(group.Plan.Id));
+        Array.ForEach(groups, group => Apply(group, command));
+        return (command.Id, groups);
+    }
+
+    /// <summary>The groups send their messages in any order, and one of them starts again on the way.</summary>
+    private SettledStep[] Finish((RequestId Id, PeerGroup[] Groups) call, Random random)
+    {
+        var groups = call.Groups;
+        var restartAt = random.Next(20);
+        for (var round = 0; groups.Any(static group => group.Leader.Pending.Any()); round++)
+        {
+            Assert.InRange(round, 0, 10_000);
+            var from = groups[random.Next(groups.Length)];
+            Send(from, groups[random.Next(groups.Length)]);
+            if (round == restartAt)
+            {
+                from.Restart();
+            }
+        }
+
+        return [.. groups.SelectMany(group => MulticastCall.ReadResults(group.Leader.Find(call.Id)!.Value.Outcome!))];
+    }
+
+    private void Send(PeerGroup from, PeerGroup to)
+    {
+        var outgoing = new List<(GroupId To, long Oldest, long Newest)>();
+        from.Leader.ListOutgoing(outgoing);
+        var channel = (from.Plan.Id, to.Plan.Id);
+        var known = _received.GetValueOrDefault(channel);
+        if (outgoing.Exists(one => one.To == to.Plan.Id && one.Newest > known))
+        {
+            var batch = from.Leader.PackOutgoing(to.Plan.Id, known, int.MaxValue);
+            _received[channel] = ReplicatedMachine.ReadReceived(to.Apply(new Entry(TimeMs, [batch]))[0]);
+        }
+    }
+
+    private Command ToCommand(CompositeCall call) =>
+        MakeCommand(new MulticastCall(call.Destinations, call.Program.ToBytes()).Pack()) with { IsComposite = true };
+
+    private Command MakeCommand(byte[] invocation) => new(new RequestId(new SessionId(1, ++_requests), 1), 100_000, 0, false, invocation);
+}
