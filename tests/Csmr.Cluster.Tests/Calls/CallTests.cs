@@ -111,7 +111,10 @@ public sealed class CallTests(HealthyCluster healthy) : IClassFixture<HealthyClu
     {
         var value = new string('v', 900_000);
         Assert.Equal(CallStatus.Done, (await _cluster.CallAsync("put", $$"""{"key": "long", "value": "{{value}}"}""")).Status);
-        var replies = await Task.WhenAll(Enumerable.Range(0, 60).Select(_ => _cluster.CallAsync("get", """{"key": "long"}""")));
+
+        // A gateway refuses the reads that have waited for half of their time.
+        var replies = await Task.WhenAll(
+            Enumerable.Range(0, 60).Select(_ => _cluster.CallAsync("get", """{"key": "long"}""", timeoutMs: 60_000)));
 
         Assert.All(replies, reply => Assert.Contains(value, Text(reply), StringComparison.Ordinal));
     }
