@@ -33,9 +33,9 @@ internal static class SiloPlanner
         if (options.Role == ServerRole.All)
         {
             PortReservation.RequireOwn(options.Advertised);
-            CheckNodes(options.DataDirectory, cluster, plan, output);
         }
 
+        CheckNodes(options, cluster, plan, output);
         PortRules.RequireClosed(options);
         var clustering = await CreateClusteringAsync(options, cluster, output, cancellationToken);
         var siloNames = options.Role switch
@@ -165,11 +165,18 @@ internal static class SiloPlanner
     }
 
     /// <summary>
-    /// Checks the nodes of the manifest if all silos of a cluster keep their data in one directory. If the manifest contains none of the nodes that have data of a group,
-    /// the group would start again without data.
+    /// Finds renamed nodes by their folders. If the manifest contains none of the nodes that have data of a group here, the group would
+    /// start again without data.
     /// </summary>
-    private static void CheckNodes(string data, string cluster, Plan plan, TextWriter output)
+    private static void CheckNodes(ServerOptions options, string cluster, Plan plan, TextWriter output)
     {
+        var data = options.DataDirectory;
+        var isNew = options.Role == ServerRole.Replica && !GroupPropertiesFile.IsDataDirectory(Path.Combine(data, options.Name!));
+        if (options.Role != ServerRole.All && !isNew)
+        {
+            return;
+        }
+
         var kept = (Directory.Exists(data) ? Directory.GetDirectories(data) : [])
             .Where(directory => GroupPropertiesFile.BelongsTo(directory, cluster))
             .ToDictionary(static directory => Path.GetFileName(directory), static directory => new GroupPropertiesFile(directory).Groups, StringComparer.Ordinal);

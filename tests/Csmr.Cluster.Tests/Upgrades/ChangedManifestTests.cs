@@ -89,6 +89,18 @@ public sealed class ChangedManifestTests : IDisposable
         Assert.Empty(await WarningsAsync(Plans.OnNodes(Plans.Store(), "x1", "x2", "x3") with { Name = "another" }));
     }
 
+    [Fact]
+    public async Task Replica_UnderANewName_BesideItsOldData_IsRefused()
+    {
+        await KeepAsync(Plans.Store());
+        var options = new ServerOptions { DataDirectory = _data.FullName, Role = ServerRole.Replica, Name = "x1" };
+
+        var refused = await Assert.ThrowsAsync<StartException>(() => SiloPlanner.MakeAsync(
+            options, Plans.OnNodes(Plans.Store(), "x1", "x2", "x3"), TextWriter.Null, TestContext.Current.CancellationToken));
+
+        Assert.Contains("the manifest contains none of these nodes", refused.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>All groups would begin anew, empty, below the data of one silo. Where that has happened already, they go on there.</summary>
     [Fact]
     public async Task DirectoryOfASilo_IsNoneForAllSilos()
