@@ -112,7 +112,7 @@ public sealed class CompositeLanguage : ICompositeLanguage
 
         public bool IsFirstPhase(int step) => run.Program.IsFirstPhase(step);
 
-        public StepResult Judge(int step, StepResult result) => run.Program.Steps[step].Require is null ? result : ToResult(run.Judge(step, ToEnd(result)));
+        public StepResult Judge(int step, StepResult result) => IsUndoable ? ToResult(run.Judge(step, ToEnd(result))) : result;
 
         public StepResult ToAnswer(int step, StepResult result) =>
             result.Outcome is { } outcome ? StepResult.Of(PassedStates.Hide(run.Program.Steps[step], outcome)) : result;

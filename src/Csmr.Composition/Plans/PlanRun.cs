@@ -104,7 +104,9 @@ public sealed class PlanRun : IEvaluationScope
                 ? _plan with { Steps = [.. _plan.Steps.Select(static step => step with { MayFail = false, TellsAnswer = false })] }
                 : _plan;
             plan = IsUndoable && plan.Steps.All(static step => step.Require is null) ? plan with { OnRefusal = UndoRule.Keep } : plan;
-            return ReferenceEquals(plan, _plan) ? CallOfOriginalGroups : CompositeCall.Of(plan, _arguments);
+            return ReferenceEquals(plan, _plan) && CallOfOriginalGroups is { IsMarked: false } same
+                ? same
+                : CompositeCall.OfRequest(plan, _arguments);
         }
     }
 

@@ -21,12 +21,21 @@ public sealed class CompositeCall
     /// <summary>Whether a step uses a moved key.</summary>
     public bool HasMovedKeys => Program.Steps.Any(static step => step.Location is not null);
 
+    /// <summary>Whether its steps have the marks of <see cref="LongResults"/>.</summary>
+    internal bool IsMarked { get; private init; }
+
     /// <summary>Creates the call of an operation.</summary>
     /// <param name="plan">The operation.</param>
     /// <param name="arguments">One value for each parameter, from <see cref="ArgumentBinder"/>.</param>
     /// <param name="locations">The groups of moved keys; null if no key was moved.</param>
     /// <returns>The call.</returns>
-    public static CompositeCall Of(OperationPlan plan, Value[] arguments, IKeyLocations? locations = null)
+    public static CompositeCall Of(OperationPlan plan, Value[] arguments, IKeyLocations? locations = null) =>
+        Of(plan, arguments, locations, mayMark: true);
+
+    /// <summary>Creates the call that stands for a request. The marks of <see cref="LongResults"/> are no part of that.</summary>
+    internal static CompositeCall OfRequest(OperationPlan plan, Value[] arguments) => Of(plan, arguments, locations: null, mayMark: false);
+
+    private static CompositeCall Of(OperationPlan plan, Value[] arguments, IKeyLocations? locations, bool mayMark)
     {
         var positions = new int[plan.Steps.Count];
         var evaluation = new PartialEvaluation(GivenNull.Remove(arguments), positions);
@@ -48,8 +57,11 @@ public sealed class CompositeCall
 
         GroupId[] destinations = [.. reached.Select(static pair => pair.Group).Distinct().OrderBy(static group => group.Name, StringComparer.Ordinal)];
         ProgramStep[] steps = [.. reached.Select(pair => pair.Step with { Group = Array.IndexOf(destinations, pair.Group) })];
-        var undoable = plan.RollsStepsBack ? UndoRules.MakeUndoable([.. planSteps.Select(step => plan.Steps[step])], steps) : null;
-        return new CompositeCall(destinations, new CompositeProgram(destinations.Length, undoable ?? steps, isUndoable: undoable is not null), planSteps);
+        StepPlan[] plans = plan.RollsStepsBack ? [.. planSteps.Select(step => plan.Steps[step])] : [];
+        var isMarked = mayMark && plan.RollsStepsBack && LongResults.NeedMarks(plans, steps);
+        var undoable = plan.RollsStepsBack ? UndoRules.MakeUndoable(plans, steps, isMarked) : null;
+        var program = new CompositeProgram(destinations.Length, undoable ?? steps, isUndoable: undoable is not null);
+        return new CompositeCall(destinations, program, planSteps) { IsMarked = isMarked };
     }
 
     /// <summary>

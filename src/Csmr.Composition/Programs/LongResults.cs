@@ -6,19 +6,21 @@ namespace Csmr.Composition.Programs;
 /// <summary>FS8: bounds the sum of an atomic call's results, which its groups keep as their answers.</summary>
 /// <remarks>
 /// One result has about a mebibyte at most, but a call has 64 steps. So each group gets an equal part of <see cref="BytesMax"/>, and
-/// refuses further steps when the earlier ones have filled it. It may refuse only a step that says so, because the other steps may have
-/// written for good by then. So the gateway marks the steps of a call that could pass the limit, and that makes the call undoable.
+/// refuses a further long result that passes it. That ends the call, so it must happen before the verdict, while all steps can be rolled
+/// back. The gateway sees to that: it marks the steps of a call that could pass the limit as steps that may end it.
 /// </remarks>
 public static class LongResults
 {
     /// <summary>The code of the refusal.</summary>
     public const string TooMuch = "step.too-much-to-answer";
 
-    /// <summary>The bytes that the groups of a call share. Each group may add one result to its part.</summary>
+    /// <summary>The bytes that the groups of a call share. The first long result of a group may be larger than its part.</summary>
     public const int BytesMax = 8 << 20;
 
     // A call with no more further results stays as cheap as it is: it needs no votes and no saved states.
     private const int UnmarkedMax = 4;
+
+    private const int ShortBytesMax = 1024;
 
     private const string NullSchema = """{"type":"null"}""";
 
@@ -49,32 +51,32 @@ public static class LongResults
         return groups.Length - groups.Distinct().Count() > UnmarkedMax;
     }
 
-    /// <summary>Whether a step is one of the caller's. Moves, deliveries and the states of entities have their own limits.</summary>
-    internal static bool IsCounted(ProgramStep step) => !step.PassesStates && step.Operation is not ['$' or '#', ..];
+    /// <summary>Makes a step with a long result one that may end its call, whatever that does after other refusals.</summary>
+    internal static ProgramStep Mark(StepPlan plan, ProgramStep step) => !IsCounted(step) || !MayBeLong(plan.Operation) ? step
+        : step.OnRefusal == RefusalRule.Stop ? step with { MayBeRefused = true }
+        : step with { MayFail = true };
 
-    /// <summary>Finds the refusal of a step; null if it may run.</summary>
-    internal static Outcome? FindRefusal(ProgramRun run, int step)
+    /// <summary>Finds the refusal that replaces the result of a step; null if the result stays.</summary>
+    internal static Outcome? FindRefusal(ProgramRun run, int step, Outcome? result)
     {
         var steps = run.Program.Steps;
-        if (!(steps[step].MayBeRefused || steps[step].MayFail) || !IsCounted(steps[step]) || run.GetLevel?.Invoke() < Levels.BoundsResults)
+        if (!run.Program.IsFirstPhase(step) || !IsCounted(steps[step]) || run.GetLevel?.Invoke() < Levels.BoundsResults
+            || Measure(result) is not (> 0 and var own))
         {
             return null;
         }
 
-        var bytes = 0L;
-        for (var earlier = 0; earlier < step; earlier++)
-        {
-            if (steps[earlier].Group == steps[step].Group && IsCounted(steps[earlier]) && run.GetEnd(earlier)?.Outcome is { } outcome)
-            {
-                bytes += Measure(outcome);
-            }
-        }
-
+        var earlier = Enumerable.Range(0, step)
+            .Where(other => steps[other].Group == steps[step].Group && IsCounted(steps[other]))
+            .Sum(other => Measure(run.GetEnd(other)?.Outcome));
         var share = BytesMax / run.Program.GroupCount;
-        return bytes <= share
+        return earlier == 0 || earlier + own <= share
             ? null
-            : Outcome.Refused(TooMuch, $"The earlier results in its group have {bytes} bytes, and may have {share}. Read less in one call.");
+            : Outcome.Refused(TooMuch, $"The results in its group have {earlier + own} bytes, and may have {share}. Read less in one call.");
     }
+
+    // Moves, deliveries and the states of entities have their own limits.
+    private static bool IsCounted(ProgramStep step) => !step.PassesStates && step.Operation is not ['$' or '#', ..];
 
     private static bool MayBeLong(FieldDefinition field) => field.Type.Carrier switch
     {
@@ -83,14 +85,15 @@ public static class LongResults
         _ => false,
     };
 
-    private static long Measure(Outcome outcome)
+    /// <summary>Returns the bytes of a long result, and 0 for a short one.</summary>
+    private static long Measure(Outcome? outcome)
     {
-        long bytes = outcome.Message.Length;
-        foreach (var field in outcome.Fields)
+        long bytes = outcome?.Message.Length ?? 0;
+        foreach (var field in outcome is null ? [] : outcome.Fields)
         {
             bytes += field.Kind is ValueKind.String or ValueKind.Json ? ArgumentBounds.GetSize(field) : 0;
         }
 
-        return bytes;
+        return bytes > ShortBytesMax ? bytes : 0;
     }
 }

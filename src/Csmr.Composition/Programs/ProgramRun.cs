@@ -96,12 +96,17 @@ public sealed class ProgramRun(CompositeProgram program) : IEvaluationScope
         return true;
     }
 
-    /// <summary>Holds the end of a step against the condition that the step requires.</summary>
+    /// <summary>Holds the end of a step against the limit of long results, and against the condition that the step requires.</summary>
     /// <param name="step">The step, not settled yet.</param>
     /// <param name="end">How it was executed.</param>
     /// <returns>The end that counts: the same, or a refusal.</returns>
     public StepEnd Judge(int step, StepEnd end)
     {
+        if (LongResults.FindRefusal(this, step, end.Outcome) is { } refusal)
+        {
+            return StepEnd.Of(refusal);
+        }
+
         if (Program.Steps[step].Require is not { } condition || end.State != StepState.Done)
         {
             return end;
@@ -310,11 +315,6 @@ public sealed class ProgramRun(CompositeProgram program) : IEvaluationScope
             if (PassedStates.AreTooMany(this, index))
             {
                 return new StepTurn(index, [], StepEnd.Of(EntitySteps.TooManyBytes));
-            }
-
-            if (LongResults.FindRefusal(this, index) is { } refusal)
-            {
-                return new StepTurn(index, [], StepEnd.Of(refusal));
             }
 
             var arguments = new Value[step.Arguments.Count];

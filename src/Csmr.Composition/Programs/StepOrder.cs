@@ -86,7 +86,8 @@ public static class StepOrder
     /// <param name="rule">The effect of a refusal.</param>
     /// <returns>Whether it does.</returns>
     public static bool Ends(in StepEnd end, RefusalRule rule) =>
-        end.State == StepState.Faulted || (end.State == StepState.Refused && rule == RefusalRule.Stop);
+        end.State == StepState.Faulted
+        || (end.State == StepState.Refused && (rule == RefusalRule.Stop || end.Outcome!.Code == LongResults.TooMuch));
 
     /// <summary>Returns the step whose result an expression is; else -1.</summary>
     internal static int GetStep(Expression expression) => expression switch

@@ -30,23 +30,23 @@ public static class UndoRules
     /// <summary>Makes the steps of an undoable program.</summary>
     /// <param name="plans">The plan of each step.</param>
     /// <param name="steps">The steps of the program that would keep them.</param>
+    /// <param name="isMarked">Whether its steps with long results may end it (<see cref="LongResults"/>).</param>
     /// <returns>The steps; null if the call needs no undo.</returns>
-    internal static ProgramStep[]? MakeUndoable(IReadOnlyList<StepPlan> plans, IReadOnlyList<ProgramStep> steps)
+    internal static ProgramStep[]? MakeUndoable(IReadOnlyList<StepPlan> plans, IReadOnlyList<ProgramStep> steps, bool isMarked)
     {
         var risks = new StepRisk[steps.Count];
-        var mayAnswerTooMuch = LongResults.NeedMarks(plans, steps);
         for (var i = 0; i < risks.Length; i++)
         {
             risks[i] = StepRisk.Of(plans[i], steps[i]);
         }
 
-        return mayAnswerTooMuch || NeedUndo(risks) ? [.. steps.Select(Mark)] : null;
-
-        ProgramStep Mark(ProgramStep step, int at) => step with
+        if (!isMarked && !NeedUndo(risks))
         {
-            MayBeRefused = risks[at].MayBeRefused
-                || (mayAnswerTooMuch && LongResults.IsCounted(step) && LongResults.MayBeLong(plans[at].Operation)),
-        };
+            return null;
+        }
+
+        var undoable = steps.Zip(risks, static (step, risk) => step with { MayBeRefused = risk.MayBeRefused });
+        return [.. isMarked ? plans.Zip(undoable, LongResults.Mark) : undoable];
     }
 
     private static bool NeedUndo(ReadOnlySpan<StepRisk> risks)

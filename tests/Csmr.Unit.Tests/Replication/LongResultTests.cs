@@ -18,6 +18,7 @@ public sealed class LongResultTests
 {
     // The figures of the invariant. They are not taken from the product, which must keep them.
     private const int CallBytesMax = 8 << 20;
+    private const int UnmarkedMax = 4;
     private const int ValueBytes = 1_000_000;
 
     private const long TimeMs = 1_000;
@@ -26,11 +27,12 @@ public sealed class LongResultTests
 
     private readonly Dictionary<(GroupId From, GroupId To), long> _received = [];
     private PeerGroup[] _groups = [];
+    private PlanRun _run = null!;
     private ulong _requests;
 
     [Theory]
-    [InlineData(0, 12)]
-    [InlineData(12, 100, Traits = ["Long", "seeds"])]
+    [InlineData(0, 18)]
+    [InlineData(18, 150, Traits = ["Long", "seeds"])]
     public void Call_WithManyLongResults_StaysWithinItsBytes_AndIsDoneWholeOrNotAtAll(int skipped, int seeds)
     {
         var refusals = FurtherSeeds.Run(FurtherSeeds.After(skipped, seeds), static seed => new LongResultTests().Simulate(seed));
@@ -39,7 +41,7 @@ public sealed class LongResultTests
     }
 
     [Theory]
-    [InlineData(Levels.BoundsResults, 9)]
+    [InlineData(Levels.BoundsResults, 8)]
     [InlineData(Levels.BoundsResults - 1, 20)]
     public void TwentyReads_InOneGroup_EndAtTheLimit_ButOlderEntriesDoNot(int level, int executed)
     {
@@ -48,6 +50,15 @@ public sealed class LongResultTests
         var results = Finish(Submit(call, new Random(1)), new Random(1));
 
         Assert.Equal(executed, results.Count(static one => WasExecuted(one.Result)));
+    }
+
+    [Fact]
+    public void Write_ThatCannotBeRolledBack_IsNeverRefusedForEarlierResults()
+    {
+        string[] steps = [Put(0, group: 0, "1"), .. Enumerable.Range(1, 5).Select(static step => Get(step, group: 1)), Put(6, 1, "$s0.version")];
+        var call = Start(2, Levels.Newest, steps);
+
+        Assert.All(Finish(Submit(call, new Random(1)), new Random(1)), static one => Assert.True(one.Result.Outcome!.IsDone));
     }
 
     [Fact]
@@ -78,7 +89,18 @@ public sealed class LongResultTests
         Assert.All(reads, read => Assert.Equal(Large, Apply(_groups[0], read).Outcome!.Fields[0]));
     }
 
-    private static string Get(int step, int group) => $"{{id: s{step}, call: g{group}.get, with: {{key: large}}}}";
+    [Fact]
+    public void Request_WithManyLongResults_IsTheSameWithoutItsMarks()
+    {
+        var cas = "{id: s0, call: g0.cas, with: {key: k, value: 1, expectedVersion: 0}}";
+        Start(1, Levels.Newest, [cas, .. Enumerable.Range(1, 6).Select(static step => Get(step, group: 0))]);
+
+        Assert.All(_run.Call.Program.Steps.Skip(1), static step => Assert.True(step.MayBeRefused));
+        Assert.All(_run.RequestedCall.Program.Steps.Skip(1), static step => Assert.False(step.MayBeRefused));
+    }
+
+    private static string Get(int step, int group, bool goesOn = false) =>
+        $"{{id: s{step}, call: g{group}.get, with: {{key: large}}{(goesOn ? ", onRefusal: continue" : "")}}}";
 
     private static string Put(int step, int group, string value) =>
         $"{{id: s{step}, call: g{group}.put, with: {{key: k{step}, value: {value}}}}}";
@@ -97,16 +119,17 @@ public sealed class LongResultTests
     {
         var random = new Random(seed);
         var groups = random.Next(1, 5);
-        int[] places = [.. Enumerable.Range(0, seed % 2 == 0 ? random.Next(2, 5) : random.Next(30, 65)).Select(_ => random.Next(groups))];
+        var count = (seed % 3) switch { 0 => random.Next(2, 5), 1 => random.Next(5, 12), _ => random.Next(30, 65) };
+        int[] places = [.. Enumerable.Range(0, count).Select(_ => random.Next(groups))];
         var isRead = Array.ConvertAll(places, _ => random.Next(4) > 0);
-        var steps = places.Select((group, step) => isRead[step] ? Get(step, group)
-            : Put(step, group, step > 0 && isRead[step - 1] && random.Next(2) == 0 ? $"{{$first: [$s{step - 1}.value, 0]}}" : "1"));
+        var goesOn = random.Next(3) == 0;
+        var steps = places.Select((group, step) => isRead[step] ? Get(step, group, goesOn) : Put(step, group, DrawValue(step)));
         var call = Start(groups, Levels.Newest, [.. steps]);
 
         var results = Finish(Submit(call, random), random);
 
         var readBytes = (long)ValueBytes * results.Count(one => isRead[one.Step] && WasExecuted(one.Result));
-        Assert.InRange(readBytes, 0, CallBytesMax + ((long)groups * ValueBytes));
+        Assert.InRange(readBytes, 0, CallBytesMax + ((groups + UnmarkedMax) * ValueBytes));
         var refusals = results.Select(static one => one.Result.Outcome).Where(static outcome => outcome is { IsDone: false }).ToList();
         Assert.All(refusals, static refusal => Assert.Equal("step.too-much-to-answer", refusal!.Code));
         var fits = places.Where((_, step) => isRead[step]).CountBy(static group => group).All(one => one.Value * ValueBytes <= CallBytesMax / groups);
@@ -118,6 +141,13 @@ public sealed class LongResultTests
         }
 
         return refusals.Count > 0;
+
+        string DrawValue(int step) => random.Next(step == 0 ? 1 : 3) switch
+        {
+            0 => "1",
+            1 when isRead[step - 1] => $"{{$first: [$s{step - 1}.value, 0]}}",
+            _ => $"{{$first: [$s{random.Next(step)}.version, 0]}}",
+        };
     }
 
     /// <summary>Starts stores that each have the large value, and makes a call with some steps.</summary>
@@ -135,7 +165,8 @@ public sealed class LongResultTests
         var plan = compiled.Plan ?? throw new InvalidOperationException(string.Join('\n', compiled.Findings));
         _groups = [.. Enumerable.Range(0, groups).Select(group => new PeerGroup(plan.Group(new GroupId($"g{group}"))!, level))];
         Array.ForEach(_groups, group => Apply(group, MakeCommand(TransferOperations.Pack("put", Value.Of("large"), Large))));
-        return new PlanRun(plan.Operations.Single(static operation => operation.Name == "many"), []).Call;
+        _run = new PlanRun(plan.Operations.Single(static operation => operation.Name == "many"), []);
+        return _run.Call;
     }
 
     private (RequestId Id, PeerGroup[] Groups) Submit(CompositeCall call, Random random)
