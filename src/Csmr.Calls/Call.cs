@@ -36,6 +36,9 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
     /// <summary>If the client cannot repeat the call, <see cref="StepRunner"/> adds a number of the gateway's session.</summary>
     public required RequestIdentity Identity { get; set; }
 
+    /// <summary>The gateway's session, if that has numbered the call.</summary>
+    public GatewaySession? OwnSession { get; set; }
+
     /// <summary>The age of the state that the caller accepts, in milliseconds; 0 for a linearizable call.</summary>
     public int AgeMsMax { get; init; }
 
@@ -80,6 +83,9 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
         Abandoned = Abandoned,
         Try = new WaitingTry(waitWhile),
     };
+
+    /// <summary>Lets its further commands acknowledge the calls of its gateway that have ended meanwhile.</summary>
+    public void AcknowledgeAgain() => Identity = Identity with { AcknowledgedBelow = OwnSession?.First ?? Identity.AcknowledgedBelow };
 
     /// <summary>Makes the command of a step, for groups that have at least a level.</summary>
     public Command ToCommand(int step, byte[] invocation, int level) => Identity.ToCommand(step, invocation) with

@@ -19,8 +19,11 @@ internal sealed class GatewaySession
         ((ulong)GatewayMark.Bits << 32) | BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
         BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
 
+    /// <summary>The number of the oldest call that has not ended.</summary>
+    public long First => Interlocked.Read(ref _first);
+
     /// <summary>Whether the next call would acknowledge the answer to a call.</summary>
-    public bool Acknowledges(long sequence) => Interlocked.Read(ref _first) > sequence;
+    public bool Acknowledges(long sequence) => First > sequence;
 
     /// <summary>Begins a call: gives its identity the next number of this session.</summary>
     public RequestIdentity Begin(in RequestIdentity identity)

@@ -48,6 +48,7 @@ internal sealed class StepRunner(IGroups groups)
             call.Identity = Session.Begin(call.Identity);
         }
 
+        call.OwnSession = call.Identity.IsRepeatable ? null : Session;
         try
         {
             // A caller that accepts older states accepts states of different moments. But those of a store could lack a key that moves.

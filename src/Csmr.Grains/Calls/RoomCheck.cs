@@ -17,10 +17,10 @@ internal sealed class RoomCheck(GroupClient groups, GatewaySession session, Time
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    private readonly Acknowledger _acknowledger = new(groups, session, clock);
+    private readonly Acknowledger _acknowledger = new(groups, session);
 
-    // The number of the last call that has gone to each service while that had too many open answers.
-    private readonly Dictionary<string, long> _admitted = new(StringComparer.Ordinal);
+    // The number of the last call that has gone to each group while that had too many open answers.
+    private readonly Dictionary<GroupConnection, long> _admitted = [];
 
     /// <summary>Finds a group's shortage. Before an old one refuses anything, the leader confirms it.</summary>
     public static async ValueTask<Shortage?> FindAsync(GroupConnection group)
@@ -64,7 +64,7 @@ internal sealed class RoomCheck(GroupClient groups, GatewaySession session, Time
         }
 
         var crowded = shortages.Where(one => !call.Identity.IsRepeatable && one.Value.Has(Lacks.OpenAnswers)).ToList();
-        return crowded.Count == 0 || TryToGoAlone(call, crowded.ConvertAll(static one => one.Key.Group.Service))
+        return crowded.Count == 0 || TryToGoAlone(call, crowded.ConvertAll(static one => one.Key))
             ? null
             : CallReplies.StorageFull(crowded[0].Value.Reason);
     }
@@ -123,18 +123,18 @@ internal sealed class RoomCheck(GroupClient groups, GatewaySession session, Time
         && RoomRules.CanForbidGrowth(group.Group.Definition, group.Leaders.Level)
         && call.Run.Call.Program.ToBytes().Length <= TriedBytesMax;
 
-    /// <summary>The open answers may be those of a gateway that has stopped. So one call at a time goes on, if it acknowledges the last one.</summary>
-    private bool TryToGoAlone(Call call, List<string> services)
+    /// <summary>The open answers may be those of a gateway that has stopped. So one call at a time goes on to each group.</summary>
+    private bool TryToGoAlone(Call call, List<GroupConnection> crowded)
     {
         lock (_admitted)
         {
-            if (!services.TrueForAll(service => session.Acknowledges(_admitted.GetValueOrDefault(service))))
+            if (!crowded.TrueForAll(group => session.Acknowledges(_admitted.GetValueOrDefault(group))))
             {
                 return false;
             }
 
             call.Identity = session.Begin(call.Identity);
-            services.ForEach(service => _admitted[service] = call.Identity.Sequence);
+            crowded.ForEach(group => _admitted[group] = call.Identity.Sequence);
             return true;
         }
     }

@@ -20,6 +20,9 @@ internal sealed class WideCalls(GroupClient groups, int servers, TimeProvider cl
     // A call passes on 4 MiB at most.
     private const int RowPlacesMax = 16;
 
+    // An entity's read may answer so many mebibytes if it is sent by itself.
+    private const int PlacesOfARead = 4;
+
     public static CallReply Refusal { get; } = CallReplies.Overloaded(
         "Other calls over the groups of this service fill their share of the memory. Send fewer at once, or give the server more memory.");
 
@@ -33,40 +36,48 @@ internal sealed class WideCalls(GroupClient groups, int servers, TimeProvider cl
 
         var largest = 0L;
         var longResults = 0;
+        var hasOwnReads = false;
         for (var at = 0; at < steps.Count; at++)
         {
             var group = groups.Find(composite.Destinations[steps[at].Group]);
             var operation = call.Plan.Steps[composite.PlanSteps[at]].Operation;
             largest = Math.Max(largest, group?.Leaders.Shortage.LargestRow ?? 0);
             longResults += LongResults.MayBeLong(operation) && !AnswersOneRow(group, operation) ? 1 : 0;
+            hasOwnReads |= operation.Access == OperationAccess.Read && group?.Group.Definition.IsEntity == true && !IsAtomic(call);
         }
 
         var ofRows = largest < SmallRowBytes ? 0 : (int)Math.Min(RowPlacesMax, ((CopiesOfARow * largest * steps.Count) >> 20) + 1);
         var ofResults = Math.Min(longResults, composite.Destinations.Count + (LongResults.BytesMax >> 20));
-        return servers * Math.Max(ofRows, ofResults);
+        return servers * Math.Max(ofRows, hasOwnReads ? PlacesOfARead * ofResults : ofResults);
     }
 
     /// <summary>Waits for half of the call's time at most; null if it has got no places.</summary>
-    /// <remarks>A call that waits for a group without a leader must hold up no other. So it has places only while all have one.</remarks>
+    /// <remarks>
+    /// A call that waits for a group without a leader must hold up no other. So it frees its places when a leader is lost, and such calls
+    /// have places of their own.
+    /// </remarks>
     public async ValueTask<CallPlaces.Taken?> TakeAsync(Call call, int places)
     {
         var destinations = call.Run.Call.Destinations;
-        var needsAll = call.AgeMsMax <= 0 && AtomicCall.IsNeeded(call);
-        if (needsAll && await groups.Atomic.AwaitLeadersAsync(destinations, call.Deadline, call.Abandoned) is not null)
+        if (IsAtomic(call) && await groups.Atomic.AwaitLeadersAsync(destinations, call.Deadline, call.Abandoned) is not null)
         {
             // The call will end with the same reason, and no group gets it.
             places = 0;
         }
 
         var service = groups.Find(destinations[0])?.Group.Service ?? "";
-        var taken = await CallPlaces.OfWideCalls.TakeAsync((service, ""), places, call.Deadline.Left / 2, clock);
-        for (var at = 0; at < destinations.Count; at++)
+        KnownLeader[] leaders = [.. destinations.Select(group => groups.Find(group)?.Leaders.Known).OfType<KnownLeader>()];
+        var line = leaders.Length == destinations.Count ? "" : "without a leader";
+        var taken = await CallPlaces.OfWideCalls.TakeAsync((service, line), places, call.Deadline.Left / 2, clock);
+        foreach (var leader in leaders)
         {
-            taken?.EndWith(groups.Find(destinations[at])?.Leaders.Known?.Lost ?? default);
+            taken?.EndWith(leader.Lost);
         }
 
         return taken;
     }
+
+    private static bool IsAtomic(Call call) => call.AgeMsMax <= 0 && AtomicCall.IsNeeded(call);
 
     private static bool AnswersOneRow(GroupConnection? group, OperationDefinition operation) =>
         operation.KeyParameters.Count > 0 && group?.Group.Definition is { IsPartOfPlatform: true, Name: "kv" };

@@ -112,10 +112,11 @@ internal sealed class GroupClient : IGroups, IDisposable
                 mayHaveRun = pending.MayHaveRun || hasLostTry;
             }
 
-            if (result.Reason == NotExecutedReason.Blocked && RetryRule.RetriesAfter(++blocks, call.Deadline))
+            if (RetryRule.PauseOfStep(result.Reason, mayHaveRun, ref blocks, call.Deadline) is { } pause)
             {
                 hasLostTry = mayHaveRun;
-                await Task.Delay(RetryRule.BlockPause, _clock, call.Abandoned);
+                await Task.Delay(pause, _clock, call.Abandoned);
+                call.AcknowledgeAgain();
                 continue;
             }
 

@@ -6,10 +6,13 @@ namespace Csmr.Grains.Groups;
 /// <summary>What a group's leader has said last of its <see cref="Shortage"/>, in a status or with an answer. Thread-safe.</summary>
 internal sealed class KnownShortage(TimeProvider clock)
 {
+    private const int LongRepliesBytes = 16 << 10;
+
     private static readonly TimeSpan FreshFor = TimeSpan.FromSeconds(1);
     private static int _groupsInProcess;
 
     private Report? _last;
+    private bool _hasLongReplies;
 
     /// <summary>False if no gateway of this process knows of a shortage. That saves each call the search for its groups.</summary>
     public static bool MayExist => Volatile.Read(ref _groupsInProcess) > 0;
@@ -30,6 +33,7 @@ internal sealed class KnownShortage(TimeProvider clock)
         if (reply.Kind == GroupReplyKind.Answered)
         {
             LargestRow = reply.LargestRow;
+            NoteReplies(reply);
         }
 
         if (reply.Kind == GroupReplyKind.Answered || reply.Shortage is not null)
@@ -37,6 +41,17 @@ internal sealed class KnownShortage(TimeProvider clock)
             Note(reply.Shortage);
         }
     }
+
+    public void NoteReplies(GroupReply answered)
+    {
+        if (answered.Replies.Length >= LongRepliesBytes)
+        {
+            Volatile.Write(ref _hasLongReplies, true);
+        }
+    }
+
+    /// <summary>Whether the group has sent long answers since the last such question. It keeps them until they are acknowledged.</summary>
+    public bool TakeLongReplies() => Interlocked.Exchange(ref _hasLongReplies, false);
 
     public void Note(Shortage? shortage)
     {

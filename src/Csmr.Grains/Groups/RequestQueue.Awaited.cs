@@ -51,6 +51,7 @@ internal sealed partial class RequestQueue
                     break;
                 }
 
+                leaders.Shortage.NoteReplies(reply);
                 var replies = CommandBatch.ReadReplies(reply.Replies, requests.Count);
                 for (var i = 0; i < replies.Length; i++)
                 {

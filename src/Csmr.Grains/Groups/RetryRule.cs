@@ -56,6 +56,16 @@ internal static class RetryRule
     /// <summary>Whether a call is sent again after it was blocked so often. Its answer must name the block, and no time-out.</summary>
     public static bool RetriesAfter(int blocks, Deadline deadline) => blocks < BlocksMax && deadline.Left > 4 * BlockPause;
 
+    /// <summary>The pause before a step of a call is sent to the same group again; null if it is not.</summary>
+    /// <param name="mayHaveRun">Whether an earlier try may still arrive. Then only an execution tells the outcome.</param>
+    /// <param name="blocks">Counts how often it was blocked.</param>
+    public static TimeSpan? PauseOfStep(NotExecutedReason reason, bool mayHaveRun, ref int blocks, Deadline deadline) => reason switch
+    {
+        NotExecutedReason.Blocked => RetriesAfter(++blocks, deadline) ? BlockPause : null,
+        NotExecutedReason.Overloaded or NotExecutedReason.Full when mayHaveRun && !deadline.IsOver => OverloadPause,
+        _ => null,
+    };
+
     private static TimeSpan JobMovePauseAfter(TimeSpan waited) =>
         waited.TotalSeconds % JobMoveEvery.TotalSeconds < JobMoveFor.TotalSeconds ? JobMovePause : JobMoveEvery - JobMoveFor;
 }

@@ -13,9 +13,12 @@ internal static class RoomRules
     public static bool ReplacesAnswers(in Command command) =>
         (command.IsCallerSession || command.AcknowledgedBelow > 0) && command.Id.Sequence - command.AcknowledgedBelow < UnacknowledgedMax;
 
-    /// <summary>Finds the pool of a command's answer. A command without an invocation only acknowledges earlier answers.</summary>
-    public static Lacks FindNeedOfAnswer(in Command command) =>
-        GatewayMark.IsOn(command.Id.Session) ? (command.Invocation.IsEmpty ? Lacks.None : Lacks.OpenAnswers)
+    /// <summary>
+    /// Finds the pool in which a command needs room for its answer. A gateway's command needs none if it only acknowledges answers, or is
+    /// its oldest open one. The later answers stay until that has ended.
+    /// </summary>
+    public static Lacks FindNeedOfAnswer(in Command command) => GatewayMark.IsOn(command.Id.Session)
+        ? (command.Invocation.IsEmpty || command.Id.Sequence == command.AcknowledgedBelow ? Lacks.None : Lacks.OpenAnswers)
         : ReplacesAnswers(command) ? Lacks.Sessions
         : Lacks.Keys;
 

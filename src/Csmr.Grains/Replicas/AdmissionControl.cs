@@ -19,7 +19,7 @@ internal static class AdmissionControl
 
     /// <summary>Proposes the admitted commands of a batch.</summary>
     /// <param name="findReplies">Finds the replies to earlier requests; see <see cref="IPaxosLogGrain.AwaitAsync"/>.</param>
-    /// <param name="patienceMs">The time limit of that. After it, all commands are proposed, since each may be a repetition.</param>
+    /// <param name="patienceMs">The time limit of that. After it, the gateway must send the batch again.</param>
     public static async Task<GroupReply> ProposeAsync(
         byte[] batch, Lacks lacks, Func<byte[], Task<GroupReply>> findReplies, Func<byte[], Task<GroupReply>> propose,
         int patienceMs, TimeProvider clock)
@@ -28,6 +28,11 @@ internal static class AdmissionControl
         var atRisk = commands.Where(command => !command.IsComposite && (RoomRules.FindNeedOfAnswer(command) & lacks) != Lacks.None);
         var patience = TimeSpan.FromMilliseconds(patienceMs);
         var isNew = await FindNewAsync([.. atRisk.Select(static one => one.Id)], asked => findReplies(asked).WaitAsync(patience, clock));
+        if (isNew is null)
+        {
+            return GroupReply.Overloaded;
+        }
+
         Command[] admitted = [.. commands.Where(command => !isNew.Contains(command.Id))];
         var writer = new WireWriter(batch.Length);
         CommandBatch.Write(admitted, writer);
@@ -47,7 +52,7 @@ internal static class AdmissionControl
         return reply with { Replies = writer.ToArray() };
     }
 
-    private static async Task<HashSet<RequestId>> FindNewAsync(RequestId[] ids, Func<byte[], Task<GroupReply>> findReplies)
+    private static async Task<HashSet<RequestId>?> FindNewAsync(RequestId[] ids, Func<byte[], Task<GroupReply>> findReplies)
     {
         if (ids.Length == 0)
         {
@@ -67,7 +72,7 @@ internal static class AdmissionControl
         }
         catch (TimeoutException)
         {
-            return [];
+            return null;
         }
     }
 }

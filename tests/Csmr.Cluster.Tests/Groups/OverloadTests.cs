@@ -90,11 +90,12 @@ public sealed class OverloadTests
 
     /// <summary>A gateway cannot refuse a call that an earlier leader may have executed, so the leader must.</summary>
     [Fact]
-    public async Task AdmissionControl_WithoutRoomForOpenAnswers_TakesOnlyRepetitionsAndAcknowledgements()
+    public async Task AdmissionControl_WithoutRoomForOpenAnswers_TakesOnlyTheOldestCall_RepetitionsAndAcknowledgements()
     {
         var gateway = new GatewaySession().Id;
-        CommandReplyKind[] known = [CommandReplyKind.SendAgain, CommandReplyKind.Deferred, CommandReplyKind.Waiting, CommandReplyKind.SendAgain];
-        Command[] commands = [Of(0, bytes: 1), Of(1, bytes: 1), Of(2, bytes: 1), Of(3, bytes: 0)];
+        var unknown = CommandReplyKind.SendAgain;
+        CommandReplyKind[] known = [unknown, unknown, CommandReplyKind.Deferred, CommandReplyKind.Waiting, unknown];
+        Command[] commands = [Of(0, bytes: 1), Of(1, bytes: 1), Of(2, bytes: 1), Of(3, bytes: 1), Of(4, bytes: 0)];
         var writer = new WireWriter();
         CommandBatch.Write(commands, writer);
         var done = new CommandReply(CommandReplyKind.Executed, new Slot(1), Outcome.Done());
@@ -106,8 +107,8 @@ public sealed class OverloadTests
             PatienceMs,
             TimeProvider.System);
         Assert.Equal(
-            [CommandReplyKind.SessionsFull, CommandReplyKind.SessionsFull, CommandReplyKind.Executed, CommandReplyKind.Executed],
-            CommandBatch.ReadReplies(reply.Replies, commands.Length).Select(static answer => answer.Kind));
+            [false, true, true, false, false],
+            CommandBatch.ReadReplies(reply.Replies, commands.Length).Select(static answer => answer.Kind == CommandReplyKind.SessionsFull));
 
         Command Of(long sequence, int bytes) => new(new RequestId(gateway, sequence), 1000, 0, false, new byte[bytes]);
     }

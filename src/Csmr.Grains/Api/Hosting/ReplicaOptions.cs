@@ -89,7 +89,7 @@ public sealed class ReplicaOptions
     /// Milliseconds that a leader without room for long answers waits to learn which commands are repetitions. If it does not learn it in time, it takes all of them: the machine may be
     /// busy, or all of them may wait for other groups.
     /// </summary>
-    internal int RepetitionPatienceMs { get; set; } = 100;
+    internal int RepetitionPatienceMs { get; set; } = 400;
 
     /// <summary>
     /// The least bytes of journal that a replica holds before it takes a snapshot.

@@ -22,7 +22,7 @@ internal sealed class ReplicaRoom(ILogNode node, string silo, PeerLinks peers, F
     private RoomReport _reported;
     private Deadline _nextReport;
 
-    /// <summary>The answers for which the leader refuses new commands itself, as of the last <see cref="Warn"/>.</summary>
+    /// <summary>The pools of answers at their second marks. The leader refuses their new commands itself. It is as of the last <see cref="Warn"/>.</summary>
     public Lacks Refused { get; private set; }
 
     /// <summary>The worst shortage of the group; null if it has room.</summary>
@@ -47,7 +47,8 @@ internal sealed class ReplicaRoom(ILogNode node, string silo, PeerLinks peers, F
     {
         var shortage = Shortage;
         var lacks = shortage?.Lacks ?? Lacks.None;
-        Refused = lacks.HasFlag(Lacks.AcceptedCalls) ? Lacks.OpenAnswers : Lacks.None;
+        Refused = (lacks.HasFlag(Lacks.AcceptedCalls) ? Lacks.OpenAnswers : Lacks.None)
+            | (lacks.HasFlag(Lacks.Sessions) ? Lacks.Keys | Lacks.Sessions : Lacks.None);
         return _warning.Refuses(batch, lacks) ? GroupReply.Overloaded with { Shortage = shortage } : null;
     }
 
