@@ -117,7 +117,7 @@ public sealed class OperationUpgradeTests(ITestOutputHelper output) : IDisposabl
             await using var status = ServerProcess.StartCli("upgrade", "status", "--url", _url.OriginalString);
             Assert.Equal(1, await status.WaitForExitAsync(Limit));
             output.WriteLine(status.Output);
-            Assert.Matches(@"accounts\.0.*: .* needs level 11 for Csmr\.Entities\.\S+\. Run 'csmr upgrade finish'", status.Output);
+            Assert.Matches(@"accounts\.0.*: .* needs level 11 for Csmr\.Entities 1\.4\.0\. Run 'csmr upgrade finish'", status.Output);
             Assert.Equal(30, await DepositAsync());
             Assert.Equal(0, await server.TerminateAsync());
         }
