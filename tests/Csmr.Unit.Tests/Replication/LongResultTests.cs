@@ -90,6 +90,24 @@ public sealed class LongResultTests
     }
 
     [Fact]
+    public void Count_OfAStoreWithManyGroups_IsNotMarked()
+    {
+        const string Manifest = """
+            apiVersion: csmr/v3
+            kind: Composition
+            metadata: {name: wide}
+            services: {store: {machine: kv, partitions: {hash: {groups: 8}}}}
+            expose: [store]
+            """;
+        var count = ManifestCompiler.Compile(ManifestSource.FromText("test.yaml", Manifest), ShippedMachines.Catalog).Plan!.Operations
+            .Single(static operation => operation.Name == "count");
+
+        var call = new PlanRun(count, [.. count.Parameters.Select(static one => one.Name == "limit" ? Value.Of(2) : Value.Null)]).Call;
+
+        Assert.Equal((16, false), (call.Program.Steps.Count, call.Program.IsUndoable));
+    }
+
+    [Fact]
     public void Request_WithManyLongResults_IsTheSameWithoutItsMarks()
     {
         var cas = "{id: s0, call: g0.cas, with: {key: k, value: 1, expectedVersion: 0}}";
