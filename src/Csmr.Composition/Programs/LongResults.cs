@@ -51,10 +51,11 @@ public static class LongResults
         return groups.Length - groups.Distinct().Count() > UnmarkedMax;
     }
 
-    /// <summary>Makes a step with a long result one that may end its call, whatever that does after other refusals.</summary>
-    internal static ProgramStep Mark(StepPlan plan, ProgramStep step) => !IsCounted(step) || !MayBeLong(plan.Operation) ? step
-        : step.OnRefusal == RefusalRule.Stop ? step with { MayBeRefused = true }
-        : step with { MayFail = true };
+    /// <summary>Lets a step with a long result end its call. One that may be refused for other reasons keeps its rule for that.</summary>
+    internal static ProgramStep Mark(StepPlan plan, ProgramStep step) =>
+        IsCounted(step) && MayBeLong(plan.Operation) && step is { MayBeRefused: false, MayFail: false, Require: null }
+            ? step with { MayBeRefused = true, OnRefusal = RefusalRule.Stop }
+            : step;
 
     /// <summary>Finds the refusal that replaces the result of a step; null if the result stays.</summary>
     internal static Outcome? FindRefusal(ProgramRun run, int step, Outcome? result)
