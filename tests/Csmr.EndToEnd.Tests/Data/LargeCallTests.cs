@@ -238,17 +238,32 @@ public sealed class LargeCallTests(ITestOutputHelper output)
 
     private async Task RequireLittleJournalAsync(string name, long bytes, Func<Task> call)
     {
-        var before = MeasureJournal();
+        var before = _cluster.Servers.Replicas.SelectMany(static server => MeasureSegments(server.Directory)).ToDictionary();
         await call();
-        var written = MeasureJournal() - before;
+        var written = _cluster.Servers.Replicas.Max(server =>
+            MeasureSegments(server.Directory).Sum(segment => segment.Value - before.GetValueOrDefault(segment.Key)));
         output.WriteLine($"{name}: {written} bytes of journal");
         Assert.InRange(written, bytes / 2, JournalBytesPerByte * bytes);
     }
 
-    // A segment has its whole size from the beginning, and ends with zeros.
-    private long MeasureJournal() => _cluster.Servers.Replicas.Max(static server =>
-        Directory.EnumerateFiles(server.Directory, "*.segment", SearchOption.AllDirectories)
-            .Sum(static file => File.ReadAllBytes(file).AsSpan().LastIndexOfAnyExcept((byte)0) + 1L));
+    private static Dictionary<string, long> MeasureSegments(string directory)
+    {
+        var segments = new Dictionary<string, long>();
+        foreach (var file in Directory.GetFiles(directory, "journal-*.segment"))
+        {
+            try
+            {
+                // A segment has its whole size from the beginning, and ends with zeros.
+                segments[file] = File.ReadAllBytes(file).AsSpan().LastIndexOfAnyExcept((byte)0) + 1L;
+            }
+            catch (FileNotFoundException)
+            {
+                // The server deletes an old segment as soon as snapshots cover it. Nothing is written to such a segment.
+            }
+        }
+
+        return segments;
+    }
 
     private async Task RequireWholeAsync()
     {
