@@ -56,16 +56,12 @@ internal static class ReplicaGauges
         }
     }
 
-    /// <summary>A silo stops: its replicas have no values any more.</summary>
-    /// <param name="silo">The silo.</param>
-    public static void Forget(string silo)
+    /// <summary>A silo stops: its replica has no values any more.</summary>
+    public static void Forget(string silo, string group)
     {
-        foreach (var key in Looks.Keys.Where(key => key.Silo == silo))
-        {
-            Looks.TryRemove(key, out _);
-            ServiceGauges.Forget(silo, key.Group);
-            WorkflowGauges.Forget(silo, key.Group);
-        }
+        Looks.TryRemove((silo, group), out _);
+        ServiceGauges.Forget(silo, group);
+        WorkflowGauges.Forget(silo, group);
     }
 
     private static IEnumerable<Measurement<long>> MeasureStuck()

@@ -71,10 +71,7 @@ internal sealed class ClusterLoop(
     public override Task StopAsync(CancellationToken cancellationToken)
     {
         view.Stop();
-        if (local.FirstOrDefault() is { } replicas)
-        {
-            ReplicaGauges.Forget(replicas.Silo);
-        }
+        _replicas?.ForgetGauges();
 
         return base.StopAsync(cancellationToken);
     }

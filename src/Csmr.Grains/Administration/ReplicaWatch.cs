@@ -48,6 +48,15 @@ internal sealed class ReplicaWatch(
         return new LocalReplicaStatus(looks.Where(static look => look.Reason is not null).ToDictionary(static look => look.Id, static look => look.Reason!));
     }
 
+    /// <summary>Removes the values of this silo's replicas. Another cluster in the process may have a silo of the same name.</summary>
+    public void ForgetGauges()
+    {
+        foreach (var group in local.Groups)
+        {
+            ReplicaGauges.Forget(local.Silo, group.Id.Name);
+        }
+    }
+
     /// <summary>Why a replica does not take part.</summary>
     /// <param name="status">Its status; null if it does not answer.</param>
     /// <param name="chosenUpTo">The last chosen slot that its leader knew <see cref="ChosenBefore.Allowance"/> ago; null if no leader is reached.</param>

@@ -119,8 +119,11 @@ public sealed class SplitStoreTests
         using var written = await open.Http.PostAsync("/v1/put-many", Bodies.Json(JsonSerializer.Serialize(new { items })), Stop);
         Assert.Matches(@"^store\.[01]=\d+, store\.[01]=\d+$", written.Headers.GetValues("Csmr-Slots").Single());
 
-        await Until.TrueAsync(() => Measure().GetValueOrDefault("csmr.queue.dead_jobs") == 1
-            && Measure().GetValueOrDefault("csmr.schedule.lateness") > 0, "the leaders have measured");
+        await Until.TrueAsync(
+            static () => Task.FromResult(
+                Measure().GetValueOrDefault("csmr.queue.dead_jobs") == 1 && Measure().GetValueOrDefault("csmr.schedule.lateness") > 0),
+            "the leaders have measured",
+            static () => Task.FromResult(string.Join(", ", Measure())));
         Assert.Equal((1, true, 0),
             (Measure()["csmr.queue.jobs"], Measure()["csmr.queue.oldest_job_age"] > 0, Measure()["csmr.schedule.problems"]));
 
