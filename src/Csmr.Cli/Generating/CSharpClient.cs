@@ -43,9 +43,6 @@ internal sealed class CSharpClient
     private static string NameInCluster(string derived, string name) =>
         derived == name ? "" : $"[{Client}.CsmrName({CSharpText.ToLiteral(name)})] ";
 
-    // C# has no conversions from an object, an interface or a collection expression.
-    private static bool ConvertsToGiven(string type) => type != "object?" && type.IndexOfAny(['<', '[']) < 0;
-
     private void Line(string line) => _text.Append(line).Append('\n');
 
     private void WriteInterface(string service, IEnumerable<OperationAnswer> operations)
@@ -73,7 +70,7 @@ internal sealed class CSharpClient
             var name = scope.Take(CSharpText.ToCamel(argument.Name));
             var type = _types.Map(argument, stem + CSharpText.ToPascal(argument.Name), isArgument: true);
             var otherwise = argument.Optional == true ? " = null" : "";
-            if (argument.NullDiffers == true && ConvertsToGiven(type))
+            if (argument.NullDiffers == true)
             {
                 type = $"{Client}.Given<{type}>";
                 otherwise = " = default";

@@ -70,6 +70,15 @@ public sealed class GenerateCommandTests : IDisposable
 
                 try
                 {
+                    var same = await bank.CasAsync("ben", 30, expectedValue: new(30));
+                    return $"{await bank.CasAsync("ben", 0, expectedVersion: same.Version, expectedValue: null)}";
+                }
+                catch (CsmrInvalidCallException invalid) when (invalid.Argument == "expectedValue")
+                {
+                }
+
+                try
+                {
                     return $"{await bank.TransferAsync("anna", "ben", 71)}";
                 }
                 catch (CsmrRefusedException refusal) when (refusal.Code == BankRefusals.KvOutOfBounds)
@@ -104,6 +113,31 @@ public sealed class GenerateCommandTests : IDisposable
 
         var described = System.Text.Encoding.UTF8.GetString(OperationsJson.Describe(PlanFile.Parse(Manifest)));
         Assert.Equal(code, (await GatewayDouble.RunAsync("", [("200 OK", described)], "generate", "csharp")).Output);
+    }
+
+    [Fact]
+    public async Task Filter_ThatIsAList_TakesAListOrNothing_AndSendsItsNull()
+    {
+        const string Described = """
+            {"composition": "shop", "operations": [{"name": "list", "service": "orders", "summary": "Lists.", "answer": [], "refusals": [],
+              "arguments": [{"name": "statuses", "summary": "Only these.", "type": "list", "element": {"type": "string"},
+                "optional": true, "nullDiffers": true}]}]}
+            """;
+        const string Calls = """
+            internal static class Calls
+            {
+                public static object[] Run(Shop.IOrders orders) =>
+                    [orders.ListAsync(), orders.ListAsync(new(["open"])), orders.ListAsync(new[] { "open" }), orders.ListAsync(null)];
+            }
+            """;
+        var generated = await GatewayDouble.RunAsync("", [("200 OK", Described)], "generate", "csharp");
+
+        var method = Compile(generated.Output, Calls).GetType("Shop.IOrders")!.GetMethod("ListAsync")!;
+
+        var arguments = new Dictionary<string, object?>();
+        OperationMethod.Of(method).Arguments[0].AddTo(arguments, new Given<IReadOnlyList<string>?>(null), JsonSerializerOptions.Web);
+        Assert.Equal(typeof(Given<IReadOnlyList<string>>), method.GetParameters()[0].ParameterType);
+        Assert.Null(arguments["statuses"]);
     }
 
     [Fact]
