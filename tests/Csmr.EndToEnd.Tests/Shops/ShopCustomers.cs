@@ -63,7 +63,7 @@ internal sealed class ShopCustomers(ICsmrCaller client, TimeSpan limit, Cancella
 
     private async Task<(int Paid, int Expired)> CompareAsync()
     {
-        var orders = await ListAsync("list-order", next => new { from = next });
+        var orders = await ListAsync("list-order", next => new { from = next ?? "" });
         var byStatus = orders.ToLookup(static order => order.Value.GetProperty("status").GetString(), static order => order.Key);
         foreach (var status in new[] { "open", "paid", "expired" })
         {
@@ -71,7 +71,7 @@ internal sealed class ShopCustomers(ICsmrCaller client, TimeSpan limit, Cancella
         }
 
         var paid = byStatus["paid"].Count();
-        var balances = (await ListAsync("list-account", next => new { from = next }))
+        var balances = (await ListAsync("list-account", next => new { from = next ?? "" }))
             .ToDictionary(static account => account.Key, static account => account.Value.GetProperty("balance").GetInt32());
         Assert.Equal((Count * Money, paid * Price), (balances.Values.Sum(), balances["shop"]));
 
