@@ -1,10 +1,8 @@
 using Csmr.Client;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Composition.Plans;
-using Csmr.Grains.Replicas;
 using Csmr.Replication.Machine;
 using Csmr.Replication.Multicast;
-using Csmr.Replication.Paxos;
 
 namespace Csmr.Cluster.Tests.Atomic;
 
@@ -111,38 +109,4 @@ public sealed class NotRolledBackTests
     }
 
     private static string Text(InvocationReply reply) => System.Text.Encoding.UTF8.GetString(reply.Body);
-
-    /// <summary>A group that is only its replicated state.</summary>
-    private sealed class LoneGroup
-    {
-        private static readonly GroupConfiguration Raised = GroupConfiguration.Initial([new Member(new ReplicaId(0))]).Raised(Levels.Newest, MachineDefinition.FirstVersion);
-
-        private readonly WireWriter _writer = new();
-
-        public LoneGroup(GroupPlan plan)
-        {
-            Machine = new ReplicatedMachine(plan.Machine, plan.Settings, limits: null, plan.Id, new CompositeLanguage());
-            Id = plan.Id;
-            Machine.Apply(Machine.AppliedUpTo.Next, Entry.Read(Entry.Pack(1_000_000, Raised)), null);
-        }
-
-        public GroupId Id { get; }
-
-        public ReplicatedMachine Machine { get; }
-
-        public CommandReply Submit(Command command)
-        {
-            CommandBatch.Write([command], _writer);
-            return CommandBatch.ReadReplies(Apply(_writer.ToArray()), 1)[0];
-        }
-
-        public void SendTo(LoneGroup other) => Apply(ReplicatedMachine.PackReceived(other.Id, ReplicatedMachine.ReadReceived(other.Apply(Machine.PackOutgoing(other.Id, 0, int.MaxValue)))));
-
-        private byte[] Apply(byte[] proposal)
-        {
-            var replies = new List<byte[]>();
-            Machine.Apply(Machine.AppliedUpTo.Next, new Entry(1_000_000, [proposal]), replies);
-            return replies[0];
-        }
-    }
 }

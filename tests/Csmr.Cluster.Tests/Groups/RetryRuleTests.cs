@@ -23,6 +23,19 @@ public sealed class RetryRuleTests
         ],
         RepeatedOf(RequestKind.Job, mayBeTaken: false));
 
+    /// <summary>A refusal would say "not executed", although the earlier try may still arrive.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void PauseOfStep_WithoutRoom_GoesOnOnlyIfAnEarlierTryMayHaveRun(bool mayHaveRun)
+    {
+        var deadline = Deadline.After(TimeSpan.FromHours(1), TimeProvider.System);
+        var blocks = 0;
+
+        Assert.Equal(mayHaveRun, RetryRule.PauseOfStep(NotExecutedReason.Overloaded, mayHaveRun, ref blocks, deadline) is not null);
+        Assert.Equal(mayHaveRun, RetryRule.PauseOfStep(NotExecutedReason.Full, mayHaveRun, ref blocks, deadline) is not null);
+    }
+
     [Fact]
     public void PauseAfter_AJobThatStaysBlocked_Ends() =>
         Assert.Null(RetryRule.PauseAfter(RequestKind.Job, NotExecutedReason.Blocked, mayBeTaken: true, RetryRule.JobBlockLimit));
