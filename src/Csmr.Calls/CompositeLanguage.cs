@@ -112,7 +112,9 @@ public sealed class CompositeLanguage : ICompositeLanguage
 
         public bool IsFirstPhase(int step) => run.Program.IsFirstPhase(step);
 
-        public StepResult Judge(int step, StepResult result) => IsUndoable ? ToResult(run.Judge(step, ToEnd(result))) : result;
+        // After the verdict, nothing may end a call that is rolled back as a whole.
+        public StepResult Judge(int step, StepResult result) =>
+            !IsUndoable || IsFirstPhase(step) ? ToResult(run.Judge(step, ToEnd(result))) : result;
 
         public StepResult ToAnswer(int step, StepResult result) =>
             result.Outcome is { } outcome ? StepResult.Of(PassedStates.Hide(run.Program.Steps[step], outcome)) : result;

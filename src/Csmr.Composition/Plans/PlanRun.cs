@@ -113,6 +113,10 @@ public sealed class PlanRun : IEvaluationScope
     /// <summary>Whether a refusal rolls back steps of this call. Its groups need <see cref="Levels.TakesStepsBack"/>.</summary>
     public bool IsUndoable => _plan.RollsStepsBack && Call.Program.IsUndoable;
 
+    /// <summary>The level that the groups of this call need.</summary>
+    public int Level => !IsUndoable ? _plan.Level
+        : Math.Max(Math.Max(_plan.Level, Levels.TakesStepsBack), Call.IsMarked ? Call.Program.Level : Levels.First);
+
     /// <summary>
     /// The machine versions that this call needs, if they are higher than the first one. A group with an older version would answer with a fault. For operations without newer parts, this
     /// needs no computation.
@@ -229,6 +233,7 @@ public sealed class PlanRun : IEvaluationScope
     /// <exception cref="InvalidOperationException">The step already has a result.</exception>
     public void Settle(int step, StepEnd end, GroupId? group = null)
     {
+        end = LongResults.RefuseRead(end, _plan.Steps[Call.PlanSteps[step]].Operation);
         Run.Settle(step, end);
         ref var record = ref At(Call.PlanSteps[step]);
         (record.State, record.Outcome) = (end.State, end.Outcome);

@@ -58,9 +58,8 @@ public sealed class CompositeCall
         GroupId[] destinations = [.. reached.Select(static pair => pair.Group).Distinct().OrderBy(static group => group.Name, StringComparer.Ordinal)];
         ProgramStep[] steps = [.. reached.Select(pair => pair.Step with { Group = Array.IndexOf(destinations, pair.Group) })];
         StepPlan[] plans = plan.RollsStepsBack ? [.. planSteps.Select(step => plan.Steps[step])] : [];
-
-        // An operation on a whole store has one long result for each group at most.
-        var isMarked = mayMark && plan is { RollsStepsBack: true, IsSpread: false } && LongResults.NeedMarks(plans, steps);
+        var isMarked = mayMark && plan is { RollsStepsBack: true, IsSpread: false }
+            && LongResults.NeedMarks(plans, steps, destinations.Length);
         var undoable = plan.RollsStepsBack ? UndoRules.MakeUndoable(plans, steps, isMarked) : null;
         var program = new CompositeProgram(destinations.Length, undoable ?? steps, isUndoable: undoable is not null);
         return new CompositeCall(destinations, program, planSteps) { IsMarked = isMarked };

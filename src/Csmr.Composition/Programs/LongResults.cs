@@ -3,22 +3,26 @@ using Csmr.Composition.Plans;
 
 namespace Csmr.Composition.Programs;
 
-/// <summary>FS8: bounds the sum of an atomic call's results, which its groups keep as their answers.</summary>
+/// <summary>FS8: bounds the sum of a call's results, which its groups keep as their answers and its gateway collects.</summary>
 /// <remarks>
-/// One result has about a mebibyte at most, but a call has 64 steps. So each group gets an equal part of <see cref="BytesMax"/>, and
-/// refuses a further long result that passes it. That ends the call, so it must happen before the verdict, while all steps can be rolled
-/// back. The gateway sees to that: it marks the steps of a call that could pass the limit as steps that may end it.
+/// One result has about a mebibyte at most, but a call has 64 steps. So each group gets an equal part of <see cref="BytesMax"/>, and does not
+/// keep a long result that passes it. Before the verdict, the step is refused and the call is rolled back. The gateway sees to that: if a
+/// call could pass the limit, it marks the steps as steps that may end it. An operation that keeps its steps has no verdict. Its step stays
+/// executed, and ends with a fault instead of its result.
 /// </remarks>
 public static class LongResults
 {
-    /// <summary>The code of the refusal.</summary>
+    /// <summary>The code of the refusal, and of the fault.</summary>
     public const string TooMuch = "step.too-much-to-answer";
 
-    /// <summary>The bytes that the groups of a call share. The first long result of a group may be larger than its part.</summary>
-    public const int BytesMax = 8 << 20;
+    /// <summary>The bytes that the groups of a call share.</summary>
+    public const int BytesMax = 16 << 20;
 
-    // A call with no more further results stays as cheap as it is: it needs no votes and no saved states.
-    private const int UnmarkedMax = 4;
+    // A group packs all its results into one answer.
+    private const int GroupBytesMax = 8 << 20;
+
+    // An operation on a whole store has its own limit for a page, and so many steps in each group.
+    private const int StepsOfAStore = 2;
 
     private const int ShortBytesMax = 1024;
 
@@ -39,42 +43,74 @@ public static class LongResults
         return false;
     }
 
-    /// <summary>Whether too many steps may follow a long result of their own group.</summary>
-    internal static bool NeedMarks(IReadOnlyList<StepPlan> plans, IReadOnlyList<ProgramStep> steps)
+    /// <summary>Whether the results of a group could pass its part. Other calls need no votes and no saved states.</summary>
+    internal static bool NeedMarks(IReadOnlyList<StepPlan> plans, IReadOnlyList<ProgramStep> steps, int groups)
     {
-        if (steps.Count <= UnmarkedMax)
+        if (steps.Count <= GetPart(groups) >> 20)
         {
             return false;
         }
 
-        int[] groups = [.. steps.Where((step, at) => IsCounted(step) && MayBeLong(plans[at].Operation)).Select(static step => step.Group)];
-        return groups.Length - groups.Distinct().Count() > UnmarkedMax;
+        var counts = new int[groups];
+        for (var at = 0; at < steps.Count; at++)
+        {
+            if (IsCounted(steps[at]) && MayBeLong(plans[at].Operation) && ++counts[steps[at].Group] > CountFree(steps[at], groups))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
-    /// <summary>Lets a step with a long result end its call. One that may be refused for other reasons keeps its rule for that.</summary>
+    /// <summary>Lets a step with a long result end its call. Its rule for other refusals stays.</summary>
     internal static ProgramStep Mark(StepPlan plan, ProgramStep step) =>
-        IsCounted(step) && MayBeLong(plan.Operation) && step is { MayBeRefused: false, MayFail: false, Require: null }
-            ? step with { MayBeRefused = true, OnRefusal = RefusalRule.Stop }
-            : step;
+        step.Ordering.MayEnd || !IsCounted(step) || !MayBeLong(plan.Operation) ? step
+        : step.OnRefusal == RefusalRule.Stop ? step with { MayBeRefused = true }
+        : step with { MayFail = true };
 
-    /// <summary>Finds the refusal that replaces the result of a step; null if the result stays.</summary>
-    internal static Outcome? FindRefusal(ProgramRun run, int step, Outcome? result)
+    /// <summary>Finds the refusal or fault that replaces the result of a step; null if the result stays.</summary>
+    internal static Outcome? FindFailure(ProgramRun run, int step, Outcome? result)
     {
-        var steps = run.Program.Steps;
-        if (!run.Program.IsFirstPhase(step) || !IsCounted(steps[step]) || run.GetLevel?.Invoke() < Levels.BoundsResults
-            || Measure(result) is not (> 0 and var own))
+        var program = run.Program;
+        if (Measure(result) is not (> 0 and var bytes) || !IsCounted(program.Steps[step]) || run.GetLevel?.Invoke() < Levels.BoundsResults)
         {
             return null;
         }
 
-        var earlier = Enumerable.Range(0, step)
-            .Where(other => steps[other].Group == steps[step].Group && IsCounted(steps[other]))
-            .Sum(other => Measure(run.GetEnd(other)?.Outcome));
-        var share = BytesMax / run.Program.GroupCount;
-        return earlier == 0 || earlier + own <= share
-            ? null
-            : Outcome.Refused(TooMuch, $"The results in its group have {earlier + own} bytes, and may have {share}. Read less in one call.");
+        // A gateway that sends the steps one by one holds the results of all groups.
+        var isGateway = run.GetLevel is null;
+        var count = 1;
+        for (var other = 0; other < step; other++)
+        {
+            var isHeld = IsCounted(program.Steps[other]) && (isGateway || program.Steps[other].Group == program.Steps[step].Group);
+            var earlier = isHeld ? Measure(run.GetEnd(other)?.Outcome) : 0;
+            bytes += earlier;
+            count += Math.Sign(earlier);
+        }
+
+        var limit = isGateway ? BytesMax : GetPart(program.GroupCount);
+        if (bytes <= limit || (!isGateway && count <= CountFree(program.Steps[step], program.GroupCount)))
+        {
+            return null;
+        }
+
+        var excess = $"The results {(isGateway ? "of the call" : "in its group")} have {bytes} bytes, and may have {limit}.";
+        return program.IsFirstPhase(step) || !result!.IsDone
+            ? Outcome.Refused(TooMuch, $"{excess} Read less in one call.")
+            : Outcome.Fault(TooMuch, $"{excess} The step was executed, but its result is dropped. Read less in one call.");
     }
+
+    /// <summary>Makes a refusal of the fault of a read, because a read has changed nothing. Groups do not know which steps read.</summary>
+    internal static StepEnd RefuseRead(in StepEnd end, OperationDefinition operation) =>
+        end is { State: StepState.Faulted, Outcome.Code: TooMuch } && operation.Access == OperationAccess.Read
+            ? StepEnd.Of(Outcome.Refused(TooMuch, end.Outcome.Message))
+            : end;
+
+    private static int GetPart(int groups) => Math.Min(GroupBytesMax, BytesMax / Math.Max(1, groups));
+
+    /// <summary>Counts the long results that a group keeps whatever their bytes: a result may be a little longer than a mebibyte.</summary>
+    private static int CountFree(ProgramStep step, int groups) => Math.Max(GetPart(groups) >> 20, step.Store is null ? 0 : StepsOfAStore);
 
     // Moves, deliveries and the states of entities have their own limits.
     private static bool IsCounted(ProgramStep step) => !step.PassesStates && step.Operation is not ['$' or '#', ..];

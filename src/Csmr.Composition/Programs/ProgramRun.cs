@@ -99,12 +99,12 @@ public sealed class ProgramRun(CompositeProgram program) : IEvaluationScope
     /// <summary>Holds the end of a step against the limit of long results, and against the condition that the step requires.</summary>
     /// <param name="step">The step, not settled yet.</param>
     /// <param name="end">How it was executed.</param>
-    /// <returns>The end that counts: the same, or a refusal.</returns>
+    /// <returns>The end that counts: the same, a refusal or a fault.</returns>
     public StepEnd Judge(int step, StepEnd end)
     {
-        if (LongResults.FindRefusal(this, step, end.Outcome) is { } refusal)
+        if (LongResults.FindFailure(this, step, end.Outcome) is { } failure)
         {
-            return StepEnd.Of(refusal);
+            return StepEnd.Of(failure);
         }
 
         if (Program.Steps[step].Require is not { } condition || end.State != StepState.Done)

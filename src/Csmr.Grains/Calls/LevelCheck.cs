@@ -39,7 +39,7 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, GatewaySt
             }
         }
 
-        var needed = Math.Max(call.Plan.Level, call.Run.IsUndoable ? Levels.TakesStepsBack : Levels.First);
+        var needed = call.Run.Level;
         return needed > Levels.First
             ? await RefuseBelowAsync(needed, name, call.Run.Call.Destinations, call.Deadline, call.Abandoned)
             : null;

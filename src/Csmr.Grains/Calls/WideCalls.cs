@@ -47,7 +47,7 @@ internal sealed class WideCalls(GroupClient groups, int servers, TimeProvider cl
         }
 
         var ofRows = largest < SmallRowBytes ? 0 : (int)Math.Min(RowPlacesMax, ((CopiesOfARow * largest * steps.Count) >> 20) + 1);
-        var ofResults = Math.Min(longResults, composite.Destinations.Count + (LongResults.BytesMax >> 20));
+        var ofResults = Math.Min(longResults, Math.Max(composite.Destinations.Count, LongResults.BytesMax >> 20));
         return servers * Math.Max(ofRows, hasOwnReads ? PlacesOfARead * ofResults : ofResults);
     }
 

@@ -85,7 +85,7 @@ internal sealed class OwnSteps(StepExecutor steps, UndecidedSteps undecided, Cha
 
     private StepResult Execute(Composite composite, in CompositeStep step) => composite.IsGivenUp ? NotExecuted
         : composite.Run.IsUndoable && composite.Run.IsFirstPhase(step.Index) ? undecided.TryExecute(composite, step) ?? TooMuchToSave
-        : StepResult.Of(steps.Execute(composite, step));
+        : composite.Run.Judge(step.Index, StepResult.Of(steps.Execute(composite, step)));
 
     private void KeepTentativeSteps(Composite composite) => undecided.Keep(composite);
 

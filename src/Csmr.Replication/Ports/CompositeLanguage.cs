@@ -88,7 +88,7 @@ public interface ICompositeRun
     /// <summary>Holds the result of a step against the condition that the step requires.</summary>
     /// <param name="step">The step, executed and not settled yet.</param>
     /// <param name="result">Its result.</param>
-    /// <returns>The result that counts: the same, or a refusal.</returns>
+    /// <returns>The result that counts: the same, a refusal or a fault.</returns>
     StepResult Judge(int step, StepResult result) => result;
 
     /// <summary>Returns the result of a step without the fields that only other steps may see.</summary>

@@ -6,6 +6,7 @@ namespace Csmr.EndToEnd.Tests.Memory;
 internal sealed partial class Loads
 {
     private const int ResultPages = 256;
+    private const string TooMuch = "step.too-much-to-answer";
 
     /// <summary>Small entities compute results near their limits, and beyond them.</summary>
     public async Task ComputeLargeResultsAsync()
@@ -38,7 +39,6 @@ internal sealed partial class Loads
     /// <summary>The steps of transactions have large results: many steps in one, and many at once.</summary>
     public async Task ComputeResultsInStepsAsync()
     {
-        const string TooMuch = "step.too-much-to-answer";
         var chars = Draw("chars of a step's result", 500_000, Mib - 1000);
         await WriteSmallPagesAsync();
         await RunAsync(calls: 64, clients: 4, key => cluster.RequireAsync("wide/put", new { key = $"l{key}", value = new string('l', chars) }));
@@ -65,6 +65,20 @@ internal sealed partial class Loads
         object Report(int at) => new { id = $"s{at}", call = "pages.report", with = new { key = $"c{at % ResultPages}", chars } };
         object Get(int at) => new { id = $"s{at}", call = "wide.get", with = new { key = $"l{at % 64}" } };
         Task<Answer> TransactAsync(IEnumerable<object> steps) => cluster.PostAsync("/v1/transactions", new { steps });
+    }
+
+    /// <summary>The same in operations of the manifest, which may have more groups, and need not roll their steps back.</summary>
+    public async Task ComputeResultsInOperationsAsync()
+    {
+        await WriteSmallPagesAsync();
+        string[] keys = [.. Enumerable.Range(0, 64).Select(static page => $"c{page}")];
+        foreach (var (operation, limit) in ((string, int)[])[("undo", Mib), ("keep", Mib), ("independent", 4 * Mib)])
+        {
+            var chars = Draw($"chars of {operation}", limit * 3 / 4, limit - 1000);
+            await RunAsync(calls: 8, clients: 8, async _ =>
+                RequireAnswer(await cluster.CallAsync($"reports/{operation}", new { keys, chars }), TooMuch));
+            await cluster.RequireAsync($"reports/{operation}", new { keys, chars = 2000 });
+        }
     }
 
     private static void RequireAnswer(Answer answer, string? code = null) =>

@@ -107,8 +107,15 @@ internal sealed class SmallCluster : IAsyncDisposable
               posts: {machine: post}
               bystander: {machine: kv}
               {{string.Join("\n  ", Machines.Select(static name => $"{name}s: {{machine: {name}}}"))}}
+            compose:
+              reports:
+                extend: bystander
+                operations:
+                  undo: {{MakeReports("onRefusal: undo")}}
+                  keep: {{MakeReports("onRefusal: keep")}}
+                  independent: {{MakeReports("consistency: independent")}}
             changes: [wide]
-            expose: [pages, wide, desk, posts, bystander, {{string.Join(", ", Machines.Select(static name => $"{name}s"))}}]
+            expose: [pages, wide, desk, reports, posts, bystander, {{string.Join(", ", Machines.Select(static name => $"{name}s"))}}]
             """;
         return new SmallCluster(await DataCluster.StartAsync(manifest, Entities, static options =>
         {
@@ -226,6 +233,10 @@ internal sealed class SmallCluster : IAsyncDisposable
         _http.Dispose();
         return _cluster.DisposeAsync();
     }
+
+    private static string MakeReports(string rule) =>
+        $"{{{rule}, in: {{keys: {{type: list, of: string, itemsMax: 64}}, chars: long}}, return: {{all: $got.result}}, "
+        + "steps: [{id: got, forEach: $in.keys, call: pages.report, with: {key: $item, chars: $in.chars}}]}";
 }
 
 /// <summary>The answer to a call, or its refusal.</summary>

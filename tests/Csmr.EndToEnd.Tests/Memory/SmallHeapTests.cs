@@ -28,6 +28,10 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     public Task LargeResults_OfSteps_AreAnsweredOrRefused() => RunAsync(2, 16, static loads => loads.ComputeResultsInStepsAsync());
 
     [Fact]
+    public Task LargeResults_OfOperations_AreAnsweredOrRefused() =>
+        RunAsync(1, 64, static loads => loads.ComputeResultsInOperationsAsync());
+
+    [Fact]
     public Task NewIndexes_AreBuiltOnDisk() => RunAsync(1, 1, static loads => loads.BuildIndexesAsync());
 
     [Fact]

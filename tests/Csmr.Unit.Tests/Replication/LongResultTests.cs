@@ -17,11 +17,12 @@ namespace Csmr.Unit.Tests.Replication;
 public sealed class LongResultTests
 {
     // The figures of the invariant. They are not taken from the product, which must keep them.
-    private const int CallBytesMax = 8 << 20;
-    private const int UnmarkedMax = 4;
+    private const int CallBytesMax = 16 << 20;
+    private const int GroupBytesMax = 8 << 20;
     private const int ValueBytes = 1_000_000;
 
     private const long TimeMs = 1_000;
+    private const string TooMuch = "step.too-much-to-answer";
 
     private static readonly Value Large = Value.OfJson(Encoding.UTF8.GetBytes($"\"{new string('v', ValueBytes - 2)}\""));
 
@@ -50,6 +51,48 @@ public sealed class LongResultTests
         var results = Finish(Submit(call, new Random(1)), new Random(1));
 
         Assert.Equal(executed, results.Count(static one => WasExecuted(one.Result)));
+    }
+
+    [Theory]
+    [InlineData(1, 8)]
+    [InlineData(4, 16)]
+    [InlineData(20, 0)]
+    public void Operation_ThatKeepsItsSteps_DropsFurtherResults_AndStillWrites(int groups, int kept)
+    {
+        var reads = Enumerable.Range(0, 20).Select(step => Get(step, step % groups));
+        var call = Start(groups, Levels.Newest, [.. reads, Put(20, group: 0, "1")], "onRefusal: keep");
+
+        var results = Finish(Submit(call, new Random(1)), new Random(1));
+
+        var failures = results.Select(static one => one.Result.Outcome!).Where(static outcome => !outcome.IsDone);
+        Assert.Equal(Enumerable.Repeat((OutcomeKind.Fault, TooMuch), 20 - kept), failures.Select(static one => (one.Kind, one.Code)));
+        Assert.True(results.Single(static one => one.Step == 20).Result.Outcome!.IsDone);
+    }
+
+    [Theory]
+    [InlineData("g0.get, with: {key: large}", OutcomeKind.Refused)]
+    [InlineData("g0.cas, with: {key: large, value: 1, expectedVersion: 0}, onRefusal: continue", OutcomeKind.Fault)]
+    public void Gateway_ThatSendsTheStepsOneByOne_HoldsNoMoreThanTheLimit(string call, OutcomeKind ending)
+    {
+        Start(1, Levels.Newest, Enumerable.Range(0, 20).Select(step => $"{{id: s{step}, call: {call}}}"), "consistency: independent");
+
+        while (_run.TryNext(out _))
+        {
+            _run.Answer(Outcome.Done(Large));
+        }
+
+        Assert.Equal(CallBytesMax / ValueBytes, _run.Trace.Count(static step => step.State == StepState.Done));
+        Assert.Equal((ending, TooMuch), (_run.Result().Kind, _run.Result().Code));
+    }
+
+    [Fact]
+    public void Write_BeforeTooManyReads_IsRolledBack()
+    {
+        var call = Start(1, Levels.Newest, [Put(0, group: 0, "1"), .. Enumerable.Range(1, 9).Select(static step => Get(step, group: 0))]);
+
+        var results = Finish(Submit(call, new Random(1)), new Random(1));
+
+        Assert.Equal((StepResultKind.Undone, TooMuch), (results[0].Result.Kind, results[^1].Result.Outcome!.Code));
     }
 
     [Fact]
@@ -89,6 +132,16 @@ public sealed class LongResultTests
         Assert.All(reads, read => Assert.Equal(Large, Apply(_groups[0], read).Outcome!.Fields[0]));
     }
 
+    [Theory]
+    [InlineData(0, 6)]
+    [InlineData(6, 100, Traits = ["Long", "seeds"])]
+    public void DeferredCommands_UnderNewLeadersAndRepeatedTries_AreExecutedOnce(int skipped, int seeds)
+    {
+        var deferred = FurtherSeeds.Run(FurtherSeeds.After(skipped, seeds), static seed => new LongResultTests().Defer(seed));
+
+        Assert.Contains(true, deferred);
+    }
+
     [Fact]
     public void Count_OfAStoreWithManyGroups_IsNotMarked()
     {
@@ -111,7 +164,7 @@ public sealed class LongResultTests
     public void Request_WithManyLongResults_IsTheSameWithoutItsMarks()
     {
         var cas = "{id: s0, call: g0.cas, with: {key: k, value: 1, expectedVersion: 0}}";
-        Start(1, Levels.Newest, [cas, .. Enumerable.Range(1, 6).Select(static step => Get(step, group: 0))]);
+        Start(1, Levels.Newest, [cas, .. Enumerable.Range(1, 9).Select(static step => Get(step, group: 0))]);
 
         Assert.All(_run.Call.Program.Steps.Skip(1), static step => Assert.True(step.MayBeRefused));
         Assert.All(_run.RequestedCall.Program.Steps.Skip(1), static step => Assert.False(step.MayBeRefused));
@@ -119,6 +172,10 @@ public sealed class LongResultTests
 
     private static string Get(int step, int group, bool goesOn = false) =>
         $"{{id: s{step}, call: g{group}.get, with: {{key: large}}{(goesOn ? ", onRefusal: continue" : "")}}}";
+
+    // It may be refused for its own reasons, and the call goes on then.
+    private static string GetMany(int step, int group) =>
+        $"{{id: s{step}, call: g{group}.get-many, with: {{keys: [large]}}, onRefusal: continue}}";
 
     private static string Put(int step, int group, string value) =>
         $"{{id: s{step}, call: g{group}.put, with: {{key: k{step}, value: {value}}}}}";
@@ -136,21 +193,24 @@ public sealed class LongResultTests
     private bool Simulate(int seed)
     {
         var random = new Random(seed);
-        var groups = random.Next(1, 5);
+        var groups = seed % 9 == 8 ? random.Next(5, 25) : random.Next(1, 5);
         var count = (seed % 3) switch { 0 => random.Next(2, 5), 1 => random.Next(5, 12), _ => random.Next(30, 65) };
         int[] places = [.. Enumerable.Range(0, count).Select(_ => random.Next(groups))];
         var isRead = Array.ConvertAll(places, _ => random.Next(4) > 0);
         var goesOn = random.Next(3) == 0;
-        var steps = places.Select((group, step) => isRead[step] ? Get(step, group, goesOn) : Put(step, group, DrawValue(step)));
+        var readsLists = seed % 6 == 5;
+        var steps = places.Select((group, step) =>
+            !isRead[step] ? Put(step, group, DrawValue(step)) : readsLists ? GetMany(step, group) : Get(step, group, goesOn));
         var call = Start(groups, Levels.Newest, [.. steps]);
 
         var results = Finish(Submit(call, random), random);
 
         var readBytes = (long)ValueBytes * results.Count(one => isRead[one.Step] && WasExecuted(one.Result));
-        Assert.InRange(readBytes, 0, CallBytesMax + ((groups + UnmarkedMax) * ValueBytes));
+        Assert.InRange(readBytes, 0, CallBytesMax);
         var refusals = results.Select(static one => one.Result.Outcome).Where(static outcome => outcome is { IsDone: false }).ToList();
-        Assert.All(refusals, static refusal => Assert.Equal("step.too-much-to-answer", refusal!.Code));
-        var fits = places.Where((_, step) => isRead[step]).CountBy(static group => group).All(one => one.Value * ValueBytes <= CallBytesMax / groups);
+        Assert.All(refusals, static refusal => Assert.Equal((OutcomeKind.Refused, TooMuch), (refusal!.Kind, refusal.Code)));
+        var part = Math.Min(GroupBytesMax, CallBytesMax / call.Destinations.Count);
+        var fits = places.Where((_, step) => isRead[step]).CountBy(static group => group).All(one => one.Value * ValueBytes <= part);
         Assert.True(refusals.Count == 0 || !fits, "a call within the limit was refused");
         foreach (var step in Enumerable.Range(0, places.Length).Where(step => !isRead[step]))
         {
@@ -160,7 +220,7 @@ public sealed class LongResultTests
 
         return refusals.Count > 0;
 
-        string DrawValue(int step) => random.Next(step == 0 ? 1 : 3) switch
+        string DrawValue(int step) => random.Next(step == 0 || readsLists ? 1 : 3) switch
         {
             0 => "1",
             1 when isRead[step - 1] => $"{{$first: [$s{step - 1}.value, 0]}}",
@@ -168,15 +228,61 @@ public sealed class LongResultTests
         };
     }
 
+    /// <summary>
+    /// Reads and additions wait for one call. Their gateway sends them again at any time, and leaders change. Returns whether one was deferred.
+    /// </summary>
+    private bool Defer(int seed)
+    {
+        var random = new Random(seed);
+        var group = StartWaitingCall();
+        Apply(group, ToCommand(_run.Call));
+        var isAddition = Enumerable.Range(0, 12).Select(_ => random.Next(2) == 0).ToArray();
+        var add = TransferOperations.Pack("add", Value.Of("sum"), Value.Of(1), Value.Null, Value.Null);
+        var commands = Array.ConvertAll(isAddition, adds => MakeCommand(adds ? add : TransferOperations.Pack("get", Value.Of("large"))));
+        Array.ForEach(commands, command => Apply(group, command));
+        var answers = new Outcome?[commands.Length];
+        var wasDeferred = false;
+        for (var round = 0; answers.Contains(null); round++)
+        {
+            Assert.InRange(round, 0, 1_000);
+            var at = random.Next(commands.Length);
+            switch (random.Next(8))
+            {
+                case 0:
+                    group.Restart();
+                    break;
+                case < 3:
+                    Send(_groups[at % 2], _groups[1 - (at % 2)]);
+                    wasDeferred |= commands.Any(command => group.Leader.FindAwaited(command.Id)?.Kind == CommandReplyKind.Deferred);
+                    break;
+                default:
+                    answers[at] = Apply(group, commands[at]).Outcome ?? answers[at];
+                    break;
+            }
+        }
+
+        var sums = answers.Where((_, at) => isAddition[at]).Select(static answer => answer!.Fields[0].AsLong());
+        Assert.Equal(Enumerable.Range(1, isAddition.Count(static adds => adds)).Select(static sum => (long)sum), sums.Order());
+        return wasDeferred;
+    }
+
+    /// <summary>Makes a call that holds the keys "large" and "sum" of the first group until the second one has answered.</summary>
+    private PeerGroup StartWaitingCall()
+    {
+        var touch = "{id: s0, call: g0.touch, with: {key: large, ttlSeconds: 600}}";
+        Start(2, Levels.Newest, [touch, "{id: s1, call: g0.add, with: {key: sum, amount: 0}}", Get(2, group: 1)]);
+        return _groups[0];
+    }
+
     /// <summary>Starts stores that each have the large value, and makes a call with some steps.</summary>
-    private CompositeCall Start(int groups, int level, IEnumerable<string> steps)
+    private CompositeCall Start(int groups, int level, IEnumerable<string> steps, string rule = "onRefusal: undo")
     {
         var manifest = $$"""
             apiVersion: csmr/v3
             kind: Composition
             metadata: {name: long}
             services: { {{string.Join(", ", Enumerable.Range(0, groups).Select(static group => $"g{group}: {{machine: kv}}"))}} }
-            compose: {api: {extend: g0, operations: {many: {in: {}, steps: [{{string.Join(", ", steps)}}], return: true} } } }
+            compose: {api: {extend: g0, operations: {many: { {{rule}}, in: {}, steps: [{{string.Join(", ", steps)}}], return: true} } } }
             expose: [api]
             """;
         var compiled = ManifestCompiler.Compile(ManifestSource.FromText("test.yaml", manifest), ShippedMachines.Catalog);
