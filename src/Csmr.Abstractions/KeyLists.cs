@@ -18,6 +18,8 @@ internal static class KeyLists
     private const int PartsBytesMax = 4 << 20;
     private const int PartBytesMin = 128 << 10;
 
+    private const int LookupBytesMax = 16 << 20;
+
     // The machine has checked the depth of each value.
     private static readonly JsonDocumentOptions AnyDepth = new() { MaxDepth = int.MaxValue };
 
@@ -50,6 +52,10 @@ internal static class KeyLists
     /// <summary>FS4: the size of one group's page. Each group keeps its page as an answer, though the merged one uses little of it.</summary>
     public static int GetPageBytes(in ApplyContext context) =>
         Math.Clamp(PartsBytesMax / Math.Max(1, context.Parts), PartBytesMin, PageBytesMax);
+
+    /// <summary>FS8: the size of one group's answer to a list of keys. No more groups answer than there are keys.</summary>
+    public static int GetLookupBytes(in ApplyContext context, int keys) =>
+        LookupBytesMax / Math.Max(1, Math.Min(context.Parts, keys));
 
     /// <summary>Whether a page with some items ends in front of the item that would bring it to a size.</summary>
     public static bool IsFull(int count, Value limit, int bytes, int bytesMax = PageBytesMax) =>

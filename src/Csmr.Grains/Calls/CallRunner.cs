@@ -201,10 +201,11 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         }
 
         var needed = _wideCalls.CountPlaces(call);
-        using var places = needed > 0 ? await _wideCalls.TakeAsync(call, needed) : null;
+        var tooWide = needed > 0 ? _wideCalls.RefusePage(call) : null;
+        using var places = needed > 0 && tooWide is null ? await _wideCalls.TakeAsync(call, needed) : null;
         if (needed > 0 && places is null)
         {
-            return Report(call.Plan, WideCalls.Refusal, begunAt, span);
+            return Report(call.Plan, tooWide ?? WideCalls.Refusal, begunAt, span);
         }
 
         var reply = (_builds.IsNeeded ? await _builds.RefuseAsync(call) : null)

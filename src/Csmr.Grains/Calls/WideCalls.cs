@@ -26,6 +26,18 @@ internal sealed class WideCalls(GroupClient groups, int servers, TimeProvider cl
     public static CallReply Refusal { get; } = CallReplies.Overloaded(
         "Other calls over the groups of this service fill their share of the memory. Send fewer at once, or give the server more memory.");
 
+    /// <summary>Refuses a page that may cost more than all places; null for any other call. Each group answers at least one row.</summary>
+    public CallReply? RefusePage(Call call)
+    {
+        var bytes = call.Plan.Steps
+            .Where(static step => step.Store is not null && ListsRows(step.Operation))
+            .Sum(step => groups.Find(step.Router.Groups[0])?.Leaders.Shortage.LargestRow ?? 0);
+        var placesMax = CallPlaces.OfWideCalls.PlacesMax;
+        return bytes >> 20 <= placesMax ? null : CallReplies.Overloaded(
+            $"A page needs one row of each group. The largest rows have {bytes >> 20} MiB together, and this server's memory allows "
+            + $"{placesMax} MiB. Read the rows by their keys, or give the server more memory.");
+    }
+
     /// <summary>Counts the mebibytes that a call may cost; 0 if it needs no place.</summary>
     public int CountPlaces(Call call)
     {
@@ -78,6 +90,10 @@ internal sealed class WideCalls(GroupClient groups, int servers, TimeProvider cl
     }
 
     private static bool IsAtomic(Call call) => call.AgeMsMax <= 0 && AtomicCall.IsNeeded(call);
+
+    // Other pages have only keys, or the members of an index.
+    private static bool ListsRows(OperationDefinition operation) => operation.Spread is { Kind: SpreadKind.IndexPage, Other: not null }
+        || (operation.Spread is { Kind: SpreadKind.Page } && operation.Fields[0].Type.Element?.Fields.Count > 0);
 
     private static bool AnswersOneRow(GroupConnection? group, OperationDefinition operation) =>
         operation.KeyParameters.Count > 0 && group?.Group.Definition is { IsPartOfPlatform: true, Name: "kv" };

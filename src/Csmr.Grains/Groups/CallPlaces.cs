@@ -17,8 +17,10 @@ internal sealed class CallPlaces(int placesMax)
     /// <summary>For batches of reads, by their service and server. Each may bring 2 MiB and one more answer, which are copied twice.</summary>
     public static CallPlaces OfReads { get; } = new((int)Math.Max(4, LimitBytes / (96 << 20)));
 
-    /// <summary>For calls with several steps, by their service. A place stands for a mebibyte.</summary>
-    public static CallPlaces OfWideCalls { get; } = new((int)Math.Max(16, LimitBytes / (8 << 20)));
+    /// <summary>For calls with several steps, by their service. A place stands for a mebibyte, which is copied many times.</summary>
+    public static CallPlaces OfWideCalls { get; } = new((int)Math.Max(16, LimitBytes / (16 << 20)));
+
+    public int PlacesMax => placesMax;
 
     /// <summary>Waits for places; null if they do not come in time. A call that needs more than there are takes all.</summary>
     public async ValueTask<Taken?> TakeAsync((string Service, string Node) owner, int places, TimeSpan patience, TimeProvider clock)

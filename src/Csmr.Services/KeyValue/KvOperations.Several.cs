@@ -29,7 +29,9 @@ internal static partial class KvOperations
         Apply = static (store, call, at) =>
         {
             var (items, count) = (new JsonBuilder().BeginList(), 0);
-            foreach (var key in ReadKeys(call).Distinct(StringComparer.Ordinal))
+            string[] keys = [.. ReadKeys(call).Distinct(StringComparer.Ordinal)];
+            var partBytes = KeyLists.GetLookupBytes(at, keys.Length);
+            foreach (var key in keys)
             {
                 if (!store.TryGet(key, at.TimeMs, out var entry))
                 {
@@ -40,6 +42,12 @@ internal static partial class KvOperations
                 {
                     return Outcome.Refused(
                         AnswerTooLarge, $"The values have more than {AnswerBytesMax} bytes together. Ask for fewer keys.");
+                }
+
+                if (partBytes < AnswerBytesMax && items.Length + entry.Value.Length > partBytes)
+                {
+                    return Outcome.Refused(
+                        AnswerTooLarge, $"The values in one of {at.Parts} groups have more than {partBytes} bytes. Ask for fewer keys.");
                 }
 
                 WriteItem(items, key, entry);

@@ -1,5 +1,6 @@
 using Csmr.Client;
 using Csmr.Cluster.Tests.Clusters;
+using Csmr.Grains.Groups;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Routing;
 
@@ -53,6 +54,19 @@ public sealed class LongAnswerTests : IDisposable
     [InlineData("range", "{}", 1, 2)]
     public void Call_TakesAPlace_ForEachStepThatMayAnswerMoreThanARow(string operation, string arguments, int servers, int places) =>
         Assert.Equal(places, _gateway.CountPlaces(operation, arguments, servers));
+
+    [Fact]
+    public async Task Page_WhoseRowsExceedAllPlaces_IsRefused_ButItsKeysAreListed()
+    {
+        _gateway["store.0"].LargestRow = _gateway["store.1"].LargestRow = (CallPlaces.OfWideCalls.PlacesMax + 2L) << 19;
+        await _gateway.FindLeadersAsync();
+
+        var page = await _gateway.CallAsync("range", "{}");
+
+        Assert.Equal((CallStatus.Overloaded, Certainty.NotDone), (page.Status, page.Certainty));
+        Assert.Contains("one row of each group", page.Message, StringComparison.Ordinal);
+        Assert.Equal(CallStatus.Done, (await _gateway.CallAsync("keys", "{}")).Status);
+    }
 
     [Fact]
     public async Task OpenAnswers_OfAllGroupsOfAFullService_AreAcknowledged()

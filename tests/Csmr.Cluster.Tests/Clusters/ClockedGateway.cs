@@ -134,6 +134,8 @@ internal sealed class ClockedGateway : IDisposable
 
         public Shortage? Shortage { get; set; }
 
+        public long LargestRow { get; set; }
+
         public long OpenAnswerBytes
         {
             get
@@ -151,8 +153,16 @@ internal sealed class ClockedGateway : IDisposable
 
         private long NowMs => clock.GetUtcNow().ToUnixTimeMilliseconds();
 
-        public override Task<ReplicaStatus> StatusAsync(bool withDigest) => Task.FromResult(
-            new ReplicaStatus { Replica = 0, Role = "leader", IsServing = true, Level = Level, TimeMs = NowMs, Shortage = Shortage });
+        public override Task<ReplicaStatus> StatusAsync(bool withDigest) => Task.FromResult(new ReplicaStatus
+        {
+            Replica = 0,
+            Role = "leader",
+            IsServing = true,
+            Level = Level,
+            TimeMs = NowMs,
+            Shortage = Shortage,
+            LargestRow = LargestRow,
+        });
 
         public override Task<GroupReply> AwaitAsync(byte[] ids)
         {

@@ -95,6 +95,21 @@ public sealed class LongResultTests
         Assert.Equal((StepResultKind.Undone, TooMuch), (results[0].Result.Kind, results[^1].Result.Outcome!.Code));
     }
 
+    [Theory]
+    [InlineData(Levels.SharesPages, 16, true)]
+    [InlineData(Levels.SharesPages, 17, false)]
+    [InlineData(Levels.SharesPages - 1, 17, true)]
+    public void GetMany_OverManyGroups_AnswersOnlyItsPart(int level, int keys, bool fits)
+    {
+        var others = string.Concat(Enumerable.Range(1, keys - 1).Select(static key => $", k{key}"));
+        var puts = Enumerable.Range(1, 17).Select(static group => Put(group, group, "1"));
+        var call = Start(18, level, [$"{{id: s0, call: g0.get-many, with: {{keys: [large{others}]}}}}", .. puts], "onRefusal: keep");
+
+        var outcome = Finish(Submit(call, new Random(1)), new Random(1)).Single(static one => one.Step == 0).Result.Outcome!;
+
+        Assert.Equal(fits, outcome.Code != "kv.answer-too-large");
+    }
+
     [Fact]
     public void Write_ThatCannotBeRolledBack_IsNeverRefusedForEarlierResults()
     {
