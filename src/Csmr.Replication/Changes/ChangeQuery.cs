@@ -17,20 +17,12 @@ public readonly record struct ChangeQuery(ChangePosition? After, string Prefix, 
     /// <summary>A watch names its keys by an invocation. Every group knows this one, and its footprint is the whole state.</summary>
     public static byte[] AllKeys { get; } = TransferOperations.Pack(TransferOperations.Cut, Value.Of(""));
 
-    // No operation has this name, so no invocation starts with it.
-    private static ReadOnlySpan<byte> Name => "\b$changes"u8;
-
-    /// <summary>Reads the bytes from <see cref="Pack"/>; null if they are something else.</summary>
-    public static ChangeQuery? Read(ReadOnlyMemory<byte> packed)
+    /// <summary>Reads the bytes that follow its name; null if they are broken.</summary>
+    internal static ChangeQuery? Read(ReadOnlyMemory<byte> body)
     {
-        if (!packed.Span.StartsWith(Name))
-        {
-            return null;
-        }
-
         try
         {
-            var reader = new WireReader(packed[Name.Length..]);
+            var reader = new WireReader(body);
             return new ChangeQuery(
                 reader.Bool() ? ChangePosition.Read(ref reader) : null,
                 reader.String(),
@@ -62,7 +54,7 @@ public readonly record struct ChangeQuery(ChangePosition? After, string Prefix, 
     public byte[] Pack()
     {
         var writer = new WireWriter(64);
-        writer.Raw(Name);
+        writer.String(ReservedNames.GetName(CallKind.Changes));
         writer.Bool(After is not null);
         After?.Write(writer);
         writer.String(Prefix);

@@ -1,3 +1,5 @@
+using Csmr.Replication.Machine;
+
 namespace Csmr.Replication.Keys;
 
 /// <summary>
@@ -8,21 +10,13 @@ namespace Csmr.Replication.Keys;
 /// <param name="Invocation">The packed invocation.</param>
 public readonly record struct HeldKeysCall(StoreGroups Store, ReadOnlyMemory<byte> Invocation)
 {
-    // No operation has this name, so no plain invocation starts with it.
-    private static ReadOnlySpan<byte> Name => "\u0005$held"u8;
-
-    /// <summary>Reads the bytes from <see cref="Pack"/>; null if they are something else.</summary>
-    public static HeldKeysCall? Read(ReadOnlyMemory<byte> packed)
+    /// <summary>Reads the bytes that follow its name; null if they are broken.</summary>
+    internal static HeldKeysCall? Read(ReadOnlyMemory<byte> body)
     {
-        if (!packed.Span.StartsWith(Name))
-        {
-            return null;
-        }
-
         try
         {
-            var reader = new WireReader(packed[Name.Length..]);
-            return new HeldKeysCall(StoreGroups.Read(ref reader), packed[(Name.Length + reader.Position)..]);
+            var reader = new WireReader(body);
+            return new HeldKeysCall(StoreGroups.Read(ref reader), body[reader.Position..]);
         }
         catch (WireFormatException)
         {
@@ -33,7 +27,7 @@ public readonly record struct HeldKeysCall(StoreGroups Store, ReadOnlyMemory<byt
     public byte[] Pack()
     {
         var writer = new WireWriter(Invocation.Length + 256);
-        writer.Raw(Name);
+        writer.String(ReservedNames.GetName(CallKind.HeldKeys));
         Store.Write(writer);
         writer.Raw(Invocation.Span);
         return writer.ToArray();

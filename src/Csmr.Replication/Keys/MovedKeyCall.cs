@@ -1,3 +1,5 @@
+using Csmr.Replication.Machine;
+
 namespace Csmr.Replication.Keys;
 
 /// <summary>
@@ -9,15 +11,12 @@ namespace Csmr.Replication.Keys;
 /// <param name="Invocation">The packed invocation.</param>
 public readonly record struct MovedKeyCall(GroupId OriginalGroup, long Epoch, ReadOnlyMemory<byte> Invocation)
 {
-    // No operation has this name, so no plain invocation starts with it.
-    private const string Name = "$at";
-
     /// <summary>Packs it.</summary>
     /// <returns>The bytes.</returns>
     public byte[] Pack()
     {
         var writer = new WireWriter(Invocation.Length + 64);
-        writer.String(Name);
+        writer.String(ReservedNames.GetName(CallKind.MovedKey));
         writer.String(OriginalGroup.Name);
         writer.VarUInt((ulong)Epoch);
         writer.Raw(Invocation.Span);
@@ -33,12 +32,12 @@ public readonly record struct MovedKeyCall(GroupId OriginalGroup, long Epoch, Re
     /// <summary>Whether the bytes are such a call.</summary>
     /// <param name="packed">The packed invocation.</param>
     /// <returns>Whether it is.</returns>
-    public static bool IsPacked(ReadOnlySpan<byte> packed) => packed is [3, (byte)'$', (byte)'a', (byte)'t', ..];
+    public static bool IsPacked(ReadOnlySpan<byte> packed) => ReservedNames.FindKind(packed) == CallKind.MovedKey;
 
     /// <summary>Returns the plain invocation. It identifies a request, wherever its keys are.</summary>
     /// <param name="packed">A packed invocation.</param>
     /// <returns>The plain invocation's bytes.</returns>
-    public static ReadOnlyMemory<byte> Unwrap(ReadOnlyMemory<byte> packed) => IsPacked(packed.Span) && TryRead(packed, out var call) ? call.Invocation : packed;
+    public static ReadOnlyMemory<byte> Unwrap(ReadOnlyMemory<byte> packed) => TryRead(packed, out var call) ? call.Invocation : packed;
 
     /// <summary>Reads the output of <see cref="Pack"/>; the invocation is a slice of the bytes.</summary>
     /// <param name="packed">The bytes.</param>

@@ -10,8 +10,6 @@ namespace Csmr.Replication.Keys;
 /// <param name="ExpiresAtMs">When the request expires, if the caller sets that time for all tries; else 0. After it, a group may have dropped the result.</param>
 public readonly record struct RequestStatusQuery(RequestId Id, ulong Request, long ExpiresAtMs)
 {
-    private const string Name = "$kept";
-
     /// <inheritdoc cref="Command.OriginalGroup"/>
     internal GroupId? OriginalGroup { get; init; }
 
@@ -26,7 +24,7 @@ public readonly record struct RequestStatusQuery(RequestId Id, ulong Request, lo
     public byte[] Pack()
     {
         var writer = new WireWriter(64);
-        writer.String(Name);
+        writer.String(ReservedNames.GetName(CallKind.RequestStatus));
         Id.Write(writer);
         writer.UInt64(Request);
         writer.VarInt(ExpiresAtMs);
@@ -68,27 +66,20 @@ public readonly record struct RequestStatusQuery(RequestId Id, ulong Request, lo
     public static bool Confirms(CommandReply? answer) => answer?.Kind
         is CommandReplyKind.Waiting or CommandReplyKind.Executed or CommandReplyKind.Replayed or CommandReplyKind.Superseded;
 
-    internal static bool TryRead(ReadOnlyMemory<byte> packed, out RequestStatusQuery query)
+    /// <summary>Reads the bytes that follow its name; null if they are broken.</summary>
+    internal static RequestStatusQuery? Read(ReadOnlyMemory<byte> body)
     {
-        query = default;
-        if (packed.Span is not [5, (byte)'$', (byte)'k', (byte)'e', (byte)'p', (byte)'t', ..])
-        {
-            return false;
-        }
-
         try
         {
-            var reader = new WireReader(packed);
-            _ = reader.String();
-            query = new RequestStatusQuery(RequestId.Read(ref reader), reader.UInt64(), reader.VarInt())
+            var reader = new WireReader(body);
+            return new RequestStatusQuery(RequestId.Read(ref reader), reader.UInt64(), reader.VarInt())
             {
                 OriginalGroup = reader.Remaining > 0 ? new GroupId(reader.String()) : null,
             };
-            return true;
         }
         catch (WireFormatException)
         {
-            return false;
+            return null;
         }
     }
 

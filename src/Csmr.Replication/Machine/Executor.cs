@@ -85,16 +85,6 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     {
         var invocation = Read(packed, out var originalGroup);
         _reader.Forget();
-        if (invocation is null && isRead && packed.Span.SequenceEqual(TransferOperations.UsageQuery.Span))
-        {
-            return _transfer.ReadUsage(_machine, Locations);
-        }
-
-        if (invocation is null && isRead && IndexQuestion.IsPacked(packed.Span))
-        {
-            return IndexQuestion.Answer(packed.Span, Locations.ReceivedMachines.Append(_machine));
-        }
-
         if (invocation is null || (isRead && invocation.Operation.Access != OperationAccess.Read))
         {
             return factory.Definition.IsEntity
@@ -219,7 +209,8 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
     private Outcome ReadHint(Invocation hint, ApplyContext context) =>
         HeldKeys.Join(hint, [.. Machines.Select(one => one.Machine.Apply(hint, context))]);
 
-    private HeldKeys GetHeld(ReadOnlyMemory<byte> packed) => new(HeldKeysCall.Read(packed)!.Value.Store, self, _machine, Locations);
+    private HeldKeys GetHeld(ReadOnlyMemory<byte> packed) =>
+        new(HeldKeysCall.Read(ReservedNames.GetBody(packed))!.Value.Store, self, _machine, Locations);
 
     /// <summary>Answers a follower (<see cref="FollowedKeys.Read"/>).</summary>
     public Outcome ReadChanges(ChangeQuery query, IEnumerable<Composite> undecided, IEnumerable<Footprint> moving)

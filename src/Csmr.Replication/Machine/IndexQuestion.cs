@@ -5,10 +5,13 @@ namespace Csmr.Replication.Machine;
 /// <summary>Asks one replica whether it still builds the index of an operation. It is a read, and never enters the log (IX2).</summary>
 public static class IndexQuestion
 {
-    // No operation has this name, so no plain invocation starts with it.
-    private static ReadOnlySpan<byte> Name => "\u0006$index"u8;
-
-    public static byte[] Pack(string operation) => [.. Name, .. Encoding.UTF8.GetBytes(operation)];
+    public static byte[] Pack(string operation)
+    {
+        var writer = WireWriter.Begin();
+        writer.String(ReservedNames.GetName(CallKind.Index));
+        writer.Raw(Encoding.UTF8.GetBytes(operation));
+        return writer.Finish();
+    }
 
     public static bool IsBuilding(Outcome? answer) => answer is { IsDone: true, IsNegative: false };
 
@@ -19,11 +22,9 @@ public static class IndexQuestion
     internal static bool IsAwaited(IStateMachine machine, Invocation call) =>
         call.Operation.Access == OperationAccess.Read && machine is IIndexedStateMachine indexed && indexed.IsBuilding(call.Operation.Name);
 
-    internal static bool IsPacked(ReadOnlySpan<byte> packed) => packed.StartsWith(Name);
-
-    internal static Outcome Answer(ReadOnlySpan<byte> packed, IEnumerable<IStateMachine> machines)
+    internal static Outcome Answer(ReadOnlySpan<byte> body, IEnumerable<IStateMachine> machines)
     {
-        var operation = Encoding.UTF8.GetString(packed[Name.Length..]);
+        var operation = Encoding.UTF8.GetString(body);
         var building = machines.OfType<IIndexedStateMachine>().Where(machine => machine.IsBuilding(operation)).ToList();
         var obstacle = building.ConvertAll(machine => machine.FindObstacle(operation)).Find(static reason => reason is not null);
         return obstacle is null ? Outcome.Done(Value.Of(building.Count > 0)) : Outcome.Done(Value.Of(true), Value.Of(obstacle));

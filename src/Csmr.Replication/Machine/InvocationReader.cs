@@ -19,10 +19,13 @@ internal sealed class InvocationReader(MachineFactory factory, GroupId self)
             return _lastRead.Invocation;
         }
 
-        originalGroup = MovedKeyCall.TryRead(packed, out var call) ? call.OriginalGroup : self;
-        var held = HeldKeysCall.Read(packed);
-        originalGroup = held is null ? originalGroup : KeyLocations.AllHeld;
-        var invocation = Read(held?.Invocation ?? (call.OriginalGroup == default ? packed : call.Invocation));
+        (originalGroup, var plain) = ReservedNames.FindKind(packed.Span) switch
+        {
+            CallKind.MovedKey when MovedKeyCall.TryRead(packed, out var call) => (call.OriginalGroup, call.Invocation),
+            CallKind.HeldKeys when HeldKeysCall.Read(ReservedNames.GetBody(packed)) is { } held => (KeyLocations.AllHeld, held.Invocation),
+            _ => (self, packed),
+        };
+        var invocation = Read(plain);
         _lastRead = (packed, invocation, originalGroup);
         return invocation;
     }

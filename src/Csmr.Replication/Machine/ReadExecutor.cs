@@ -14,22 +14,30 @@ internal sealed class ReadExecutor(Executor executor)
     /// <param name="nowMs">The group's time; 0 if it is unknown.</param>
     public CommandReply Answer(ReadOnlyMemory<byte> packed, AtomicMulticast multicast, in ApplyContext last, long nowMs)
     {
-        if (RequestStatusQuery.TryRead(packed, out var query))
+        switch (ReservedNames.FindKind(packed.Span))
         {
-            return Executed(last, RequestStatusQuery.Answer(multicast.Requests.Find(query, last.TimeMs), last.TimeMs));
+            case CallKind.RequestStatus when RequestStatusQuery.Read(ReservedNames.GetBody(packed)) is { } query:
+                return Executed(last, RequestStatusQuery.Answer(multicast.Requests.Find(query, last.TimeMs), last.TimeMs));
+            case CallKind.Changes when ChangeQuery.Read(ReservedNames.GetBody(packed)) is { } changes:
+                var undecided = multicast.Pending.Where(static call => call.Images.Count > 0);
+                return Executed(last, executor.ReadChanges(changes, undecided, multicast.Moving));
+            case CallKind.Steady when SteadyRead.Read(ReservedNames.GetBody(packed)) is { } steady:
+                return _steady.Answer(steady, multicast, last);
+            case CallKind.Index:
+                var machines = executor.Locations.ReceivedMachines.Append(executor.OwnMachine);
+                return Executed(last, IndexQuestion.Answer(ReservedNames.GetBody(packed).Span, machines));
+            case CallKind.Usage:
+                return Executed(last, executor.Transfer.ReadUsage(executor.OwnMachine, executor.Locations));
+            default:
+                // Also for a broken query: the executor answers that with a fault.
+                return Execute(packed, multicast, last, nowMs);
         }
+    }
 
-        if (ChangeQuery.Read(packed) is { } changes)
-        {
-            var undecided = multicast.Pending.Where(static call => call.Images.Count > 0);
-            return Executed(last, executor.ReadChanges(changes, undecided, multicast.Moving));
-        }
+    private static CommandReply Executed(in ApplyContext last, Outcome outcome) => new(CommandReplyKind.Executed, last.Slot, outcome);
 
-        if (SteadyRead.Read(packed) is { } steady)
-        {
-            return _steady.Answer(steady, multicast, last);
-        }
-
+    private CommandReply Execute(ReadOnlyMemory<byte> packed, AtomicMulticast multicast, in ApplyContext last, long nowMs)
+    {
         if (multicast.MustBeOrdered(packed) || executor.IsOutdated(packed, last, nowMs))
         {
             return CommandReply.Of(CommandReplyKind.MustBeOrdered);
@@ -39,6 +47,4 @@ internal sealed class ReadExecutor(Executor executor)
             ? Executed(last, executor.Execute(packed, last, isRead: true))
             : MovedKeys.MakeReply(originalGroup, range);
     }
-
-    private static CommandReply Executed(in ApplyContext last, Outcome outcome) => new(CommandReplyKind.Executed, last.Slot, outcome);
 }

@@ -13,32 +13,24 @@ public readonly record struct SteadyRead(Slot Since, ReadOnlyMemory<byte> Query)
     /// <summary>The outcome if the answer may have changed. The slot of the reply serves the next try.</summary>
     internal static Outcome Changed { get; } = Outcome.Refused(ChangedCode, "");
 
-    // No operation has this name, so no plain invocation starts with it.
-    private static ReadOnlySpan<byte> Name => "\u0007$steady"u8;
-
     public static bool HasChanged(Outcome answer) => answer is { IsDone: false, Code: ChangedCode };
 
     public byte[] Pack()
     {
         var writer = WireWriter.Begin();
-        writer.Raw(Name);
+        writer.String(ReservedNames.GetName(CallKind.Steady));
         writer.VarUInt((ulong)Since.Number);
         writer.Raw(Query.Span);
         return writer.Finish();
     }
 
-    /// <summary>Reads the output of <see cref="Pack"/>; null for other bytes.</summary>
-    internal static SteadyRead? Read(ReadOnlyMemory<byte> packed)
+    /// <summary>Reads the bytes that follow its name; null if they are broken.</summary>
+    internal static SteadyRead? Read(ReadOnlyMemory<byte> body)
     {
-        if (!packed.Span.StartsWith(Name))
-        {
-            return null;
-        }
-
         try
         {
-            var reader = new WireReader(packed[Name.Length..]);
-            return new SteadyRead(new Slot(reader.Number()), packed[(Name.Length + reader.Position)..]);
+            var reader = new WireReader(body);
+            return new SteadyRead(new Slot(reader.Number()), body[reader.Position..]);
         }
         catch (WireFormatException)
         {

@@ -113,7 +113,7 @@ public static class TransferOperations
     /// <summary>
     /// A read at any level. It answers the cluster's identity, or null, and whether the group is used: it has an identity or data.
     /// </summary>
-    public static ReadOnlyMemory<byte> UsageQuery { get; } = Pack("$usage");
+    public static ReadOnlyMemory<byte> UsageQuery { get; } = Pack(ReservedNames.GetName(CallKind.Usage));
 
     /// <summary>Whether an operation moves keys.</summary>
     /// <param name="operation">Its name.</param>
