@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text;
 
 namespace Csmr.Cli.Rows;
@@ -17,7 +16,7 @@ internal sealed class RowFile : IDisposable
     private readonly FileStream _stream;
     private readonly Encoding _encoding;
 
-    /// <summary>Reads it once, for its hash and its encoding.</summary>
+    /// <summary>Reads it through once, for its hash and its encoding.</summary>
     /// <exception cref="RowFileException">Its encoding is not known.</exception>
     public RowFile(string path, string? encoding)
     {
@@ -25,10 +24,11 @@ internal sealed class RowFile : IDisposable
         _stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 1 << 16);
         try
         {
-            Hash = _stream.CanSeek
-                ? Convert.ToHexStringLower(SHA256.HashData(_stream))
+            var scan = _stream.CanSeek
+                ? ByteScan.Of(_stream)
                 : throw new RowFileException($"'{path}' is no file, so the import could not be resumed. Save the rows first");
-            _encoding = encoding is null ? Detect() : Find(encoding);
+            Hash = scan.Hash;
+            _encoding = encoding is null ? Detect(scan) : Find(encoding);
         }
         catch
         {
@@ -48,7 +48,11 @@ internal sealed class RowFile : IDisposable
     public double Part => (double)_stream.Position / Math.Max(1, _stream.Length);
 
     /// <summary>Begins at the start again. A byte order mark comes before the encoding.</summary>
-    public StreamReader Open() => Open(_encoding);
+    public StreamReader Open()
+    {
+        _stream.Position = 0;
+        return new StreamReader(_stream, _encoding, detectEncodingFromByteOrderMarks: true, 1 << 16, leaveOpen: true);
+    }
 
     public void Dispose() => _stream.Dispose();
 
@@ -65,43 +69,16 @@ internal sealed class RowFile : IDisposable
         }
     }
 
-    private StreamReader Open(Encoding encoding)
+    private Encoding Detect(ByteScan scan)
     {
         _stream.Position = 0;
-        return new StreamReader(_stream, encoding, detectEncodingFromByteOrderMarks: true, 1 << 16, leaveOpen: true);
-    }
-
-    /// <summary>Counts the characters of the file as UTF-8, and says whether any is not ASCII.</summary>
-    /// <param name="replacement">What stands for a byte that is no UTF-8.</param>
-    private (long Chars, bool HasWide) Measure(string replacement)
-    {
-        var utf8 = Encoding.GetEncoding("utf-8", EncoderFallback.ReplacementFallback, new DecoderReplacementFallback(replacement));
-        _stream.Position = 0;
-        using var reader = new StreamReader(_stream, utf8, detectEncodingFromByteOrderMarks: false, 1 << 16, leaveOpen: true);
-        var buffer = new char[1 << 16];
-        var chars = 0L;
-        var hasWide = false;
-        while (reader.Read(buffer) is > 0 and var count)
-        {
-            chars += count;
-            hasWide |= !Ascii.IsValid(buffer.AsSpan(0, count));
-        }
-
-        return (chars, hasWide);
-    }
-
-    private Encoding Detect()
-    {
-        var (good, hasGood) = Measure(replacement: "");
-        var hasBad = Measure(replacement: "?").Chars > good;
-        _stream.Position = 0;
-        if (!hasBad || (_stream.ReadByte(), _stream.ReadByte()) is (0xff, 0xfe) or (0xfe, 0xff))
+        if (!scan.HasOtherBytes || (_stream.ReadByte(), _stream.ReadByte()) is (0xff, 0xfe) or (0xfe, 0xff))
         {
             return new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
         }
 
         IsGuessed = true;
-        return hasGood
+        return scan.HasWideUtf8
             ? throw new RowFileException($"'{Path}' is UTF-8 only in part. Save it as UTF-8, or name its encoding with --encoding")
             : CodePagesEncodingProvider.Instance.GetEncoding(Western)!;
     }
