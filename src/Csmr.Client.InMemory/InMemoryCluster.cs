@@ -200,7 +200,10 @@ public sealed class InMemoryCluster : ICsmrCaller, IClusterCaller, IHealthCaller
 
             // A test may move its clock between the try and the start of the timer.
             var waiting = changed.WaitAsync(deadline.Left is var left && left < LookAgain ? left : LookAgain, _time, cancellationToken);
-            await (next.IsOver ? Task.CompletedTask : waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!next.IsOver)
+            {
+                await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
 
         throw new CsmrCanceledException(Certainty.NotDone, cancellationToken);

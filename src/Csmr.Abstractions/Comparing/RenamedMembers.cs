@@ -52,7 +52,11 @@ internal static class RenamedMembers
             position++;
             if (lacking.Find(one => one.Name.Equals(given.Name, names)) is not { } member)
             {
-                unknown.AddRange(IsExpectedToBeUnknown(given, contract) ? [] : [(position, given)]);
+                if (!IsExpectedToBeUnknown(given, contract))
+                {
+                    unknown.Add((position, given));
+                }
+
                 continue;
             }
 

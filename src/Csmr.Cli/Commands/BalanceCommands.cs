@@ -117,8 +117,16 @@ internal static class BalanceCommands
             ? balance.Next.Select(static (step, index) => $"{index + 1}. {Describe(step)}")
             : balance.Next.Take(1).Select(static step => $"next: {Describe(step)}"));
         lines.AddRange(balance.Obstacles.Select(static text => $"blocked: {text}"));
-        lines.AddRange(balance.ZoneRisks.Count > 0 ? [$"the loss of one zone would stop: {string.Join(", ", balance.ZoneRisks)}"] : []);
-        lines.AddRange(balance is { Running: [], Next: [], Obstacles: [] } ? ["nothing to do"] : []);
+        if (balance.ZoneRisks.Count > 0)
+        {
+            lines.Add($"the loss of one zone would stop: {string.Join(", ", balance.ZoneRisks)}");
+        }
+
+        if (balance is { Running: [], Next: [], Obstacles: [] })
+        {
+            lines.Add("nothing to do");
+        }
+
         lines.ForEach(screen.Print);
     }
 

@@ -26,8 +26,16 @@ internal sealed class OlderCopies(Screen screen, string url, long beforeMs, Canc
             await ListQueuesAsync(service);
         }
 
-        await (services.Any(static one => one is { Machine: "workflow", IsEntity: null }) ? ListWorkflowsAsync() : Task.CompletedTask);
-        await (services.Any(static one => one.IsEntity == true) ? ListMessagesAsync() : Task.CompletedTask);
+        if (services.Any(static one => one is { Machine: "workflow", IsEntity: null }))
+        {
+            await ListWorkflowsAsync();
+        }
+
+        if (services.Any(static one => one.IsEntity == true))
+        {
+            await ListMessagesAsync();
+        }
+
         return _lines;
     }
 
@@ -72,10 +80,17 @@ internal sealed class OlderCopies(Screen screen, string url, long beforeMs, Canc
     {
         var all = await AskAsync<BackupsAnswer>("backups", GatewayRequest.Get("/v1/cluster/backups"), absent: HttpStatusCode.Conflict);
         string[] older = [.. (all?.Backups ?? []).Where(one => IsOlder(one.DueAt)).Select(static one => one.Backup)];
-        _lines.AddRange(older.Length == 0 ? [] : [$"backups in {all!.Place}: {Name(older, older.Length)}"]);
+        if (older.Length > 0)
+        {
+            _lines.Add($"backups in {all!.Place}: {Name(older, older.Length)}");
+        }
+
         string[] dependent =
             [.. (all?.Backups ?? []).Where(one => older.Contains(one.Base)).Select(static one => one.Backup).Except(older)];
-        _lines.AddRange(dependent.Length == 0 ? [] : [$"without them, these newer ones are useless: {Name(dependent, dependent.Length)}"]);
+        if (dependent.Length > 0)
+        {
+            _lines.Add($"without them, these newer ones are useless: {Name(dependent, dependent.Length)}");
+        }
     }
 
     // A queue does not know when its jobs were added, so each one with jobs or results counts.
@@ -96,7 +111,10 @@ internal sealed class OlderCopies(Screen screen, string url, long beforeMs, Canc
             }
         }
 
-        _lines.AddRange(names.Count == 0 ? [] : [$"jobs or results in these queues of {service.Name}: {Name(names, names.Count)}"]);
+        if (names.Count > 0)
+        {
+            _lines.Add($"jobs or results in these queues of {service.Name}: {Name(names, names.Count)}");
+        }
     }
 
     private async Task<GatewayAnswer> ListQueuesAsync(string group, string? at, SortedSet<string> names)
@@ -133,12 +151,18 @@ internal sealed class OlderCopies(Screen screen, string url, long beforeMs, Canc
             from = page?.Next;
         }
 
-        _lines.AddRange(count == 0 ? [] : [$"workflows {Name(first, count)}: csmr workflows purge"]);
+        if (count > 0)
+        {
+            _lines.Add($"workflows {Name(first, count)}: csmr workflows purge");
+        }
     }
 
     private async Task ListMessagesAsync()
     {
         var all = await AskAsync<MessagesAnswer>("messages", GatewayRequest.Get("/v1/cluster/messages?limit=1"));
-        _lines.AddRange(all?.Failed.Count > 0 ? ["messages that have failed: csmr messages list"] : []);
+        if (all?.Failed.Count > 0)
+        {
+            _lines.Add("messages that have failed: csmr messages list");
+        }
     }
 }

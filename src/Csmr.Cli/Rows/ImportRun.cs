@@ -118,7 +118,11 @@ internal sealed class ImportRun(Screen screen, RowFile file, ImportProgress prog
         body.Write(replaces ? """{"replace":true,"rows":["""u8 : """{"rows":["""u8);
         foreach (var (at, row) in rows.Index())
         {
-            body.Write(at == 0 ? [] : ","u8);
+            if (at > 0)
+            {
+                body.Write(","u8);
+            }
+
             body.Write(row.Json);
         }
 

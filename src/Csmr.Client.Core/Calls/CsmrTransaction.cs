@@ -39,7 +39,11 @@ public sealed class CsmrTransaction
         ArgumentException.ThrowIfNullOrEmpty(operation);
         var with = new Dictionary<string, object?>(StringComparer.Ordinal);
         var json = EnumArguments.Write(operation, arguments, Format, out var enums);
-        _enums.AddRange(enums is null ? [] : [(id, enums)]);
+        if (enums is not null)
+        {
+            _enums.Add((id, enums));
+        }
+
         foreach (var argument in JsonElement.Parse(json).EnumerateObject())
         {
             var name = NameValue(id, argument.Name);

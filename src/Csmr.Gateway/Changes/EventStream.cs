@@ -64,7 +64,11 @@ internal sealed class EventStream(HttpContext context, IChangeReader pages, Unse
                 var page = await ReadAsync(request);
                 if (page.Failure is { Status: not CallStatus.Unavailable } refusal)
                 {
-                    await (context.Response.HasStarted ? Task.CompletedTask : ProblemWriter.WriteAsync(context, Problem.Of(request, refusal)));
+                    if (!context.Response.HasStarted)
+                    {
+                        await ProblemWriter.WriteAsync(context, Problem.Of(request, refusal));
+                    }
+
                     return;
                 }
 

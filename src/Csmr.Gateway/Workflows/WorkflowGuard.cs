@@ -82,7 +82,11 @@ internal sealed class WorkflowGuard(HostNames hosts, AccessControl? control, Aud
         }
         finally
         {
-            await (call.IsCompleted ? Task.CompletedTask : ended.CancelAsync());
+            if (!call.IsCompleted)
+            {
+                await ended.CancelAsync();
+            }
+
             await call;
         }
 

@@ -108,7 +108,10 @@ internal sealed class ChannelWaves(TimeProvider clock)
             isFirst = !wave.IsLed;
             isLast = --wave.Packing == 0;
             wave.IsLed = true;
-            wave.Batches.AddRange(isLate ? [] : batches);
+            if (!isLate)
+            {
+                wave.Batches.AddRange(batches);
+            }
         }
 
         if (isLate)

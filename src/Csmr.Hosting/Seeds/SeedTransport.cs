@@ -65,7 +65,10 @@ internal sealed class SeedTransport : IDisposable
             var conflict = _own.FindConflict(other)
                 ?? (seed is null || other.Name == seed ? null : $"{other.Name} listens at the address of {seed}");
             problem = new LinkProblem(conflict ?? "the connection has ended", IsRefusal: conflict is not null);
-            await (conflict is null ? use(connection, other.Name) : Task.CompletedTask);
+            if (conflict is null)
+            {
+                await use(connection, other.Name);
+            }
         });
         try
         {

@@ -294,7 +294,10 @@ public sealed partial class LanedNode : ILogNode
     {
         if (envelope.Message is SnapshotAsk)
         {
-            Effects.Messages.AddRange(_hasJoined && _fetch.MayAsk(lane) ? [envelope] : []);
+            if (_hasJoined && _fetch.MayAsk(lane))
+            {
+                Effects.Messages.Add(envelope);
+            }
         }
         else if (!(envelope.Message is Accept && _leaders.IsCutOffFrom(lane.Number)))
         {

@@ -64,7 +64,10 @@ internal sealed class UndecidedSteps(Executor executor, StepExecutor steps, Curr
         Bytes += composite.ImageBytes;
 
         // The snapshot does not say what the steps have changed. If they stay, followers must begin anew at this replica.
-        composite.Writes.AddRange(composite.Images.Count > 0 ? [StateWrite.Of(new Change(ChangeKind.Lost))] : []);
+        if (composite.Images.Count > 0)
+        {
+            composite.Writes.Add(StateWrite.Of(new Change(ChangeKind.Lost)));
+        }
     }
 
     private void Drop(Composite composite)

@@ -106,7 +106,10 @@ public sealed class BackupStore(IBackupFolder folder) : IBackupStore
         foreach (var found in own.SkipWhile(static found => !found.IsGood))
         {
             var stays = found.IsGood && (keep == 0 || keptTimes.Count < keep) && keptTimes.Add(found.Name.DueAt);
-            gone.AddRange(stays ? [] : [found]);
+            if (!stays)
+            {
+                gone.Add(found);
+            }
         }
 
         var needed = all.Except(gone).Select(static found => found.Base).ToHashSet(StringComparer.Ordinal);

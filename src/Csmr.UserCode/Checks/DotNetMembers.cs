@@ -181,7 +181,10 @@ internal static class DotNetMembers
             {
                 var isType = !name.Contains('.') && !name.Contains('*');
                 entries.Add(($"{space}:{name.TrimEnd('*')}{(isType ? "." : "")}", advice));
-                entries.AddRange(name == "**" ? [($"{space}.", advice)] : []);
+                if (name == "**")
+                {
+                    entries.Add(($"{space}.", advice));
+                }
             }
         }
     }

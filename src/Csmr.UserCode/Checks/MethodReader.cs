@@ -73,7 +73,11 @@ internal static class MethodReader
     {
         var facts = site.In;
         facts.Calls.Add(called);
-        facts.Calls.AddRange(called.IsConstructor ? ImpliedCalls.ListVirtual(called.DeclaringType!) : []);
+        if (called.IsConstructor)
+        {
+            facts.Calls.AddRange(ImpliedCalls.ListVirtual(called.DeclaringType!));
+        }
+
         var isOfDotNet = called.DeclaringType is { IsArray: false } type && Libraries.IsOfDotNet(type.Assembly);
         var advice = called.Name == nameof(GetHashCode) ? KnownAdvice.Hash : isOfDotNet ? DotNetCalls.FindAdvice(site, called) : null;
         if (advice is not null)
@@ -91,7 +95,10 @@ internal static class MethodReader
             && Instructions.FindText(facts.Code, at, later: 1) is { } code)
         {
             facts.Refusals.Add(new(code, Instructions.FindText(facts.Code, at, later: 0) ?? "The message has the reason."));
-            facts.Flaws.AddRange(RefusedException.IsCode(code) ? [] : [new Flaw(site, "uses the refusal code", $"'{code}'", WrongCode)]);
+            if (!RefusedException.IsCode(code))
+            {
+                facts.Flaws.Add(new Flaw(site, "uses the refusal code", $"'{code}'", WrongCode));
+            }
         }
         else if (MessageSites.Sends(called))
         {

@@ -46,7 +46,11 @@ internal static class MessageSites
         }
         else if (called.GetGenericArguments() is [{ ContainsGenericParameters: false } entity])
         {
-            site.In.Receivers.AddRange(EntityType.IsEntity(entity) ? [EntityType.GetName(entity)] : []);
+            if (EntityType.IsEntity(entity))
+            {
+                site.In.Receivers.Add(EntityType.GetName(entity));
+            }
+
             foreach (var source in site.ListSources(MethodPosition))
             {
                 NoteMethod(site, entity, source.Constant as string);

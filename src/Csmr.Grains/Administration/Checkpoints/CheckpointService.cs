@@ -118,7 +118,11 @@ internal sealed class CheckpointService : ICheckpoints
                 async job =>
                 {
                     CheckpointRestorer.Verify(job, store, checkpoint);
-                    await (savedAs is null ? Task.CompletedTask : SaveAsync(job, store, savedAs, plan));
+                    if (savedAs is not null)
+                    {
+                        await SaveAsync(job, store, savedAs, plan);
+                    }
+
                     await Restorer.RestoreAsync(job, store, checkpoint, plan, key);
                     if (savedAs is not null && key is not null)
                     {

@@ -107,7 +107,11 @@ internal sealed partial class GroupResetter(
         var end = Deadline.After(StepLimit, clock);
         foreach (var question in questions)
         {
-            await (question.IsRepeated ? PauseAsync(end, "the other groups do not reach each other") : Task.CompletedTask);
+            if (question.IsRepeated)
+            {
+                await PauseAsync(end, "the other groups do not reach each other");
+            }
+
             var replies = await Task.WhenAll(question.Groups.Select(group => ProposeAsync(group, question.Proposal, end)));
             foreach (var (group, reply) in question.Groups.Zip(replies))
             {

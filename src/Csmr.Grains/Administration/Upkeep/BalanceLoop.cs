@@ -78,7 +78,10 @@ internal sealed partial class BalanceLoop(
         {
             var work = TakeAsync(step, stopping);
             _split = step is SplitStep begun ? new Split(begun, work) : _split;
-            await (step is SplitStep ? Task.CompletedTask : work);
+            if (step is not SplitStep)
+            {
+                await work;
+            }
         }
 
         return ([.. copying, step.Group.Id], TimeSpan.Zero);

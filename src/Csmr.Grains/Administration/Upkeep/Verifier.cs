@@ -124,7 +124,11 @@ internal sealed partial class Verifier(
                     $"{right.Id}@{right.Node} has not taken over as the leader, so nothing is changed. See its lag: csmr groups");
             }
 
-            await (leader is null ? Task.CompletedTask : HandOverAsync(group, leader, right.Node));
+            if (leader is not null)
+            {
+                await HandOverAsync(group, leader, right.Node);
+            }
+
             await Task.Delay(Pause, clock, groups.Stopping);
         }
     }
