@@ -64,11 +64,7 @@ internal sealed class EventStream(HttpContext context, IChangeReader pages, Unse
                 var page = await ReadAsync(request);
                 if (page.Failure is { Status: not CallStatus.Unavailable } refusal)
                 {
-                    if (!context.Response.HasStarted)
-                    {
-                        await ProblemWriter.WriteAsync(context, Problem.Of(request, refusal));
-                    }
-
+                    await TellIfUnstartedAsync(Problem.Of(request, refusal));
                     return;
                 }
 
@@ -164,6 +160,14 @@ internal sealed class EventStream(HttpContext context, IChangeReader pages, Unse
         output.Write("id: "u8);
         output.Write(JsonMarshal.GetRawUtf8Value(id)[1..^1]);
         output.Write("\n"u8);
+    }
+
+    private async Task TellIfUnstartedAsync(Problem problem)
+    {
+        if (!context.Response.HasStarted)
+        {
+            await ProblemWriter.WriteAsync(context, problem);
+        }
     }
 
     /// <summary>One answer of the store.</summary>

@@ -44,16 +44,7 @@ internal sealed class SeedTransport : IDisposable
     public async Task<LinkProblem> RunAsync(Socket socket, string? seed, Func<SeedConnection, string, Task> use, CancellationToken stop)
     {
         var problem = new LinkProblem($"it closes the connection before its greeting. {TlsHint}");
-        var builder = new ConnectionBuilder(_noServices);
-        if (seed is null)
-        {
-            _tls?.AcceptSilos(builder);
-        }
-        else
-        {
-            _tls?.Connect(builder);
-        }
-
+        var builder = CreateBuilder(isIncoming: seed is null);
         builder.Run(async context =>
         {
             var connection = new SeedConnection(context);
@@ -110,6 +101,21 @@ internal sealed class SeedTransport : IDisposable
     {
         _contexts.Dispose();
         _noServices.Dispose();
+    }
+
+    private ConnectionBuilder CreateBuilder(bool isIncoming)
+    {
+        var builder = new ConnectionBuilder(_noServices);
+        if (isIncoming)
+        {
+            _tls?.AcceptSilos(builder);
+        }
+        else
+        {
+            _tls?.Connect(builder);
+        }
+
+        return builder;
     }
 
     private ConnectionContext CreateContext(Socket socket)
