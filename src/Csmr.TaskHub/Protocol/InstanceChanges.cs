@@ -17,22 +17,8 @@ internal sealed class InstanceChanges(Hub hub, InstanceReads reads)
 
     private readonly WorkflowPurge _purge = new(hub.Machine.Host, hub.Clock.Time);
 
-    public async Task<CreateInstanceResponse> StartAsync(CreateInstanceRequest request)
-    {
-        var replaces = request.OrchestrationIdReusePolicy?.ReplaceableStatus.ToMachine();
-        var id = request.InstanceId.Length > 0 ? request.InstanceId : NewId();
-        var start = new WorkflowEvent(EventTypes.Started)
-        {
-            Name = request.Name,
-            Version = request.Version,
-            Data = request.Input,
-
-            // The SDK for JavaScript sends 0 for "now".
-            DueMs = request.ScheduledStartTimestamp.ToDueMs() is > 0 and var dueMs ? dueMs : null,
-        };
-        await hub.AcceptAsync(id, start.With(request.Tags, request.ParentTraceContext), replaces);
-        return new CreateInstanceResponse { InstanceId = id };
-    }
+    public Task<CreateInstanceResponse> StartAsync(CreateInstanceRequest request) =>
+        StartAsync(request, request.OrchestrationIdReusePolicy?.ReplaceableStatus.ToMachine());
 
     public async Task<RestartInstanceResponse> RestartAsync(RestartInstanceRequest request, CancellationToken gone)
     {
@@ -43,7 +29,8 @@ internal sealed class InstanceChanges(Hub hub, InstanceReads reads)
         try
         {
             await StartAsync(
-                new() { InstanceId = id, Name = state.Name, Version = state.Version, Input = state.Input, Tags = { state.Tags } });
+                new() { InstanceId = id, Name = state.Name, Version = state.Version, Input = state.Input, Tags = { state.Tags } },
+                replaces: WorkflowStatuses.Ended);
             return new RestartInstanceResponse { InstanceId = id };
         }
         catch (CsmrRefusedException refusal) when (refusal.Code == Refusals.Exists.Code)
@@ -65,6 +52,22 @@ internal sealed class InstanceChanges(Hub hub, InstanceReads reads)
         { InstanceBatch: { } batch } => Report((await _purge.TryAsync(batch.InstanceIds, request.Recursive)).Purged, isComplete: true),
         _ => Report(await _purge.RunAsync(request.InstanceId, request.Recursive), isComplete: true),
     };
+
+    private async Task<CreateInstanceResponse> StartAsync(CreateInstanceRequest request, IEnumerable<WorkflowStatus>? replaces)
+    {
+        var id = request.InstanceId.Length > 0 ? request.InstanceId : NewId();
+        var start = new WorkflowEvent(EventTypes.Started)
+        {
+            Name = request.Name,
+            Version = request.Version,
+            Data = request.Input,
+
+            // The SDK for JavaScript sends 0 for "now".
+            DueMs = request.ScheduledStartTimestamp.ToDueMs() is > 0 and var dueMs ? dueMs : null,
+        };
+        await hub.AcceptAsync(id, start.With(request.Tags, request.ParentTraceContext), replaces);
+        return new CreateInstanceResponse { InstanceId = id };
+    }
 
     private static string NewId() => Guid.NewGuid().ToString("N");
 

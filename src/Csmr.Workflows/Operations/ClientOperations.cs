@@ -30,7 +30,7 @@ internal static class ClientOperations
         new(
             Update(
                 "start-workflow",
-                "Starts a workflow. It replaces an instance with its id that has ended.",
+                "Starts a workflow. It replaces an instance with its id that has ended, unless that has failed.",
                 Name,
                 Optional("input", ValueType.Json, "The input of the workflow."),
                 Optional("version", ValueType.String, "The version of the workflow's code.")) with

@@ -10,7 +10,7 @@ internal static class Arrivals
     private static readonly Outcome Unchanged = Outcome.Done(Value.Of(false));
 
     /// <summary>Takes an event from outside.</summary>
-    /// <param name="replaces">For a start: the statuses in which an instance with the id is replaced; null if it must have ended.</param>
+    /// <param name="replaces">For a start: the statuses in which an instance with the id is replaced; null for the usual ones.</param>
     public static Outcome Accept(this Instance instance, WorkflowEvent arrived, IReadOnlyList<WorkflowStatus>? replaces = null)
     {
         // The sender has checked the size of an event between a parent and its child.
@@ -21,7 +21,7 @@ internal static class Arrivals
 
         return arrived.Type switch
         {
-            EventTypes.Started => instance.Start(arrived, replaces ?? WorkflowStatuses.Ended),
+            EventTypes.Started => instance.Start(arrived, replaces ?? instance.ListReplaced(arrived)),
             EventTypes.Rewound when instance.HasLevel10 && arrived.Instance is not null => Do(instance.RewindForParent, arrived),
             EventTypes.BranchAsked when instance.HasLevel10 => Do(instance.AnswerParent, arrived),
             _ when !instance.Exists => arrived.Instance is null ? Refusals.Lacks(instance.Key) : Unchanged,
@@ -79,6 +79,12 @@ internal static class Arrivals
 
     private static bool ExistsBelow(this Instance instance, string? parent) =>
         instance.Exists && (parent is null || instance.State.GetStart(instance.Key).Instance == parent);
+
+    // A failed instance waits for a person, and a new one would do its steps again. Only its parent may retry it under the same id.
+    private static IReadOnlyList<WorkflowStatus> ListReplaced(this Instance instance, WorkflowEvent start) =>
+        instance.AwaitsRepair && !(start.Instance is { } parent && instance.ExistsBelow(parent))
+            ? [.. WorkflowStatuses.Ended.Where(static status => status != WorkflowStatus.Failed)]
+            : WorkflowStatuses.Ended;
 
     private static Outcome Start(this Instance instance, WorkflowEvent start, IReadOnlyList<WorkflowStatus> replaces)
     {

@@ -135,6 +135,17 @@ public sealed class WorkflowRuleTests
         Assert.Equal("approved", rig.Take("w")!.NewEvents.Last().Name);
     }
 
+    [Theory]
+    [InlineData(Levels.KeepsFailedWork, "workflow.exists")]
+    [InlineData(Levels.KeepsFailedWork - 1, "")]
+    public void Start_WithTheIdOfAFailedInstance_IsRefused(int level, string code)
+    {
+        var rig = Begin(level, "w");
+        rig.Turn("w", End(Failed));
+
+        Assert.Equal(code, rig.Call("start-workflow", "w", ("name", "Flow")).Outcome.Code);
+    }
+
     [Fact]
     public void Rewind_AfterAStepOfAnotherBranch_TakesTheFailureBack() => Assert.False(KeepsFailure(inputWithoutIt: "the same"));
 
