@@ -155,7 +155,12 @@ internal static class QueueManagement
         new(name, type, summary, IsNullable: true) { Since = Levels.ManagesQueues };
 
     private static ParameterDefinition Limit(string name, long minimum, string summary) =>
-        new(name, ValueType.Long, $"{summary} No limit by default.") { IsOptional = true, Minimum = minimum, Maximum = LimitMax };
+        new ParameterDefinition(name, ValueType.Long, $"{summary} No limit by default.")
+        {
+            IsOptional = true,
+            Minimum = minimum,
+            Maximum = LimitMax,
+        }.AsGuard();
 
     private static Job? Find(JobQueue queue, Invocation call, long nowMs) =>
         queue.Find(call.Number("job")) ?? (queue.FindResult(call.Number("job")) is { } done && done.UntilMs > nowMs ? done : null);

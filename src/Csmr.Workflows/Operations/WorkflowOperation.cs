@@ -13,7 +13,7 @@ internal sealed record WorkflowOperation(OperationDefinition Definition, Func<In
         Optional("limit", ValueType.Long, "The most items; 100 by default.") with { Minimum = 1, Maximum = 1000 };
 
     public static ParameterDefinition Parent { get; } =
-        Optional("parent", ValueType.String, "Leaves the instance alone unless it is a child of this one.");
+        Optional("parent", ValueType.String, "Leaves the instance alone unless it is a child of this one.").AsGuard();
 
     public static ValueType Objects { get; } = ValueType.ListOf(ValueType.Json);
 
