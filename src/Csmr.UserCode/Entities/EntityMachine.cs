@@ -328,7 +328,7 @@ internal sealed class EntityMachine(EntityType type, MachineSettings settings)
         }
 
         var isRefused = !outcome.IsDone && !Outbox.IsNoRoom(outcome);
-        if (method.IsRead || (isRefused && (context.Level < Levels.KeepsFailedWork || _store.TryKeepRefused(key, due, outcome, context))))
+        if (isRefused ? context.Level < Levels.KeepsFailedWork || _store.TryKeepRefused(key, due, outcome, context) : method.IsRead)
         {
             _store.LaterCalls.Set(key, others);
         }

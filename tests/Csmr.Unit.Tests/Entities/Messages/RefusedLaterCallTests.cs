@@ -15,14 +15,7 @@ public sealed class RefusedLaterCallTests
     [InlineData(Levels.KeepsFailedWork - 1, 0)]
     public void LaterCall_ThatIsRefused_CanBeSentAgain_ToItsOwnEntity(int level, long cents)
     {
-        var manifest = PeerCluster.Manifest("""
-            services:
-              archive: {machine: bill}
-              bills: {machine: bill, sendsTo: [archive]}
-            expose: [bills]
-            """);
-        var catalog = ShippedMachines.Catalog.With(MachineAssemblies.GetEntity(typeof(Bill)));
-        var cluster = new PeerCluster(new Random(1), ManifestCompiler.Compile(ManifestSource.FromText("bills.yaml", manifest), catalog).Plan!, level);
+        var cluster = Start(level);
         cluster.Execute("plan", new { key = "b", cents = 7 });
         cluster.Pass(seconds: 2);
         cluster.Execute(new GroupId("bills"), Assert.Single(cluster.Groups[1].Leader.PackDue(cluster.NowMs, countMax: 10)));
@@ -39,6 +32,31 @@ public sealed class RefusedLaterCallTests
         Assert.Empty(cluster.ListFailed());
     }
 
+    [Fact]
+    public void LaterCall_OfAReadThatRefuses_IsKeptToo()
+    {
+        var cluster = Start(Levels.Newest);
+        cluster.Execute("plan-check", new { key = "b" });
+        cluster.Pass(seconds: 2);
+
+        cluster.Execute(new GroupId("bills"), Assert.Single(cluster.Groups[1].Leader.PackDue(cluster.NowMs, countMax: 10)));
+
+        Assert.Equal("closed: The bill is closed.", Assert.Single(cluster.ListFailed()).Reason);
+    }
+
+    private static PeerCluster Start(int level)
+    {
+        var manifest = PeerCluster.Manifest("""
+            services:
+              archive: {machine: bill}
+              bills: {machine: bill, sendsTo: [archive]}
+            expose: [bills]
+            """);
+        var catalog = ShippedMachines.Catalog.With(MachineAssemblies.GetEntity(typeof(Bill)));
+        var plan = ManifestCompiler.Compile(ManifestSource.FromText("bills.yaml", manifest), catalog).Plan!;
+        return new PeerCluster(new Random(1), plan, level);
+    }
+
     [Entity("bill"), Creates]
     private sealed class Bill
     {
@@ -46,6 +64,11 @@ public sealed class RefusedLaterCallTests
         private long _cents;
 
         public void Plan(EntityContext context, long cents) => context.CallLater(nameof(Charge), TimeSpan.FromSeconds(1), cents);
+
+        public void PlanCheck(EntityContext context) => context.CallLater(nameof(Check), TimeSpan.FromSeconds(1));
+
+        [Read]
+        public long Check() => _isOpen ? _cents : throw new RefusedException("closed", "The bill is closed.");
 
         public long Open()
         {
