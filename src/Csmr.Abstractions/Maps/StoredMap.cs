@@ -7,9 +7,12 @@ namespace Csmr.Maps;
 /// <remarks>Only one thread at a time may change a map. Other threads may read its copies meanwhile.</remarks>
 internal sealed class StoredMap
 {
+    private const int LargeRowBytes = 128 << 10;
+
     private ChangedRows _rows;
     private Growth _growth;
     private int _largestBytes;
+    private int _largeRows;
 
     public StoredMap()
         : this(new RowPages(), count: 0)
@@ -40,7 +43,10 @@ internal sealed class StoredMap
     /// <summary>About the size of all rows. No answer may depend on it.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The size of the largest row that this map has got, and at least the average one. No answer may depend on it.</summary>
+    /// <summary>
+    /// The size of the largest row that this map has got, and at least the average one. It falls to 128 KiB when all larger rows that the
+    /// map has got are gone. No answer may depend on it.
+    /// </summary>
     public long LargestBytes => Math.Max(_largestBytes, Bytes / Math.Max(1, Count));
 
     /// <summary>The size of the rows in memory that have changed since <see cref="Freeze"/>.</summary>
@@ -146,6 +152,12 @@ internal sealed class StoredMap
     private void Note(int rows, int bytes)
     {
         _largestBytes = Math.Max(_largestBytes, bytes);
+        if (bytes > LargeRowBytes)
+        {
+            _largeRows = Math.Max(0, _largeRows + rows);
+            _largestBytes = Math.Min(_largestBytes, _largeRows > 0 ? int.MaxValue : LargeRowBytes);
+        }
+
         Count += rows;
         Bytes = Math.Max(0, Bytes + (rows * bytes));
     }

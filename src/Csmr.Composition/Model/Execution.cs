@@ -1,4 +1,6 @@
+using Csmr.Composition.Json;
 using Csmr.Composition.Plans;
+using Csmr.Composition.Programs;
 
 namespace Csmr.Composition.Model;
 
@@ -23,12 +25,32 @@ public readonly struct OutputFunction(OperationPlan operation)
             return single ?? throw new ArgumentNullException(nameof(single));
         }
 
-        var fields = new Value[operation.Return.Count];
+        try
+        {
+            return Outcome.Done(Evaluate(operation.Return, outputs));
+        }
+        catch (MismatchException)
+        {
+            var excess = $"The answer has more than {outputs.BuiltBytesMax} bytes. Refer to each long result once.";
+            return operation.Access == OperationAccess.Read
+                ? Outcome.Refused(LongResults.TooMuch, excess)
+                : Outcome.Fault(LongResults.TooMuch, $"{excess} The steps were executed.");
+        }
+    }
+
+    private static Value[] Evaluate(IReadOnlyList<Expression> expressions, IEvaluationScope outputs)
+    {
+        var fields = new Value[expressions.Count];
+        var bytes = 0L;
         for (var i = 0; i < fields.Length; i++)
         {
-            fields[i] = operation.Return[i].Evaluate(outputs);
+            fields[i] = expressions[i].Evaluate(outputs);
+
+            // A store may allow single values that are larger than the limit.
+            bytes += i > 0 && fields[i].Kind is ValueKind.String or ValueKind.Json ? ArgumentBounds.GetSize(fields[i]) : 0;
+            outputs.RequireRoom(bytes);
         }
 
-        return Outcome.Done(fields);
+        return fields;
     }
 }

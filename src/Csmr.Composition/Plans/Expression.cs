@@ -50,6 +50,20 @@ public interface IEvaluationScope
     /// <returns>The replacement.</returns>
     /// <exception cref="MismatchException">The scope has no replacement.</exception>
     Value Mismatch(string message) => throw new MismatchException(message);
+
+    /// <summary>The most bytes that a list or record may get.</summary>
+    int BuiltBytesMax => int.MaxValue;
+
+    /// <summary>Stops the evaluation if a list or record has grown too large.</summary>
+    /// <param name="bytes">Its size so far.</param>
+    /// <exception cref="MismatchException">It has.</exception>
+    sealed void RequireRoom(long bytes)
+    {
+        if (bytes > BuiltBytesMax)
+        {
+            throw new MismatchException($"a list or record has more than {BuiltBytesMax} bytes");
+        }
+    }
 }
 
 /// <summary>Finds the group that owns the arguments of an invocation: the R(x, a) of the model.</summary>

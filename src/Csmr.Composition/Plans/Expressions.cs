@@ -68,6 +68,7 @@ public sealed record RecordExpression(IReadOnlyList<RecordMember> Members, Value
         foreach (var member in Members)
         {
             builder.Member(member.Name).Value(member.Expression.Evaluate(scope));
+            scope.RequireRoom(builder.Length);
         }
 
         return builder.EndObject().ToValue();
@@ -94,6 +95,7 @@ public sealed record ListExpression(IReadOnlyList<Expression> Items, ValueType E
         foreach (var item in Items)
         {
             builder.Value(item.Evaluate(scope));
+            scope.RequireRoom(builder.Length);
         }
 
         return builder.EndList().ToValue();

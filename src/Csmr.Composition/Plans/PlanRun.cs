@@ -135,6 +135,8 @@ public sealed class PlanRun : IEvaluationScope
         .Where(static record => record is { Outcome: not null, Invocation: not null, Group: not null })
         .Select(static record => new Execution(record.Group!.Value, record.Invocation!, record.Outcome!));
 
+    int IEvaluationScope.BuiltBytesMax => LongResults.AnswerBytesMax;
+
     private ProgramRun Run => _run ??= new ProgramRun(Call.Program);
 
     /// <summary>Returns the result of a step so far.</summary>

@@ -18,13 +18,19 @@ public static class LongResults
     /// <summary>The bytes that the groups of a call share.</summary>
     public const int BytesMax = 16 << 20;
 
+    /// <summary>The bytes of a list or record that a step builds from results. Each reference to a result repeats its bytes.</summary>
+    internal const int ArgumentBytesMax = 4 << 20;
+
+    /// <summary>The same for an answer, which has names and brackets beside the results.</summary>
+    internal const int AnswerBytesMax = BytesMax + (1 << 20);
+
     // A group packs all its results into one answer.
     private const int GroupBytesMax = 8 << 20;
 
-    // An operation on a whole store has its own limit for a page, and so many steps in each group.
-    private const int StepsOfAStore = 2;
-
     private const int ShortBytesMax = 1024;
+
+    private const string Advice = "Read less in one call.";
+    private const string Dropped = $"The step was executed, but its result is dropped. {Advice}";
 
     private const string NullSchema = """{"type":"null"}""";
 
@@ -43,10 +49,22 @@ public static class LongResults
         return false;
     }
 
+    /// <summary>Counts how often the answer of an operation refers to a text or to JSON of a step again.</summary>
+    public static int CountRepeats(OperationPlan plan)
+    {
+        (int Step, int Field)[] referred =
+        [
+            .. (plan.Return ?? []).SelectMany(ExpressionExtensions.All).OfType<FieldExpression>()
+                .Where(static field => field.Type.Carrier is ValueKind.String or ValueKind.Json)
+                .Select(static field => (field.Step, field.Field)),
+        ];
+        return referred.Length - referred.Distinct().Count();
+    }
+
     /// <summary>Whether the results of a group could pass its part. Other calls need no votes and no saved states.</summary>
     internal static bool NeedMarks(IReadOnlyList<StepPlan> plans, IReadOnlyList<ProgramStep> steps, int groups)
     {
-        if (steps.Count <= GetPart(groups) >> 20)
+        if (steps.Count <= GetPart(groups) >> 20 || PassedStates.FindOnlyMethod(steps) >= 0)
         {
             return false;
         }
@@ -73,7 +91,10 @@ public static class LongResults
     internal static Outcome? FindFailure(ProgramRun run, int step, Outcome? result)
     {
         var program = run.Program;
-        if (Measure(result) is not (> 0 and var bytes) || !IsCounted(program.Steps[step]) || run.GetLevel?.Invoke() < Levels.BoundsResults)
+
+        // The call of one method has one result, in however many groups its entities are.
+        if (program.MethodStep >= 0 || Measure(program.Steps[step], result) is not (> 0 and var bytes)
+            || run.GetLevel?.Invoke() < Levels.BoundsResults)
         {
             return null;
         }
@@ -83,8 +104,8 @@ public static class LongResults
         var count = 1;
         for (var other = 0; other < step; other++)
         {
-            var isHeld = IsCounted(program.Steps[other]) && (isGateway || program.Steps[other].Group == program.Steps[step].Group);
-            var earlier = isHeld ? Measure(run.GetEnd(other)?.Outcome) : 0;
+            var isHeld = isGateway || program.Steps[other].Group == program.Steps[step].Group;
+            var earlier = isHeld ? Measure(program.Steps[other], run.GetEnd(other)?.Outcome) : 0;
             bytes += earlier;
             count += Math.Sign(earlier);
         }
@@ -97,23 +118,26 @@ public static class LongResults
 
         var excess = $"The results {(isGateway ? "of the call" : "in its group")} have {bytes} bytes, and may have {limit}.";
         return program.IsFirstPhase(step) || !result!.IsDone
-            ? Outcome.Refused(TooMuch, $"{excess} Read less in one call.")
-            : Outcome.Fault(TooMuch, $"{excess} The step was executed, but its result is dropped. Read less in one call.");
+            ? Outcome.Refused(TooMuch, $"{excess} {Advice}")
+            : Outcome.Fault(TooMuch, $"{excess} {Dropped}");
     }
 
     /// <summary>Makes a refusal of the fault of a read, because a read has changed nothing. Groups do not know which steps read.</summary>
     internal static StepEnd RefuseRead(in StepEnd end, OperationDefinition operation) =>
         end is { State: StepState.Faulted, Outcome.Code: TooMuch } && operation.Access == OperationAccess.Read
-            ? StepEnd.Of(Outcome.Refused(TooMuch, end.Outcome.Message))
+            ? StepEnd.Of(Outcome.Refused(TooMuch, end.Outcome.Message.Replace(Dropped, Advice, StringComparison.Ordinal)))
             : end;
 
     private static int GetPart(int groups) => Math.Min(GroupBytesMax, BytesMax / Math.Max(1, groups));
 
-    /// <summary>Counts the long results that a group keeps whatever their bytes: a result may be a little longer than a mebibyte.</summary>
-    private static int CountFree(ProgramStep step, int groups) => Math.Max(GetPart(groups) >> 20, step.Store is null ? 0 : StepsOfAStore);
+    /// <summary>
+    /// Counts the long results that a group keeps whatever their bytes, because one may be a little longer than a mebibyte. An operation on
+    /// a whole store has its own limit for the one result of each group.
+    /// </summary>
+    private static int CountFree(ProgramStep step, int groups) => Math.Max(GetPart(groups) >> 20, step.Store is null ? 0 : 1);
 
-    // Moves, deliveries and the states of entities have their own limits.
-    private static bool IsCounted(ProgramStep step) => !step.PassesStates && step.Operation is not ['$' or '#', ..];
+    // Moves and deliveries have their own limits.
+    private static bool IsCounted(ProgramStep step) => step.PassesStates || step.Operation is not ['$' or '#', ..];
 
     private static bool MayBeLong(FieldDefinition field) => field.Type.Carrier switch
     {
@@ -122,11 +146,16 @@ public static class LongResults
         _ => false,
     };
 
-    /// <summary>Returns the bytes of a long result, and 0 for a short one.</summary>
-    private static long Measure(Outcome? outcome)
+    /// <summary>Returns the bytes of a long result, and 0 for a short one. The states that a step passes on have their own limit.</summary>
+    private static long Measure(ProgramStep step, Outcome? outcome)
     {
-        long bytes = outcome?.Message.Length ?? 0;
-        foreach (var field in outcome is null ? [] : outcome.Fields)
+        if (outcome is null || !IsCounted(step))
+        {
+            return 0;
+        }
+
+        long bytes = outcome.Message.Length;
+        foreach (var field in PassedStates.Hide(step, outcome).Fields)
         {
             bytes += field.Kind is ValueKind.String or ValueKind.Json ? ArgumentBounds.GetSize(field) : 0;
         }

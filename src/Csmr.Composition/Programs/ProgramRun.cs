@@ -44,6 +44,8 @@ public sealed class ProgramRun(CompositeProgram program) : IEvaluationScope
 
     int IEvaluationScope.Level => GetLevel?.Invoke() ?? Levels.Newest;
 
+    int IEvaluationScope.BuiltBytesMax => GetLevel?.Invoke() < Levels.BoundsResults ? int.MaxValue : LongResults.ArgumentBytesMax;
+
     /// <summary>Whether every step has ended.</summary>
     public bool IsOver => Array.TrueForAll(_ends, static end => end is not null);
 

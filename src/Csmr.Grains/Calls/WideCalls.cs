@@ -1,4 +1,5 @@
 using Csmr.Calls;
+using Csmr.Composition.Plans;
 using Csmr.Composition.Programs;
 using Csmr.Grains.Groups;
 
@@ -41,11 +42,13 @@ internal sealed class WideCalls(GroupClient groups, int servers, TimeProvider cl
     /// <summary>Counts the mebibytes that a call may cost; 0 if it needs no place.</summary>
     public int CountPlaces(Call call)
     {
-        if (call.Plan.Steps.Count < 2 || call.Run.Call is not { Program.Steps: { Count: > 1 } steps } composite)
+        if (call.Plan is { Steps.Count: < 2, Return: null or [FieldExpression] })
         {
             return 0;
         }
 
+        var composite = call.Run.Call;
+        var steps = composite.Program.Steps;
         var largest = 0L;
         var longResults = 0;
         var hasOwnReads = false;
@@ -58,15 +61,23 @@ internal sealed class WideCalls(GroupClient groups, int servers, TimeProvider cl
             hasOwnReads |= operation.Access == OperationAccess.Read && group?.Group.Definition.IsEntity == true && !IsAtomic(call);
         }
 
-        var ofRows = largest < SmallRowBytes ? 0 : (int)Math.Min(RowPlacesMax, ((CopiesOfARow * largest * steps.Count) >> 20) + 1);
-        var ofResults = Math.Min(longResults, Math.Max(composite.Destinations.Count, LongResults.BytesMax >> 20));
+        var repeats = call.Plan.IsSpread || (longResults == 0 && largest < SmallRowBytes) ? 0 : LongResults.CountRepeats(call.Plan);
+        if (steps.Count < 2 && repeats == 0)
+        {
+            return 0;
+        }
+
+        var rowBytes = largest * ((CopiesOfARow * steps.Count) + repeats);
+        var ofRows = largest < SmallRowBytes ? 0 : (int)Math.Min(RowPlacesMax, (rowBytes >> 20) + 1);
+        var resultsMax = Math.Max(composite.Destinations.Count, LongResults.BytesMax >> 20);
+        var ofResults = Math.Min(longResults == 0 ? 0 : longResults + repeats, resultsMax);
         return servers * Math.Max(ofRows, hasOwnReads ? PlacesOfARead * ofResults : ofResults);
     }
 
     /// <summary>Waits for half of the call's time at most; null if it has got no places.</summary>
     /// <remarks>
-    /// A call that waits for a group without a leader must hold up no other. So it frees its places when a leader is lost, and such calls
-    /// have places of their own.
+    /// A call that waits for a group without a leader must hold up no other. So it changes to other places when a leader is lost, and calls
+    /// that begin without a leader have places of their own too.
     /// </remarks>
     public async ValueTask<CallPlaces.Taken?> TakeAsync(Call call, int places)
     {
@@ -83,7 +94,7 @@ internal sealed class WideCalls(GroupClient groups, int servers, TimeProvider cl
         var taken = await CallPlaces.OfWideCalls.TakeAsync((service, line), places, call.Deadline.Left / 2, clock);
         foreach (var leader in leaders)
         {
-            taken?.EndWith(leader.Lost);
+            taken?.MoveWhen(CallPlaces.OfWideCalls, (service, "with a lost leader"), leader.Lost);
         }
 
         return taken;

@@ -26,7 +26,7 @@ internal sealed class CallPlaces(int placesMax)
     public async ValueTask<Taken?> TakeAsync((string Service, string Node) owner, int places, TimeSpan patience, TimeProvider clock)
     {
         var deadline = Deadline.After(patience, clock);
-        var line = _lines.GetOrAdd(owner, static (_, count) => new Line(new SemaphoreSlim(1), new SemaphoreSlim(count)), placesMax);
+        var line = GetLine(owner);
         var needed = Math.Min(places, placesMax);
         if (needed == 0)
         {
@@ -72,27 +72,60 @@ internal sealed class CallPlaces(int placesMax)
         return waiting.IsCompletedSuccessfully;
     }
 
+    private Line GetLine((string Service, string Node) owner) =>
+        _lines.GetOrAdd(owner, static (_, count) => new Line(new SemaphoreSlim(1), new SemaphoreSlim(count)), placesMax);
+
     /// <summary>Places until they are disposed.</summary>
     internal sealed class Taken(SemaphoreSlim free, int count) : IDisposable
     {
-        private List<CancellationTokenRegistration>? _ends;
+        private readonly Lock _lock = new();
+        private List<CancellationTokenRegistration>? _moves;
+        private SemaphoreSlim _free = free;
         private int _count = count;
 
-        /// <summary>Frees the places early, if a token is cancelled.</summary>
-        public void EndWith(CancellationToken token) =>
-            (_ends ??= []).Add(token.UnsafeRegister(static taken => ((Taken)taken!).Free(), this));
+        /// <summary>
+        /// Exchanges the places for those of another owner when a token is cancelled, if that has enough. The call may still bring its
+        /// answer, so its places must not just be freed: leaders that change often would let in all waiting calls.
+        /// </summary>
+        public void MoveWhen(CallPlaces places, (string Service, string Node) owner, CancellationToken token) =>
+            (_moves ??= []).Add(token.UnsafeRegister(_ => MoveTo(places.GetLine(owner).Free), state: null));
 
         public void Dispose()
         {
-            _ends?.ForEach(static end => end.Unregister());
-            Free();
+            _moves?.ForEach(static move => move.Unregister());
+            lock (_lock)
+            {
+                Release(_free, _count);
+                _count = 0;
+            }
         }
 
-        private void Free()
+        private static void Release(SemaphoreSlim places, int count)
         {
-            if (Interlocked.Exchange(ref _count, 0) is > 0 and var freed)
+            if (count > 0)
             {
-                free.Release(freed);
+                places.Release(count);
+            }
+        }
+
+        private void MoveTo(SemaphoreSlim other)
+        {
+            lock (_lock)
+            {
+                var taken = 0;
+                while (other != _free && taken < _count && other.Wait(0))
+                {
+                    taken++;
+                }
+
+                if (taken < _count)
+                {
+                    Release(other, taken);
+                    return;
+                }
+
+                Release(_free, _count);
+                _free = other;
             }
         }
     }

@@ -33,6 +33,10 @@ public sealed class LongAnswerTests : IDisposable
                   - {id: first, call: events.retrieve, with: {first: 1, last: 9}}
                   - {id: note, call: store.put, with: {key: z, value: 1}}
                 return: $first.entries
+              repeat:
+                in: {}
+                steps: [{id: first, call: events.retrieve, with: {first: 1, last: 9}}]
+                return: {one: $first.entries, again: $first.entries, third: $first.entries}
               swap:
                 in: {}
                 steps:
@@ -52,6 +56,7 @@ public sealed class LongAnswerTests : IDisposable
     [InlineData("take", "{}", 1, 1)]
     [InlineData("take", "{}", 3, 3)]
     [InlineData("range", "{}", 1, 2)]
+    [InlineData("repeat", "{}", 1, 3)]
     public void Call_TakesAPlace_ForEachStepThatMayAnswerMoreThanARow(string operation, string arguments, int servers, int places) =>
         Assert.Equal(places, _gateway.CountPlaces(operation, arguments, servers));
 

@@ -38,18 +38,27 @@ public sealed class CallPlacesTests
     }
 
     [Fact]
-    public async Task Call_WhoseLeaderIsLost_FreesItsPlacesOnce()
+    public async Task Calls_WhoseLeadersAreLost_MakeRoomOnlyWhileTheOtherPlacesLast()
     {
-        using var lost = new CancellationTokenSource();
-        var stalled = await TakeAsync(4);
-        stalled!.EndWith(lost.Token);
+        var first = await TakeAndLoseLeaderAsync();
+        var second = await TakeAndLoseLeaderAsync();
         var next = TakeAsync(4);
 
-        await lost.CancelAsync();
+        first.Dispose();
+        Assert.False(next.IsCompleted);
+        second.Dispose();
         Assert.NotNull(await next);
-
-        stalled.Dispose();
+        Assert.NotNull(await TakeAsync(4, "lost"));
         Assert.False(TakeAsync(1).IsCompleted);
+    }
+
+    private async Task<CallPlaces.Taken> TakeAndLoseLeaderAsync()
+    {
+        using var lost = new CancellationTokenSource();
+        var taken = Assert.IsType<CallPlaces.Taken>(await TakeAsync(4));
+        taken.MoveWhen(_places, ("lost", "n1"), lost.Token);
+        await lost.CancelAsync();
+        return taken;
     }
 
     private Task<CallPlaces.Taken?> TakeAsync(int places, string service = "store") =>

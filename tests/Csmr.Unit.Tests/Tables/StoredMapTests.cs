@@ -7,6 +7,19 @@ namespace Csmr.Unit.Tests.Tables;
 /// <summary>Maps and indexes over rows that never change, against sorted lists.</summary>
 public sealed class StoredMapTests
 {
+    [Fact]
+    public void LargestRow_Falls_WhenTheLastLargeRowIsGone()
+    {
+        var map = new StoredMap();
+        map.Set([1], version: 1, new byte[900_000]);
+        map.Set([2], version: 1, new byte[900_000]);
+
+        map.Remove([1]);
+        Assert.InRange(map.LargestBytes, 900_000, 901_000);
+        map.Set([2], version: 2, [0]);
+        Assert.InRange(map.LargestBytes, 0, 128 << 10);
+    }
+
     [Theory]
     [InlineData(1, 20)]
     [InlineData(2, 300)]
