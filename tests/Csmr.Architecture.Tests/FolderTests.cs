@@ -14,8 +14,8 @@ public sealed class FolderTests
 {
     private const string Project = "src/Csmr.Grains";
 
-    // Released programs know this type under its namespace in Csmr.Grains.
-    private const string Forwarded = "src/Csmr.Calls/CompositeLanguage.cs";
+    // The tests that replay old logs create this type in the assemblies of each release, so its name is the same in all.
+    private const string Replayed = "src/Csmr.Calls/CompositeLanguage.cs";
 
     // These extend types of .NET, in the namespaces that each web application imports.
     private static readonly string[] OfApplications =
@@ -56,7 +56,7 @@ public sealed class FolderTests
             && !folder.StartsWith("Csmr.EntityFrameworkCore", StringComparison.Ordinal)
             && !folder.StartsWith("Csmr.Extensions", StringComparison.Ordinal)
             && !folder.StartsWith("Csmr.Orleans", StringComparison.Ordinal)
-        where path != Forwarded && !OfApplications.Contains(path)
+        where path != Replayed && !OfApplications.Contains(path)
         from line in File.ReadLines(Repository.At(path))
         where line.StartsWith("namespace ", StringComparison.Ordinal) && line != $"namespace {folder.Replace('/', '.')};"
         select $"{path}: {line}");

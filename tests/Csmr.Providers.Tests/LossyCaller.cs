@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Csmr.Client;
 
 namespace Csmr.Providers.Tests;
@@ -13,6 +14,8 @@ internal sealed class LossyCaller(ICsmrCaller cluster, Random random) : ICsmrCal
 
     /// <summary>Changes each answer. It plants defects.</summary>
     public Func<CallResult, CallResult> Change { get; init; } = static answer => answer;
+
+    public JsonSerializerOptions SerializerOptions => cluster.SerializerOptions;
 
     public ICsmrCaller NewSession() => this;
 

@@ -8,7 +8,7 @@ public interface ICsmrCaller
     /// <summary>
     /// The JSON format of the application's values. It is read-only: the client's option <c>ConfigureJson</c> changes it.
     /// </summary>
-    JsonSerializerOptions SerializerOptions => JsonArguments.Options;
+    JsonSerializerOptions SerializerOptions { get; }
 
     /// <summary>Calls an operation.</summary>
     /// <param name="operation">The operation's name.</param>
@@ -27,6 +27,5 @@ public interface ICsmrCaller
 
     /// <summary>Starts a session. It is the owner of the locks that it takes. It also retries its calls while the cluster is away or overloaded.</summary>
     /// <returns>The session.</returns>
-    /// <exception cref="NotSupportedException">The caller is a class of the application that does not implement this method.</exception>
-    ICsmrCaller NewSession() => throw MissingMethod.Of(this);
+    ICsmrCaller NewSession();
 }

@@ -68,7 +68,7 @@ public interface IJobQueue
     /// <returns>The job's number, and whether it is new.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<EnqueuedJob> SubmitAsync<T>(string queue, T body, JobOptions job, CallOptions? options = null, CancellationToken cancellationToken = default)
-        where T : notnull => throw MissingMethod.Of(this);
+        where T : notnull;
 
     /// <summary>Takes the first ready jobs. It can wait as <see cref="TakeAsync"/> does.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -79,8 +79,7 @@ public interface IJobQueue
     /// <returns>The jobs; none if no job is ready.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<IReadOnlyList<TakenJob>> TakeManyAsync(
-        string queue, int limit, long? leaseSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        string queue, int limit, long? leaseSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Completes several jobs.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -90,8 +89,7 @@ public interface IJobQueue
     /// <returns>For each job, whether the caller still had it.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<IReadOnlyList<bool>> CompleteManyAsync(
-        string queue, IReadOnlyCollection<TakenJob> jobs, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        string queue, IReadOnlyCollection<TakenJob> jobs, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Completes a job and stores its result.</summary>
     /// <typeparam name="T">The type of the value, written as JSON.</typeparam>
@@ -105,7 +103,7 @@ public interface IJobQueue
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<bool> CompleteWithResultAsync<T>(
         string queue, TakenJob job, T result, long? ttlSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default)
-        where T : notnull => throw MissingMethod.Of(this);
+        where T : notnull;
 
     /// <summary>Gives a job back like <see cref="AbandonAsync"/>. If this was its last attempt, the queue stores the reason.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -116,8 +114,7 @@ public interface IJobQueue
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>Whether the caller still had the job.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<bool> FailAsync(string queue, TakenJob job, string reason, long? delaySeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    Task<bool> FailAsync(string queue, TakenJob job, string reason, long? delaySeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Reads the result or the state of a job. To wait for the result, set <see cref="CallOptions.WaitWhile"/> to <see cref="AnswerTag.None"/>. The wait also ends if no result can come.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -126,8 +123,7 @@ public interface IJobQueue
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>Null if the queue has neither the job nor its result.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<JobResult?> GetResultAsync(string queue, long job, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    Task<JobResult?> GetResultAsync(string queue, long job, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Lists the dead jobs. A service of <c>csmr/v1</c> or <c>csmr/v2</c> shows only the 100 that died first.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -135,8 +131,7 @@ public interface IJobQueue
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The jobs, sorted by number; before <c>csmr/v3</c>, in the order in which they died.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<IReadOnlyList<DeadJob>> ListDeadAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    Task<IReadOnlyList<DeadJob>> ListDeadAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Makes a dead job ready again.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -145,8 +140,7 @@ public interface IJobQueue
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>Whether it was dead, and the queue had room for it.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<bool> RedriveAsync(string queue, long job, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    Task<bool> RedriveAsync(string queue, long job, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Makes all dead jobs ready again, as far as the queue has room.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -154,8 +148,7 @@ public interface IJobQueue
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The number of jobs.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<long> RedriveAllAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    Task<long> RedriveAllAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Gives a job back that was not tried, for example because the worker stops. The attempt does not count.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -164,8 +157,7 @@ public interface IJobQueue
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>Whether the caller still had the job.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<bool> GiveBackAsync(string queue, TakenJob job, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    Task<bool> GiveBackAsync(string queue, TakenJob job, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Drops a dead job for ever.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -174,8 +166,7 @@ public interface IJobQueue
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>Whether it was dead.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<bool> DiscardAsync(string queue, long job, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    Task<bool> DiscardAsync(string queue, long job, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Counts the jobs of a queue.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -183,8 +174,7 @@ public interface IJobQueue
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The number of jobs in each state.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<QueueStats> GetStatsAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    Task<QueueStats> GetStatsAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Lists the jobs that are not dead, a page at a time. Before <c>csmr/v3</c>, a service shows only the first 100.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -192,8 +182,7 @@ public interface IJobQueue
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The jobs, sorted by number.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    IAsyncEnumerable<QueuedJob> PeekAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    IAsyncEnumerable<QueuedJob> PeekAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Lists the queues that have jobs or results, a page at a time.</summary>
     /// <param name="prefix">The prefix of their names; not null. Leave it out for all.</param>
@@ -202,8 +191,7 @@ public interface IJobQueue
     /// <returns>The queues, sorted by name.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     IAsyncEnumerable<ListedQueue> ListQueuesAsync(
-        string? prefix = "", CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        string? prefix = "", CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Shows all that the queue knows of a job. It needs <c>csmr/v3</c>.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -213,8 +201,7 @@ public interface IJobQueue
     /// <returns>The job; null if the queue has neither it nor its result.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<FoundJob?> FindAsync(
-        string queue, long job, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        string queue, long job, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Removes a job that is ready or delayed. It needs <c>csmr/v3</c>.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -224,8 +211,7 @@ public interface IJobQueue
     /// <returns>False if the job is taken, dead, done or unknown.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<bool> CancelAsync(
-        string queue, long job, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        string queue, long job, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Removes all ready and delayed jobs, or all dead ones. Taken jobs stay. It needs <c>csmr/v3</c>.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -235,8 +221,7 @@ public interface IJobQueue
     /// <returns>The number of removed jobs.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<long> PurgeAsync(
-        string queue, bool dead = false, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        string queue, bool dead = false, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Removes the results of all completed jobs. It needs <c>csmr/v3</c> and level 11.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -244,8 +229,7 @@ public interface IJobQueue
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The number of removed results.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<long> PurgeResultsAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    Task<long> PurgeResultsAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Replaces the limits of a queue. They hold for all workers together. It needs <c>csmr/v3</c>.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -255,8 +239,7 @@ public interface IJobQueue
     /// <returns>The end of the call.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task SetLimitsAsync(
-        string queue, QueueLimits limits, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        string queue, QueueLimits limits, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Changes settings of one queue. It needs <c>csmr/v3</c> and level 9.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -266,8 +249,7 @@ public interface IJobQueue
     /// <returns>The settings that hold from now on.</returns>
     /// <exception cref="CsmrException">The call failed, or the queue has more dead jobs than the change allows.</exception>
     Task<QueueSettings> ConfigureAsync(
-        string queue, QueueSettingsChange change, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        string queue, QueueSettingsChange change, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Reads the settings that hold for a queue. It needs <c>csmr/v3</c> and level 9.</summary>
     /// <param name="queue">The queue's name.</param>
@@ -275,8 +257,7 @@ public interface IJobQueue
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The queue's own settings, and for the others those of the manifest.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<QueueSettings> GetSettingsAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    Task<QueueSettings> GetSettingsAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default);
 }
 
 /// <summary>A job in a queue.</summary>

@@ -80,7 +80,7 @@ public interface IKeyValueStore
     /// <returns>The key's new version.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<long> PutExpiringAsync<T>(string key, T value, long ttlSeconds, CallOptions? options = null, CancellationToken cancellationToken = default)
-        where T : notnull => throw MissingMethod.Of(this);
+        where T : notnull;
 
     /// <summary>Starts a new time to live of a key. Its value and version stay.</summary>
     /// <param name="key">The key.</param>
@@ -89,8 +89,7 @@ public interface IKeyValueStore
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>Whether the key exists.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<bool> TouchAsync(string key, long? ttlSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    Task<bool> TouchAsync(string key, long? ttlSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Lists the keys with a prefix and their values, in order. It reads them a page at a time.</summary>
     /// <param name="prefix">The prefix of the keys.</param>
@@ -98,8 +97,7 @@ public interface IKeyValueStore
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The items.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    IAsyncEnumerable<KeyRangeItem> ListAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    IAsyncEnumerable<KeyRangeItem> ListAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Lists the keys with a prefix without their values, in order. It reads them a page at a time.</summary>
     /// <param name="prefix">The prefix of the keys.</param>
@@ -107,8 +105,7 @@ public interface IKeyValueStore
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The keys.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    IAsyncEnumerable<string> ListKeysAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    IAsyncEnumerable<string> ListKeysAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Counts the keys with a prefix, 100,000 or 256 MiB of values at a time.</summary>
     /// <param name="prefix">The prefix of the keys.</param>
@@ -116,8 +113,7 @@ public interface IKeyValueStore
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The number of keys.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<long> CountAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    Task<long> CountAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Removes the keys with a prefix, 10,000 or 256 MiB of values at a time. An idempotency key gets the number of each call as a suffix.
@@ -127,8 +123,7 @@ public interface IKeyValueStore
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The number of removed keys.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<long> DeleteAllAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    Task<long> DeleteAllAsync(string prefix, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Reads several keys at one moment.</summary>
     /// <param name="keys">The keys, at most 256.</param>
@@ -136,8 +131,7 @@ public interface IKeyValueStore
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The keys that exist, in the given order.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<IReadOnlyList<KeyRangeItem>> GetManyAsync(IReadOnlyCollection<string> keys, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    Task<IReadOnlyList<KeyRangeItem>> GetManyAsync(IReadOnlyCollection<string> keys, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Sets the values of several keys, all or none.</summary>
     /// <typeparam name="T">The type of the value, written as JSON.</typeparam>
@@ -149,7 +143,7 @@ public interface IKeyValueStore
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<IReadOnlyDictionary<string, long>> PutManyAsync<T>(
         IReadOnlyDictionary<string, T> values, long? ttlSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default)
-        where T : notnull => throw MissingMethod.Of(this);
+        where T : notnull;
 
     /// <summary>Removes several keys at one moment.</summary>
     /// <param name="keys">The keys, at most 256.</param>
@@ -157,8 +151,7 @@ public interface IKeyValueStore
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The number of keys that existed.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<long> DeleteManyAsync(IReadOnlyCollection<string> keys, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    Task<long> DeleteManyAsync(IReadOnlyCollection<string> keys, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Adds an amount to the integer under a key. A missing key counts as 0.</summary>
     /// <param name="key">The key.</param>
@@ -179,8 +172,7 @@ public interface IKeyValueStore
         long? maximum = long.MaxValue,
         long? ttlSeconds = null,
         CallOptions? options = null,
-        CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        CancellationToken cancellationToken = default);
 
     /// <summary>Reads when a key expires.</summary>
     /// <param name="key">The key.</param>
@@ -188,8 +180,7 @@ public interface IKeyValueStore
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>Whether the key exists, and its end.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    Task<KeyExpiry> GetExpiryAsync(string key, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    Task<KeyExpiry> GetExpiryAsync(string key, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Sets the value of a key. If the key expires, it keeps its end. It needs <c>csmr/v3</c>.</summary>
     /// <typeparam name="T">The type of the value, written as JSON.</typeparam>
@@ -201,7 +192,7 @@ public interface IKeyValueStore
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<long> PutKeepingTtlAsync<T>(
         string key, T value, CallOptions? options = null, CancellationToken cancellationToken = default)
-        where T : notnull => throw MissingMethod.Of(this);
+        where T : notnull;
 
     /// <summary>Deletes a key if it has an expected version. It needs <c>csmr/v3</c>.</summary>
     /// <param name="key">The key.</param>
@@ -211,8 +202,7 @@ public interface IKeyValueStore
     /// <returns>False if the key has another version, or does not exist.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<bool> CompareAndDeleteAsync(
-        string key, long expectedVersion, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        string key, long expectedVersion, CallOptions? options = null, CancellationToken cancellationToken = default);
 }
 
 /// <summary>A value with its version.</summary>

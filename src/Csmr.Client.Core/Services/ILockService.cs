@@ -33,8 +33,7 @@ public interface ILockService
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<IReadOnlyList<LockGrant>> AcquireAllAsync(
         IReadOnlyCollection<string> keys, string? owner = Omitted.Text, long? leaseSeconds = null,
-        CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Releases a lock.</summary>
     /// <param name="key">The lock's name.</param>
@@ -94,8 +93,7 @@ public interface ILockService
     /// <returns>The token and the lease of the claim, also if it does not hold the lock yet.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<LockGrant> ClaimAsync(
-        string key, string owner, LockMode mode, long? leaseSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        string key, string owner, LockMode mode, long? leaseSeconds = null, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Lists the held locks, a page at a time.</summary>
     /// <param name="prefix">The prefix of their names; not null. Leave it out for all.</param>
@@ -104,8 +102,7 @@ public interface ILockService
     /// <returns>The locks, sorted by name.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     IAsyncEnumerable<ListedLock> ListAsync(
-        string? prefix = "", CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        string? prefix = "", CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Lists the claims of a lock.</summary>
     /// <param name="key">The lock's name.</param>
@@ -114,8 +111,7 @@ public interface ILockService
     /// <returns>The holders, and then the claims that wait.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<IReadOnlyList<LockClaim>> ListClaimsAsync(
-        string key, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        string key, CallOptions? options = null, CancellationToken cancellationToken = default);
 }
 
 /// <summary>The result of taking or renewing a lock.</summary>

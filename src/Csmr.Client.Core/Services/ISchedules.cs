@@ -68,8 +68,7 @@ public interface ISchedules
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The schedules, sorted by name.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
-    IAsyncEnumerable<ListedSchedule> ListAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+    IAsyncEnumerable<ListedSchedule> ListAsync(string queue, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Does what <see cref="ScheduleAsync"/> does, and tells the next times. It needs <c>csmr/v3</c>.</summary>
     /// <param name="queue">The name under which workers take the runs.</param>
@@ -80,8 +79,7 @@ public interface ISchedules
     /// <returns>What has changed, and the next three times.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<SavedSchedule> SaveAsync(
-        string queue, string name, CronSchedule schedule, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        string queue, string name, CronSchedule schedule, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Lets no run begin at the schedule's times. These count as missed. It needs <c>csmr/v3</c>.</summary>
     /// <param name="queue">The name under which workers take the runs.</param>
@@ -91,8 +89,7 @@ public interface ISchedules
     /// <returns>Whether the schedule exists.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<bool> PauseAsync(
-        string queue, string name, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        string queue, string name, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Ends the pause of a schedule. It needs <c>csmr/v3</c>.</summary>
     /// <param name="queue">The name under which workers take the runs.</param>
@@ -102,8 +99,7 @@ public interface ISchedules
     /// <returns>Whether the schedule exists.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<bool> ResumeAsync(
-        string queue, string name, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        string queue, string name, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Makes one further run due now, also in a pause. The schedule's times stay. It needs <c>csmr/v3</c>.</summary>
     /// <param name="queue">The name under which workers take the runs.</param>
@@ -113,8 +109,7 @@ public interface ISchedules
     /// <returns>Whether the schedule exists.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     Task<bool> RunNowAsync(
-        string queue, string name, CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        string queue, string name, CallOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Lists the queues that have schedules, a page at a time. It needs <c>csmr/v3</c>.</summary>
     /// <param name="prefix">The prefix of the names; not null. Leave it out for all.</param>
@@ -123,8 +118,7 @@ public interface ISchedules
     /// <returns>Their names, in order.</returns>
     /// <exception cref="CsmrException">The call failed.</exception>
     IAsyncEnumerable<string> ListQueuesAsync(
-        string? prefix = "", CallOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw MissingMethod.Of(this);
+        string? prefix = "", CallOptions? options = null, CancellationToken cancellationToken = default);
 }
 
 /// <summary>The rule for times at which no worker took a run.</summary>

@@ -44,7 +44,7 @@ public sealed class CallRunnerTests : IDisposable
         var snapshot = new ClusterMembershipSnapshot(members, new MembershipVersion(1));
         var leader = Scripted.Make<IPaxosLogGrain>(Answer);
         _services = new ServiceCollection().AddSingleton(Scripted.Make<IClusterMembershipService>((_, _) => snapshot)).BuildServiceProvider();
-        var options = Options.Create(new GatewayOptions { StopGraceMs = 0 });
+        var options = Options.Create(new GatewayOptions { StopGrace = TimeSpan.Zero });
         var locations = new KnownLocations();
         _groups = new GroupClient(plan, new SiloMap(_services), Scripted.Make<IGrainFactory>((_, _) => leader), locations, options, TimeProvider.System, _ticker, _lifetime);
         _runner = new CallRunner(plan, _groups, locations, options, TimeProvider.System, new SiloLevelInMemory(), new GatewayStart());

@@ -74,6 +74,10 @@ public sealed class ClientSettingsTests
     {
         public List<string?> Services { get; } = [];
 
+        public System.Text.Json.JsonSerializerOptions SerializerOptions => System.Text.Json.JsonSerializerOptions.Web;
+
+        public ICsmrCaller NewSession() => this;
+
         public Task<CallResult> InvokeAsync(string operation, object? arguments = null, CallOptions? options = null, CancellationToken cancellationToken = default)
         {
             Services.Add(options?.Service);

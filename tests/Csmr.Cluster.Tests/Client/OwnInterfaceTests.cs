@@ -165,6 +165,10 @@ public sealed class OwnInterfaceTests : ClockedCluster
     {
         public List<string?> Services { get; } = [];
 
+        public System.Text.Json.JsonSerializerOptions SerializerOptions => inner.SerializerOptions;
+
+        public ICsmrCaller NewSession() => new Decorator(inner.NewSession());
+
         public Task<CallResult> InvokeAsync(
             string operation, object? arguments = null, CallOptions? options = null, CancellationToken cancellationToken = default)
         {

@@ -77,7 +77,7 @@ internal static class FakeReplicas
         var grains = DispatchProxy.Create<IGrainFactory, Grains>();
         ((Grains)grains).ByGroup = replicaOf;
         var services = new ServiceCollection().AddSingleton<IClusterMembershipService>(new Silos([Plans.Nodes[0]])).BuildServiceProvider();
-        var given = Options.Create(options ?? new GatewayOptions { StopGraceMs = 0 });
+        var given = Options.Create(options ?? new GatewayOptions { StopGrace = TimeSpan.Zero });
         return new GroupClient(plan, new SiloMap(services), grains, locations, given, clock ?? TimeProvider.System, ticker, lifetime);
     }
 

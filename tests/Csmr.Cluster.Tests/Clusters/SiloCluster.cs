@@ -208,7 +208,8 @@ internal sealed class SiloCluster : IAsyncDisposable
 
     private static void BePatient(ISiloBuilder silo)
     {
-        silo.Services.Configure<GatewayOptions>(static options => (options.TryTimeoutMs, options.ProbeTimeoutMs) = (15_000, 5_000));
+        silo.Services.Configure<GatewayOptions>(static options => options.TryTimeout = TimeSpan.FromSeconds(15));
+        silo.Services.Configure<GatewayOptions>(static options => options.ProbeTimeout = TimeSpan.FromSeconds(5));
         silo.Services.Configure<ReplicaOptions>(static options => (options.ElectionTicksMin, options.ElectionTicksMax) = (400, 440));
     }
 

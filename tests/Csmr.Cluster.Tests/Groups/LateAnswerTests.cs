@@ -15,7 +15,13 @@ public sealed class LateAnswerTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
     // A large call has minutes, a small one parts of a second.
-    private static readonly GatewayOptions Options = new() { TryTimeoutMs = 100, TryBytesPerMs = 1, ProbeTimeoutMs = 50, ProbePauseMs = 5 };
+    private static readonly GatewayOptions Options = new()
+    {
+        TryTimeout = TimeSpan.FromMilliseconds(100),
+        TryBytesPerMs = 1,
+        ProbeTimeout = TimeSpan.FromMilliseconds(50),
+        ProbePause = TimeSpan.FromMilliseconds(5),
+    };
 
     [Theory]
     [InlineData(false)]
@@ -98,7 +104,8 @@ public sealed class LateAnswerTests
     public void Leader_HasMuchToDoOrIsLate_AnswersHaveMoreTime()
     {
         var leader = new KnownLeader(
-            "store", "n1", new BusyLeader(), "3.0", new GatewayOptions { TryTimeoutMs = 1000, TryBytesPerMs = 10 }, TimeProvider.System);
+            "store", "n1", new BusyLeader(), "3.0", new GatewayOptions { TryTimeout = TimeSpan.FromSeconds(1), TryBytesPerMs = 10 },
+            TimeProvider.System);
         var large = leader.Begin(50_000);
         var small = leader.Begin(0);
         Assert.Equal((TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(6)), (large.Patience, small.Patience));

@@ -12,7 +12,7 @@ public sealed class LeaderChecksTests
     [Fact]
     public async Task Run_LeadersAreIdle_AsksOneUntilTheMarkChanges()
     {
-        var options = new GatewayOptions { ProbeTimeoutMs = 60_000, ProbePauseMs = 60_000 };
+        var options = new GatewayOptions { ProbeTimeout = TimeSpan.FromSeconds(60), ProbePause = TimeSpan.FromSeconds(60) };
         LeaderFinder[] groups = [.. _leaders.Select(leader => FakeReplicas.FinderOf(options, leader))];
         var checks = new LeaderChecks(groups);
         await checks.RunAsync();
@@ -37,7 +37,7 @@ public sealed class LeaderChecksTests
     public async Task Answer_ThatIsTooLateForItsCheck_CountsOnce()
     {
         var late = new LateLeader();
-        var checks = new LeaderChecks([FakeReplicas.FinderOf(new GatewayOptions { ProbeTimeoutMs = 20 }, late)]);
+        var checks = new LeaderChecks([FakeReplicas.FinderOf(new GatewayOptions { ProbeTimeout = TimeSpan.FromMilliseconds(20) }, late)]);
         Assert.Equal((false, false), (Assert.Single(await checks.RunAsync()), checks.TakeIsAnswered()));
 
         await Until.TrueAsync(() => late.IsAsked, "the leader is asked");

@@ -148,7 +148,7 @@ public sealed class RequestQueueTests
             new GroupTime(TimeProvider.System),
             new KnownLocations(),
             scheduler,
-            new GatewayOptions { TryTimeoutMs = 120_000, FlightsMax = 64 },
+            new GatewayOptions { TryTimeout = TimeSpan.FromSeconds(120), FlightsMax = 64 },
             TimeProvider.System,
             isRead);
 

@@ -20,7 +20,7 @@ public sealed class RequestQueueWalkTests
 
     public RequestQueueWalkTests()
     {
-        var options = new GatewayOptions { TryTimeoutMs = 120_000, BatchCommandsMax = 4, WaitingMax = 16, WaitingBytesMax = 2_000 };
+        var options = new GatewayOptions { TryTimeout = 2 * Limit, BatchCommandsMax = 4, WaitingMax = 16, WaitingBytesMax = 2_000 };
         var clock = TimeProvider.System;
         var leaders = FakeReplicas.FinderOf(new GatewayOptions(), _leader);
         _queue = new("g", leaders, new GroupTime(clock), new KnownLocations(), new BatchScheduler(), options, clock, isRead: false);

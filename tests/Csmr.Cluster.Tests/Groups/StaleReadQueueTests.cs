@@ -70,7 +70,7 @@ public sealed class StaleReadQueueTests
     {
         var grain = DispatchProxy.Create<IPaxosLogGrain, Proxy>();
         ((Proxy)(object)grain).Replica = replica;
-        var options = new GatewayOptions { ProbeTimeoutMs = patienceMs, WaitingBytesMax = WaitingBytesMax };
+        var options = new GatewayOptions { ProbeTimeout = TimeSpan.FromMilliseconds(patienceMs), WaitingBytesMax = WaitingBytesMax };
         return new StaleReadQueue("n1", grain, options, TimeProvider.System);
     }
 

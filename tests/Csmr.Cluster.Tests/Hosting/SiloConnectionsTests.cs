@@ -19,7 +19,7 @@ public sealed class SiloConnectionsTests
     {
         var crossing = new Crossing();
         await using var cluster = await SiloCluster.StartAsync(Plans.Store(), silo => silo
-            .Configure<Csmr.Grains.Hosting.GatewayOptions>(static options => options.HandshakePatienceMs = 60_000)
+            .Configure<Csmr.Grains.Hosting.GatewayOptions>(static options => options.HandshakeTimeout = TimeSpan.FromSeconds(60))
             .Services.AddOptions<SiloConnectionOptions>().Configure<IServiceProvider>(crossing.Add));
         var silos = cluster.Plan.Nodes.Append("gateway").Select(cluster.ServicesOf)
             .Select(static services => (Connections: services.GetRequiredService<SiloConnections>(), Address: AddressOf(services))).ToArray();

@@ -46,7 +46,7 @@ public sealed class StopTests(HealthyCluster healthy) : IClassFixture<HealthyClu
         var arrived = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store(), silo =>
         {
-            silo.Services.Configure<GatewayOptions>(static options => options.StopGraceMs = 500);
+            silo.Services.Configure<GatewayOptions>(static options => options.StopGrace = TimeSpan.FromMilliseconds(500));
             silo.Configure<SiloConnectionOptions>(static connections => connections.ConfigureGatewayInboundConnection(static connection => connection.Use(SlowDown)));
             silo.AddIncomingGrainCallFilter(context =>
             {

@@ -63,7 +63,8 @@ public sealed class ChangedManifestTests : IDisposable
             {
                 Name = "newer",
                 Directory = null,
-                Further = static silo => silo.Services.Configure<GatewayOptions>(static options => options.HandshakePatienceMs = 60_000),
+                Further = static silo =>
+                    silo.Services.Configure<GatewayOptions>(static options => options.HandshakeTimeout = TimeSpan.FromSeconds(60)),
             });
             var failure = await Assert.ThrowsAnyAsync<Exception>(() => gateway.StartAsync(TestContext.Current.CancellationToken));
             Assert.Contains($"group '{group}'", Assert.IsType<IncompatibleSiloException>(failure.GetBaseException()).Message, StringComparison.Ordinal);

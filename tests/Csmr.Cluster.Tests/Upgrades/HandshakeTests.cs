@@ -93,7 +93,11 @@ public sealed class HandshakeTests(HealthyCluster healthy) : IClassFixture<Healt
         new(log, new Dictionary<string, Value>(StringComparer.Ordinal) { ["entryBytesMax"] = Value.Of(17) });
 
     private static SiloSettings With(SiloSettings settings, ProtocolVersion version) =>
-        settings with { Further = silo => silo.Services.AddSingleton(version).Configure<GatewayOptions>(static options => options.HandshakePatienceMs = 60_000) };
+        settings with
+        {
+            Further = silo => silo.Services.AddSingleton(version)
+                .Configure<GatewayOptions>(static options => options.HandshakeTimeout = TimeSpan.FromSeconds(60)),
+        };
 
     private static async Task<string> RefusalAsync(SiloSettings settings, ProtocolVersion version)
     {

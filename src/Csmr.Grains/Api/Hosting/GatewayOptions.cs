@@ -4,7 +4,7 @@ using Microsoft.Extensions.Options;
 namespace Csmr.Grains.Hosting;
 
 /// <summary>Times and limits of the calls that enter at a silo.</summary>
-public sealed partial class GatewayOptions
+public sealed class GatewayOptions
 {
     /// <summary>The largest <see cref="ArgumentsBytesMax"/> that is allowed.</summary>
     public const int ArgumentsBytesCeiling = 16 << 20;
@@ -82,7 +82,7 @@ public sealed partial class GatewayOptions
 
     /// <summary>The time that a call has. Its caller wants 0 ms if it does not say.</summary>
     internal TimeSpan GetTimeout(int wantedMs) =>
-        wantedMs > 0 ? TimeSpan.FromMilliseconds(Math.Min(wantedMs, CallTimeoutMsMax)) : CallTimeout;
+        wantedMs > 0 ? TimeSpan.FromMilliseconds(Math.Min(wantedMs, CallTimeoutMax.TotalMilliseconds)) : CallTimeout;
 
     /// <summary>The time that a leader has for a batch.</summary>
     /// <param name="bytes">The bytes of the batch, and of all that was sent before it and is not answered.</param>
@@ -97,17 +97,17 @@ internal sealed class GatewayOptionsValidator : IValidateOptions<GatewayOptions>
     public ValidateOptionsResult Validate(string? name, GatewayOptions options)
     {
         var checks = new OptionChecks();
-        checks.Require(options.CallTimeoutMs >= 1, "CallTimeout must be at least 1 ms");
+        checks.Require(options.CallTimeout >= TimeSpan.FromMilliseconds(1), "CallTimeout must be at least 1 ms");
         checks.Require(options.CallTimeoutMax >= options.CallTimeout, "CallTimeoutMax must be at least CallTimeout");
         checks.Require(options.HandshakeTimeout >= TimeSpan.Zero, "HandshakeTimeout must not be negative");
         checks.Require(options.StopGrace >= TimeSpan.Zero, "StopGrace must not be negative");
-        checks.Require(options.TryTimeoutMs >= 50, "TryTimeout must be at least 50 ms");
+        checks.Require(options.TryTimeout >= TimeSpan.FromMilliseconds(50), "TryTimeout must be at least 50 ms");
         checks.Require(options.TryBytesPerMs >= 1, "TryBytesPerMs must be at least 1");
-        checks.Require(options.SilenceMs >= 10, "SilenceMax must be at least 10 ms");
-        checks.Require(options.ProbeTimeoutMs >= 20, "ProbeTimeout must be at least 20 ms");
-        checks.Require(options.ProbePauseMs >= 1, "ProbePause must be at least 1 ms");
-        checks.Require(options.WatchEveryMs >= 10, "WatchPeriod must be at least 10 ms");
-        checks.Require(options.RetentionMs >= 1000, "Retention must be at least 1 s");
+        checks.Require(options.SilenceMax >= TimeSpan.FromMilliseconds(10), "SilenceMax must be at least 10 ms");
+        checks.Require(options.ProbeTimeout >= TimeSpan.FromMilliseconds(20), "ProbeTimeout must be at least 20 ms");
+        checks.Require(options.ProbePause >= TimeSpan.FromMilliseconds(1), "ProbePause must be at least 1 ms");
+        checks.Require(options.WatchPeriod >= TimeSpan.FromMilliseconds(10), "WatchPeriod must be at least 10 ms");
+        checks.Require(options.Retention >= TimeSpan.FromSeconds(1), "Retention must be at least 1 s");
         checks.Require(options.ExpiryMargin >= TimeSpan.Zero, "ExpiryMargin must not be negative");
         checks.Require(options.ArgumentsBytesMax is >= 1024 and <= GatewayOptions.ArgumentsBytesCeiling, "ArgumentsBytesMax must be between 1 KiB and 16 MiB");
         checks.Require(options.BatchBytesMax is >= 1024 and <= 16 << 20, "BatchBytesMax must be between 1 KiB and 16 MiB");
