@@ -36,6 +36,9 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
     /// <summary>If the client cannot repeat the call, <see cref="StepRunner"/> adds a number of the gateway's session.</summary>
     public required RequestIdentity Identity { get; set; }
 
+    /// <summary>Null unless the caller has chosen an idempotency key. Numbered keys and sessions never stand for two calls.</summary>
+    public CallMark? Mark { get; init; }
+
     /// <summary>The gateway's session, if that has numbered the call.</summary>
     public GatewaySession? OwnSession { get; set; }
 
@@ -77,6 +80,7 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
     public Call BeginTry(string waitWhile, int number) => new(plan, Run.Again(), isExplained, clock)
     {
         Identity = Identity with { FirstStep = Identity.IsRepeatable ? number * plan.Steps.Count : 0 },
+        Mark = Mark,
         Deadline = Deadline,
         Hidden = Hidden,
         HidesConditions = HidesConditions,

@@ -10,6 +10,11 @@ internal static class StepCallExtensions
     {
         var writer = WireWriter.Begin();
         step.Invocation.Write(writer);
+        if (step.Mark is { } mark)
+        {
+            writer.UInt64(mark);
+        }
+
         var packed = writer.Finish();
         return step.Location.Epoch > 0 ? new MovedKeyCall(step.Location.OriginalGroup, step.Location.Epoch, packed).Pack() : packed;
     }

@@ -62,7 +62,14 @@ internal sealed class StepRunner(IGroups groups)
                 // Updates go through the log. So do the reads of an update that can be repeated: a repetition must see what the first try
                 // saw, because its later steps would differ otherwise.
                 var isOrdered = call.Identity.IsRepeatable || step.Invocation.Operation.Access == OperationAccess.Update;
-                var result = await groups.SendAsync(call, step, isOrdered);
+                var marked = step with { Mark = call.Mark is { IsSent: true } sent ? sent.Hash : null };
+                var result = await groups.SendAsync(call, marked, isOrdered);
+                if (result.Reason == NotExecutedReason.IdReused && call.Mark is { } mark)
+                {
+                    // An earlier try may have come from a gateway on the other side of the raise, which sends the other form.
+                    result = await groups.SendAsync(call, step with { Mark = mark.IsSent ? null : mark.Hash }, isOrdered);
+                }
+
                 step = call.Run.Relocate(step, result.Location);
                 if (result.Outcome is not { } outcome)
                 {

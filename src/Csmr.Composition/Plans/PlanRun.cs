@@ -38,6 +38,9 @@ public readonly record struct StepCall(int Index, StepPlan Step, KeyLocation Loc
 {
     /// <summary>The group of the step.</summary>
     public GroupId Group => Location.Group;
+
+    /// <summary>A hash of the whole call, which is sent behind the invocation; null for none.</summary>
+    public ulong? Mark { get; init; }
 }
 
 /// <summary>The result of a step in a run.</summary>

@@ -72,6 +72,13 @@ public readonly record struct Command(
         return ignoresOrder && OrderIndependentHash.TryMake(Content, out var contentHash) ? (uint)Request | (contentHash & ~(ulong)uint.MaxValue) : Request;
     }
 
+    /// <summary>Hashes packed values, whatever the order of the members of their objects.</summary>
+    public static ulong HashInAnyOrder(ReadOnlySpan<byte> packed)
+    {
+        OrderIndependentHash.TryMake(packed, out var hash);
+        return hash;
+    }
+
     /// <summary>Whether two fingerprints belong to one request. They only reveal callers' mistakes, so one equal half is enough.</summary>
     internal static bool AreSame(ulong one, ulong other, int level) =>
         one == other || (level >= Levels.MembersInAnyOrder && ((uint)one == (uint)other || one >> 32 == other >> 32));
