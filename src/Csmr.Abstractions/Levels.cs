@@ -313,7 +313,7 @@ public static class Levels
 
     /// <summary>
     /// A group can drop old answers and keep their idempotency keys, as many as its memory holds. A key of a call that has come from
-    /// another service fits no call of the group's own.
+    /// another service fits no call of the group's own. A checkpoint has the keys.
     /// </summary>
     public const int KeepsKeys = 11;
 

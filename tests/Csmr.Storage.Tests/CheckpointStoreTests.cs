@@ -41,7 +41,7 @@ public sealed class CheckpointStoreTests
         using var store = CheckpointStore.Open(disk, Directory);
         using (var writer = store.Create(Head("first")))
         {
-            writer.Write(0, Parts[1]);
+            writer.Write(new CheckpointPart(0, Parts[1]));
             Assert.Null(store.Find("first"));
             Assert.Empty(store.List());
             Assert.Contains("by somebody else", Assert.Throws<CheckpointException>(() => store.Create(Head("first"))).Message, StringComparison.Ordinal);
@@ -279,7 +279,7 @@ public sealed class CheckpointStoreTests
         using var writer = store.Create(Head(id));
         for (var i = 0; i < Parts.Length; i++)
         {
-            writer.Write(i % 3, Parts[i]);
+            writer.Write(new CheckpointPart(i % 3, Parts[i]));
         }
 
         return writer.Publish();

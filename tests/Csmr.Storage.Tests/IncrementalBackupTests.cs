@@ -237,12 +237,14 @@ public sealed class IncrementalBackupTests
 
     private static CheckpointPart[] Small(int value) => [.. Pack(0, 0, Enumerable.Range(0, 12).Select(key => Item($"{key:D2}", value)))];
 
-    // Keys in no order, equal items, and groups without parts.
+    // Keys in no order, equal items, groups without parts, and requests that begin as the parts of an incremental backup do.
     private static CheckpointPart[] Invent(Random random) =>
     [
         .. Enumerable.Range(0, random.Next(4)).SelectMany(_ =>
             Pack(random.Next(2), random.Next(2), Enumerable.Range(0, random.Next(20)).Select(_ => Item($"{random.Next(4)}", random.Next(2))))),
         .. Enumerable.Range(0, random.Next(3)).Select(_ => new CheckpointPart(2, new[] { (byte)random.Next(2) })),
+        .. Enumerable.Range(0, random.Next(3)).Select(_ => new CheckpointPart(random.Next(3), new[] { (byte)random.Next(4) }, true)),
+        .. Pack(1, 0, Enumerable.Range(0, random.Next(3)).Select(_ => Item("last", random.Next(2)))),
     ];
 
     private static IEnumerable<CheckpointPart> Pack(int group, int counter, IEnumerable<StateItem> items) =>
@@ -256,7 +258,7 @@ public sealed class IncrementalBackupTests
     private static void AssertSame(IEnumerable<CheckpointPart> expected, IEnumerable<CheckpointPart> parts) =>
         Assert.Equal(expected.Select(Describe), parts.Select(Describe));
 
-    private static string Describe(CheckpointPart part) => $"{part.Group} {Convert.ToBase64String(part.Bytes.Span)}";
+    private static string Describe(CheckpointPart part) => $"{part.Group} {part.IsRequests} {Convert.ToBase64String(part.Bytes.Span)}";
 
     private static async Task<string> MakeAsync(
         BackupStore store, string server, int hour, CheckpointPart[] parts, int keep = 0, int wholeMin = 1)
@@ -269,6 +271,7 @@ public sealed class IncrementalBackupTests
             new("own", "own", "counter", IsItemized: false, new Slot(1)),
         ];
         var head = new CheckpointHead { Id = id, Composition = "c", ManifestVersion = 1, CreatedAtMs = 1, Groups = groups };
+        head = head with { HasRequests = Array.Exists(parts, static part => part.IsRequests) };
         var rules = new BackupRules { BaseBytesMin = 1, WholeMin = wholeMin, MayDivide = true };
         await store.WriteAsync(new CheckpointContent(head, parts.ToAsyncEnumerable()), rules, Cancellation).ConfigureAwait(false);
         await store.PruneAsync(Cluster, keep, Start.AddYears(1), Cancellation).ConfigureAwait(false);

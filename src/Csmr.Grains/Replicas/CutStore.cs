@@ -174,7 +174,7 @@ internal sealed class CutStore(TimeProvider clock)
             {
                 if (_parts is null || part < _next - 1)
                 {
-                    (_parts, _next) = (Cut.Parts.GetEnumerator(), 0);
+                    (_parts, _next) = (Cut.ListAllParts().GetEnumerator(), 0);
                 }
 
                 // TB5: after an exception, an enumerator seems to be at its end. So it is kept only if it has given the part.

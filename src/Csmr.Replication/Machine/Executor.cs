@@ -74,9 +74,6 @@ internal sealed partial class Executor(MachineFactory factory, GroupId self, lon
         return isReplaced;
     }
 
-    /// <inheritdoc cref="StateTransfer.TakeErased"/>
-    public Slot TakeErased() => _transfer.TakeErased();
-
     /// <summary>Whether an earlier answer is no longer valid. An example is the answer to a lock request whose lease has ended.</summary>
     public bool HasEnded(ReadOnlyMemory<byte> packed, Outcome answer, long timeMs) =>
         factory.Level >= Levels.AnswersEnd && !answer.IsNegative && Read(packed, out _) is { } invocation && AnswerEnd.Find(invocation.Operation, answer) <= timeMs;

@@ -59,6 +59,7 @@ public sealed class ReplicatedMachine
         (_factory, _limits, _group, _language) = (factory, limits ?? new SessionLimits(), group, language);
         _executor = new Executor(_factory, group, _limits.RetentionMsMax);
         (_sessions, _multicast) = CreateState();
+        _executor.Transfer.CaptureRequests = () => _sessions.Capture(Level).ListRequests();
     }
 
     public Slot AppliedUpTo { get; private set; }
@@ -191,17 +192,7 @@ public sealed class ReplicatedMachine
             replies?.Add(_writer.Take());
         }
 
-        if (_executor.TakeErased() is var erased && erased != Slot.None)
-        {
-            _sessions.EraseUpTo(erased);
-            Writes.Changes?.EraseUpTo(erased.Number);
-        }
-
-        if (_executor.Transfer.TakeDropped() is var dropped && dropped != Slot.None)
-        {
-            _sessions.DropUpTo(dropped);
-        }
-
+        ChangeSessions();
         Writes.EndEntry(slot, TimeMs);
         _isApplying = false;
     }
@@ -346,6 +337,26 @@ public sealed class ReplicatedMachine
     {
         var sessions = new SessionTable(_limits) { Group = _group, Level = Level };
         return (sessions, new AtomicMulticast(_group, _executor, sessions, _language));
+    }
+
+    private void ChangeSessions()
+    {
+        var transfer = _executor.Transfer;
+        if (transfer.TakeErased() is var erased && erased != Slot.None)
+        {
+            _sessions.EraseUpTo(erased);
+            Writes.Changes?.EraseUpTo(erased.Number);
+        }
+
+        if (transfer.TakeDropped() is var dropped && dropped != Slot.None)
+        {
+            _sessions.DropUpTo(dropped);
+        }
+
+        foreach (var known in Take(transfer.BroughtRequests))
+        {
+            _sessions.Refuse(known, TimeMs);
+        }
     }
 
     /// <summary>V1: the level at the slot decides the behaviour of all replicas, whatever newer levels their programs know.</summary>

@@ -76,6 +76,9 @@ internal sealed class Session(object owner)
         Results.RemoveBelow(below);
     }
 
+    /// <summary>Finds the sequence of its last request.</summary>
+    public long FindLastSequence() => Math.Max(AcknowledgedBelow - 1, Results.All().LastOrDefault().Key.Sequence);
+
     /// <summary>Writes it, without its id.</summary>
     public void Write(WireWriter writer, IBufferWriter<byte> output)
     {

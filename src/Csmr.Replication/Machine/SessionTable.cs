@@ -158,21 +158,35 @@ internal sealed class SessionTable(SessionLimits limits)
             return;
         }
 
-        var session = GetWritable(command.Id.Session);
-        if (command.ExpiresAtMs > session.ExpiresAtMs)
-        {
-            if (session.ExpiresAtMs == 0)
-            {
-                _expiries.Enqueue(command.Id.Session, command.ExpiresAtMs);
-            }
-
-            session.ExpiresAtMs = command.ExpiresAtMs;
-        }
-
+        var session = Prolong(command.Id.Session, command.ExpiresAtMs);
         Count(command.Id.Session, session, sign: -1);
         session.Results.Set((command.Id.Sequence, command.Id.Step), kept);
         session.Acknowledge(command.AcknowledgedBelow);
         Count(command.Id.Session, session, sign: 1);
+    }
+
+    /// <summary>
+    /// R11: refuses the requests of a checkpoint from now on. A session with answers here keeps them, because the restore may still fail.
+    /// If it does not, it supersedes them.
+    /// </summary>
+    public void Refuse(in KnownRequests known, long timeMs)
+    {
+        var expiresAtMs = Math.Min(known.ExpiresAtMs, timeMs + limits.RetentionMsMax);
+        var isHere = TryGet(known.Session, out var session);
+        if (expiresAtMs <= timeMs || session?.Results.Count > 0)
+        {
+            return;
+        }
+
+        if (known.LastSequence > SingleResult.Sequence || session?.AcknowledgedBelow > SingleResult.Sequence + 1)
+        {
+            Prolong(known.Session, expiresAtMs).Acknowledge(Math.Min(known.LastSequence, long.MaxValue - 1) + 1);
+            return;
+        }
+
+        _singles.Remove(known.Session, out var before);
+        _singles.TryAdd(known.Session, SingleResult.MakeAcknowledged(Math.Max(expiresAtMs, before.ExpiresAtMs)));
+        _results += isHere ? 0 : 1;
     }
 
     /// <summary>Drops the sessions whose time is over.</summary>
@@ -199,7 +213,7 @@ internal sealed class SessionTable(SessionLimits limits)
     {
         foreach (var (id, single) in _singles.Capture().InOrder())
         {
-            if (single.ToSession(_owner).Results.All().First().Value.Erase(last) is { } erased)
+            if (single.ToSession(_owner).Results.All().FirstOrDefault().Value.Erase(last) is { } erased)
             {
                 _singles.Remove(id, out _);
                 SingleResult.TryMake(new RequestId(id, 1, 0), acknowledgedBelow: 0, single.ExpiresAtMs, erased, _writer, out var shorter);
@@ -222,13 +236,13 @@ internal sealed class SessionTable(SessionLimits limits)
         foreach (var (id, session) in _sessions.Copy().All().Where(static one => !GatewayMark.IsOn(one.Key)))
         {
             // Only a snapshot makes a single result of some short answers, so replicas differ in which table has them.
-            if (TryMakeSingle(id, session, out _))
+            if (SingleResult.TryMake(id, session, _writer, out _))
             {
                 continue;
             }
 
             EraseUpTo(last, id, session);
-            if (_sessions.TryGet(id, out var erased) && TryMakeSingle(id, erased, out var single))
+            if (_sessions.TryGet(id, out var erased) && SingleResult.TryMake(id, erased, _writer, out var single))
             {
                 _sessions.Remove(id);
                 Count(id, erased, sign: -1);
@@ -257,7 +271,7 @@ internal sealed class SessionTable(SessionLimits limits)
             var session = Session.Read(ref reader, _owner);
             SnapshotRules.Require(last is null || last.Value.CompareTo(id) < 0, "the sessions are not in order");
             last = id;
-            if (TryMakeSingle(id, session, out var single))
+            if (SingleResult.TryMake(id, session, _writer, out var single))
             {
                 _singles.TryAdd(id, single);
                 _results++;
@@ -317,13 +331,6 @@ internal sealed class SessionTable(SessionLimits limits)
         }
     }
 
-    private bool TryMakeSingle(SessionId id, Session session, out SingleResult single)
-    {
-        single = default;
-        return session.Results.Count == 1 && session.Results.All().First() is var ((sequence, step), kept)
-            && SingleResult.TryMake(new RequestId(id, sequence, step), session.AcknowledgedBelow, session.ExpiresAtMs, kept, _writer, out single);
-    }
-
     // A restore may have undone the effect, so a repetition must not rely on the old answer.
     private CommandReply MakeRepeatedReply(RequestId id, in CommandReply reply) =>
         reply.Outcome is not null && _lastRestore.Supersedes(id, reply.Slot)
@@ -338,6 +345,18 @@ internal sealed class SessionTable(SessionLimits limits)
         }
 
         return session is not null;
+    }
+
+    private Session Prolong(SessionId id, long expiresAtMs)
+    {
+        var session = GetWritable(id);
+        if (expiresAtMs > 0 && session.ExpiresAtMs == 0)
+        {
+            _expiries.Enqueue(id, expiresAtMs);
+        }
+
+        session.ExpiresAtMs = Math.Max(session.ExpiresAtMs, expiresAtMs);
+        return session;
     }
 
     /// <summary>Gets a session that can be changed in place and can hold several results.</summary>

@@ -2,50 +2,62 @@ using System.Buffers;
 
 namespace Csmr.Replication.Machine;
 
-/// <summary>All sessions at one moment. Any thread may write them.</summary>
+/// <summary>All sessions at one moment. Any thread may read them. Nothing that it gives depends on the table that holds a session.</summary>
 /// <param name="lastRestore">The packed <see cref="LastRestore"/>.</param>
 /// <param name="singles">The sessions with a single request.</param>
 /// <param name="sessions">The others.</param>
 internal sealed class SessionsView(byte[] lastRestore, SingleResults.View singles, OrderedMap<SessionId, Session> sessions)
 {
-    /// <summary>Writes the sessions ordered by id. The bytes do not depend on the table that holds a session.</summary>
+    /// <summary>Writes the sessions ordered by id.</summary>
     public void Write(IBufferWriter<byte> output)
     {
         output.Write(lastRestore);
         var writer = new WireWriter();
         writer.VarUInt((uint)(singles.Count + sessions.Count));
+        foreach (var (id, single, session) in InOrder())
+        {
+            writer.UInt64(id.High);
+            writer.UInt64(id.Low);
+            if (session is null)
+            {
+                single.Write(writer);
+            }
+            else
+            {
+                session.Write(writer, output);
+            }
+
+            SnapshotRules.FlushPiece(writer, output);
+        }
+
+        writer.MoveTo(output);
+    }
+
+    /// <summary>Lists the requests of the callers' sessions, ordered by id.</summary>
+    public IEnumerable<KnownRequests> ListRequests() => InOrder()
+        .Where(static one => !GatewayMark.IsOn(one.Id))
+        .Select(static one => one.Session is { } session
+            ? new KnownRequests(one.Id, session.FindLastSequence(), session.ExpiresAtMs)
+            : new KnownRequests(one.Id, SingleResult.Sequence, one.Single.ExpiresAtMs));
+
+    // Each one has a session, or else a single result.
+    private IEnumerable<(SessionId Id, SingleResult Single, Session? Session)> InOrder()
+    {
         using var session = sessions.All().GetEnumerator();
         var hasSession = session.MoveNext();
         foreach (var (id, single) in singles.InOrder())
         {
             for (; hasSession && session.Current.Key.CompareTo(id) < 0; hasSession = session.MoveNext())
             {
-                WriteSession(session.Current);
+                yield return (session.Current.Key, default, session.Current.Value);
             }
 
-            WriteId(id);
-            single.Write(writer);
-            SnapshotRules.FlushPiece(writer, output);
+            yield return (id, single, null);
         }
 
         for (; hasSession; hasSession = session.MoveNext())
         {
-            WriteSession(session.Current);
-        }
-
-        writer.MoveTo(output);
-
-        void WriteId(SessionId id)
-        {
-            writer.UInt64(id.High);
-            writer.UInt64(id.Low);
-        }
-
-        void WriteSession(KeyValuePair<SessionId, Session> one)
-        {
-            WriteId(one.Key);
-            one.Value.Write(writer, output);
-            SnapshotRules.FlushPiece(writer, output);
+            yield return (session.Current.Key, default, session.Current.Value);
         }
     }
 }

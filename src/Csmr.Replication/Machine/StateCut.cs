@@ -11,7 +11,8 @@ public sealed class StateCut
     // No item starts with this byte: an item starts with the kind of its key.
     private const byte OriginalGroupMark = 0xFF;
 
-    private StateCut(string id, Slot slot, IEnumerable<byte[]> parts) => (Id, Slot, Parts) = (id, slot, parts);
+    private StateCut(string id, Slot slot, IEnumerable<byte[]> parts, IEnumerable<KnownRequests> requests) =>
+        (Id, Slot, Parts, Requests) = (id, slot, parts, requests);
 
     /// <summary>The id of the checkpoint.</summary>
     public string Id { get; }
@@ -22,9 +23,20 @@ public sealed class StateCut
     /// <summary>The parts: items of <see cref="StateItem"/>, or pieces of a snapshot. Any single thread may enumerate them.</summary>
     public IEnumerable<byte[]> Parts { get; }
 
+    /// <summary>R11: the requests of callers that have ended before the cut. None below <see cref="Levels.KeepsKeys"/>.</summary>
+    public IEnumerable<KnownRequests> Requests { get; }
+
+    /// <summary>Lists what a reader gets: the parts of the state, then an empty part and the packed requests, if there are any.</summary>
+    public IEnumerable<byte[]> ListAllParts() =>
+        Parts.Concat(KnownRequests.Pack(Requests).SelectMany(static (part, at) => at == 0 ? [[], part] : new[] { part }));
+
     /// <summary>Cuts the state of a group: first that of its machine, then the received keys. A part with the original group's name comes before the keys of each group.</summary>
-    internal static StateCut Make(string id, Slot slot, IStateMachine machine, KeyLocations locations) =>
-        new(id, slot, ListParts(machine).Concat(machine is IItemizedStateMachine ? Pack(locations.CaptureReceivedItems()) : []));
+    internal static StateCut Make(string id, Slot slot, IStateMachine machine, KeyLocations locations, IEnumerable<KnownRequests> requests)
+    {
+        var own = ListParts(machine);
+        var received = machine is IItemizedStateMachine ? Pack(locations.CaptureReceivedItems()) : [];
+        return new StateCut(id, slot, own.Concat(received), requests);
+    }
 
     /// <summary>Whether two machines have the same state. Items are read only up to the first difference.</summary>
     internal static bool AreEqual(IStateMachine machine, IStateMachine other) =>

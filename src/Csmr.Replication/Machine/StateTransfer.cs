@@ -19,6 +19,12 @@ internal sealed class StateTransfer(MachineFactory factory)
     /// <summary>The ids of the verifications that were executed and not taken yet. Not part of the replicated state.</summary>
     public List<string> Verifications { get; } = [];
 
+    /// <summary>R11: the requests that this entry has brought from a checkpoint. The session table takes them at its end.</summary>
+    public List<KnownRequests> BroughtRequests { get; } = [];
+
+    /// <summary>Captures the requests for a cut.</summary>
+    public Func<IEnumerable<KnownRequests>> CaptureRequests { get; set; } = static () => [];
+
     /// <summary>The machine that a restore is filling; null if there is none.</summary>
     public IStateMachine? StagedMachine => _staged?.Machine;
 
@@ -50,6 +56,7 @@ internal sealed class StateTransfer(MachineFactory factory)
         // G1: no step of an atomic operation is executed by one build and rolled back by another.
         BuildSwitch.Operation => Footprint.Everything,
         TransferOperations.Verify or TransferOperations.Erase or TransferOperations.DropAnswers => Footprint.None,
+        TransferOperations.Refuse => Footprint.None,
         _ => Staging,
     };
 
@@ -84,9 +91,9 @@ internal sealed class StateTransfer(MachineFactory factory)
         switch (invocation.Operation.Name)
         {
             case TransferOperations.Cut:
-                Cuts.Add(StateCut.Make(id, slot, machine, locations));
-                Value[] writtenBy = factory.Level >= Levels.StagesVersions ? [Value.Of(factory.Version)] : [];
-                return Outcome.Done([Value.Of(slot.Number), .. locations.All.SelectMany(static location => new[] { Value.Of(location.OriginalGroup.Name), location.Range.ToValue() }), .. writtenBy]);
+                return Cut(id, slot, machine, locations);
+            case TransferOperations.Refuse:
+                return _staged?.Id == id ? Bring(invocation[1].AsJson()) : Missing(id, 0);
             case TransferOperations.Verify:
                 Verifications.Add(id);
                 return Outcome.Done(Value.Of(slot.Number));
@@ -142,6 +149,30 @@ internal sealed class StateTransfer(MachineFactory factory)
     /// <summary>R4: whether the group has an identity, or another state than a new one.</summary>
     private bool IsUsed(IStateMachine machine, KeyLocations locations) =>
         Identity is not null || !locations.IsEmpty || !StateCut.AreEqual(machine, factory.Create());
+
+    private Outcome Cut(string id, Slot slot, IStateMachine machine, KeyLocations locations)
+    {
+        var hasRequests = factory.Level >= Levels.KeepsKeys;
+        Cuts.Add(StateCut.Make(id, slot, machine, locations, hasRequests ? CaptureRequests() : []));
+        var ranges = locations.All.SelectMany(static place => new[] { Value.Of(place.OriginalGroup.Name), place.Range.ToValue() });
+        Value[] last = hasRequests ? [Value.Of(factory.Version), Value.Of(true)]
+            : factory.Level >= Levels.StagesVersions ? [Value.Of(factory.Version)]
+            : [];
+        return Outcome.Done([Value.Of(slot.Number), .. ranges, .. last]);
+    }
+
+    private Outcome Bring(byte[] requests)
+    {
+        try
+        {
+            BroughtRequests.AddRange(KnownRequests.Read(requests));
+            return Outcome.Done();
+        }
+        catch (WireFormatException cause)
+        {
+            return Drop(cause);
+        }
+    }
 
     private Outcome Load(string id, long part, byte[] bytes)
     {

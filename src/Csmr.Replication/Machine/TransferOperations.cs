@@ -15,7 +15,7 @@ public static class TransferOperations
 
     /// <summary>
     /// Cuts the state and keeps it under an id, to be read at each replica. Answers the slot; then the known key locations, by original group; last, from a level on,
-    /// the version of the machine (see <see cref="ReadCut"/>).
+    /// the version of the machine, and true if the cut has requests (see <see cref="ReadCut"/>).
     /// </summary>
     public const string Cut = "$cut";
 
@@ -33,6 +33,9 @@ public static class TransferOperations
 
     /// <summary>Sends the next part of the state.</summary>
     public const string Load = "$load";
+
+    /// <summary>R11: has the group refuse the <see cref="KnownRequests"/> of a checkpoint, from the end of the entry on.</summary>
+    public const string Refuse = "$refuse";
 
     /// <summary>Checks that all parts have arrived and make a valid state.</summary>
     public const string Ready = "$ready";
@@ -99,6 +102,7 @@ public static class TransferOperations
         Of(Verify, Id) with { Since = Levels.VerifiesReplicas },
         Of(Erase, new ParameterDefinition("upTo", ValueType.Long, "The last slot.")) with { Since = Levels.ErasesData },
         Of(DropAnswers, new ParameterDefinition("upTo", ValueType.Long, "The last slot.")) with { Since = Levels.KeepsKeys },
+        Of(Refuse, Id, new("requests", ValueType.Json, "A part of them; the bytes are no JSON.")) with { Since = Levels.KeepsKeys },
         Of(Note, new ParameterDefinition("stay", ValueType.Json, "Where they live; the bytes are no JSON.")),
         Of(Locate, Range),
         Of(Export, [.. Range, new ParameterDefinition("into", ValueType.String, "The other group.")]),
@@ -121,14 +125,14 @@ public static class TransferOperations
     public static bool IsMove(string operation) => operation is Export or Import or Release;
 
     /// <summary>Reads the answer to <see cref="Cut"/>.</summary>
-    /// <param name="cut">The answer.</param>
-    /// <returns>The key locations, by original group; and the version of the machine that has written the state.</returns>
-    public static (IEnumerable<(GroupId OriginalGroup, Keys.KeyRangeLocation Range)> KeyRanges, int Version) ReadCut(Outcome cut)
+    public static CutAnswer ReadCut(Outcome cut)
     {
-        var fields = cut.Fields[1..].ToArray();
+        var hasRequests = cut.Fields[^1].Kind == ValueKind.Bool;
+        var fields = cut.Fields[1..^(hasRequests ? 1 : 0)].ToArray();
         var hasVersion = fields.Length % 2 == 1;
-        return (fields.SkipLast(hasVersion ? 1 : 0).Chunk(2).Select(static location => (new GroupId(location[0].AsString()), Keys.KeyRangeLocation.FromValue(location[1]))),
-            hasVersion ? (int)fields[^1].AsLong() : MachineDefinition.FirstVersion);
+        var ranges = fields.SkipLast(hasVersion ? 1 : 0).Chunk(2)
+            .Select(static location => (new GroupId(location[0].AsString()), Keys.KeyRangeLocation.FromValue(location[1])));
+        return new CutAnswer(ranges, hasVersion ? (int)fields[^1].AsLong() : MachineDefinition.FirstVersion, hasRequests);
     }
 
     /// <summary>Packs a call.</summary>
@@ -148,3 +152,9 @@ public static class TransferOperations
     private static OperationDefinition Of(string name, params ParameterDefinition[] parameters) =>
         new() { Name = name, Summary = name, Access = OperationAccess.Update, Parameters = parameters, Fields = [] };
 }
+
+/// <summary>What a group says about its cut.</summary>
+/// <param name="KeyRanges">The key locations that it knows, by original group.</param>
+/// <param name="Version">The version of the machine that has written the state.</param>
+/// <param name="HasRequests">Whether the cut has <see cref="StateCut.Requests"/>.</param>
+public sealed record CutAnswer(IEnumerable<(GroupId OriginalGroup, Keys.KeyRangeLocation Range)> KeyRanges, int Version, bool HasRequests);

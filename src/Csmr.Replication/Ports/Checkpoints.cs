@@ -18,6 +18,9 @@ public sealed record CheckpointHead
     /// <summary>The groups, by service, then in the order of the service's partitions.</summary>
     public required IReadOnlyList<CheckpointGroup> Groups { get; init; }
 
+    /// <summary>Whether it has the requests of its groups (R11), and their <see cref="CheckpointGroup.Keys"/>.</summary>
+    public bool HasRequests { get; init; }
+
     /// <summary>The most characters of an id.</summary>
     public const int IdCharsMax = 100;
 
@@ -38,17 +41,25 @@ public sealed record CheckpointGroup(string Group, string Service, string Machin
 {
     /// <summary>The version of the state machine that has written the state.</summary>
     public int MachineVersion { get; init; } = MachineDefinition.FirstVersion;
+
+    /// <summary>Says which keys the manifest leads to the group. Two partitions with the same text have the same keys.</summary>
+    public string Keys { get; init; } = "";
 }
 
 /// <summary>The size of a group's content.</summary>
 /// <param name="Parts">The number of parts.</param>
 /// <param name="Bytes">Their bytes.</param>
-public readonly record struct CheckpointTotal(long Parts, long Bytes);
+public readonly record struct CheckpointTotal(long Parts, long Bytes)
+{
+    /// <summary>Counts a part, if it is a piece of the state.</summary>
+    public CheckpointTotal Add(in CheckpointPart part) => part.IsRequests ? this : new(Parts + 1, Bytes + part.Bytes.Length);
+}
 
 /// <summary>A part of the content.</summary>
 /// <param name="Group">The position of its group in <see cref="CheckpointHead.Groups"/>.</param>
 /// <param name="Bytes">The bytes.</param>
-public readonly record struct CheckpointPart(int Group, ReadOnlyMemory<byte> Bytes);
+/// <param name="IsRequests">Whether they are <see cref="Machine.KnownRequests"/>, and no piece of the state.</param>
+public readonly record struct CheckpointPart(int Group, ReadOnlyMemory<byte> Bytes, bool IsRequests = false);
 
 /// <summary>A checkpoint that is kept.</summary>
 public sealed record StoredCheckpoint
@@ -124,10 +135,8 @@ public interface ICheckpointStore
 public interface ICheckpointWriter : IDisposable
 {
     /// <summary>Adds a part.</summary>
-    /// <param name="group">The position of its group.</param>
-    /// <param name="bytes">The bytes.</param>
     /// <exception cref="CheckpointException">The disk is full or fails.</exception>
-    void Write(int group, ReadOnlySpan<byte> bytes);
+    void Write(CheckpointPart part);
 
     /// <summary>Closes the file, makes it durable, reads it back and gives it its name.</summary>
     /// <returns>The checkpoint.</returns>

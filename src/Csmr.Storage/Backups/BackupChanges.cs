@@ -6,8 +6,8 @@ namespace Csmr.Storage.Backups;
 
 /// <summary>
 /// An incremental backup: the differences of a checkpoint from an earlier one, its base. It has the frames of a checkpoint, with a mark in
-/// front of each machine's name, so that no restore takes it for one. Each part lists runs of the base's items, and new items. The last
-/// part is the SHA-256 of the content that they make.
+/// front of each machine's name, so that no restore takes it for one. Each part lists runs of the base's items, and new items.
+/// Parts with requests stay as they are. The last part is the SHA-256 of the content that all these make.
 /// </summary>
 internal static class BackupChanges
 {
@@ -50,7 +50,7 @@ internal static class BackupChanges
             }
 
             Hash(part, hash);
-            yield return part with { Bytes = changes.Finish() };
+            yield return part.IsRequests ? part : part with { Bytes = changes.Finish() };
         }
 
         // A backup on a damaged base would be useless.
@@ -67,10 +67,11 @@ internal static class BackupChanges
         var isWhole = false;
         await foreach (var part in changes.Parts.WithCancellation(cancellationToken).ConfigureAwait(false))
         {
-            isWhole = part.Bytes.Span is [End, .. var expected] && expected.SequenceEqual(hash.GetCurrentHash());
-            if (part.Bytes.Span is not [End, ..])
+            var isEnd = !part.IsRequests && part.Bytes.Span is [End, ..];
+            isWhole = isEnd && part.Bytes.Span[1..].SequenceEqual(hash.GetCurrentHash());
+            if (!isEnd)
             {
-                var made = part with { Bytes = await MakePartAsync(part.Bytes, earlier).ConfigureAwait(false) };
+                var made = part.IsRequests ? part : part with { Bytes = await MakePartAsync(part.Bytes, earlier).ConfigureAwait(false) };
                 Hash(made, hash);
                 yield return made;
             }

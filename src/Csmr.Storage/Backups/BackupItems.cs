@@ -3,7 +3,7 @@ using Csmr.Replication.Ports;
 
 namespace Csmr.Storage.Backups;
 
-/// <summary>An item of a checkpoint. A part of a machine without items counts as one.</summary>
+/// <summary>An item of a checkpoint. A part of a machine without items counts as one, and a part with requests has none.</summary>
 /// <param name="Group">The position of its group.</param>
 /// <param name="Key">Null for a counter, which stands in front of the keys of its state.</param>
 /// <param name="Bytes">Its bytes in the part.</param>
@@ -11,6 +11,11 @@ internal readonly record struct BackupItem(int Group, string? Key, ReadOnlyMemor
 {
     public static IEnumerable<BackupItem> Split(CheckpointPart part, CheckpointHead head)
     {
+        if (part.IsRequests)
+        {
+            yield break;
+        }
+
         if (!head.Groups[part.Group].IsItemized)
         {
             yield return new BackupItem(part.Group, "", part.Bytes);

@@ -174,7 +174,7 @@ public sealed class BackupStore(IBackupFolder folder) : IBackupStore
         encoder.WriteHead();
         await foreach (var part in content.Parts.WithCancellation(cancellationToken).ConfigureAwait(false))
         {
-            encoder.WritePart(part.Group, part.Bytes.Span);
+            encoder.WritePart(part);
             yield return bytes.WrittenMemory;
             bytes.ResetWrittenCount();
         }

@@ -21,13 +21,13 @@ internal sealed class CheckpointEncoder(CheckpointHead head, Action<ReadOnlySpan
         Append(CheckpointFrame.Head, CheckpointCodec.Write(head));
     }
 
-    public void WritePart(int group, ReadOnlySpan<byte> bytes)
+    public void WritePart(CheckpointPart part)
     {
         _content.Clear();
-        _content.VarUInt((uint)group);
-        _content.Raw(bytes);
-        _totals[group] = new CheckpointTotal(_totals[group].Parts + 1, _totals[group].Bytes + bytes.Length);
-        Append(CheckpointFrame.Part, _content.Written);
+        _content.VarUInt((uint)part.Group);
+        _content.Raw(part.Bytes.Span);
+        _totals[part.Group] = _totals[part.Group].Add(part);
+        Append(part.IsRequests ? CheckpointFrame.Requests : CheckpointFrame.Part, _content.Written);
     }
 
     public void WriteEnd()

@@ -47,7 +47,7 @@ internal sealed class CheckpointReader(IJournalFile file, string name)
         {
             var at = offset;
             var (kind, content, frame) = ReadFrame(at);
-            if (kind != CheckpointFrame.Part)
+            if (kind is not (CheckpointFrame.Part or CheckpointFrame.Requests))
             {
                 RequireClosing(head, kind, content, at, totals, sha256.GetCurrentHash(), frame.Length);
                 yield break;
@@ -55,8 +55,8 @@ internal sealed class CheckpointReader(IJournalFile file, string name)
 
             sha256.AppendData(frame);
             offset += frame.Length;
-            var part = ReadPart(content, at, totals.Length);
-            totals[part.Group] = new CheckpointTotal(totals[part.Group].Parts + 1, totals[part.Group].Bytes + part.Bytes.Length);
+            var part = ReadPart(content, at, totals.Length) with { IsRequests = kind == CheckpointFrame.Requests };
+            totals[part.Group] = totals[part.Group].Add(part);
             yield return part;
         }
     }

@@ -27,11 +27,7 @@ internal sealed class CheckpointWriter : ICheckpointWriter
     }
 
     /// <inheritdoc/>
-    public void Write(int group, ReadOnlySpan<byte> bytes)
-    {
-        var part = bytes.ToArray();
-        _store.Guard(_head.Id, () => _encoder.WritePart(group, part));
-    }
+    public void Write(CheckpointPart part) => _store.Guard(_head.Id, () => _encoder.WritePart(part));
 
     /// <inheritdoc/>
     public StoredCheckpoint Publish()

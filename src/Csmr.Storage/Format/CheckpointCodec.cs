@@ -7,8 +7,9 @@ internal static class CheckpointCodec
 {
     private const int Sha256Bytes = 32;
 
-    public static uint ChooseFormat(CheckpointHead head) =>
-        head.Groups.All(static group => group.MachineVersion == MachineDefinition.FirstVersion) ? CheckpointFrame.FirstFormat : CheckpointFrame.FormatVersion;
+    public static uint ChooseFormat(CheckpointHead head) => head.HasRequests ? CheckpointFrame.FormatVersion
+        : head.Groups.All(static group => group.MachineVersion == MachineDefinition.FirstVersion) ? CheckpointFrame.FirstFormat
+        : CheckpointFrame.SecondFormat;
 
     public static byte[] Write(CheckpointHead head)
     {
@@ -29,6 +30,11 @@ internal static class CheckpointCodec
             {
                 writer.VarUInt((uint)group.MachineVersion);
             }
+
+            if (head.HasRequests)
+            {
+                writer.String(group.Keys);
+            }
         }
 
         return writer.ToArray();
@@ -44,6 +50,7 @@ internal static class CheckpointCodec
             ManifestVersion = reader.Number(),
             CreatedAtMs = reader.Number(),
             Groups = ReadGroups(ref reader, format),
+            HasRequests = format > CheckpointFrame.SecondFormat,
         };
         reader.End();
         return CheckpointHead.IsId(head.Id) ? head : throw new WireFormatException("its name is none");
@@ -85,6 +92,11 @@ internal static class CheckpointCodec
             if (format > CheckpointFrame.FirstFormat)
             {
                 groups[i] = groups[i] with { MachineVersion = reader.Number() is >= MachineDefinition.FirstVersion and <= int.MaxValue and var version ? (int)version : throw new WireFormatException("a state machine has no such version") };
+            }
+
+            if (format > CheckpointFrame.SecondFormat)
+            {
+                groups[i] = groups[i] with { Keys = reader.String() };
             }
         }
 

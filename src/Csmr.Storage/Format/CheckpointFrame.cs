@@ -9,10 +9,13 @@ namespace Csmr.Storage.Format;
 /// </summary>
 internal static class CheckpointFrame
 {
-    /// <summary>The newest format that this program knows.</summary>
-    public const uint FormatVersion = 2;
+    /// <summary>Format 3, the newest one: it has frames with requests, and the head has the keys of each group.</summary>
+    public const uint FormatVersion = 3;
 
-    /// <summary>Format 1: all states were written by first versions of their machines. Released programs read only this format.</summary>
+    /// <summary>Format 2: the head has the version of each machine.</summary>
+    public const uint SecondFormat = 2;
+
+    /// <summary>Format 1: all states were written by first versions of their machines.</summary>
     public const uint FirstFormat = 1;
 
     /// <summary>The kind of the first frame: <see cref="Replication.Ports.CheckpointHead"/>.</summary>
@@ -23,6 +26,9 @@ internal static class CheckpointFrame
 
     /// <summary>The kind of the last frame: totals of each group, and the SHA-256 of everything before it.</summary>
     public const byte Closing = 3;
+
+    /// <summary>The kind of a frame with a group's position, then <see cref="Replication.Machine.KnownRequests"/>.</summary>
+    public const byte Requests = 4;
 
     /// <summary>The size of the opening.</summary>
     public const int OpeningBytes = 16;

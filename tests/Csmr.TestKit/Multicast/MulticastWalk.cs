@@ -344,6 +344,8 @@ public sealed class MulticastWalk
             call.Cuts++;
             Probes.Hit(Probe.StateCut);
             call.History.Lists.AddRange(_requests.ListsOf(index, cut));
+            var repeatable = _calls.Where(one => one.ExpiresAtMs > group.TimeMs).Select(static one => one.Request);
+            group.RequireKnown(cut, [.. _requests.ListsOf(index, cut)], repeatable);
         }
 
         if (group.Machine.OpenRounds > 0 && Splits && !group.Machine.Pending.Any())

@@ -45,6 +45,10 @@ internal sealed class WalkedGroup(GroupId id, long retentionMs)
         if (_original is not null)
         {
             ReplicaCopy.ApplySame(Machine, replies, _original, entry);
+            if (!_original.TakeCuts().SelectMany(static cut => cut.Requests).SequenceEqual(Cuts.SelectMany(static cut => cut.Requests)))
+            {
+                throw new ViolationException("R11", $"the replicas of {Id} have cut different requests");
+            }
         }
 
         _copy?.Add(entry);
@@ -65,6 +69,19 @@ internal sealed class WalkedGroup(GroupId id, long retentionMs)
         var snapshot = _copy.Snapshot();
         _copy = null;
         return snapshot;
+    }
+
+    /// <summary>R11: a cut knows each request of which it has an effect.</summary>
+    public void RequireKnown(StateCut cut, (string Key, long[] Items)[] lists, IEnumerable<ListRequest> requests)
+    {
+        var items = lists.SelectMany(static list => list.Items.Select(item => (list.Key, item))).ToHashSet();
+        var known = cut.Requests.Select(static one => one.Session).ToHashSet();
+        var lost = requests.FirstOrDefault(request =>
+            !known.Contains(request.Id.Session) && request.History.Appends.Exists(append => items.Contains((append.Key, append.Item))));
+        if (lost is not null && Machine.Level >= Levels.KeepsKeys)
+        {
+            throw new ViolationException("R11", $"the cut '{cut.Id}' of {Id} has an effect of {lost.History.Name}, but not its request");
+        }
     }
 
     /// <summary>A leader sends what lies in an outbox, from where it knows or, being new, from the beginning.</summary>

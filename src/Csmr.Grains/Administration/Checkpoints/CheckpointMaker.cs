@@ -29,7 +29,7 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
             using var writer = store.Create(content.Head);
             await foreach (var part in content.Parts)
             {
-                writer.Write(part.Group, part.Bytes.Span);
+                writer.Write(part);
             }
 
             writer.Publish();
@@ -40,23 +40,28 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
     /// <param name="id">Its name.</param>
     /// <param name="groups">The groups.</param>
     /// <param name="keep">Reads the content and keeps it.</param>
+    /// <param name="wantsRequests">False if it will never be restored.</param>
     /// <returns>Completes when it is kept.</returns>
-    public async Task MakeAsync(Job job, string id, IReadOnlyList<GroupPlan> groups, Func<CheckpointContent, Task> keep)
+    public async Task MakeAsync(
+        Job job, string id, IReadOnlyList<GroupPlan> groups, Func<CheckpointContent, Task> keep, bool wantsRequests = true)
     {
         job.Begin("cut");
-        var (cut, byName, steps) = await CutAsync(groups);
+        var (cut, byName, steps) = await CutAsync(groups, wantsRequests);
         GroupId[] names = [.. byName.Select(static group => group.Id)];
         await using var holding = clock.CreateTimer(
             _ => cuts.Hold(names, cut, isWanted: true), state: null, CutStore.HoldPeriod, CutStore.HoldPeriod);
         try
         {
-            var head = MakeHead(id, groups, name => steps[Array.IndexOf(names, name)]);
-            await keep(new CheckpointContent(head, ReadAsync(job, cut, groups, byName.Except(groups))));
+            var head = MakeHead(id, groups, FindStep) with { HasRequests = wantsRequests && HasRequests(steps) };
+            var homes = names.ToDictionary(static name => name, name => head.HasRequests ? FindHomes(groups, name, FindStep(name)) : []);
+            await keep(new CheckpointContent(head, ReadAsync(job, cut, groups, byName.Except(groups), homes)));
         }
         finally
         {
             cuts.Hold(names, cut, isWanted: false);
         }
+
+        SettledStep FindStep(GroupId name) => steps[Array.IndexOf(names, name)];
     }
 
     private async IAsyncEnumerable<CheckpointPart> ReadAsync(
@@ -64,15 +69,28 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
         string cut,
         IReadOnlyList<GroupPlan> groups,
         IEnumerable<GroupPlan> others,
+        Dictionary<GroupId, int[]> homesOfRequests,
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         job.Begin("read");
         foreach (var group in groups.Concat(others))
         {
             var (position, isItemized) = (FindPosition(groups, group.Id), IsItemized(group));
+            var isInRequests = false;
             await foreach (var part in cuts.ReadAsync(group.Id, cut, cancellationToken))
             {
-                if (isItemized && StateCut.IsOriginalGroup(part, out var home))
+                if (part.Length == 0)
+                {
+                    isInRequests = true;
+                }
+                else if (isInRequests)
+                {
+                    foreach (var home in homesOfRequests[group.Id])
+                    {
+                        yield return new CheckpointPart(home, part, IsRequests: true);
+                    }
+                }
+                else if (isItemized && StateCut.IsOriginalGroup(part, out var home))
                 {
                     // The next items are keys that were moved there. They belong to the state of their original group.
                     position = FindPosition(groups, home);
@@ -89,7 +107,8 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
     }
 
     /// <summary>Cuts groups, together with all groups that have keys of theirs. The original group knows where its keys went first, and each group that had them knows where they went next.</summary>
-    private async Task<(string Id, GroupPlan[] ByName, IReadOnlyDictionary<int, SettledStep> Steps)> CutAsync(IReadOnlyList<GroupPlan> wanted)
+    private async Task<(string Id, GroupPlan[] ByName, IReadOnlyDictionary<int, SettledStep> Steps)> CutAsync(
+        IReadOnlyList<GroupPlan> wanted, bool wantsRequests)
     {
         for (var groups = wanted; ;)
         {
@@ -100,14 +119,14 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
             // If two groups speak of the same keys, the one that knows of more moves is right.
             GroupId[] missing =
             [
-                .. steps.Values.SelectMany(static step => TransferOperations.ReadCut(step.Result.Outcome!).KeyRanges)
+                .. steps.Values.SelectMany(static step => ReadCut(step).KeyRanges)
                     .GroupBy(static place => place.OriginalGroup, static place => place.Range)
                     .Where(home => FindPosition(wanted, home.Key) >= 0)
                     .SelectMany(static home => home.Aggregate(KeyRangeMap.Empty, static (stays, said) => stays.With(said)).All)
-                    .Select(static stay => stay.Group)
+                    .SelectMany(stay => wantsRequests && HasRequests(steps) ? ListHolders(stay) : [stay.Group])
                     .Except(names),
             ];
-            var isMixed = byName.Select((group, position) => (group.Service, TransferOperations.ReadCut(steps[position].Result.Outcome!).Version))
+            var isMixed = byName.Select((group, position) => (group.Service, ReadCut(steps[position]).Version))
                 .Distinct().GroupBy(static group => group.Service, StringComparer.Ordinal).Any(static service => service.Count() > 1);
             if (missing.Length == 0 && !isMixed)
             {
@@ -143,6 +162,25 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
         }
     }
 
+    // R11: a group that had the keys before still has the requests about them.
+    private IEnumerable<GroupId> ListHolders(KeyRangeLocation range) => range.PreviousGroups
+        .Where(previous => previous.UntilMs > clock.GetUtcNow().ToUnixTimeMilliseconds() && plan.Group(previous.Group) is not null)
+        .Select(static previous => previous.Group)
+        .Append(range.Group);
+
+    /// <summary>R11: a group does not know the key of a request. So its requests go with each group whose keys it has, or has had.</summary>
+    private static int[] FindHomes(IReadOnlyList<GroupPlan> groups, GroupId group, SettledStep step) =>
+    [
+        .. ReadCut(step).KeyRanges.Select(static place => place.OriginalGroup).Append(group).Distinct()
+            .Select(home => FindPosition(groups, home))
+            .Where(position => position >= 0 && !groups[position].IsSpare),
+    ];
+
+    private static bool HasRequests(IReadOnlyDictionary<int, SettledStep> steps) =>
+        steps.Values.Any(static step => ReadCut(step).HasRequests);
+
+    private static CutAnswer ReadCut(SettledStep step) => TransferOperations.ReadCut(step.Result.Outcome!);
+
     private static int FindPosition(IReadOnlyList<GroupPlan> groups, GroupId id)
     {
         for (var i = 0; i < groups.Count; i++)
@@ -167,7 +205,8 @@ internal sealed class CheckpointMaker(Plan plan, TransferClient calls, CutReader
             .. groups.Select(group => new CheckpointGroup(
                 group.Id.Name, group.Service, group.Machine.Definition.Name, IsItemized(group), findStep(group.Id).Slot)
             {
-                MachineVersion = TransferOperations.ReadCut(findStep(group.Id).Result.Outcome!).Version,
+                MachineVersion = ReadCut(findStep(group.Id)).Version,
+                Keys = RestorePlan.DescribeKeys(group),
             }),
         ],
     };

@@ -77,16 +77,22 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
     public static void Verify(Job job, ICheckpointStore store, StoredCheckpoint checkpoint)
     {
         job.Begin("verify", checkpoint.Totals.Sum(static total => total.Bytes));
-        foreach (var part in store.Read(checkpoint.Id))
+        foreach (var part in store.Read(checkpoint.Id).Where(static part => !part.IsRequests))
         {
             job.Advance(part.Bytes.Length);
         }
     }
 
-    private static async Task LoadAsync(Job job, CheckpointContent content, RestorePlan plan, Dictionary<GroupId, Target> targets)
+    private async Task LoadAsync(Job job, CheckpointContent content, RestorePlan plan, Dictionary<GroupId, Target> targets)
     {
         await foreach (var part in content.Parts)
         {
+            if (part.IsRequests)
+            {
+                await RefuseAsync(part, [.. plan.FindRefusers(part.Group, content.Head.Groups[part.Group]).Select(one => targets[one.Id])]);
+                continue;
+            }
+
             if (plan.BySource[part.Group] is [var only, ..] && !content.Head.Groups[part.Group].IsItemized)
             {
                 await targets[only.Id].SendAsync(part.Bytes.ToArray());
@@ -106,6 +112,16 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
         }
 
         await Task.WhenAll(targets.Values.Select(static target => target.FlushAsync()));
+    }
+
+    // Most checkpoints are older than their keys, and then nothing is sent.
+    private async Task RefuseAsync(CheckpointPart part, Target[] targets)
+    {
+        var nowMs = clock.GetUtcNow().ToUnixTimeMilliseconds();
+        foreach (var requests in KnownRequests.Pack(KnownRequests.Read(part.Bytes).Where(known => known.ExpiresAtMs > nowMs)))
+        {
+            await Task.WhenAll(targets.Select(target => target.RefuseAsync(requests)));
+        }
     }
 
     private static async Task DiscardAsync(IEnumerable<Target> targets)
@@ -139,33 +155,16 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
 
         public long Parts { get; private set; }
 
-        public async Task StageAsync()
+        // The first version is left out, because a group below level 7 knows no other form.
+        public Task StageAsync() => version == MachineDefinition.FirstVersion
+            ? ExecuteAsync(TransferOperations.Stage, Value.Of(id))
+            : ExecuteAtLevelAsync(TransferOperations.Stage, Value.Of(version));
+
+        public async Task RefuseAsync(byte[] requests)
         {
-            if (version == MachineDefinition.FirstVersion)
-            {
-                // This is the oldest form that says it. A group below the level knows no other.
-                await ExecuteAsync(TransferOperations.Stage, Value.Of(id));
-                return;
-            }
-
-            for (var left = RaiseTries; ; left--)
-            {
-                try
-                {
-                    await ExecuteAsync(TransferOperations.Stage, Value.Of(id), Value.Of(version));
-                    return;
-                }
-                catch (NotDoneException cause) when (cause.Code == "bad-invocation")
-                {
-                    if (left == 0)
-                    {
-                        throw new NotDoneException($"the checkpoint was made at a level that group {group.Id} has not reached: finish the upgrade first (csmr upgrade finish)");
-                    }
-                }
-
-                // A new cluster is raised in its first moments.
-                await Task.Delay(RaisePause, clock);
-            }
+            await _sending;
+            await calls.RequireRoomAsync(group.Id);
+            _sending = ExecuteAtLevelAsync(TransferOperations.Refuse, Value.OfJson(requests));
         }
 
         public async Task DiscardAsync()
@@ -205,6 +204,29 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
             var part = _part.ToArray();
             _part.Clear();
             return SendAsync(part);
+        }
+
+        private async Task ExecuteAtLevelAsync(string operation, Value argument)
+        {
+            for (var left = RaiseTries; ; left--)
+            {
+                try
+                {
+                    await ExecuteAsync(operation, Value.Of(id), argument);
+                    return;
+                }
+                catch (NotDoneException cause) when (cause.Code is "bad-invocation" or NamedCalls.NotEnabled)
+                {
+                    if (left == 0)
+                    {
+                        throw new NotDoneException($"the checkpoint was made at a level that group {group.Id} has not reached: "
+                            + "finish the upgrade first (csmr upgrade finish)");
+                    }
+                }
+
+                // A new cluster is raised in its first moments.
+                await Task.Delay(RaisePause, clock);
+            }
         }
 
         private Task ExecuteAsync(string operation, params ReadOnlySpan<Value> arguments) =>

@@ -25,7 +25,9 @@ internal sealed class ClusterRows(Plan plan, CheckpointService checkpoints, JobL
         var (groups, store) = Find(service);
         try
         {
-            await jobs.RunAsync(new JobStatus { Kind = "export" }, job => checkpoints.Maker.MakeAsync(job, "export", groups, WriteAsync));
+            await jobs.RunAsync(
+                new JobStatus { Kind = "export" },
+                job => checkpoints.Maker.MakeAsync(job, "export", groups, WriteAsync, wantsRequests: false));
         }
         catch (Exception cause) when (cause is NotDoneException or OutcomeUnknownException)
         {

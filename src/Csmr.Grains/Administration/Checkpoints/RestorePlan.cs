@@ -58,6 +58,17 @@ internal sealed class RestorePlan
         return targets[0].Function is { } function ? targets[function.FindPartition(key)] : targets[0];
     }
 
+    /// <summary>R11: finds the groups that get the requests of a group of the checkpoint: the one with its keys, or else all.</summary>
+    public GroupPlan[] FindRefusers(int source, CheckpointGroup group)
+    {
+        var all = Array.FindAll(BySource[source], static target => !target.IsSpare);
+        var same = Array.FindAll(all, target => DescribeKeys(target) == group.Keys);
+        return same.Length > 0 ? same : all;
+    }
+
+    /// <summary>Makes the text for <see cref="CheckpointGroup.Keys"/>.</summary>
+    public static string DescribeKeys(GroupPlan group) => string.Join('\n', group.Keys);
+
     private static void Spread(CheckpointHead head, string from, string to, int[] sources, GroupPlan[] targets, GroupPlan[][] bySource)
     {
         var machine = targets[0].Machine.Definition.Name;
