@@ -25,7 +25,12 @@ public sealed class ReleasedClientTests
     private static readonly string AnswersThatNameTheStep =
         Answers.Replace("The sum", "Step 'taken' was refused (kv.out-of-bounds): The sum", StringComparison.Ordinal);
 
-    public static MatrixTheoryData<string, bool> Programs => new(ReleasedFiles.Commits, [true, false]);
+    /// <summary>A program of the first release must be compiled again for today's client, which has moved its types.</summary>
+    public static TheoryData<string, bool> Programs =>
+    [
+        .. ReleasedFiles.Commits.Select(static commit => (commit, true)),
+        .. ReleasedFiles.Commits.Skip(1).Select(static commit => (commit, false)),
+    ];
 
     [Theory]
     [MemberData(nameof(Programs))]
