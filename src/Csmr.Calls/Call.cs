@@ -36,7 +36,7 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
     /// <summary>If the client cannot repeat the call, <see cref="StepRunner"/> adds a number of the gateway's session.</summary>
     public required RequestIdentity Identity { get; set; }
 
-    /// <summary>Null unless the caller has chosen an idempotency key. Numbered keys and sessions never stand for two calls.</summary>
+    /// <summary>Null if the client cannot retry the call.</summary>
     public CallMark? Mark { get; init; }
 
     /// <summary>The gateway's session, if that has numbered the call.</summary>

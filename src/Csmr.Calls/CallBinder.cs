@@ -87,7 +87,7 @@ internal sealed class CallBinder(Plan plan, IKeyLocations? locations, CallLimits
             call = new Call(operation, new PlanRun(operation, given, locations), request.IsExplained, clock)
             {
                 Identity = identity,
-                Mark = identity.IsRepeatable && request.Session is null ? CallMark.Make(operation, given, level) : null,
+                Mark = identity.IsRepeatable ? CallMark.Make(operation, given, level) : null,
                 Hidden = request.MayCall is { } mayCall ? _sight.FindHidden(operation, mayCall) : null,
                 HidesConditions = request.MayCall is not null,
                 AgeMsMax = request.AgeMsMax,

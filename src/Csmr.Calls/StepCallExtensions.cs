@@ -12,7 +12,7 @@ internal static class StepCallExtensions
         step.Invocation.Write(writer);
         if (step.Mark is { } mark)
         {
-            writer.UInt64(mark);
+            writer.VarUInt(mark);
         }
 
         var packed = writer.Finish();

@@ -107,7 +107,7 @@ public sealed class CallRunnerTests : IDisposable
     [InlineData(CommandReplyKind.Replayed)]
     public async Task KeyOfAnotherRequest_MetAfterTheFirstStep_IsSaidToBeOne(CommandReplyKind first)
     {
-        _kinds = new([first, CommandReplyKind.IdReused]);
+        _kinds = new([first, CommandReplyKind.IdReused, CommandReplyKind.IdReused]);
         var reply = await InvokeAsync("record", Put, "key");
         Assert.Equal((CallStatus.KeyReused, Certainty.Done), (reply.Status, reply.Certainty));
         Assert.Equal(["put:done", "event:not-done"], reply.Steps.Select(static step => $"{step.Step}:{step.State}"));

@@ -46,7 +46,7 @@ public sealed class ReusedKeyTests
     [Theory]
     [InlineData("billing.bill", Order, "shipping.ship", Order)]
     [InlineData("billing.bill", Order, "billing.bill", """{"order": "o2", "note": {"a": 1, "b": 2}}""")]
-    [InlineData("billing.visit", "{}", "shipping.visit", "{}")]
+    [InlineData("shipping.ship", Order, "billing.visit", "{}")]
     [InlineData("hits.add", "{}", "shipping.ship", Order)]
     public async Task OtherCall_WithAnEqualStep_IsRefusedAtThatStep(string first, string arguments, string other, string otherArguments)
     {
@@ -55,6 +55,23 @@ public sealed class ReusedKeyTests
         var reply = await CallAsync(other, otherArguments);
 
         Assert.Equal(("key-reused", Certainty.NotDone), (reply.Code, reply.Certainty));
+    }
+
+    [Fact]
+    public async Task OtherCall_WithTheNumberOfANumberedKey_IsRefusedAtItsEqualStep()
+    {
+        await CallAsync("billing.visit", "{}", session: NumberedKeys.Session);
+
+        Assert.Equal("key-reused", (await CallAsync("shipping.ship", Order, session: NumberedKeys.Session)).Code);
+    }
+
+    /// <summary>So a retry gets its answer after its composition was renamed.</summary>
+    [Fact]
+    public async Task Call_ThatDoesTheSameUnderAnotherName_IsARetry()
+    {
+        await CallAsync("billing.visit", "{}");
+
+        Assert.True((await CallAsync("shipping.visit", "{}")).IsReplayed);
     }
 
     [Theory]
@@ -71,12 +88,13 @@ public sealed class ReusedKeyTests
         Assert.Equal(1, JsonElement.Parse(reply.Body).GetProperty("result").GetInt64());
     }
 
-    private async Task<CallReply> CallAsync(string operation, string arguments, int level = Levels.Newest)
+    private async Task<CallReply> CallAsync(string operation, string arguments, int level = Levels.Newest, string? session = null)
     {
         var agreed = new SiloLevelInMemory();
         agreed.Raise(SiloLevel.First with { Level = level });
         var binder = new CallBinder(Shop, locations: null, CallLimits.Default, TimeProvider.System) { Level = agreed };
         var request = new CallRequest(operation, Encoding.UTF8.GetBytes(arguments)) { IdempotencyKey = "k", Timeout = Until.Limit };
+        request = request with { Session = session, Sequence = 1 };
         Assert.True(binder.TryFind(request, out var plan, out _));
         Assert.True(binder.TryBind(plan, request, TestContext.Current.CancellationToken, out var call, out _));
         return await _steps.RunAsync(call);
