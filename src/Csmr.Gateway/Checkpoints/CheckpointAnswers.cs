@@ -9,8 +9,9 @@ namespace Csmr.Gateway.Checkpoints;
 internal static class CheckpointAnswers
 {
     // Callers must know this after a restore. Without it, they may lose writes whose result was unknown.
-    private const string AfterRestore = "If a call was made before the restore, its retry gets 409 with the code superseded: "
-        + "make it again with a new idempotency key. See 'After a restore' in docs/operate/checkpoints.md.";
+    private const string AfterRestore = "If a call was made before the restore, its retry gets 409 with the code superseded. The "
+        + "checkpoint may have its effect: look at the data before you use a new idempotency key. "
+        + "See 'After a restore' in docs/operate/checkpoints.md.";
 
     public static CheckpointsAnswer Of(ClusterList<KeptCheckpoint> all) =>
         new([.. all.Items.Select(static kept => Of(kept.Checkpoint, kept.Silo))], all.Silent.Count > 0 ? all.Silent : null);

@@ -21,8 +21,10 @@ public readonly record struct MemoryUsage(long Rows, long Data, long Messages, l
     /// <summary>Measures a replica. It only adds up counters.</summary>
     public static MemoryUsage Of(ReplicatedMachine machine)
     {
-        var executor = machine.Executor;
-        var usage = new MemoryUsage(0, 0, 0, machine.Sessions.CallerBytes, machine.Sessions.GatewayBytes, machine.PendingBytes);
+        var (executor, sessions) = (machine.Executor, machine.Sessions);
+
+        // Restored requests count as data: a restore that they do not fit fails, and one that is done leaves room for new keys.
+        var usage = new MemoryUsage(0, sessions.Restored.Bytes, 0, sessions.CallerBytes, sessions.GatewayBytes, machine.PendingBytes);
         usage = usage.Add(executor.OwnMachine).Add(executor.Transfer.StagedMachine);
         return executor.Locations.IsEmpty ? usage : executor.Locations.ReceivedMachines.Aggregate(usage, static (sum, one) => sum.Add(one));
     }
@@ -32,9 +34,9 @@ public readonly record struct MemoryUsage(long Rows, long Data, long Messages, l
     /// the answers that have expired, and a group that refuses all calls gets none.
     /// </summary>
     public static long FindSweepTime(ReplicatedMachine machine) =>
-        machine.Sessions.CallerBytes + machine.Sessions.GatewayBytes < SweptBytesMin
+        machine.Sessions.CallerBytes + machine.Sessions.GatewayBytes + machine.Sessions.Restored.Bytes < SweptBytesMin
             ? long.MaxValue
-            : Math.Max(machine.Sessions.FirstExpiryMs, machine.TimeMs + SweepPauseMs);
+            : Math.Max(Math.Min(machine.Sessions.FirstExpiryMs, machine.Sessions.Restored.ShrinksAtMs), machine.TimeMs + SweepPauseMs);
 
     private MemoryUsage Add(IStateMachine? machine) => this with
     {

@@ -353,9 +353,9 @@ public sealed class ReplicatedMachine
             _sessions.DropUpTo(dropped);
         }
 
-        foreach (var known in Take(transfer.BroughtRequests))
+        foreach (var part in Take(transfer.BroughtRequests))
         {
-            _sessions.Refuse(known, TimeMs);
+            _sessions.Refuse(part);
         }
     }
 

@@ -30,6 +30,10 @@ internal sealed class SessionTable(SessionLimits limits)
     // Sessions with this owner are in no captured view and can be changed in place.
     private object _owner = new();
     private LastRestore _lastRestore = new();
+    private long _timeMs;
+
+    /// <inheritdoc cref="RestoredRequests"/>
+    public RestoredRequests Restored { get; private set; } = RestoredRequests.None;
 
     public SessionLimits Limits => limits;
 
@@ -90,12 +94,12 @@ internal sealed class SessionTable(SessionLimits limits)
                     : new CommandReply(CommandReplyKind.IdReused, Slot.None, null);
                 return false;
             }
+        }
 
-            if (command.Id.Sequence < session.AcknowledgedBelow)
-            {
-                reply = new CommandReply(CommandReplyKind.Superseded, Slot.None, null);
-                return false;
-            }
+        if (command.Id.Sequence < session?.AcknowledgedBelow || IsRestored(command.Id))
+        {
+            reply = new CommandReply(CommandReplyKind.Superseded, Slot.None, null);
+            return false;
         }
 
         if (_results >= limits.ResultsMax || (_results >= EarlierResultsMax && Level < Levels.KeepsKeys))
@@ -132,8 +136,18 @@ internal sealed class SessionTable(SessionLimits limits)
     public CommandReply? FindFirstAnswer(RequestId id) =>
         TryGet(id.Session, out var session) && session.Results.TryGet((id.Sequence, id.Step), out var kept) ? kept.Reply : null;
 
-    /// <summary>Whether the caller has acknowledged the answer to a request.</summary>
-    public bool IsAcknowledged(RequestId id) => TryGet(id.Session, out var session) && id.Sequence < session.AcknowledgedBelow;
+    /// <summary>Whether the caller has acknowledged the answer to a request, or a checkpoint has brought the request.</summary>
+    public bool IsAcknowledged(RequestId id) =>
+        (TryGet(id.Session, out var session) && id.Sequence < session.AcknowledgedBelow) || IsRestored(id);
+
+    /// <summary>R11: refuses requests of a checkpoint from now on, unless it has their answers. The restore supersedes these.</summary>
+    public void Refuse(IEnumerable<KnownRequests> requests)
+    {
+        var latestMs = _timeMs + limits.RetentionMsMax;
+        var unknown = requests.Where(known => known.ExpiresAtMs > _timeMs && !IsRestored(new RequestId(known.Session, known.LastSequence))
+            && !(known.LastSequence == 1 && TryGet(known.Session, out var session) && session.FindLastSequence() == 1));
+        Restored = Restored.With(unknown.Select(known => known with { ExpiresAtMs = Math.Min(known.ExpiresAtMs, latestMs) }));
+    }
 
     /// <summary>R3: a restore has replaced the state that all earlier answers are about.</summary>
     /// <param name="by">The request that did so.</param>
@@ -158,40 +172,28 @@ internal sealed class SessionTable(SessionLimits limits)
             return;
         }
 
-        var session = Prolong(command.Id.Session, command.ExpiresAtMs);
+        var session = GetWritable(command.Id.Session);
+        if (command.ExpiresAtMs > session.ExpiresAtMs)
+        {
+            if (session.ExpiresAtMs == 0)
+            {
+                _expiries.Enqueue(command.Id.Session, command.ExpiresAtMs);
+            }
+
+            session.ExpiresAtMs = command.ExpiresAtMs;
+        }
+
         Count(command.Id.Session, session, sign: -1);
         session.Results.Set((command.Id.Sequence, command.Id.Step), kept);
         session.Acknowledge(command.AcknowledgedBelow);
         Count(command.Id.Session, session, sign: 1);
     }
 
-    /// <summary>
-    /// R11: refuses the requests of a checkpoint from now on. A session with answers here keeps them, because the restore may still fail.
-    /// If it does not, it supersedes them.
-    /// </summary>
-    public void Refuse(in KnownRequests known, long timeMs)
-    {
-        var expiresAtMs = Math.Min(known.ExpiresAtMs, timeMs + limits.RetentionMsMax);
-        var isHere = TryGet(known.Session, out var session);
-        if (expiresAtMs <= timeMs || session?.Results.Count > 0)
-        {
-            return;
-        }
-
-        if (known.LastSequence > SingleResult.Sequence || session?.AcknowledgedBelow > SingleResult.Sequence + 1)
-        {
-            Prolong(known.Session, expiresAtMs).Acknowledge(Math.Min(known.LastSequence, long.MaxValue - 1) + 1);
-            return;
-        }
-
-        _singles.Remove(known.Session, out var before);
-        _singles.TryAdd(known.Session, SingleResult.MakeAcknowledged(Math.Max(expiresAtMs, before.ExpiresAtMs)));
-        _results += isHere ? 0 : 1;
-    }
-
     /// <summary>Drops the sessions whose time is over.</summary>
     public void Expire(long timeMs)
     {
+        _timeMs = timeMs;
+        Restored = Restored.Expire(timeMs);
         _results -= _singles.Expire(timeMs);
         while (_expiries.TryPeek(out var id, out var expiresAtMs) && expiresAtMs <= timeMs)
         {
@@ -213,7 +215,7 @@ internal sealed class SessionTable(SessionLimits limits)
     {
         foreach (var (id, single) in _singles.Capture().InOrder())
         {
-            if (single.ToSession(_owner).Results.All().FirstOrDefault().Value.Erase(last) is { } erased)
+            if (single.ToSession(_owner).Results.All().First().Value.Erase(last) is { } erased)
             {
                 _singles.Remove(id, out _);
                 SingleResult.TryMake(new RequestId(id, 1, 0), acknowledgedBelow: 0, single.ExpiresAtMs, erased, _writer, out var shorter);
@@ -236,13 +238,13 @@ internal sealed class SessionTable(SessionLimits limits)
         foreach (var (id, session) in _sessions.Copy().All().Where(static one => !GatewayMark.IsOn(one.Key)))
         {
             // Only a snapshot makes a single result of some short answers, so replicas differ in which table has them.
-            if (SingleResult.TryMake(id, session, _writer, out _))
+            if (TryMakeSingle(id, session, out _))
             {
                 continue;
             }
 
             EraseUpTo(last, id, session);
-            if (_sessions.TryGet(id, out var erased) && SingleResult.TryMake(id, erased, _writer, out var single))
+            if (_sessions.TryGet(id, out var erased) && TryMakeSingle(id, erased, out var single))
             {
                 _sessions.Remove(id);
                 Count(id, erased, sign: -1);
@@ -256,7 +258,8 @@ internal sealed class SessionTable(SessionLimits limits)
     public SessionsView Capture(int level)
     {
         _owner = new object();
-        return new SessionsView(_lastRestore.Pack(level), _singles.Capture(), _sessions.Copy());
+        var restored = level >= Levels.KeepsKeys ? Restored : null;
+        return new SessionsView(_lastRestore.Pack(level), _singles.Capture(), _sessions.Copy(), restored);
     }
 
     /// <summary>Reads the output of <see cref="SessionsView.Write"/>, into a table just made.</summary>
@@ -271,7 +274,7 @@ internal sealed class SessionTable(SessionLimits limits)
             var session = Session.Read(ref reader, _owner);
             SnapshotRules.Require(last is null || last.Value.CompareTo(id) < 0, "the sessions are not in order");
             last = id;
-            if (SingleResult.TryMake(id, session, _writer, out var single))
+            if (TryMakeSingle(id, session, out var single))
             {
                 _singles.TryAdd(id, single);
                 _results++;
@@ -286,6 +289,8 @@ internal sealed class SessionTable(SessionLimits limits)
                 }
             }
         }
+
+        Restored = level >= Levels.KeepsKeys ? RestoredRequests.Read(ref reader) : Restored;
     }
 
     /// <summary>Computes a fingerprint (FNV-1a, 64 bits). It reveals an id that is reused for another request.</summary>
@@ -302,6 +307,8 @@ internal sealed class SessionTable(SessionLimits limits)
 
     // A group has the name of its service, and a partition also a dot and more.
     private static string GetService(GroupId group) => group.Name.Split('.')[0];
+
+    private bool IsRestored(RequestId id) => !GatewayMark.IsOn(id.Session) && Restored.Has(id, _timeMs);
 
     private void Count(SessionId id, Session session, int sign)
     {
@@ -331,6 +338,13 @@ internal sealed class SessionTable(SessionLimits limits)
         }
     }
 
+    private bool TryMakeSingle(SessionId id, Session session, out SingleResult single)
+    {
+        single = default;
+        return session.Results.Count == 1 && session.Results.All().First() is var ((sequence, step), kept)
+            && SingleResult.TryMake(new RequestId(id, sequence, step), session.AcknowledgedBelow, session.ExpiresAtMs, kept, _writer, out single);
+    }
+
     // A restore may have undone the effect, so a repetition must not rely on the old answer.
     private CommandReply MakeRepeatedReply(RequestId id, in CommandReply reply) =>
         reply.Outcome is not null && _lastRestore.Supersedes(id, reply.Slot)
@@ -345,18 +359,6 @@ internal sealed class SessionTable(SessionLimits limits)
         }
 
         return session is not null;
-    }
-
-    private Session Prolong(SessionId id, long expiresAtMs)
-    {
-        var session = GetWritable(id);
-        if (expiresAtMs > 0 && session.ExpiresAtMs == 0)
-        {
-            _expiries.Enqueue(id, expiresAtMs);
-        }
-
-        session.ExpiresAtMs = Math.Max(session.ExpiresAtMs, expiresAtMs);
-        return session;
     }
 
     /// <summary>Gets a session that can be changed in place and can hold several results.</summary>

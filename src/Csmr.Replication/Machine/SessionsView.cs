@@ -6,7 +6,9 @@ namespace Csmr.Replication.Machine;
 /// <param name="lastRestore">The packed <see cref="LastRestore"/>.</param>
 /// <param name="singles">The sessions with a single request.</param>
 /// <param name="sessions">The others.</param>
-internal sealed class SessionsView(byte[] lastRestore, SingleResults.View singles, OrderedMap<SessionId, Session> sessions)
+/// <param name="restored">The requests from checkpoints; null below <see cref="Levels.KeepsKeys"/>.</param>
+internal sealed class SessionsView(
+    byte[] lastRestore, SingleResults.View singles, OrderedMap<SessionId, Session> sessions, RestoredRequests? restored)
 {
     /// <summary>Writes the sessions ordered by id.</summary>
     public void Write(IBufferWriter<byte> output)
@@ -30,15 +32,17 @@ internal sealed class SessionsView(byte[] lastRestore, SingleResults.View single
             SnapshotRules.FlushPiece(writer, output);
         }
 
+        restored?.Write(writer, output);
         writer.MoveTo(output);
     }
 
-    /// <summary>Lists the requests of the callers' sessions, ordered by id.</summary>
+    /// <summary>Lists the requests of the callers' sessions, ordered by id, and then the restored ones.</summary>
     public IEnumerable<KnownRequests> ListRequests() => InOrder()
         .Where(static one => !GatewayMark.IsOn(one.Id))
         .Select(static one => one.Session is { } session
             ? new KnownRequests(one.Id, session.FindLastSequence(), session.ExpiresAtMs)
-            : new KnownRequests(one.Id, SingleResult.Sequence, one.Single.ExpiresAtMs));
+            : new KnownRequests(one.Id, LastSequence: 1, one.Single.ExpiresAtMs))
+        .Concat(restored?.All ?? []);
 
     // Each one has a session, or else a single result.
     private IEnumerable<(SessionId Id, SingleResult Single, Session? Session)> InOrder()

@@ -9,11 +9,11 @@ namespace Csmr.Replication.Machine;
 /// </summary>
 internal readonly struct SingleResult
 {
-    /// <summary>The sequence of the first request of a session.</summary>
-    public const long Sequence = 1;
-
-    private const int Step = 0;
     private const int ReplyBytesMax = 31;
+
+    // The first request of a session, in one step.
+    private const long Sequence = 1;
+    private const int Step = 0;
 
     private readonly ulong _fingerprint;
     private readonly byte _replyBytes;
@@ -30,23 +30,6 @@ internal readonly struct SingleResult
 
     [UnscopedRef]
     private ReadOnlySpan<byte> Reply => ((ReadOnlySpan<byte>)_reply)[.._replyBytes];
-
-    /// <summary>R11: makes one without an answer. Its request counts as acknowledged, so all steps of it are refused.</summary>
-    public static SingleResult MakeAcknowledged(long expiresAtMs) => new(expiresAtMs, fingerprint: 0, reply: []);
-
-    /// <summary>Makes a single result, if a session has no more than one can hold.</summary>
-    public static bool TryMake(SessionId id, Session session, WireWriter writer, out SingleResult single)
-    {
-        if (session is { Results.Count: 0, AcknowledgedBelow: Sequence + 1 })
-        {
-            single = MakeAcknowledged(session.ExpiresAtMs);
-            return true;
-        }
-
-        single = default;
-        return session.Results.Count == 1 && session.Results.All().First() is var ((sequence, step), kept)
-            && TryMake(new RequestId(id, sequence, step), session.AcknowledgedBelow, session.ExpiresAtMs, kept, writer, out single);
-    }
 
     /// <summary>Makes a single result, if the session has nothing but a short answer to its first request.</summary>
     /// <param name="id">The request.</param>
@@ -80,13 +63,6 @@ internal readonly struct SingleResult
     public void Write(WireWriter writer)
     {
         writer.VarInt(ExpiresAtMs);
-        if (Reply.IsEmpty)
-        {
-            writer.VarUInt(Sequence + 1);
-            writer.VarUInt(0);
-            return;
-        }
-
         writer.VarUInt(0);
         writer.VarUInt(1);
         writer.VarUInt((ulong)Sequence);
@@ -100,14 +76,8 @@ internal readonly struct SingleResult
     /// <returns>The session.</returns>
     public Session ToSession(object owner)
     {
-        var session = new Session(owner) { ExpiresAtMs = ExpiresAtMs };
-        if (Reply.IsEmpty)
-        {
-            session.Acknowledge(Sequence + 1);
-            return session;
-        }
-
         var reader = new WireReader(Reply.ToArray());
+        var session = new Session(owner) { ExpiresAtMs = ExpiresAtMs };
         session.Results.Set((Sequence, Step), new KeptResult(_fingerprint, CommandBatch.ReadReply(ref reader)));
         return session;
     }

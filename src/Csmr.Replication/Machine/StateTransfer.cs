@@ -19,8 +19,8 @@ internal sealed class StateTransfer(MachineFactory factory)
     /// <summary>The ids of the verifications that were executed and not taken yet. Not part of the replicated state.</summary>
     public List<string> Verifications { get; } = [];
 
-    /// <summary>R11: the requests that this entry has brought from a checkpoint. The session table takes them at its end.</summary>
-    public List<KnownRequests> BroughtRequests { get; } = [];
+    /// <summary>R11: the parts with requests that this entry has brought. The session table takes them at its end.</summary>
+    public List<IReadOnlyList<KnownRequests>> BroughtRequests { get; } = [];
 
     /// <summary>Captures the requests for a cut.</summary>
     public Func<IEnumerable<KnownRequests>> CaptureRequests { get; set; } = static () => [];
@@ -165,7 +165,7 @@ internal sealed class StateTransfer(MachineFactory factory)
     {
         try
         {
-            BroughtRequests.AddRange(KnownRequests.Read(requests));
+            BroughtRequests.Add(KnownRequests.Read(requests));
             return Outcome.Done();
         }
         catch (WireFormatException cause)

@@ -55,6 +55,41 @@ public sealed class KnownRequestTests
         }
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(5)]
+    public void Session_ThatHasCalledTheTargetToo_IsRefusedUpToItsLastRequest(int own)
+    {
+        var (source, target) = (Start(), Start());
+        Apply(source, Add(session: 1, sequence: 3));
+        Apply(target, Add(session: 1, own));
+
+        Bring(Cut(source), target);
+
+        Assert.Equal(CommandReplyKind.Superseded, Apply(target, Add(session: 1, sequence: 3)).Kind);
+        Assert.Equal(CommandReplyKind.Replayed, Apply(target, Add(session: 1, own)).Kind);
+    }
+
+    [Fact]
+    public void Requests_TakeMemoryOnce_AndFreeItAsTheyExpire()
+    {
+        var (source, target) = (Start(), Start());
+        for (var session = 1; session <= 100; session++)
+        {
+            Apply(source, Add((ulong)session) with { ExpiresAtMs = NowMs + session });
+        }
+
+        Bring(Cut(source), target);
+        Bring(Cut(source), target);
+        Bring(Cut(source), source);
+
+        Assert.Equal((0, 3200), (source.Sessions.Restored.Bytes, target.Sessions.Restored.Bytes));
+        Assert.Equal(CommandReplyKind.Superseded, Apply(target, Add(session: 76), NowMs + 75).Kind);
+        Assert.Equal(800, Copy(target).Sessions.Restored.Bytes);
+        Apply(target, Add(session: 100), NowMs + 100);
+        Assert.Equal(0, target.Sessions.Restored.Bytes);
+    }
+
     [Fact]
     public void Answer_InTheSameCluster_StaysIfTheRestoreFails()
     {

@@ -12,6 +12,10 @@ namespace Csmr.Grains.Administration.Checkpoints;
 internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider clock)
 {
     private const int RaiseTries = 20;
+
+    private const string KeysDoNotFit = " The idempotency keys of the checkpoint need that memory. Restore it with the partitions "
+        + "that it was made with, or wait until these keys have expired, an hour after it was made";
+
     private static readonly TimeSpan RaisePause = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Restores a checkpoint that was verified.</summary>
@@ -85,11 +89,12 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
 
     private async Task LoadAsync(Job job, CheckpointContent content, RestorePlan plan, Dictionary<GroupId, Target> targets)
     {
+        var requests = new List<CheckpointPart>();
         await foreach (var part in content.Parts)
         {
             if (part.IsRequests)
             {
-                await RefuseAsync(part, [.. plan.FindRefusers(part.Group, content.Head.Groups[part.Group]).Select(one => targets[one.Id])]);
+                requests.AddRange(DropExpired(part));
                 continue;
             }
 
@@ -111,17 +116,21 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
             job.Advance(part.Bytes.Length);
         }
 
+        // They take effect at once, so they wait until the whole file has been read without damage.
+        foreach (var (source, bytes, _) in requests)
+        {
+            var refusers = plan.FindRefusers(source, content.Head.Groups[source]);
+            await Task.WhenAll(refusers.Select(group => targets[group.Id].RefuseAsync(bytes.ToArray())));
+        }
+
         await Task.WhenAll(targets.Values.Select(static target => target.FlushAsync()));
     }
 
-    // Most checkpoints are older than their keys, and then nothing is sent.
-    private async Task RefuseAsync(CheckpointPart part, Target[] targets)
+    private IEnumerable<CheckpointPart> DropExpired(CheckpointPart requests)
     {
         var nowMs = clock.GetUtcNow().ToUnixTimeMilliseconds();
-        foreach (var requests in KnownRequests.Pack(KnownRequests.Read(part.Bytes).Where(known => known.ExpiresAtMs > nowMs)))
-        {
-            await Task.WhenAll(targets.Select(target => target.RefuseAsync(requests)));
-        }
+        var living = KnownRequests.Read(requests.Bytes).Where(known => known.ExpiresAtMs > nowMs);
+        return KnownRequests.Pack(living).Select(bytes => requests with { Bytes = bytes });
     }
 
     private static async Task DiscardAsync(IEnumerable<Target> targets)
@@ -163,7 +172,7 @@ internal sealed class CheckpointRestorer(TransferClient calls, TimeProvider cloc
         public async Task RefuseAsync(byte[] requests)
         {
             await _sending;
-            await calls.RequireRoomAsync(group.Id);
+            await calls.RequireRoomAsync(group.Id, KeysDoNotFit);
             _sending = ExecuteAtLevelAsync(TransferOperations.Refuse, Value.OfJson(requests));
         }
 

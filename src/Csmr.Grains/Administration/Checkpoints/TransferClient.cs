@@ -43,11 +43,11 @@ internal sealed class TransferClient(GroupClient groups, TimeProvider clock)
 
     /// <summary>FS1: ends a restore or a move before it takes the last memory of a group's servers.</summary>
     /// <exception cref="NotDoneException">The group is full.</exception>
-    public async Task RequireRoomAsync(GroupId group)
+    public async Task RequireRoomAsync(GroupId group, string advice = "")
     {
         if (await RoomCheck.FindAsync(groups[group]) is { IsSevere: true } shortage)
         {
-            throw new NotDoneException($"group {group}: {shortage.Reason}");
+            throw new NotDoneException($"group {group}: {shortage.Reason}{advice}");
         }
     }
 
