@@ -20,6 +20,7 @@ internal static partial class NativeCalls
     private const int ReadWriteCreate = 0x42;
     private const int OwnerReadWrite = 0x180;
     private const int LockExclusiveNonBlocking = 2 | 4;
+    private const int Unlock = 8;
     private const int WouldBlock = 11;
     private const int Interrupted = 4;
 
@@ -40,8 +41,8 @@ internal static partial class NativeCalls
 
     /// <summary>Takes the exclusive lock of a file. (The runtime's own way to open it would take a shared one before.)</summary>
     /// <param name="path">The file; created when missing.</param>
-    /// <returns>The open file, which holds the lock; null when another holds it.</returns>
-    public static SafeFileHandle? TryLock(string path)
+    /// <returns>The lock; null when another holds it.</returns>
+    public static IDisposable? TryLock(string path)
     {
         var file = Open(path, ReadWriteCreate | CloseOnExec);
         try
@@ -54,7 +55,7 @@ internal static partial class NativeCalls
             }
 
             Check(result, "flock", path);
-            return file;
+            return new HeldLock(file);
         }
         catch
         {
@@ -136,4 +137,17 @@ internal static partial class NativeCalls
     [LibraryImport(ThisProgram, EntryPoint = "read", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial nint Read(SafeFileHandle file, out ulong value, nuint bytes);
+
+    // Closing is not enough: a child process that is just starting has a copy of the open file, which would keep the lock.
+    private sealed class HeldLock(SafeFileHandle file) : IDisposable
+    {
+        public void Dispose()
+        {
+            if (!file.IsClosed)
+            {
+                _ = FLock(file, Unlock);
+                file.Dispose();
+            }
+        }
+    }
 }
