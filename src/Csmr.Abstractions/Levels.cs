@@ -13,6 +13,9 @@ public static class Levels
     /// <summary>The first level. A group has it if its log contains no other one.</summary>
     public const int First = 6;
 
+    /// <summary>V12: the lowest level at which a group takes calls, that of the previous release. Replicas replay all lower ones.</summary>
+    internal const int Floor = 10;
+
     /// <summary>The newest level that this program knows.</summary>
     public const int Newest = 11;
 

@@ -78,7 +78,7 @@ internal sealed class AtomicCall(Call call, IGroups groups, ClockSuggestions clo
         var suggests = giveUp != GiveUpRule.UntilPromised || !sent.Program.Steps.Any(static step => step.Store is not null);
 
         // M9: the groups remember a read that they have given up, so each try needs a new id.
-        var command = call.ToCommand(step: giveUp.IsRemembered() ? _tries : 0, body, level) with
+        var command = call.ToCommand(step: giveUp.IsRemembered() ? _tries : 0, body) with
         {
             IsComposite = true,
             GiveUp = giveUp,

@@ -91,12 +91,9 @@ internal sealed class Call(OperationPlan plan, PlanRun run, bool isExplained, Ti
     /// <summary>Lets its further commands acknowledge the calls of its gateway that have ended meanwhile.</summary>
     public void AcknowledgeAgain() => Identity = Identity with { AcknowledgedBelow = OwnSession?.First ?? Identity.AcknowledgedBelow };
 
-    /// <summary>Makes the command of a step, for groups that have at least a level.</summary>
-    public Command ToCommand(int step, byte[] invocation, int level) => Identity.ToCommand(step, invocation) with
-    {
-        Trace = level >= Levels.KeepsTraces ? Trace : null,
-        MustNotGrow = Shortage is not null && level >= Levels.ForbidsGrowth,
-    };
+    /// <summary>Makes the command of a step.</summary>
+    public Command ToCommand(int step, byte[] invocation) =>
+        Identity.ToCommand(step, invocation) with { Trace = Trace, MustNotGrow = Shortage is not null };
 
     public long GetSlot(int step) => _slots[step];
 

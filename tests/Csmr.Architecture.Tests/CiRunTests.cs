@@ -7,7 +7,7 @@ public sealed class CiRunTests
 {
     private const string First = "lint chaos clients console defects memory seeds system upgrade";
     private const string Second = "lint packages pods seeds silos site surroundings system";
-    private const string All = "lint chaos clients console defects memory older packages pods seeds silos site surroundings system upgrade";
+    private const string All = "lint chaos clients console defects memory packages pods seeds silos site surroundings system upgrade";
 
     private const string Script = """
         set -e
@@ -25,7 +25,7 @@ public sealed class CiRunTests
     [Theory]
     [InlineData("2030-01-01", "", "", Second)]
     [InlineData("2030-01-02", "", "", First)]
-    [InlineData("2030-01-01", "CI-Jobs: older, upgrade", "", "lint older packages pods seeds silos site surroundings system upgrade")]
+    [InlineData("2030-01-01", "CI-Jobs: chaos, upgrade", "", "lint chaos packages pods seeds silos site surroundings system upgrade")]
     [InlineData("2030-01-01", "CI-Jobs: all", "", All)]
     [InlineData("2030-01-02", "", "--all", All)]
     public async Task Run_ChoosesJobsAndSeedsByTheCommit(string day, string trailer, string flag, string jobs)

@@ -61,6 +61,21 @@ public sealed class ClosedChartTests
         Assert.Equal(key, Read(kubernetes, "csmr-keys", "admin"));
     }
 
+    [Fact]
+    public async Task Release_BelowTheFloor_IsNotRolled()
+    {
+        await using var kubernetes = await FakeKubernetes.StartAsync();
+        await kubernetes.HelmAsync("v35", "install", "csmr", ReleasedFiles.Of("1.2.0").Chart);
+        string[] upgrade = ["upgrade", "csmr", HelmTool.Chart, "--reuse-values", "--set", "access.open=true"];
+
+        var refusal = (await Assert.ThrowsAsync<HarnessException>(() => kubernetes.HelmAsync("v35", upgrade))).Message;
+
+        Assert.Contains("the release runs version 1.2.0", refusal, StringComparison.Ordinal);
+        Assert.Contains("scale statefulset/csmr-replica deployment/csmr-gateway", refusal, StringComparison.Ordinal);
+        kubernetes.Find("statefulsets", "csmr-replica")!["spec"]!["replicas"] = 0;
+        await kubernetes.HelmAsync("v35", upgrade);
+    }
+
     private static string Read(FakeKubernetes kubernetes, string secret, string key) =>
         Encoding.UTF8.GetString(Convert.FromBase64String((string)kubernetes.Find("secrets", secret)!["data"]![key]!));
 

@@ -165,6 +165,60 @@ public sealed class ProgressTests(ITestOutputHelper output)
                 group.Group == "cache" ? group.Replicas[0].Role == "stopped" : group.Leader is not null);
     }
 
+    /// <summary>V12. The call is pending in one of its groups when all servers are killed. One of them never comes back.</summary>
+    [Fact]
+    [Trait("Long", "upgrade")]
+    public async Task ClusterBelowTheFloor_RefusesANewServer_AndGoesOnAfterAStopOfAll()
+    {
+        var options = MakeOptions();
+        ReleasedServer.Prepare(options, ReleasedFiles.Of("fd464e0"));
+        await using var cluster = _cluster = await ServerCluster.StartAsync(options, Cancellation);
+        await UseHealthyGroupsAsync();
+        await RequireRefusalAsync(cluster["n2"]);
+        await UseHealthyGroupsAsync();
+
+        await cluster["n3"].PauseAsync();
+        var open = await PostAsync("/v1/services/shop/show", new { key = "open" }, key: "open");
+        Assert.Equal(HttpStatusCode.GatewayTimeout, open.Status);
+        await UntilAsync(async () => (await cluster.GroupAsync("orders", Cancellation)).Pending is { Count: 1, OldestAgeMs: > 500 });
+        await Task.WhenAll(cluster.Members.Select(static server => server.KillAsync()));
+        await Task.WhenAll(cluster.Members.Where(static server => server.Name != "n2").Select(StartTodaysAsync));
+
+        await cluster["gw1"].Process!.WaitReadyAsync(Cancellation);
+        await UntilNothingIsPendingAsync();
+        Assert.Equal(1, await DoAsync("shop/get", new { key = "open" }));
+        Assert.Equal(1, await DoAsync("shop/show", new { key = "open" }, key: "open"));
+        Assert.Equal(2, await DoAsync("shop/show", new { key = "open" }));
+        await UseHealthyGroupsAsync();
+        await StartTodaysAsync(cluster["n2"]);
+        await cluster.WaitWholeAsync(Limit, Cancellation);
+        Assert.Contains("level 11", await RunCsmrAsync("upgrade", "finish"), StringComparison.Ordinal);
+        await UseHealthyGroupsAsync();
+
+        static Task StartTodaysAsync(ClusterServer server)
+        {
+            server.Build = null;
+            return server.StartAsync();
+        }
+    }
+
+    /// <summary>Today's build in the place of a released server ends, and the released one goes on with the directory.</summary>
+    private async Task RequireRefusalAsync(ClusterServer server)
+    {
+        var released = server.Build;
+        await server.TerminateAsync();
+        server.Build = null;
+        await using (var newer = server.StartDouble(null))
+        {
+            Assert.NotEqual(0, await newer.WaitForExitAsync(Limit));
+            Assert.Contains("works at level 8, and this program joins only from level 10 on. Stop all servers", newer.Output);
+        }
+
+        server.Build = released;
+        await server.StartAsync();
+        await _cluster.WaitWholeAsync(Limit, Cancellation);
+    }
+
     private static async Task WipeAsync(ClusterServer server)
     {
         await server.KillAsync();
@@ -201,9 +255,10 @@ public sealed class ProgressTests(ITestOutputHelper output)
     }
 
     /// <summary>Makes a call as a client does: after 503 or 504 it retries with the same key.</summary>
-    private async Task<int> DoAsync(string operation, object arguments)
+    private async Task<int> DoAsync(string operation, object arguments, string? key = null)
     {
-        var (key, answer) = (Guid.NewGuid().ToString(), default((HttpStatusCode Status, JsonElement Body)));
+        key ??= Guid.NewGuid().ToString();
+        var answer = default((HttpStatusCode Status, JsonElement Body));
         await UntilAsync(async () => (answer = await PostAsync($"/v1/services/{operation}", arguments, key)).Status
             is not (HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout));
         Assert.True(answer.Status == HttpStatusCode.OK, answer.Body.GetRawText());

@@ -94,7 +94,7 @@ public sealed class ReleasedDataTests
         }
     }
 
-    /// <summary>A new cluster has the newest level, so the release refuses its directory.</summary>
+    /// <summary>A new cluster has the newest level, so the latest release refuses its directory.</summary>
     [Theory]
     [Trait("Long", "upgrade")]
     [MemberData(nameof(Commits))]
@@ -111,21 +111,20 @@ public sealed class ReleasedDataTests
 
         await AwaitUpgradeAsync(server.Http);
         await server.KillAsync();
-        await using var released = new ReleasedServer(release);
+        await using var released = new ReleasedServer(ReleasedFiles.Latest);
         await using var old = ServerProcess.Start(
             null, new Place { Build = released.Folder }, null,
             "--manifest", manifest, "--data", folder.Sub("empty"), "--urls", $"http://127.0.0.1:{PortAllocator.Next()}");
         Assert.NotEqual(0, await old.WaitForExitAsync(TimeSpan.FromMinutes(2)));
-        Assert.Contains(released.RefusalOfNewerData, old.Output, StringComparison.Ordinal);
+        Assert.Contains(ReleasedServer.RefusalOfNewerData, old.Output, StringComparison.Ordinal);
     }
 
     /// <summary>The way back from an upgrade that is not finished: the released server restores what today's has saved.</summary>
-    [Theory]
+    [Fact]
     [Trait("Long", "upgrade")]
-    [MemberData(nameof(Commits))]
-    public async Task Checkpoint_OfTodaysServerBeforeTheFinish_IsRestoredIntoTheReleasedOne(string commit)
+    public async Task Checkpoint_OfTodaysServerBeforeTheFinish_IsRestoredIntoTheReleasedOne()
     {
-        var (release, manifest) = Open(commit);
+        var (release, manifest) = Open(ReleasedFiles.Latest.Commit);
         using var folder = new TemporaryDirectory();
         release.UnpackData(folder.Path);
         await using (var server = await ServerProcess.StartReadyAsync("--manifest", manifest, "--data", folder.Sub("data"), "--finish-upgrade-hours", "never"))
@@ -146,7 +145,7 @@ public sealed class ReleasedDataTests
 
     [Fact]
     [Trait("Long", "upgrade")]
-    public async Task Entities_OfLevel9_AreRestoredOnlyAfterTheUpgrade()
+    public async Task Entities_OfTheNewestLevel_AreRestoredOnlyAfterTheUpgrade()
     {
         var (release, manifest) = Open("1.1.0");
         using var folder = new TemporaryDirectory();

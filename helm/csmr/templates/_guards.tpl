@@ -17,6 +17,10 @@
 {{/* Pods of one cluster that differ in these never find together: an upgrade would stop at its first replica, with one of them gone. */}}
 {{- define "csmr.clusterStays" -}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-replica" (include "csmr.fullname" .)) -}}
+{{- $version := dig "metadata" "labels" "app.kubernetes.io/version" $.Chart.AppVersion . -}}
+{{- if and (semverCompare "<1.3.0-0" $version) (gt (int .spec.replicas) 0) -}}
+{{- fail (printf "the release runs version %s, and pods of this version join only those of 1.3.0 and later. Nothing was changed. Upgrade to 1.3.0 first and run 'csmr upgrade finish'. Or make a checkpoint, run '%s', and then upgrade" $version (include "csmr.stopCommand" $)) -}}
+{{- end -}}
 {{- $args := (index .spec.template.spec.containers 0).args -}}
 {{- $cluster := printf "--cluster=%s" (include "csmr.clusterName" $) -}}
 {{- if not (has $cluster $args) -}}
@@ -33,10 +37,15 @@
 {{- if and (ne $secret $setup.siloSecret) (not $areOwn) }}{{ $changed = "TLS between servers (tls.betweenServers, tls.issuer, tls.siloSecret)" }}{{ end -}}
 {{- if ne ($has.seeds | default "") (ternary (include "csmr.seeds" .) "" (eq $setup.kind "seeds")) }}{{ $changed = "membership.kind or membership.seeds" }}{{ end -}}
 {{- if and $changed $has.isRunning -}}
+{{- fail (printf "%s can only change while the cluster is stopped, because old and new pods would not find each other. Nothing was changed. Run '%s' and then upgrade" $changed (include "csmr.stopCommand" .)) -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The command that stops all servers of the release. */}}
+{{- define "csmr.stopCommand" -}}
 {{- $name := include "csmr.fullname" . -}}
 {{- $backup := ternary "" (printf " deployment/%s-backup" $name) (empty (lookup "apps/v1" "Deployment" .Release.Namespace (printf "%s-backup" $name))) -}}
-{{- fail (printf "%s can only change while the cluster is stopped, because old and new pods would not find each other. Nothing was changed. Run 'kubectl --namespace %s scale statefulset/%s-replica deployment/%s-gateway%s --replicas=0' and then upgrade" $changed .Release.Namespace $name $name $backup) -}}
-{{- end -}}
+{{- printf "kubectl --namespace %s scale statefulset/%s-replica deployment/%s-gateway%s --replicas=0" .Release.Namespace $name $name $backup -}}
 {{- end -}}
 
 {{/* Whether the operator skips a check: by the number of this revision, which --reuse-values cannot carry into later upgrades, or always. */}}

@@ -8,9 +8,6 @@ internal interface IWorkflowHost
 
     TimeProvider Time { get; }
 
-    /// <summary>The level of the cluster. Its groups have it, or are being raised to it.</summary>
-    int Level => Levels.Newest;
-
     /// <summary>Calls an operation of the machine <c>workflow</c>, or one that workflows may call.</summary>
     /// <param name="operation">Its name.</param>
     /// <param name="arguments">A JSON object.</param>

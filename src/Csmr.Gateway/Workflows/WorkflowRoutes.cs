@@ -138,11 +138,11 @@ internal sealed class WorkflowRoutes(IWorkflowHost host)
 
         var events = history.Result.EnumerateArray().Take(limit).Select(StatusJson.Read<WorkflowStep>).ToArray();
         var hasMore = events.Length < history.Result.GetArrayLength() || history.Json.Member("next") is not null;
-        var work = host.Level < Levels.EndsWorkflows ? null : await host.CallAsync("list-work", Begin().EndObject().ToUtf8());
+        var work = await host.CallAsync("list-work", Begin().EndObject().ToUtf8());
         long? next = hasMore ? from + events.Length : null;
         await JsonAnswer.WriteRecordAsync(context, new WorkflowAnswer(ReadInstance(found.Result), events, next)
         {
-            Work = work?.Result.EnumerateArray().Select(WorkflowCounts.ReadOpenWork).ToArray() is [_, ..] open ? open : null,
+            Work = work.Result.EnumerateArray().Select(WorkflowCounts.ReadOpenWork).ToArray() is [_, ..] open ? open : null,
         });
 
         JsonBuilder Begin() => new JsonBuilder().BeginObject().Member("key").Value(given[0]);

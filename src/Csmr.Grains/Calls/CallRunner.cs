@@ -64,7 +64,7 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         _wideCalls = new WideCalls(groups, _options.ServersInProcess, clock);
         _offered = new OfferedPlan(plan, groups);
         _reads = new GroupReads(plan);
-        _changes = new ChangeCalls(plan, groups, _levels, gate, clock);
+        _changes = new ChangeCalls(plan, groups, gate, clock);
         (Notable, Lengths) = (new NotableCalls(clock), new QueueLengths(plan, clock));
         Workers = new QueueWorkers(plan, clock);
     }
@@ -111,13 +111,8 @@ internal sealed class CallRunner : IInvoker, IServiceReader
             return new(CallReplies.UnknownOperation(_plan, service: null, operation).ToInvocationReply());
         }
 
-        // The console tries the newest operation first, so it needs a quick refusal.
-        var wanted = read.Steps[0].Operation;
-        var since = wanted.Level > Levels.First ? wanted.Level : wanted.Since;
         var request = new InvocationRequest { Operation = operation, Arguments = arguments };
-        return _levels.IsBelow(group, wanted)
-            ? new(CallReplies.NotEnabled(operation, $"level {since}").ToInvocationReply())
-            : BeginAsync(_binder, read, request, caller: null, mayCall: null, cancellationToken);
+        return BeginAsync(_binder, read, request, caller: null, mayCall: null, cancellationToken);
     }
 
     /// <summary>Measures the queues that may have changed. These reads do not count as calls.</summary>
@@ -126,7 +121,6 @@ internal sealed class CallRunner : IInvoker, IServiceReader
         var request = new InvocationRequest { Operation = "queues", Arguments = arguments }.ToCallRequest(caller: null, _options);
         if (_gate?.Refusal is not null
             || _reads.Find(group, "queues", at: null) is not { } read
-            || _levels.IsBelow(group, read.Steps[0].Operation)
             || !_binder.TryBind(read, request, cancellationToken, out var call, out _)
             || (LevelCheck.IsNeeded(call.Plan) && await _levels.RefuseAsync(call) is not null))
         {

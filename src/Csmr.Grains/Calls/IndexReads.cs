@@ -12,7 +12,7 @@ internal sealed class IndexReads(GroupClient groups, StepRunner steps, TimeProvi
     public async Task<CallReply?> TryReadAsync(Call call)
     {
         var asked = call.Run.Call.Destinations;
-        if (!SteadyQueries.Suits(call) || asked.Any(group => groups.FindLevel(group) < Levels.ReadsIndexesWithoutLog))
+        if (!SteadyQueries.Suits(call))
         {
             return null;
         }

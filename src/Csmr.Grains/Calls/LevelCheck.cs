@@ -17,11 +17,6 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, GatewaySt
     public static bool IsNeeded(OperationPlan operation) =>
         operation.VersionMax > MachineDefinition.FirstVersion || operation.RollsStepsBack || operation.Level > Levels.First;
 
-    /// <summary>Whether a group lacked an operation at its last check. This does not wait for an upgrade that is being finished.</summary>
-    public bool IsBelow(GroupId group, OperationDefinition operation) => start.IsOver && groups.Find(group) is { Leaders: var leaders }
-        && ((operation.Since > MachineDefinition.FirstVersion && leaders.MachineVersion < operation.Since)
-            || (operation.Level > Levels.First && leaders.Level < operation.Level));
-
     /// <summary>Returns the refusal; null if the call may go on.</summary>
     /// <param name="call">The call.</param>
     /// <param name="name">What its caller has asked for, if that is not the operation's name.</param>
@@ -46,7 +41,7 @@ internal sealed class LevelCheck(GroupClient groups, ISiloLevel level, GatewaySt
     }
 
     /// <summary>Returns the refusal; null if all groups have reached the level.</summary>
-    public async ValueTask<CallReply?> RefuseBelowAsync(
+    private async ValueTask<CallReply?> RefuseBelowAsync(
         int needed, string operation, IEnumerable<GroupId> called, Deadline deadline, CancellationToken abandoned)
     {
         foreach (var id in called)

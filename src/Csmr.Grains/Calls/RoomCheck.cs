@@ -98,7 +98,7 @@ internal sealed class RoomCheck(GroupClient groups, GatewaySession session, Time
         var isData = call.Plan is { Service: WorkflowSteps.Service, Name: WorkflowSteps.AcceptData };
         foreach (var (group, operation) in steps)
         {
-            var need = isData ? Lacks.Data : RoomRules.FindNeed(group.Group.Definition, operation, group.Leaders.Level);
+            var need = isData ? Lacks.Data : RoomRules.FindNeed(group.Group.Definition, operation);
             if (need != Lacks.None && shortages.TryGetValue(group, out var found) && found.Has(need))
             {
                 shortage = Shortage.Worse(shortage, found);
@@ -120,7 +120,7 @@ internal sealed class RoomCheck(GroupClient groups, GatewaySession session, Time
     private static bool CanBeTried(Call call, GroupConnection group) =>
         call.Plan.Steps.Count == 1
         && !AtomicCall.IsNeeded(call)
-        && RoomRules.CanForbidGrowth(group.Group.Definition, group.Leaders.Level)
+        && RoomRules.CanForbidGrowth(group.Group.Definition)
         && call.Run.Call.Program.ToBytes().Length <= TriedBytesMax;
 
     /// <summary>The open answers may be those of a gateway that has stopped. So one call at a time goes on to each group.</summary>

@@ -24,8 +24,6 @@ internal sealed class WorkflowHost(
 
     public TimeProvider Time => clock;
 
-    public int Level => level.Current.Level;
-
     public void CountDefect() => GrainMeter.LoopFailures.Add(LoopName);
 
     public Task<bool> HasOtherBuildsAsync() => _rollout.HasOtherBuildsAsync();
@@ -67,9 +65,6 @@ internal sealed class WorkflowHost(
             return reply.Message;
         }
 
-        var need = Level < Levels.RunsWorkflows
-            ? $"Workflows need level {Levels.RunsWorkflows}"
-            : $"This needs level {Levels.EndsWorkflows}";
-        return $"{need}. If all servers have the new release, run 'csmr upgrade finish'.";
+        return "This needs a newer level. If all servers have the new release, run 'csmr upgrade finish'.";
     }
 }

@@ -13,9 +13,6 @@ internal sealed record ChannelBatch(IChannelReceiver To, byte[] Bytes, long Mess
 /// <summary>A group that takes messages of other groups.</summary>
 internal interface IChannelReceiver
 {
-    /// <summary>Whether it takes several batches at once.</summary>
-    bool TakesBundles { get; }
-
     /// <summary>Brings batches into the group's log. It tries once, and the senders repeat them.</summary>
     /// <returns>For each batch, the number of the last message that the group has received; null if no leader has said it.</returns>
     Task<long[]?> DeliverAsync(IReadOnlyList<byte[]> batches);
@@ -84,7 +81,7 @@ internal sealed class ChannelWaves(TimeProvider clock)
     }
 
     private Task DeliverAllAsync(IChannelReceiver receiver, ChannelBatch[] batches) =>
-        batches.Length == 1 || (receiver.TakesBundles && batches.Sum(static batch => batch.Bytes.LongLength) <= BundleBytesMax)
+        batches.Length == 1 || batches.Sum(static batch => batch.Bytes.LongLength) <= BundleBytesMax
             ? DeliverAsync(receiver, batches)
             : Task.WhenAll(batches.Select(batch => DeliverAsync(receiver, [batch])));
 

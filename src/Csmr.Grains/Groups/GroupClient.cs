@@ -192,7 +192,7 @@ internal sealed class GroupClient : IGroups, IDisposable
     }
 
     private static PendingRequest Send(GroupConnection group, Call call, int step, byte[] invocation) =>
-        group.Send(call.ToCommand(step, invocation, group.Leaders.Level), call.Identity.Retention, call.Deadline, call.Abandoned);
+        group.Send(call.ToCommand(step, invocation), call.Identity.Retention, call.Deadline, call.Abandoned);
 
     // K6: in a call with independent steps, this gateway carries the results from one group to the next.
     private static bool MayLeave(OperationPlan plan, StepCall step) =>

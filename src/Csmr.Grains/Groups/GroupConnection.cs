@@ -42,8 +42,6 @@ internal sealed class GroupConnection : IChannelReceiver
     /// <summary>The group's time, as this silo computes it, in milliseconds.</summary>
     public long TimeMs => _time.NowMs;
 
-    public bool TakesBundles => Leaders.Level >= Levels.BundlesMessages;
-
     /// <summary>Returns the limit of its commands, or that of its reads.</summary>
     public QueueLimit GetLimit(bool isOrdered) => (isOrdered ? _commands : _reads).Limit;
 

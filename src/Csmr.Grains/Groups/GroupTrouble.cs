@@ -14,9 +14,10 @@ internal static class GroupTrouble
     /// <returns>One or two sentences that say what to do; null if a replica serves.</returns>
     public static string? Of(GroupPlan group, IReadOnlyList<(string Node, ReplicaStatus? Status)> asked)
     {
-        if (asked.Any(static answer => answer.Status is { IsServing: true }))
+        if (asked.FirstOrDefault(static answer => answer.Status is { IsServing: true }).Status is { } leader)
         {
-            return null;
+            return leader.Level >= Levels.Floor ? null
+                : $"It is at level {leader.Level}, and takes calls when it is raised. If that takes long, see 'csmr upgrade status'.";
         }
 
         if (GroupExistence.IsLost(group, asked))

@@ -61,7 +61,7 @@ internal interface IPaxosLogGrain : IGrainWithStringKey
     [Alias("Deliver"), OneWay]
     Task DeliverAsync(int from, string node, [Immutable] byte[] message);
 
-    /// <summary>Wakes the replica if it is idle. Called only from <see cref="Levels.GroupsIdle"/> on.</summary>
+    /// <summary>Wakes the replica if it is idle.</summary>
     /// <returns>Completes at once.</returns>
     [Alias("Wake"), OneWay]
     Task WakeAsync() => Task.CompletedTask;
@@ -110,7 +110,7 @@ internal interface IPaxosLogGrain : IGrainWithStringKey
     [Alias("Join"), ResponseTimeout("00:00:10")]
     Task<string?> JoinAsync(int id, bool isWitness, [Immutable] byte[] ticket, long lastReset);
 
-    /// <summary>Deletes all data of the group at this node, for a reset. Called only from <see cref="Levels.ResetsGroups"/> on.</summary>
+    /// <summary>Deletes all data of the group at this node, for a reset.</summary>
     /// <returns>Why it cannot; null if the data are gone.</returns>
     [Alias("Empty"), ResponseTimeout("00:01:00")]
     Task<string?> EmptyAsync(long reset) => throw new NotSupportedException();

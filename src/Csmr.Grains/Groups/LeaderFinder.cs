@@ -8,7 +8,7 @@ using Csmr.Grains.Silos;
 namespace Csmr.Grains.Groups;
 
 /// <summary>
-/// Finds the leader of one group by asking the replicas. Commands go only to a replica that says that it leads. So a command that met no leader was certainly not executed.
+/// Finds the leader of one group by asking the replicas. Commands go only to a replica that says that it leads, and that its group has the floor (V12). So a command that met no leader was certainly not executed.
 /// </summary>
 internal sealed class LeaderFinder
 {
@@ -147,7 +147,7 @@ internal sealed class LeaderFinder
         var misses = known.Misses;
         var (status, isRefused) = await ProbeAsync(known.Grain);
         Note(status);
-        if (status is { IsServing: true })
+        if (status is { IsServing: true, Level: >= Levels.Floor })
         {
             Take(known.Node, known.Grain, status, instead: known);
             return true;
@@ -283,7 +283,7 @@ internal sealed class LeaderFinder
         var status = (await ProbeAsync(candidate.Grain)).Status;
         candidate.Status = status;
         Note(status);
-        if (status is { IsServing: true } && losses == Volatile.Read(ref _losses))
+        if (status is { IsServing: true, Level: >= Levels.Floor } && losses == Volatile.Read(ref _losses))
         {
             Take(candidate.Node, candidate.Grain, status, instead: null);
         }
@@ -311,7 +311,7 @@ internal sealed class LeaderFinder
     {
         lock (_lock)
         {
-            if (_level < Levels.GroupsIdle || !_nextWake.IsOver)
+            if (_level < Levels.Floor || !_nextWake.IsOver)
             {
                 return;
             }

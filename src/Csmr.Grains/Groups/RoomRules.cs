@@ -23,7 +23,7 @@ internal static class RoomRules
         : Lacks.Keys;
 
     /// <summary>Finds the lack at which a group refuses an operation; <see cref="Lacks.None"/> if it cannot make the state grow.</summary>
-    public static Lacks FindNeed(MachineDefinition machine, OperationDefinition operation, int level)
+    public static Lacks FindNeed(MachineDefinition machine, OperationDefinition operation)
     {
         if (operation.Access == OperationAccess.Read || operation.ChangesNothing)
         {
@@ -32,7 +32,7 @@ internal static class RoomRules
 
         if (!machine.IsPartOfPlatform)
         {
-            return !operation.FreesRoom || CanForbidGrowth(machine, level) ? Lacks.Data : Lacks.None;
+            return !operation.FreesRoom || CanForbidGrowth(machine) ? Lacks.Data : Lacks.None;
         }
 
         return StoresResult(machine.Name, NameOf(operation)) ? Lacks.Results
@@ -41,7 +41,7 @@ internal static class RoomRules
     }
 
     /// <summary>Whether its group can execute a call, and refuse it if it has added data. Code that may delete an entity may also fill it.</summary>
-    public static bool CanForbidGrowth(MachineDefinition machine, int level) => machine.IsEntity && level >= Levels.ForbidsGrowth;
+    public static bool CanForbidGrowth(MachineDefinition machine) => machine.IsEntity;
 
     /// <summary>Whether it is there to delete data.</summary>
     public static bool Frees(MachineDefinition machine, OperationDefinition operation) => machine.IsPartOfPlatform

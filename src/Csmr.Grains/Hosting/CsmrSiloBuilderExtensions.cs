@@ -54,7 +54,6 @@ public static class CsmrSiloBuilderExtensions
         silo.Services.AddSingleton<AgreedLevels>();
         silo.Services.AddSingleton<UpgradeCountdown>();
         silo.Services.AddHostedService<UpgradeLoop>();
-        silo.Services.AddHostedService<EarlyManifestLoop>();
         AddUpkeep(silo.Services, ports.Plan);
         silo.Services.AddSingleton<LocalReplicas>();
         silo.Services.AddSingleton<FormationMonitor>();

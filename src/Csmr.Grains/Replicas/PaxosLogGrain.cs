@@ -22,7 +22,7 @@ namespace Csmr.Grains.Replicas;
 [GrainType(ReplicaKey.LogGrainType), Pinned, GrainDirectory(PinnedDirectory.Name), Reentrant, KeepAlive, Immovable]
 internal sealed class PaxosLogGrain(
     LocalReplicas local, SiloMap silos, GroupClient groups, Ticker ticker, TimeProvider clock, AgreedLevels levels,
-    FormationMonitor monitor, ISiloLevel level, IMessageCalls messages) : SiloOnlyGrain, IPaxosLogGrain
+    FormationMonitor monitor, IMessageCalls messages) : SiloOnlyGrain, IPaxosLogGrain
 {
     // Elections at the same time disturb each other. So the first ones of a silo's groups are spread, and each group adds to that time.
     private const int FirstElectionTicksMin = 8;
@@ -51,7 +51,7 @@ internal sealed class PaxosLogGrain(
     {
         (_group, var planned) = local.ClaimLog(this.GetPrimaryKeyString());
         _formation = new ReplicaFormation(_group, planned, local, monitor, silos, GrainFactory, clock);
-        _removal = new ReplicaRemoval(_group, local, groups[_group.Id].Leaders, level, GrainFactory, clock);
+        _removal = new ReplicaRemoval(_group, local, groups[_group.Id].Leaders, GrainFactory, clock);
 
         // Calls do not wait while the replica reads a long journal: it answers that it does not lead.
         _ = GuardAsync(StartAsync);
@@ -172,13 +172,17 @@ internal sealed class PaxosLogGrain(
         _formation.Join();
         await GuardAsync(async () =>
         {
-            var records = await MakeRoomAsync();
+            if (Running is { } removed)
+            {
+                await _removal.FreeAsync(removed);
+            }
+
             if (lastReset > 0)
             {
                 local.Formed.Add([_group.Id], lastReset);
             }
 
-            await RunAsync(new ReplicaId(id), isWitness, records, JoinTicket.Read(ticket));
+            await RunAsync(new ReplicaId(id), isWitness, [], JoinTicket.Read(ticket));
         });
         await clock.PollWhileAsync(() => Running?.Node.Status.Role is NodeRole.Forming, FirstWriteLimit);
         return Running is { Node.Status.Role: not NodeRole.Forming } ? null
@@ -238,27 +242,6 @@ internal sealed class PaxosLogGrain(
         _tick ??= ticker.AddTurns(Tick);
         _replica = new RunningReplica(
             node, executor, _group, _formation, _tick, local, silos, groups, levels, messages, GrainFactory, clock, Fail);
-    }
-
-    /// <summary>Ends a removed replica, because another one joins.</summary>
-    /// <returns>The records that the new replica starts from.</returns>
-    private async Task<IReadOnlyList<JournalRecord>> MakeRoomAsync()
-    {
-        if (Running is not { } removed)
-        {
-            return [];
-        }
-
-        if (_removal.IsEnabled)
-        {
-            await _removal.FreeAsync(removed);
-            return [];
-        }
-
-        // At this level the journal cannot drop the entries. The state is not kept, because one of the two replicas may be a witness.
-        var accepted = removed.Node.GetCompactedRecords();
-        await removed.DiscardAsync();
-        return accepted;
     }
 
     private void Tick()

@@ -64,7 +64,7 @@ internal sealed partial class RunningReplica
         }
 
         var lacksRoom = !_group.Definition.IsPartOfPlatform && Room.Shortage is { IsSevere: true };
-        _dueMustNotGrow = lacksRoom && RoomRules.CanForbidGrowth(_group.Definition, Node.InForce.Level);
+        _dueMustNotGrow = lacksRoom && RoomRules.CanForbidGrowth(_group.Definition);
         return !lacksRoom || _dueMustNotGrow ? Node.TimeMs : null;
     }
 }

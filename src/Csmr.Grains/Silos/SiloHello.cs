@@ -15,7 +15,7 @@ namespace Csmr.Grains.Silos;
 public sealed record ProtocolVersion(int Current, int Oldest)
 {
     /// <summary>The levels of this program.</summary>
-    public static ProtocolVersion OfThisProgram { get; } = new(Levels.Newest, Levels.First);
+    public static ProtocolVersion OfThisProgram { get; } = new(Levels.Newest, Levels.Floor);
 }
 
 /// <summary>The versions, groups and disk of a silo. Another silo compares them with its own before the two work together.</summary>
@@ -87,7 +87,7 @@ internal sealed record SiloHello(
     /// <returns>The description.</returns>
     public static SiloHello Create(Plan plan, ProtocolVersion version, ISiloLevel level) => new(
         version.Current,
-        level.Current.Level == Levels.First ? version.Oldest : Math.Max(version.Oldest, level.Current.Level),
+        Math.Max(version.Oldest, level.Current.Level),
         typeof(SiloHello).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "?",
         plan.Groups.ToDictionary(static group => group.Id.Name, DescribeWithLanes, StringComparer.Ordinal),
         plan.Groups.ToDictionary(static group => group.Id.Name, static group => group.Keys.ToArray(), StringComparer.Ordinal))
@@ -109,6 +109,13 @@ internal sealed record SiloHello(
     /// <returns>The reason; null if there is none.</returns>
     public string? FindConflict(SiloHello other, string name)
     {
+        if (other.ServesBelowFloor(Protocol))
+        {
+            return $"server {name} ({other.Program}) works at level {other.Agreed?.Level ?? Levels.First}, and this program joins only "
+                + $"from level {Levels.Floor} on. Stop all servers, and then start this version everywhere. Or upgrade to the release of "
+                + $"level {Levels.Floor} first, and run 'csmr upgrade finish' (docs/operate/upgrades.md)";
+        }
+
         if (Protocol < other.OldestProtocol || other.Protocol < OldestProtocol)
         {
             return $"this program ({Program}) speaks version {Protocol} of the protocol and understands {OldestProtocol} and later; " +
@@ -151,6 +158,9 @@ internal sealed record SiloHello(
 
         return null;
     }
+
+    // V12. A gateway is always new, and has no level until it has asked the others. The nodes speak for it.
+    private bool ServesBelowFloor(int newest) => Protocol < Levels.Floor || (Protocol < newest && !IsNew && Agreed!.Level < Levels.Floor);
 
     // Finds a machine that one silo has agreed to use at a version which the other one's assembly lacks.
     private static string? FindOldMachine(SiloHello knows, SiloHello wants) =>

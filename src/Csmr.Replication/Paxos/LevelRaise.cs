@@ -33,6 +33,16 @@ public static class LevelRaise
     }
 
     /// <summary>
+    /// V12: raises a group to the floor without the word of its other members, because one of them may be lost. A silo agrees to the floor
+    /// only while no program runs that lacks it, and such a program does not join afterwards.
+    /// </summary>
+    /// <param name="current">The configuration that holds.</param>
+    /// <param name="own">The level that the leader's silo has agreed to.</param>
+    /// <returns>The next configuration; null if the group has the floor, or the silo has not agreed to it.</returns>
+    public static GroupConfiguration? ToFloor(GroupConfiguration current, SiloLevel own) =>
+        current.Level < Levels.Floor && own.Level >= Levels.Floor ? current.Raised(Levels.Floor, current.MachineVersion) : null;
+
+    /// <summary>
     /// Reads the highest level in a replica's records. The replica's silo has agreed to that level, because no leader proposes it before.
     /// </summary>
     /// <param name="records">The replica's records in the journal.</param>

@@ -22,7 +22,7 @@ internal static class CarriedEvents
 
         // The SDK for .NET sends the events that had arrived before ContinueAsNew, and carries the later ones.
         var handed = turn.Actions.Where(IsHandedBack).OrderBy(static one => one.Type == EventTypes.Raised).ToList();
-        var raised = machine.HasLevel10 ? await ReadRaisedAsync(machine, token) : [];
+        var raised = await ReadRaisedAsync(machine, token);
         var (found, others) = Match(handed, raised);
         var forwarded = FindForwarded(raised, instance);
         return turn with

@@ -28,7 +28,7 @@ internal sealed class Completions(Hub hub)
     {
         var turn = hub.Held.NoteResult(token);
         var failure = result.Actions.FirstOrDefault(static one => one.Type == EventTypes.Ended)?.Failure;
-        return FindMisfit(failure) is { } misfit
+        return FailedTake.FindMisfit(failure) is { } misfit
             ? hub.Held.GiveBackAsync(token, misfit)
             : FinishAsync(token, result, TurnResult.Fail, stored => StoreTurnAsync(token, stored, turn?.Type), gone);
     }
@@ -36,7 +36,7 @@ internal sealed class Completions(Hub hub)
     public Task FinishTaskAsync(WorkToken token, WorkflowEvent result, CancellationToken gone)
     {
         var task = hub.Held.NoteResult(token);
-        return FindMisfit(result.Failure) is { } misfit
+        return FailedTake.FindMisfit(result.Failure) is { } misfit
             ? hub.Held.GiveBackAsync(token, misfit)
             : FinishAsync(token, result, FailTask, stored => StoreTaskAsync(token.Id, stored, task?.TurnType), gone);
 
@@ -44,11 +44,9 @@ internal sealed class Completions(Hub hub)
             new(EventTypes.TaskFailed) { Failure = WorkflowEvent.Fail(code, message) };
     }
 
-    private FailedTake? FindMisfit(byte[]? failure) => hub.Machine.HasLevel10 ? FailedTake.FindMisfit(failure) : null;
-
-    private FailedTake? FindObstacle(CsmrException failure) => failure.Code switch
+    private static FailedTake? FindObstacle(CsmrException failure) => failure.Code switch
     {
-        Outbox.Full when hub.Machine.HasLevel10 =>
+        Outbox.Full =>
             new FailedTake("Its outbox has no room for the children or events of its next step. 'csmr messages list' shows why."),
         var code when code == Refusals.Repeated.Code => FailedTake.OfWorker(failure.Message),
         _ => null,

@@ -16,9 +16,6 @@ internal sealed class MachineCalls(IWorkflowHost host)
 {
     public IWorkflowHost Host => host;
 
-    /// <summary>Whether the machine has the rules of <see cref="Levels.EndsWorkflows"/>.</summary>
-    public bool HasLevel10 => host.Level >= Levels.EndsWorkflows;
-
     public static JsonBuilder Begin() => new JsonBuilder().BeginObject();
 
     public static JsonBuilder Begin(string instance) => Begin().Add("key", instance);
@@ -57,7 +54,7 @@ internal sealed class MachineCalls(IWorkflowHost host)
     public Task<bool> ReleaseAsync(WorkToken token, FailedTake? failed)
     {
         var arguments = Begin(token.Id).Add("token", token.Take);
-        if (failed is not null && HasLevel10)
+        if (failed is not null)
         {
             arguments.Add("reason", failed.Reason).Add("isLost", failed.IsLost);
         }

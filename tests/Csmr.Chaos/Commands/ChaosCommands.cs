@@ -6,7 +6,6 @@ using Csmr.Chaos.Figures;
 using Csmr.Chaos.Runs;
 using Csmr.Chaos.Upgrades;
 using Csmr.Harness;
-using Csmr.TestKit.Released;
 
 namespace Csmr.Chaos.Commands;
 
@@ -86,21 +85,15 @@ internal static class ChaosCommands
     {
         var faults = FaultsOption("Which faults come while one replica is upgraded, while all are and one gateway is not, and after the upgrade; parted by commas, none where left out. See the command 'faults'.");
         var (seed, keep, log) = (SeedOption(), KeepOption(), LogOption());
-        var from = new Option<string>("--from")
-        {
-            Description = "The release that the cluster begins with.",
-            DefaultValueFactory = static _ => ReleasedFiles.Latest.Version,
-        }.AcceptOnlyFromAmong([.. ReleasedFiles.All.Select(static release => release.Version), .. ReleasedFiles.Commits]);
         var command = new Command(
             "upgrade",
-            "Upgrades a cluster of a release to today's build, and rolls one replica back on the way. Exit code 1 if a promise was broken.")
+            "Upgrades a cluster of the latest release to today's build, and rolls one replica back on the way. Exit code 1 if a promise was broken.")
         {
-            from, faults, seed, keep, log,
+            faults, seed, keep, log,
         };
         command.SetAction((result, cancellation) => RunAsync(
             UpgradeRun.RunAsync,
             UpgradeRun.OptionsWith(
-                ReleasedFiles.Of(result.GetRequiredValue(from)),
                 NamesOf(result.GetValue(faults)),
                 result.GetValue(seed) ?? Random.Shared.Next(1, 1_000_000)) with
             {

@@ -52,9 +52,6 @@ public abstract class UpgradeStep : IFault
 /// <summary>Somebody finishes the upgrade while the other gateway still runs the release. What operators read is there at both gateways.</summary>
 public sealed class FinishEarly : UpgradeStep
 {
-    // Of the state machine lock, from level 7 on.
-    private const string YoungOperation = "/v1/list";
-
     private static readonly string[] Read = ["/v1/cluster", "/v1/groups", "/v1/operations", "/v1/jobs", "/metrics"];
 
     public override string Name => "finish-early";
@@ -68,16 +65,6 @@ public sealed class FinishEarly : UpgradeStep
         {
             using var read = await gateway.Process!.Http.GetAsync(new Uri(path, UriKind.Relative), context.Cancellation);
             HarnessException.Require(read.IsSuccessStatusCode, () => $"{gateway.Name} answers {path} with {(int)read.StatusCode}");
-        }
-
-        var isYoung = ReleasedServer.Of(context.Cluster).Release.Level < Levels.RangesOfKeys;
-        foreach (var gateway in isYoung ? context.Cluster.Gateways : [])
-        {
-            using var young = await gateway.Process!.Http.PostAsJsonAsync(new Uri(YoungOperation, UriKind.Relative), new { }, context.Cancellation);
-            var problem = await young.Content.ReadAsStringAsync(context.Cancellation);
-            HarnessException.Require(
-                young.StatusCode == HttpStatusCode.NotFound && problem.Contains("unknown-operation", StringComparison.Ordinal),
-                () => $"{gateway.Name} answers {YoungOperation}, which the release does not have, with {(int)young.StatusCode} {problem}");
         }
 
         var old = context.Cluster.Members.First(static member => member.Build is not null).Name;
@@ -131,14 +118,13 @@ public sealed class FinishUpgrade : UpgradeStep
         RequireMarks(context, Levels.Newest);
     }
 
-    // The first level is not written into a data directory.
     private static void RequireMarks(FaultContext context, int level)
     {
         foreach (var replica in context.Cluster.Replicas)
         {
             var identity = File.ReadAllLines(Path.Combine(replica.Directory, "identity"));
             HarnessException.Require(
-                identity.Contains(level == Levels.First ? "csmr-data 2" : $"level {level}"),
+                identity.Contains($"level {level}"),
                 () => $"the directory of {replica.Name} should have level {level}: {string.Join(", ", identity)}");
         }
     }
@@ -159,7 +145,7 @@ public sealed class OldBuild : UpgradeStep
         var (gateway, replica) = (context.Cluster.Gateways[^1], context.Cluster.Replicas[^1]);
         await ReplaceAsync(context, gateway, (null, CannotJoin));
         await ReplaceAsync(
-            context, replica, (null, ReleasedServer.Of(context.Cluster).RefusalOfNewerData), (context.Cluster.Sub("old"), CannotJoin));
+            context, replica, (null, ReleasedServer.RefusalOfNewerData), (context.Cluster.Sub("old"), CannotJoin));
     }
 
     private static async Task ReplaceAsync(

@@ -29,12 +29,7 @@ public sealed class ReleasedServer : IAsyncDisposable
     public ReleasedFiles Release { get; }
 
     /// <summary>A part of its message when it refuses a data directory of today's level.</summary>
-    public string RefusalOfNewerData => Release.Version switch
-    {
-        "0.1.0" => "a newer version wrote it",
-        "1.0.0" => $"its silo works at level {Levels.Newest}",
-        _ => $"its server works at level {Levels.Newest}",
-    };
+    public static string RefusalOfNewerData => $"its server works at level {Levels.Newest}";
 
     /// <summary>The folder of its program.</summary>
     public string Folder => _directory.Path;

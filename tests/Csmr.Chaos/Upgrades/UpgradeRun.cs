@@ -19,36 +19,28 @@ public static class UpgradeRun
         "finish-upgrade", "old-build",
     ];
 
-    // The run from the latest release has these steps. Runs from older releases leave them out.
-    private static readonly string[] OnlyFromLatest = [Ordinary, "kill-leader", "old-build"];
-
     // One replica has today's build; all replicas have it, and one gateway does not; the cluster works at the new level.
     private static readonly string[] FaultsAfter = ["upgrade-replica", "upgrade-replicas", "finish-upgrade"];
 
     /// <summary>The options of a run.</summary>
-    /// <param name="release">The release that the cluster begins with.</param>
     /// <param name="faults">The names of the faults that come while one replica is upgraded, while all are and one gateway is not, and after the upgrade.</param>
     /// <param name="seed">Decides what clients call, and how long faults last.</param>
     /// <returns>The options.</returns>
-    public static RunOptions OptionsWith(ReleasedFiles release, IReadOnlyList<string> faults, int seed) => new()
+    public static RunOptions OptionsWith(IReadOnlyList<string> faults, int seed) => new()
     {
         Duration = TimeSpan.FromDays(1),
         Seed = seed,
         IsScripted = true,
-        Release = release,
-        Faults =
-        [
-            .. Steps.Where(step => release == ReleasedFiles.Latest || !OnlyFromLatest.Contains(step))
-                .SelectMany(step => FaultsAfter.Contains(step) ? [step, .. faults] : (string[])[step]),
-        ],
+        Release = ReleasedFiles.Latest,
+        Faults = [.. Steps.SelectMany(step => FaultsAfter.Contains(step) ? [step, .. faults] : (string[])[step])],
     };
 
     /// <summary>
     /// The options of a test: a light load, and no further faults. Few tries fail then, so it needs no ordinary restart as a measure.
     /// </summary>
-    public static RunOptions BriefOptionsWith(ReleasedFiles release, int seed)
+    public static RunOptions BriefOptionsWith(int seed)
     {
-        var options = OptionsWith(release, faults: [], seed);
+        var options = OptionsWith(faults: [], seed);
         return options with
         {
             Faults = [.. options.Faults.Where(static step => step != Ordinary)],

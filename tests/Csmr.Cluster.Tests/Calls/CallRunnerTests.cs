@@ -213,7 +213,7 @@ public sealed class CallRunnerTests : IDisposable
     {
         if (method == nameof(IPaxosLogGrain.StatusAsync))
         {
-            return Task.FromResult(new ReplicaStatus { Role = "leader", IsServing = true, TimeMs = TimeMs });
+            return Task.FromResult(FakeReplica.Leading with { TimeMs = TimeMs });
         }
 
         var kind = CommandReplyKind.Executed;

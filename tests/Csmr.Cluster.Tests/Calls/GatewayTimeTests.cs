@@ -36,24 +36,24 @@ public sealed class GatewayTimeTests : IDisposable
         const int PauseMs = 50;
         using var gateway = new ClockedGateway(
             """
-            apiVersion: csmr/v2
+            apiVersion: csmr/v3
             kind: Composition
             metadata: {name: new}
             defaults: {f: 0}
-            services: {store: {machine: kv}}
+            services: {store: {machine: queue}}
             expose: [store]
             """,
             new GatewayOptions());
-        gateway["store"].Level = Levels.First;
+        gateway["store"].Level = Levels.Floor;
         gateway.Clock.Advance(60_000);
 
-        var early = gateway.CallAsync("expiry", A, timeoutMs: 10_000);
+        var early = gateway.CallAsync("purge-results", """{"queue": "a"}""", timeoutMs: 10_000);
         await gateway.Clock.UntilTimerAsync(PauseMs);
         gateway.Clock.Advance(10_000);
         Assert.Equal(("unavailable", Certainty.NotDone), ((await early).Code, (await early).Certainty));
 
         gateway.Start.End();
-        Assert.Equal("not-enabled", (await gateway.CallAsync("expiry", A)).Code);
+        Assert.Equal("not-enabled", (await gateway.CallAsync("purge-results", """{"queue": "a"}""")).Code);
     }
 
     [Fact]

@@ -12,7 +12,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Csmr.Cluster.Tests.Calls;
 
-/// <summary>The settings, workers and dead jobs of a queue, and later calls, after a restore, after a move, and in an upgrade.</summary>
+/// <summary>The settings, workers and dead jobs of a queue, and later calls, after a restore and after a move.</summary>
 public sealed class MovedApplicationTests
 {
     private const string Manifest = """
@@ -63,20 +63,6 @@ public sealed class MovedApplicationTests
 
         Task WaitAsync(JobStatus job) =>
             Until.TrueAsync(async () => (await checkpoints.FindJobAsync(job.Id))?.State == JobState.Done, $"the {job.Kind} is done");
-    }
-
-    [Fact]
-    public async Task Group_AtLevel8_GetsNoCallThatItDoesNotKnow()
-    {
-        using var gateway = new ClockedGateway(Manifest, new GatewayOptions(), MachineAssemblies.GetEntity(typeof(Alarm)));
-        gateway["alarms"].Level = 8;
-        gateway["jobs"].Level = 8;
-        gateway.Start.End();
-        await gateway.FindLeadersAsync();
-
-        Assert.Equal("not-enabled", (await ReadLaterCallsAsync(gateway.Runner)).Code);
-        Assert.Equal("not-enabled", (await gateway.CallAsync("configure-queue", """{"queue": "mail", "jobsMax": 1}""")).Code);
-        Assert.Equal((0, 0), (gateway["alarms"].Batches, gateway["jobs"].Batches));
     }
 
     private static ValueTask<InvocationReply> ReadLaterCallsAsync(IServiceReader reader) =>

@@ -18,6 +18,8 @@ namespace Csmr.Cluster.Tests.Clusters;
 /// <summary>Stands for the log grain of a replica: a test says what it answers.</summary>
 internal abstract class FakeReplica : IPaxosLogGrain
 {
+    public static ReplicaStatus Leading { get; } = new() { Role = "leader", IsServing = true, Level = Levels.Newest };
+
     public abstract Task<ReplicaStatus> StatusAsync(bool withDigest);
 
     public virtual Task<GroupReply> ProposeAsync(byte[] batch) => throw new NotSupportedException();

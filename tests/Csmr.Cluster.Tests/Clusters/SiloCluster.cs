@@ -37,7 +37,8 @@ internal sealed class SiloCluster : IAsyncDisposable
     /// <summary>The plan of the silos that are started from now on.</summary>
     public Plan Plan { get; set; }
 
-    private Func<SiloSettings, SiloSettings> Adjust { get; init; } = static settings => settings;
+    /// <summary>Changes the settings of the silos that start from now on.</summary>
+    public Func<SiloSettings, SiloSettings> Adjust { get; set; } = static settings => settings;
 
     /// <summary>The part in backups of the silos that are started from now on, by their names.</summary>
     public Func<string, BackupOptions> Backups { get; set; } = static _ => new();

@@ -15,12 +15,9 @@ public sealed class ChannelWaveTests
 
     public ChannelWaveTests() => _waves = new ChannelWaves(_clock);
 
-    [Theory]
-    [InlineData(true, new[] { 1, 1, 3 })]
-    [InlineData(false, new[] { 1, 1, 1, 1, 1 })]
-    public async Task Senders_WhileALargeWaveIsUnderWay_GoTogetherInTheNext(bool takesBundles, int[] sizes)
+    [Fact]
+    public async Task Senders_WhileALargeWaveIsUnderWay_GoTogetherInTheNext()
     {
-        _one.TakesBundles = takesBundles;
         await DeliverAsync(_one);
         _one.Hold();
         await SendAsync(_one, Many);
@@ -30,7 +27,7 @@ public sealed class ChannelWaveTests
         _one.Answer();
 
         await Task.WhenAll((await Task.WhenAll(next)).Select(static batch => batch.Received.Task));
-        Assert.Equal(sizes, _one.Sizes);
+        Assert.Equal([1, 1, 3], _one.Sizes);
     }
 
     [Fact]
@@ -106,8 +103,6 @@ public sealed class ChannelWaveTests
     {
         private readonly ConcurrentQueue<int> _sizes = new();
         private volatile TaskCompletionSource? _held;
-
-        public bool TakesBundles { get; set; } = true;
 
         public int[] Sizes => [.. _sizes];
 

@@ -129,7 +129,7 @@ public sealed class GroupClientTests : IDisposable
 
         public void Say(params CommandReplyKind[] kinds) => Array.ForEach(kinds, _script.Enqueue);
 
-        public override Task<ReplicaStatus> StatusAsync(bool withDigest) => Task.FromResult(new ReplicaStatus { Role = "leader", IsServing = true, TimeMs = 1_000_000 });
+        public override Task<ReplicaStatus> StatusAsync(bool withDigest) => Task.FromResult(Leading with { TimeMs = 1_000_000 });
 
         public override Task<GroupReply> ProposeAsync(byte[] batch)
         {

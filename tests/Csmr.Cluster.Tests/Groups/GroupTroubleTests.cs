@@ -113,6 +113,7 @@ public sealed class GroupTroubleTests
         Role = role == "serving" ? "leader" : role.Split(':')[0],
         AwaitedNodes = role.Split(':') is [_, var nodes] ? nodes.Split(',') : [],
         IsServing = role == "serving",
+        Level = Levels.Newest,
         Replica = role is "none" or "starting" or "outcast" ? -1 : id,
         Members = role is "follower" or "candidate" or "serving" ? [.. group.Replicas.Select(static replica => new MemberEntry(replica.Id.Ordinal, replica.Node, replica.IsWitness, IsLearner: false))] : [],
     };

@@ -177,7 +177,7 @@ public sealed class LateAnswerTests
 
         public override Task<ReplicaStatus> StatusAsync(bool withDigest) => IsSilent
             ? new TaskCompletionSource<ReplicaStatus>().Task
-            : Task.FromResult(new ReplicaStatus { Role = IsLeading ? "leader" : "follower", IsServing = IsLeading, Promised = Ballot });
+            : Task.FromResult(Leading with { Role = IsLeading ? "leader" : "follower", IsServing = IsLeading, Promised = Ballot });
 
         public override Task<GroupReply> ProposeAsync(byte[] batch) => AnswerAsync([.. CommandBatch.Read(batch).Select(static command => command.Invocation.Length)]);
 

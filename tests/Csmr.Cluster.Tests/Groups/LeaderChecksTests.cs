@@ -41,7 +41,7 @@ public sealed class LeaderChecksTests
         Assert.Equal((false, false), (Assert.Single(await checks.RunAsync()), checks.TakeIsAnswered()));
 
         await Until.TrueAsync(() => late.IsAsked, "the leader is asked");
-        late.Answer.SetResult(new ReplicaStatus { Replica = 0, Role = "leader", IsServing = true });
+        late.Answer.SetResult(FakeReplica.Leading with { Replica = 0 });
 
         await Until.TrueAsync(checks.TakeIsAnswered, "the answer counts");
         Assert.False(checks.TakeIsAnswered());
@@ -71,7 +71,7 @@ public sealed class LeaderChecksTests
         public override Task<ReplicaStatus> StatusAsync(bool withDigest)
         {
             Questions++;
-            return Task.FromResult(new ReplicaStatus { Replica = 0, Role = "leader", IsServing = true, IdleMark = Mark });
+            return Task.FromResult(Leading with { Replica = 0, IdleMark = Mark });
         }
     }
 }

@@ -176,7 +176,7 @@ public sealed class RequestQueueTests
             return _never.Task;
         }
 
-        public override Task<ReplicaStatus> StatusAsync(bool withDigest) => Task.FromResult(new ReplicaStatus { Role = "leader", IsServing = true });
+        public override Task<ReplicaStatus> StatusAsync(bool withDigest) => Task.FromResult(Leading);
 
         public override Task<GroupReply> ProposeAsync(byte[] batch)
         {

@@ -101,7 +101,7 @@ public sealed class RequestQueueWalkTests
             _held.TryDequeue(out var batch) && batch.Reply.TrySetResult(reply(batch.Commands));
 
         public override Task<ReplicaStatus> StatusAsync(bool withDigest) =>
-            Task.FromResult(new ReplicaStatus { Role = "leader", IsServing = true });
+            Task.FromResult(Leading);
 
         public override Task<GroupReply> ProposeAsync(byte[] batch)
         {

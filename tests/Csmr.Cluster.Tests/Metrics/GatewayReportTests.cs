@@ -61,20 +61,6 @@ public sealed class GatewayReportTests
     }
 
     [Fact]
-    public async Task Group_AtAnOlderLevel_GetsNoReadThatItDoesNotKnow()
-    {
-        using var gateway = new ClockedGateway(Manifest, new GatewayOptions());
-        gateway["jobs"].Level = Levels.First;
-        gateway.Start.End();
-        await gateway.CallAsync("enqueue", """{"queue": "mail", "body": 1}""");
-
-        await gateway.Runner.MeasureQueuesAsync(Stop);
-        var reply = await gateway.Runner.ReadAsync(Jobs, "peek-v3", """{"queue": "mail"}"""u8.ToArray(), at: null, Stop);
-
-        Assert.Equal(("not-enabled", 1), (reply.Code, gateway["jobs"].Batches));
-    }
-
-    [Fact]
     public async Task Call_WithoutAnAnswer_IsListedAsFailed()
     {
         using var gateway = new ClockedGateway(Manifest, new GatewayOptions());

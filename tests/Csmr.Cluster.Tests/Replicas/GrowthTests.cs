@@ -75,7 +75,7 @@ public sealed class GrowthTests
 
         public void Run(int calls, Func<Lacks, bool> isTaken)
         {
-            var operations = _definition.Operations.Where(one => isTaken(RoomRules.FindNeed(_definition, one, Levels.Newest))).ToList();
+            var operations = _definition.Operations.Where(one => isTaken(RoomRules.FindNeed(_definition, one))).ToList();
             for (var call = 0; call < calls; call++)
             {
                 var drawn = _generator.Next(operations[_generator.Below(operations.Count)]);

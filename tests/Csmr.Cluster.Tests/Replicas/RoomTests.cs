@@ -26,7 +26,7 @@ public sealed class RoomTests
             from machine in ShippedMachines.Catalog.Machines.Select(static one => one.Definition)
             from operation in machine.Operations
             where operation is { Access: OperationAccess.Update, ChangesNothing: false }
-            where RoomRules.FindNeed(machine, operation, Levels.Newest) == Enum.Parse<Lacks>(need)
+            where RoomRules.FindNeed(machine, operation) == Enum.Parse<Lacks>(need)
             select $"{machine.Name}.{operation.Name}";
 
         Assert.Equal(known.Split(' '), executed.Distinct().Order(StringComparer.Ordinal));

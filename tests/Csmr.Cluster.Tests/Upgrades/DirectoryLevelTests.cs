@@ -48,7 +48,7 @@ public sealed class DirectoryLevelTests
     [Fact]
     public async Task DirectoryWithoutALevel_GetsThatOfItsGroups_AndTheUpgradeWaits()
     {
-        const int Released = 7;
+        const int Released = Levels.Floor;
         var isReleased = true;
         await using var cluster = await SiloCluster.StartAsync(Plans.Store(), silo =>
         {

@@ -1,15 +1,15 @@
 using System.Text;
+using System.Text.Json;
 using Csmr.Client;
 using Csmr.Cluster.Tests.Atomic;
 using Csmr.Cluster.Tests.Gateway;
 using Csmr.Grains.Hosting;
 using Csmr.Replication.Ports;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace Csmr.Cluster.Tests.Upgrades;
 
-/// <summary>A cluster is raised when all its silos know the new level, and never before (V9).</summary>
+/// <summary>A cluster is raised when all its silos know the new level (V9). Older data go to the floor at once (V12).</summary>
 public sealed class UpgradeTests
 {
     [Fact]
@@ -35,14 +35,14 @@ public sealed class UpgradeTests
     {
         await using var cluster = await SiloCluster.StartForFailoverAsync(Plans.Store(lanes: lanes), HaveOldData);
         Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put", """{"key": "a", "value": 1}""")).Status);
-        var status = await cluster.UntilUpgradeAsync(static status => status.Obstacles.Count == 0);
-        Assert.Equal((Levels.First, Levels.Newest, false), (status.Level, status.Newest, status.IsFinished));
+        var status = await cluster.UntilUpgradeAsync(static status => status is { Obstacles.Count: 0, Level: > Levels.First });
+        Assert.Equal((Levels.Floor, Levels.Newest, false), (status.Level, status.Newest, status.IsFinished));
 
         await cluster.StopSiloAsync("n3");
         status = await cluster.Upgrade.FinishAsync(TestContext.Current.CancellationToken);
         Assert.False(status.IsFinished);
         Assert.Contains(status.Obstacles, static obstacle => obstacle.StartsWith("n3 does not run and has replicas", StringComparison.Ordinal));
-        Assert.All(cluster.Plan.Nodes, node => Assert.Equal("csmr-data 2", File.ReadLines(Path.Combine(cluster.DirectoryOf(node), "identity")).First()));
+        Assert.All(cluster.Plan.Nodes, node => Assert.Contains($"level {Levels.Floor}", File.ReadLines(Path.Combine(cluster.DirectoryOf(node), "identity"))));
 
         await cluster.StartSiloAsync("n3");
         await cluster.UntilEveryReplicaFollowsAsync("events");
@@ -53,36 +53,29 @@ public sealed class UpgradeTests
     }
 
     [Fact]
-    public async Task OperationThatRollsBackSteps_IsNotEnabledBeforeTheClusterIsRaised()
+    public async Task OlderData_TakeNoCall_UntilTheyAreRaisedToTheFloor()
     {
-        using var log = new LogLines();
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(UndoneCallTests.Manifest), silo => HaveOldData(silo.ConfigureLogging(logging => logging.AddProvider(log))));
-        await Until.TrueAsync(() => log.Messages.Any(static message => message.GetValueOrDefault("ApiVersion") is "csmr/v2"), "a warning of the early manifest");
-        Assert.Equal(CallStatus.Done, (await cluster.CallAsync("put", """{"key": "anna", "value": 1000}""")).Status);
+        var agreement = new HeldAgreement();
+        await using var cluster = await SiloCluster.StartSomeAsync(Plans.Store());
+        Action<ISiloBuilder> hold = silo => silo.AddIncomingGrainCallFilter(agreement.Invoke);
+        cluster.Adjust = silo => silo with { Further = silo.Further + HaveOldData + hold };
+        await Task.WhenAll(cluster.Plan.Nodes.Append("gateway").Select(cluster.StartSiloAsync));
+        InvocationReply early = null!;
+        await Until.TrueAsync(
+            async () => (early = await PutAsync(timeoutMs: 200)).Message.Contains("It is at level 6", StringComparison.Ordinal),
+            "the group has a leader");
+        Assert.Equal((CallStatus.Unavailable, Certainty.NotDone, false), (early.Status, early.Certainty, cluster.View.IsReady));
 
-        var early = await TransferAsync();
-        Assert.Equal((CallStatus.UnknownOperation, Certainty.NotDone, "not-enabled"), (early.Status, early.Certainty, early.Code));
-        Assert.Contains($"it needs level {Levels.TakesStepsBack}", early.Message, StringComparison.Ordinal);
+        // Its word is not needed.
+        await cluster.StopSiloAsync("n3");
+        agreement.IsHeld = false;
 
-        await cluster.UntilUpgradeAsync(static status => status.Obstacles.Count == 0);
-        var status = await cluster.Upgrade.FinishAsync(TestContext.Current.CancellationToken);
-        Assert.True(status.IsFinished, string.Join("; ", status.Obstacles));
-        var done = await TransferAsync();
-        Assert.True(done.Status == CallStatus.Done, done.Message);
-        Assert.Contains("\"from\":700", Encoding.UTF8.GetString(done.Body), StringComparison.Ordinal);
+        Assert.Equal(1, JsonElement.Parse((await PutAsync(timeoutMs: 60_000)).Body).GetProperty("version").GetInt64());
+        await cluster.StartSiloAsync("n3");
+        await cluster.UntilEqualAsync("kv", 3);
+        await cluster.UntilUpgradeAsync(static status => status.Level == Levels.Floor);
 
-        Task<InvocationReply> TransferAsync() => cluster.CallAsync("transfer", """{"from": "anna", "to": "carl", "amount": 300}""");
-    }
-
-    [Fact]
-    public async Task StepsOfTheThirdVersion_AreNotEnabledBeforeTheClusterIsRaised()
-    {
-        await using var cluster = await SiloCluster.StartAsync(SamplePlan.OfText(Callers.ShopStepTests.Manifest), HaveOldData);
-
-        var early = await cluster.CallAsync("cancel", """{"order": "o1"}""", timeoutMs: 1000);
-
-        Assert.Equal(("not-enabled", Certainty.NotDone), (early.Code, early.Certainty));
-        Assert.Contains($"it needs level {Levels.StepsReadMembers}", early.Message, StringComparison.Ordinal);
+        Task<InvocationReply> PutAsync(int timeoutMs) => cluster.CallAsync("put", """{"key": "a", "value": 1}""", timeoutMs: timeoutMs);
     }
 
     /// <summary>After an outage, a gateway may start before the replicas. Clients repeat a call that is unavailable, but none that is not enabled.</summary>
@@ -115,6 +108,14 @@ public sealed class UpgradeTests
 
         public Task Invoke(IIncomingGrainCallContext context) =>
             context.MethodName == "AgreeAsync" && Interlocked.Increment(ref _calls) < 3 ? throw new TimeoutException() : context.Invoke();
+    }
+
+    private sealed class HeldAgreement
+    {
+        public volatile bool IsHeld = true;
+
+        public Task Invoke(IIncomingGrainCallContext context) =>
+            context.MethodName == "AgreeAsync" && IsHeld ? throw new TimeoutException() : context.Invoke();
     }
 
     private sealed class OldData(ISiloLevel kept) : ISiloLevel

@@ -41,20 +41,17 @@ public sealed class JobTraceTests
         """;
 
     [Theory]
-    [InlineData(9, $"00-{Trace}-00c0ffee00c0ffee-01", true)]
-    [InlineData(9, "no trace", false)]
-    [InlineData(8, $"00-{Trace}-00c0ffee00c0ffee-01", false)]
-    public async Task Job_KeepsAValidTrace_FromItsLevelOn(int level, string parent, bool isKept)
+    [InlineData($"00-{Trace}-00c0ffee00c0ffee-01", true)]
+    [InlineData("no trace", false)]
+    public async Task Job_KeepsAValidTrace(string parent, bool isKept)
     {
         using var gateway = new ClockedGateway(Manifest, new GatewayOptions());
-        gateway["jobs"].Level = level;
         gateway.Start.End();
         await gateway.FindLeadersAsync();
 
         var request = new InvocationRequest { Operation = "enqueue", Arguments = """{"queue": "mail", "body": 1}"""u8.ToArray() };
         Assert.Equal(CallStatus.Done, (await gateway.Runner.InvokeAsync(request with { TraceParent = parent }, null, default)).Status);
 
-        gateway["jobs"].Level = Levels.KeepsTraces;
         var answer = await gateway.CallAsync("job-trace", """{"queue": "mail", "job": 1}""");
         Assert.Equal(CallStatus.Done, answer.Status);
         Assert.Equal(isKept, Encoding.UTF8.GetString(answer.Body).Contains(Trace, StringComparison.Ordinal));

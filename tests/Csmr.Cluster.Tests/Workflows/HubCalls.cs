@@ -30,8 +30,6 @@ internal sealed class HubCalls
 
         public TimeProvider Time => host.Time;
 
-        public int Level => host.Level;
-
         public Task<bool> HasOtherBuildsAsync() => host.HasOtherBuildsAsync();
 
         public async Task<CallResult> CallAsync(string operation, byte[] arguments, bool waits, CancellationToken cancellationToken)

@@ -48,12 +48,8 @@ internal sealed class Images(string directory)
     {
         Directory.CreateDirectory(directory);
         await AddAsync(Path.Combine(directory, Today), ServerProcess.Today);
-        foreach (var release in ReleasedFiles.All.Where(static release => File.Exists(release.Chart)))
-        {
-            await using var released = new ReleasedServer(release);
-            await AddAsync(Path.Combine(directory, release.Commit), released.Folder);
-        }
-
+        await using var released = new ReleasedServer(ReleasedFiles.Latest);
+        await AddAsync(Path.Combine(directory, released.Release.Commit), released.Folder);
         await Tool.RunAsync("chmod", "--recursive", "a+rX", directory);
         return new Images(directory);
     }

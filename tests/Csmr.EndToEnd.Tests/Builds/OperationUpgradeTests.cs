@@ -7,7 +7,7 @@ using Csmr.TestKit.Released;
 
 namespace Csmr.EndToEnd.Tests.Builds;
 
-/// <summary>A cluster of release 1.1.0 gets a build with an operation, a message and an index.</summary>
+/// <summary>A cluster of the latest release gets a build with an operation, a message and an index.</summary>
 [Collection(AloneCollection.Name)]
 [Trait("Long", "upgrade")]
 public sealed class OperationUpgradeTests(ITestOutputHelper output) : IDisposable
@@ -60,7 +60,7 @@ public sealed class OperationUpgradeTests(ITestOutputHelper output) : IDisposabl
     public async Task OperationsMessagesAndQueries_AreRefusedBeforeTheFinish_AndWorkAfterIt()
     {
         await using var client = new CsmrRestClient(new CsmrRestClientOptions { Address = _url.OriginalString, Timeout = Limit });
-        await using var release = new ReleasedServer(ReleasedFiles.Of("1.1.0"));
+        await using var release = new ReleasedServer(ReleasedFiles.Latest);
         await using (var old = await StartAsync(new Place { Build = release.Folder }, First, "accounts, jobs"))
         {
             await CallAsync("deposit", new { key = "anna", amount = 10 });
@@ -103,7 +103,7 @@ public sealed class OperationUpgradeTests(ITestOutputHelper output) : IDisposabl
     public async Task OldServer_AfterANewOneWithANewBuild_HasAllData()
     {
         await using var client = new CsmrRestClient(new CsmrRestClientOptions { Address = _url.OriginalString, Timeout = Limit });
-        await using var release = new ReleasedServer(ReleasedFiles.Of("1.1.0"));
+        await using var release = new ReleasedServer(ReleasedFiles.Latest);
         var old = new Place { Build = release.Folder };
         await using (var first = await StartAsync(old, First, "accounts, jobs"))
         {

@@ -78,7 +78,12 @@ public sealed class RolloutTests(ITestOutputHelper output)
         await using var cluster = await StartRefusedBuildAsync(place, release.Folder);
         Assert.Contains("[1,1,1]", await BookOnceAsync(cluster));
 
-        cluster["n1"].Build = null;
+        foreach (var server in cluster.Members)
+        {
+            server.Build = null;
+        }
+
+        await RestartAsync(cluster, "n1", "n2", "n3", "gw1");
         await ReplaceDiskAsync(cluster, "n1");
 
         Assert.Contains("[2,1,2]", await BookOnceAsync(cluster));

@@ -114,16 +114,15 @@ public sealed class SameAnswerTests : IDisposable
         Write(Members, _place.Sub("Cronos.dll"), release);
         var released = new Place { Build = release.Folder };
         await RunAsync(released, ("run", 0, "S"));
-        Assert.Contains("Hall.Draw uses Enumerable.Shuffle.", await RunAsync(new Place(), ("run", 0, "SS")));
-        await RunAsync(released, ("run", 0, "SSS"));
+        await RunAsync(released, ("run", 0, "SS"));
         await using (var server = Start(new Place()))
         {
-            await CheckAsync(server, ("run", 0, "SSSS"));
-            await FinishUpgradeAsync(server);
-            await CheckAsync(server, ("run", 0, "SSSSO"));
+            await AwaitSwitchAsync(server);
+            await CheckAsync(server, ("run", 0, "SSO"));
+            Assert.Contains("Hall.Draw uses Enumerable.Shuffle.", server.Output);
         }
 
-        await RunAsync(new Place(), ("run", 0, "SSSSOO"));
+        await RunAsync(new Place(), ("run", 0, "SSOO"));
         Write($"{Members} public void Other() {{ }}", _place.Sub("Cronos.dll"));
         await using var refused = Start(new Place());
         Assert.Equal(2, await refused.WaitForExitAsync(Limit));
@@ -140,29 +139,21 @@ public sealed class SameAnswerTests : IDisposable
         await using var release = new ReleasedServer(ReleasedFiles.Of("1.1.0"));
         Write("""private string _seen = ""; public string Run(int n) => _seen += Fees.Of();""", library, release);
         await RunAsync(new Place { Build = release.Folder }, ("run", 0, "1"));
-        await RunAsync(new Place(), ("run", 0, "11"));
 
-        WriteFee(2);
         await using (var server = Start(new Place()))
         {
-            await CheckAsync(server, ("run", 0, "111"));
-            Assert.Contains("goes on with the libraries of build", server.Output);
-            await WaitForSnapshotsAsync();
-            await CheckAsync(server, ("run", 0, "1111"));
+            await AwaitSwitchAsync(server);
+            await CheckAsync(server, ("run", 0, "11"));
         }
 
+        WriteFee(2);
         await using var last = Start(new Place());
-        await CheckAsync(last, ("run", 0, "11111"));
-        await FinishUpgradeAsync(last);
-        await CheckAsync(last, ("run", 0, "111112"));
+        await AwaitSwitchAsync(last);
+        await CheckAsync(last, ("run", 0, "112"));
     }
 
-    private static async Task FinishUpgradeAsync(ServerProcess server)
-    {
-        await using var finish = ServerProcess.StartCli("upgrade", "finish", "--url", $"{server.Http.BaseAddress}");
-        Assert.True(await finish.WaitForExitAsync(Limit) == 0, finish.Output);
-        await WaitAsync(() => server.Output.Contains("has gone over from build", StringComparison.Ordinal));
-    }
+    private static Task AwaitSwitchAsync(ServerProcess server) =>
+        WaitAsync(() => server.Output.Contains("has gone over from build", StringComparison.Ordinal));
 
     private static async Task WaitAsync(Func<bool> holds) =>
         Assert.True(await Wait.UntilAsync(Limit, () => Task.FromResult(holds()), TestContext.Current.CancellationToken));

@@ -38,7 +38,7 @@ public sealed class ReleasedFiles(string version, string commit, int level)
     /// <summary>The folder of the release's schemas of manifests.</summary>
     public string Schemas => Path.Combine(Folder, "schemas");
 
-    /// <summary>The release's Helm chart, as an archive. The first release has none.</summary>
+    /// <summary>The release's Helm chart, as an archive. Only the last two releases have one.</summary>
     public string Chart => Path.Combine(Folder, "chart.tar.gz");
 
     private string Folder { get; } = Repository.At("tests", "Released", commit);
@@ -58,6 +58,7 @@ public sealed class ReleasedFiles(string version, string commit, int level)
     public IEnumerable<(string Name, byte[] Bytes)> ReadPack() => ReadPack("assemblies.tar.gz");
 
     /// <summary>Reads what the server has beside those assemblies, and a program that makes calls for others: <c>Relay.dll</c>.</summary>
+    /// <remarks>Only releases with builds have one, from 1.1.0 on.</remarks>
     /// <returns>The files.</returns>
     public IEnumerable<(string Name, byte[] Bytes)> ReadServer() => ReadPack("server.tar.gz");
 

@@ -49,7 +49,7 @@ internal sealed partial class BackupMaker(
 
     private BackupRules Rules => new()
     {
-        BaseBytesMin = identity.HasLevel(Levels.BacksUpChanges) ? options.BaseBytesMin : long.MaxValue,
+        BaseBytesMin = options.BaseBytesMin,
         WholeMin = BackupRules.CountWholeMin(options.KeptMax),
         MayDivide = identity.HasLevel(Levels.DividesBackups),
     };

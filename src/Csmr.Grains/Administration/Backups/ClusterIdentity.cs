@@ -43,15 +43,6 @@ internal sealed class ClusterIdentity(Plan plan, GroupClient groups, CheckpointS
     /// <summary>Returns the identity, and gives one to a cluster that has data; null if the cluster is new (R7).</summary>
     public async Task<string?> FindAsync()
     {
-        foreach (var group in _groups)
-        {
-            if (await GetLevelAsync(group) is < Levels.KeepsIdentity and var level)
-            {
-                throw new NotDoneException(
-                    $"backups need level {Levels.KeepsIdentity}, and group {group.Id} is at level {level}: run csmr upgrade finish");
-            }
-        }
-
         var answers = await Task.WhenAll(_groups.Select(AskAsync));
         if (!Array.Exists(answers, static answer => answer.IsUsed))
         {
@@ -64,11 +55,6 @@ internal sealed class ClusterIdentity(Plan plan, GroupClient groups, CheckpointS
         await Task.WhenAll(_groups.Where((_, i) => answers[i].Identity is null).Select(group => IdentifyAsync(group, identity)));
         return Known = identity;
     }
-
-    private async Task<int> GetLevelAsync(GroupPlan group) =>
-        groups[group.Id].Leaders is var leaders && await leaders.FindServingAsync(Deadline.After(Patience, clock)) is not null
-            ? Math.Max(leaders.Level, Levels.First)
-            : throw new NotDoneException($"group {group.Id} has no leader. {leaders.Trouble}".TrimEnd());
 
     private async Task<(string? Identity, bool IsUsed)> AskAsync(GroupPlan group)
     {

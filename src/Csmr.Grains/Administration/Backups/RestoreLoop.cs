@@ -86,8 +86,9 @@ internal sealed partial class RestoreLoop(
             return false;
         }
 
-        // After a restart in its first moments, a cluster does not raise its level at once. It has no data to go back with.
-        if (!identity.HasLevel(Levels.KeepsIdentity))
+        // After a restart in its first moments, a cluster does not raise its level at once. It has no data to go back with, and the
+        // backup may be of the newest level.
+        if (!identity.HasLevel(Levels.Newest))
         {
             var status = await upgrade.FinishAsync(cancellationToken);
             if (!status.IsFinished)

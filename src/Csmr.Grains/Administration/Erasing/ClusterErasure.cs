@@ -14,7 +14,7 @@ namespace Csmr.Grains.Administration.Erasing;
 /// its replicas take snapshots until the older files are deleted. A group or a server that is down holds no other one back.
 /// </summary>
 internal sealed class ClusterErasure(
-    Plan plan, GroupClient groups, ClusterCheckpoints silos, IClusterView view, ISiloLevel level, JobList jobs, TimeProvider clock)
+    Plan plan, GroupClient groups, ClusterCheckpoints silos, IClusterView view, JobList jobs, TimeProvider clock)
     : IClusterErasure
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
@@ -25,9 +25,7 @@ internal sealed class ClusterErasure(
     // The longest time without progress. A snapshot that a peer has read stays for a minute.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(75);
 
-    public JobStatus Begin(TimeSpan grace) => level.Current.Level >= Levels.ErasesData
-        ? jobs.Start(new JobStatus { Kind = "erase" }, job => EraseAsync(job, grace))
-        : throw new JobRefusedException(JobRefusal.Conflict, $"erasing needs level {Levels.ErasesData}. Run 'csmr upgrade finish'");
+    public JobStatus Begin(TimeSpan grace) => jobs.Start(new JobStatus { Kind = "erase" }, job => EraseAsync(job, grace));
 
     /// <summary>Erases, and throws if anything is left.</summary>
     public Task RunAsync(TimeSpan grace) => jobs.RunAsync(new JobStatus { Kind = "erase" }, job => EraseAsync(job, grace));

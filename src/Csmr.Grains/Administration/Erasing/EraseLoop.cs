@@ -13,7 +13,7 @@ namespace Csmr.Grains.Administration.Erasing;
 /// know when another one has done so, so it begins with a run.
 /// </summary>
 internal sealed class EraseLoop(
-    ClusterErasure erasure, ClusterCheckpoints silos, IClusterView view, ISiloLevel level, ILocalSiloDetails self,
+    ClusterErasure erasure, ClusterCheckpoints silos, IClusterView view, ILocalSiloDetails self,
     IOptions<CheckpointOptions> options, LoopContext context)
     : BackgroundLoop("erase", OnFailure.Retry(TimeSpan.FromSeconds(5), TimeSpan.FromMinutes(2)), context)
 {
@@ -37,11 +37,6 @@ internal sealed class EraseLoop(
         if (!view.TakesCalls || (!_next.IsOver && _failure is null) || !await HasTurnAsync())
         {
             return pause;
-        }
-
-        if (level.Current.Level < Levels.ErasesData)
-        {
-            throw new InvalidOperationException($"--erase-hours needs level {Levels.ErasesData}. Run 'csmr upgrade finish'");
         }
 
         // Each run has all replicas take snapshots. Meanwhile the failure stays known.

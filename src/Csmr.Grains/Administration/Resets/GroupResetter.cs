@@ -90,9 +90,9 @@ internal sealed partial class GroupResetter(
         ResetGuard.CheckNames(plan, lost);
         var answers = await Task.WhenAll(plan.Groups.Where(static group => group.Durability != Durability.Memory).Select(AskNodesAsync));
         var serving = ResetGuard.CheckCluster(answers, lost);
-        if (await upgrade.AgreeAllAsync(Levels.ResetsGroups) is [var obstacle, ..])
+        if (await upgrade.AgreeToFloorAsync(await upgrade.AskAsync()) is [var obstacle, ..])
         {
-            throw new JobRefusedException(JobRefusal.Conflict, $"a reset needs level {Levels.ResetsGroups}. {obstacle}");
+            throw new JobRefusedException(JobRefusal.Conflict, $"a reset needs all servers, and {obstacle}");
         }
 
         var reset = new GroupReset(lost, [.. answers.Select(static answer => answer.Group.Id).Except(lost)]);

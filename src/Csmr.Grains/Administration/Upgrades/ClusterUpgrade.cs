@@ -84,12 +84,11 @@ internal sealed class ClusterUpgrade(
         }
     }
 
-    /// <summary>Has all silos agree to a level, although some groups do not serve. Replicas are not compared.</summary>
+    /// <summary>V12: has the running silos agree to the floor, if all of them answer and know it. Replicas are not compared.</summary>
     /// <returns>The obstacles; none if all have agreed.</returns>
-    internal async Task<string[]> AgreeAllAsync(int level)
+    internal async Task<string[]> AgreeToFloorAsync(AskedSilo[] silos)
     {
-        var silos = await AskAsync();
-        var wanted = new Agreement(level, []);
+        var wanted = new Agreement(Levels.Floor, []);
         string[] obstacles = [.. silos.SelectMany(silo => ObstaclesAt(silo, wanted))];
         return obstacles.Length > 0 ? obstacles
             : [.. (await Task.WhenAll(silos.Select(silo => AgreeAsync(silo.Name, wanted)))).OfType<string>()];

@@ -10,7 +10,8 @@ namespace Csmr.Grains.Administration.Upgrades;
 
 /// <summary>
 /// Finishes upgrades without a command. It does so at once in a new cluster, which has no older release to go back to, and if a silo has agreed already. Else it waits until no
-/// older program has run for a while. The first node that runs does it. If two nodes do it, no harm is done.
+/// older program has run for a while. Older data are raised to the floor at once. The first node that runs does all this. If two nodes do
+/// it, no harm is done.
 /// </summary>
 /// <param name="plan">The plan.</param>
 /// <param name="upgrade">Finishes it.</param>
@@ -38,8 +39,8 @@ internal sealed partial class UpgradeLoop(
 
     protected override async Task<TimeSpan?> RunOnceAsync(CancellationToken stopping)
     {
-        // The gateways of a new cluster wait for its level, and this silo may be the first one in a moment.
-        var isEager = IsFirst() ? await LookAsync(stopping) : level is { IsNew: true, Current.Level: Levels.First };
+        // Below the floor, all calls wait for the level, and this silo may be the first one in a moment.
+        var isEager = IsFirst() ? await LookAsync(stopping) : level.Current.Level < Levels.Floor;
         return isEager ? EagerPause : Pause;
     }
 
@@ -70,14 +71,23 @@ internal sealed partial class UpgradeLoop(
             return false;
         }
 
-        if (!Array.TrueForAll(hellos, hello => newest.IsIn(hello?.Newest)))
+        var isKnown = Array.TrueForAll(hellos, hello => newest.IsIn(hello?.Newest));
+        var isNew = Array.TrueForAll(hellos, static hello => hello?.IsNew != false);
+
+        // V12. Only a new cluster of this release skips the floor.
+        if (!(isNew && isKnown) && Array.Exists(hellos, static hello => hello?.Agreed?.Level < Levels.Floor))
+        {
+            await upgrade.AgreeToFloorAsync(asked);
+            return true;
+        }
+
+        if (!isKnown)
         {
             // An older program runs, or a silo does not answer. The time begins when it has gone.
             countdown.Stop();
-            return Array.TrueForAll(hellos, static hello => hello?.IsNew != false);
+            return isNew;
         }
 
-        var isNew = Array.TrueForAll(hellos, static hello => hello!.IsNew);
         if (!isNew && !Array.Exists(hellos, hello => newest.IsIn(hello!.Agreed)) && !countdown.IsOver(options.Value.FinishAfter))
         {
             return false;

@@ -17,7 +17,7 @@ namespace Csmr.Grains.Administration.Upkeep;
 /// beside the other steps. If two nodes balance for a moment, no harm is done (Z1).
 /// </summary>
 internal sealed partial class BalanceLoop(
-    Plan plan, ClusterObserver observer, BalanceActions actions, SiloMap silos, ILocalSiloDetails self, ISiloLevel level,
+    Plan plan, ClusterObserver observer, BalanceActions actions, SiloMap silos, ILocalSiloDetails self,
     IOptions<UpkeepOptions> options, LoopContext context, ILogger<BalanceLoop> logger)
     : BackgroundLoop("balance", OnFailure.Retry(options.Value.Period), context)
 {
@@ -44,7 +44,7 @@ internal sealed partial class BalanceLoop(
 
     protected override async Task<TimeSpan?> RunOnceAsync(CancellationToken stopping)
     {
-        var isDue = level.Current.Level >= Levels.VerifiesReplicas && silos.FindFirst(plan.Nodes) == self.Name;
+        var isDue = silos.FindFirst(plan.Nodes) == self.Name;
         (_watched, var pause) = isDue ? await StepAsync(_watched, stopping) : Rest();
         return pause;
     }

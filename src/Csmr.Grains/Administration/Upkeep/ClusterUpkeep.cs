@@ -13,12 +13,9 @@ namespace Csmr.Grains.Administration.Upkeep;
 
 /// <summary>See <see cref="IClusterUpkeep"/>.</summary>
 internal sealed class ClusterUpkeep(
-    Plan plan, Verifier verifier, GroupResetter resetter, GroupClient groups, IClusterView view, SiloMap silos, IGrainFactory grains)
+    Plan plan, Verifier verifier, GroupResetter resetter, IClusterView view, SiloMap silos, IGrainFactory grains)
     : IClusterUpkeep
 {
-    public static JobRefusedException NotEnabled() => new(
-        JobRefusal.Conflict, $"this needs level {Levels.VerifiesReplicas}. Finish the upgrade first: csmr upgrade finish");
-
     public Task<VerifyAnswer> VerifyAsync(GroupId group, bool? repairs) => OverruleAsync(group, right: null, repairs);
 
     public Task<VerifyAnswer> OverruleAsync(GroupId group, string? right, bool? repairs) =>
@@ -29,11 +26,6 @@ internal sealed class ClusterUpkeep(
 
     public async Task<BalanceAnswer> GetBalanceAsync()
     {
-        if (groups.All.Any(static group => group.Leaders is { Known: not null, Level: < Levels.VerifiesReplicas }))
-        {
-            throw NotEnabled();
-        }
-
         var first = silos.FindFirst(plan.Nodes) ?? throw new JobRefusedException(JobRefusal.Unreachable, "no node runs");
         using var json = JsonDocument.Parse(await grains.TryAskAsync(first, static silo => silo.DescribeBalanceAsync())
             ?? throw new JobRefusedException(JobRefusal.Unreachable, $"{first} runs the balancer, and does not answer. Try again"));

@@ -15,7 +15,7 @@ using Orleans.GrainDirectory;
 namespace Csmr.Grains.Administration.Upkeep;
 
 /// <summary>
-/// Answers the verifier and the balancer for one silo. It is asked only from <see cref="Levels.VerifiesReplicas"/> on. A silo without
+/// Answers the verifier and the balancer for one silo. A silo without
 /// replicas only describes itself.
 /// </summary>
 [Alias("csmr.IUpkeepGrain"), GrainInterfaceType("csmr.IUpkeepGrain")]
@@ -47,11 +47,11 @@ internal interface IUpkeepGrain : IGrainWithStringKey
     [Alias("Drain"), ResponseTimeout("00:00:03")]
     Task DrainAsync(string[] nodes);
 
-    /// <summary>See <see cref="KnownLocations.Clear"/>. Called only from <see cref="Levels.ResetsGroups"/> on.</summary>
+    /// <summary>See <see cref="KnownLocations.Clear"/>.</summary>
     [Alias("ForgetMoves"), ResponseTimeout("00:00:05")]
     Task ForgetMovesAsync();
 
-    /// <summary>Has the silo ask a group's leader for a new verdict. Called only from <see cref="Levels.LogsVerdicts"/> on.</summary>
+    /// <summary>Has the silo ask a group's leader for a new verdict.</summary>
     [Alias("CheckLeader"), ResponseTimeout("00:00:03")]
     Task CheckLeaderAsync(string group);
 

@@ -136,7 +136,7 @@ internal sealed partial class Verifier(
     // K6. A wrong leader does not answer the entry that names it, so the next leader gets it again.
     private async Task LogAsync(GroupStatus group, Suspicion found)
     {
-        if (group.FindLeader()!.Level < Levels.LogsVerdicts || found.Suspects.SequenceEqual(group.Suspicion.Suspects))
+        if (found.Suspects.SequenceEqual(group.Suspicion.Suspects))
         {
             return;
         }
@@ -171,12 +171,10 @@ internal sealed partial class Verifier(
     {
         var leader = status.FindLeader()
             ?? throw new JobRefusedException(JobRefusal.Unreachable, $"group '{group.Id}' has no leader. {status.Trouble}".TrimEnd());
-        return leader.Level < Levels.VerifiesReplicas
-            ? throw ClusterUpkeep.NotEnabled()
-            : new GroupConfiguration(
-                leader.Configuration,
-                leader.NextReplica,
-                [.. leader.Members.Select(static one => new Member(new ReplicaId(one.Id), one.IsWitness, one.IsLearner, one.Node))]);
+        return new GroupConfiguration(
+            leader.Configuration,
+            leader.NextReplica,
+            [.. leader.Members.Select(static one => new Member(new ReplicaId(one.Id), one.IsWitness, one.IsLearner, one.Node))]);
     }
 
     private async Task<Slot> EnterAsync(GroupId group, SessionId id)

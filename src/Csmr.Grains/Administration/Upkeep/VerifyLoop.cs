@@ -64,7 +64,7 @@ internal sealed partial class VerifyLoop(
     }
 
     // A difference blocks the balancer until it has gone.
-    private bool IsDue(GroupStatus group) => group.FindLeader()?.Level >= Levels.VerifiesReplicas
+    private bool IsDue(GroupStatus group) => group.FindLeader()?.Level >= Levels.Floor
         && (group.Differs || (plan.Verify is { } verify && IsPastStart(verify) && group.Replicas.Any(replica => IsDue(verify, replica))));
 
     // A replica that has started since the last verification is not proven.

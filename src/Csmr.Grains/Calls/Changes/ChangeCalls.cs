@@ -8,8 +8,7 @@ using Csmr.Replication.Changes;
 namespace Csmr.Grains.Calls.Changes;
 
 /// <summary>Answers a client's request for the next changes of a store, and waits if there are none. Thread-safe.</summary>
-/// <param name="levels">Knows whether the groups answer such requests.</param>
-internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck levels, RestoreGate? gate, TimeProvider clock)
+internal sealed class ChangeCalls(Plan plan, GroupClient groups, RestoreGate? gate, TimeProvider clock)
 {
     // The answer must reach the client within the call's time.
     private static readonly TimeSpan AnswerTime = TimeSpan.FromMilliseconds(500);
@@ -54,9 +53,7 @@ internal sealed class ChangeCalls(Plan plan, GroupClient groups, LevelCheck leve
 
         var (store, deadline) = (request.Store, Deadline.After(timeout, clock));
         var wait = request.Wait < timeout - AnswerTime ? request.Wait : timeout - AnswerTime;
-        var level = store.FollowsMoves ? Levels.SpreadsOperations : Levels.StreamsChanges;
         var failure = gate?.Refusal
-            ?? await levels.RefuseBelowAsync(level, "changes", store.All.Holders, deadline, cancellationToken)
             ?? await (wait > TimeSpan.Zero
                 ? WaitAsync(follower, store, wait, deadline, cancellationToken)
                 : ReadAsync(follower, store, mayLag: false, deadline, cancellationToken));

@@ -12,20 +12,17 @@ namespace Csmr.Grains.Replicas.Membership;
 /// Used within the log grain's turns only.
 /// </summary>
 internal sealed class ReplicaRemoval(
-    GroupPlan group, LocalReplicas local, LeaderFinder leaders, ISiloLevel level, IGrainFactory grains, TimeProvider clock)
+    GroupPlan group, LocalReplicas local, LeaderFinder leaders, IGrainFactory grains, TimeProvider clock)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private Deadline _nextLook;
     private bool _isLooking;
 
-    /// <summary>Whether the journal may have the record. An older program could not read it.</summary>
-    public bool IsEnabled => level.Current.Level >= Levels.FreesRemovedReplicas;
-
     /// <summary>Calls <paramref name="free"/> if the replica has heard of no leader for a while, and the group has removed it.</summary>
     public void Watch(RunningReplica replica, Action free)
     {
-        if (!_isLooking && !(replica.LeaderSilence < Pause) && IsEnabled && IsDue())
+        if (!_isLooking && !(replica.LeaderSilence < Pause) && IsDue())
         {
             _ = LookAsync(replica, free);
         }

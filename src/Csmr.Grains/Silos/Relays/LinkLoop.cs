@@ -6,7 +6,7 @@ namespace Csmr.Grains.Silos.Relays;
 
 /// <summary>Pings the other silos, and finds a relay to each one that answers only through another.</summary>
 internal sealed partial class LinkLoop(
-    SiloMap silos, RelayFilter filter, ISiloLevel level, IGrainFactory grains, LoopContext context, ILogger<LinkLoop> logger)
+    SiloMap silos, RelayFilter filter, IGrainFactory grains, LoopContext context, ILogger<LinkLoop> logger)
     : BackgroundLoop("link", OnFailure.Retry(Period), context)
 {
     private const int RelaysAskedMax = 4;
@@ -23,11 +23,7 @@ internal sealed partial class LinkLoop(
 
     protected override async Task<TimeSpan?> RunOnceAsync(CancellationToken stopping)
     {
-        if (level.Current.Level >= Levels.RelaysCalls)
-        {
-            await LookAsync();
-        }
-
+        await LookAsync();
         return Pause;
     }
 

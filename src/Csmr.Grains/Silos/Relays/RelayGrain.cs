@@ -8,7 +8,7 @@ namespace Csmr.Grains.Silos.Relays;
 
 /// <summary>
 /// M11: passes on the calls between two silos whose link is cut. It returns the target's own answer and keeps nothing, so a call is only
-/// later than by the direct way. Each silo has one. Called only from <see cref="Levels.RelaysCalls"/> on.
+/// later than by the direct way. Each silo has one.
 /// </summary>
 [Alias("csmr.IRelayGrain"), GrainInterfaceType("csmr.IRelayGrain")]
 internal interface IRelayGrain : IGrainWithStringKey
