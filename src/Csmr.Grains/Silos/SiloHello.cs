@@ -111,9 +111,10 @@ internal sealed record SiloHello(
     {
         if (other.ServesBelowFloor(Protocol))
         {
+            var rolling = other.Protocol < Levels.Floor ? $"upgrade to the release of level {Levels.Floor} first, and " : "";
             return $"server {name} ({other.Program}) works at level {other.Agreed?.Level ?? Levels.First}, and this program joins only "
-                + $"from level {Levels.Floor} on. Stop all servers, and then start this version everywhere. Or upgrade to the release of "
-                + $"level {Levels.Floor} first, and run 'csmr upgrade finish' (docs/operate/upgrades.md)";
+                + $"from level {Levels.Floor} on. Stop all servers, and then start this version everywhere. "
+                + $"Or {rolling}run 'csmr upgrade finish' there (docs/operate/upgrades.md)";
         }
 
         if (Protocol < other.OldestProtocol || other.Protocol < OldestProtocol)
@@ -159,8 +160,9 @@ internal sealed record SiloHello(
         return null;
     }
 
-    // V12. A gateway is always new, and has no level until it has asked the others. The nodes speak for it.
-    private bool ServesBelowFloor(int newest) => Protocol < Levels.Floor || (Protocol < newest && !IsNew && Agreed!.Level < Levels.Floor);
+    /// <summary>V12: whether this is an older program that takes calls below the floor.</summary>
+    /// <remarks>A gateway is always new, and has no level until it has asked the others. The nodes speak for it.</remarks>
+    public bool ServesBelowFloor(int newest) => Protocol < Levels.Floor || (Protocol < newest && !IsNew && Agreed!.Level < Levels.Floor);
 
     // Finds a machine that one silo has agreed to use at a version which the other one's assembly lacks.
     private static string? FindOldMachine(SiloHello knows, SiloHello wants) =>

@@ -52,13 +52,15 @@ public sealed class UpgradeTests
         await cluster.UntilEqualAsync("events", 3);
     }
 
-    [Fact]
-    public async Task OlderData_TakeNoCall_UntilTheyAreRaisedToTheFloor()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false, Traits = ["Long", "system"])]
+    public async Task Groups_TakeNoCall_UntilAMajorityHasRaisedThemToTheFloor(bool hasOldData)
     {
         var agreement = new HeldAgreement();
         await using var cluster = await SiloCluster.StartSomeAsync(Plans.Store());
         Action<ISiloBuilder> hold = silo => silo.AddIncomingGrainCallFilter(agreement.Invoke);
-        cluster.Adjust = silo => silo with { Further = silo.Further + HaveOldData + hold };
+        cluster.Adjust = silo => silo with { Further = silo.Further + (hasOldData ? (Action<ISiloBuilder>)HaveOldData : null) + hold };
         await Task.WhenAll(cluster.Plan.Nodes.Append("gateway").Select(cluster.StartSiloAsync));
         InvocationReply early = null!;
         await Until.TrueAsync(
@@ -73,7 +75,7 @@ public sealed class UpgradeTests
         Assert.Equal(1, JsonElement.Parse((await PutAsync(timeoutMs: 60_000)).Body).GetProperty("version").GetInt64());
         await cluster.StartSiloAsync("n3");
         await cluster.UntilEqualAsync("kv", 3);
-        await cluster.UntilUpgradeAsync(static status => status.Level == Levels.Floor);
+        await cluster.UntilUpgradeAsync(status => status.Level == (hasOldData ? Levels.Floor : Levels.Newest));
 
         Task<InvocationReply> PutAsync(int timeoutMs) => cluster.CallAsync("put", """{"key": "a", "value": 1}""", timeoutMs: timeoutMs);
     }

@@ -84,15 +84,25 @@ internal sealed class ClusterUpgrade(
         }
     }
 
-    /// <summary>V12: has the running silos agree to the floor, if all of them answer and know it. Replicas are not compared.</summary>
+    /// <summary>V12: has the running silos agree to the floor, if all answer and none serves below it. Replicas are not compared.</summary>
     /// <returns>The obstacles; none if all have agreed.</returns>
     internal async Task<string[]> AgreeToFloorAsync(AskedSilo[] silos)
     {
         var wanted = new Agreement(Levels.Floor, []);
-        string[] obstacles = [.. silos.SelectMany(silo => ObstaclesAt(silo, wanted))];
+        string[] obstacles =
+        [
+            .. silos.SelectMany(silo => ObstaclesAt(silo, wanted)),
+            .. silos.Where(static silo => silo.Hello?.ServesBelowFloor(Levels.Newest) == true)
+                .Select(static silo => $"{silo.Name} works below level {Levels.Floor}: start the newer program there"),
+        ];
         return obstacles.Length > 0 ? obstacles
             : [.. (await Task.WhenAll(silos.Select(silo => AgreeAsync(silo.Name, wanted)))).OfType<string>()];
     }
+
+    /// <summary>Whether some group was formed, although a node of the manifest does not run. That node may be lost.</summary>
+    internal async Task<bool> LacksNodeAsync(AskedSilo[] silos, CancellationToken cancellationToken) =>
+        plan.Nodes.Except(silos.Select(static silo => silo.Name), StringComparer.Ordinal).Any()
+        && (await view.GetStatusAsync(cancellationToken)).Groups.Any(static group => group.Leader is not null);
 
     /// <summary>Asks every silo for the levels that it knows and has agreed to.</summary>
     /// <returns>The answers, in order of the names.</returns>

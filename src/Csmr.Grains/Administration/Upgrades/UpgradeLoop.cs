@@ -74,8 +74,9 @@ internal sealed partial class UpgradeLoop(
         var isKnown = Array.TrueForAll(hellos, hello => newest.IsIn(hello?.Newest));
         var isNew = Array.TrueForAll(hellos, static hello => hello?.IsNew != false);
 
-        // V12. Only a new cluster of this release skips the floor.
-        if (!(isNew && isKnown) && Array.Exists(hellos, static hello => hello?.Agreed?.Level < Levels.Floor))
+        // V12. A new cluster of this release skips the floor, unless it must serve without one of its nodes.
+        if (Array.Exists(hellos, static hello => hello?.Agreed?.Level < Levels.Floor)
+            && (!isNew || !isKnown || await upgrade.LacksNodeAsync(asked, cancellationToken)))
         {
             await upgrade.AgreeToFloorAsync(asked);
             return true;

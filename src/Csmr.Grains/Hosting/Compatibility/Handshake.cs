@@ -42,7 +42,10 @@ internal sealed partial class Handshake(
     private async Task StartAsync(CancellationToken cancellationToken)
     {
         var asked = Others().Select(AskAsync).ToArray();
-        await Task.WhenAny(Task.WhenAll(asked), Task.Delay(options.Value.HandshakeTimeout, clock, cancellationToken));
+
+        // V12: data below the floor stay as they are, until no silent silo can be an older program that refuses this one.
+        var patience = level is { IsNew: false, Current.Level: < Levels.Floor } ? Timeout.InfiniteTimeSpan : options.Value.HandshakeTimeout;
+        await Task.WhenAny(Task.WhenAll(asked), Task.Delay(patience, clock, cancellationToken));
         _isJoined = true;
         foreach (var answer in asked)
         {
