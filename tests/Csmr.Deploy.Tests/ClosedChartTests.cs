@@ -72,7 +72,7 @@ public sealed class ClosedChartTests
 
         Assert.Contains("the release runs version 1.2.0", refusal, StringComparison.Ordinal);
         Assert.Contains("scale statefulset/csmr-replica deployment/csmr-gateway", refusal, StringComparison.Ordinal);
-        kubernetes.Find("statefulsets", "csmr-replica")!["spec"]!["replicas"] = 0;
+        kubernetes.Scale("csmr-replica", 0, "statefulsets");
         await kubernetes.HelmAsync("v35", upgrade);
     }
 

@@ -145,15 +145,17 @@ public sealed class ReleasedDataTests
 
     [Fact]
     [Trait("Long", "upgrade")]
-    public async Task Entities_OfTheNewestLevel_AreRestoredOnlyAfterTheUpgrade()
+    public async Task Checkpoint_WithIdempotencyKeys_IsRestoredOnlyAfterTheUpgrade()
     {
         var (release, manifest) = Open("1.1.0");
         using var folder = new TemporaryDirectory();
         await using (var newer = await ServerProcess.StartReadyAsync("--manifest", manifest, "--data", folder.Sub("newer")))
         {
             await AwaitUpgradeAsync(newer.Http);
+            newer.Http.DefaultRequestHeaders.Add("Idempotency-Key", "once");
             using var paid = await newer.Http.PostAsJsonAsync("/v1/pay", new { key = "new" }, TestContext.Current.CancellationToken);
             Assert.True(paid.IsSuccessStatusCode);
+            newer.Http.DefaultRequestHeaders.Remove("Idempotency-Key");
             await DoJobAsync(newer.Http, "/v1/checkpoints", new { id = "later", services = (string[])["carts"] });
         }
 

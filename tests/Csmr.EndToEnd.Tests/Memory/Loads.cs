@@ -79,13 +79,14 @@ internal sealed partial class Loads(SmallCluster cluster, Random random, Action<
         await cluster.RequireTextAsync("/v1/overview", "kept answers for idempotency keys of this service take");
         await cluster.RequireAsync("pages/view", new { key = "e0" });
 
-        // The groups drop the answers after 90 s, and keep their keys.
+        // The groups drop the answers after 90 s, the oldest first, and keep their keys. They stop below a quarter of the budget.
+        Assert.True(await Wait.SparinglyAsync(2 * Data.DataCluster.Limit, async () => !(await RetryAsync()).IsDone, Cancellation));
         Assert.True(await Wait.SparinglyAsync(
-            2 * Data.DataCluster.Limit, async () => await cluster.ReadUsedBytesAsync("pages", "kept-answers") < 40 * Mib, Cancellation));
-        await Wait.SparinglyAsync(Data.DataCluster.Limit, async () => !(await RetryAsync()).IsDone, Cancellation);
+            Data.DataCluster.Limit, async () => await cluster.ReadUsedBytesAsync("pages", "kept-answers") < 88 * Mib, Cancellation));
         Assert.Equal("superseded", (await RetryAsync()).Code);
         Assert.Equal(1, (await cluster.RequireAsync("pages/count-views", new { key = "once" })).GetProperty("result").GetInt32());
-        Assert.True((await cluster.CallAsync("pages/echo", new { key = "e0" }, hasKey: true)).IsDone);
+        Assert.True(await Wait.SparinglyAsync(
+            Data.DataCluster.Limit, async () => (await cluster.CallAsync("pages/echo", new { key = "e0" }, true)).IsDone, Cancellation));
 
         Task<Answer> RetryAsync() => cluster.CallAsync("pages/echo", new { key = "once" }, key: "first");
     }
@@ -120,6 +121,9 @@ internal sealed partial class Loads(SmallCluster cluster, Random random, Action<
             ("pages/tell", call => new { key = $"t{call}", chars = body.Length }, "later calls"),
         ];
         random.Shuffle(floods.AsSpan(..5));
+
+        // If other services are full first, the queues take only a few jobs.
+        await cluster.RequireAsync("queues/enqueue", new { queue = "q0", body });
         foreach (var (operation, arguments, use) in floods)
         {
             await FloodAsync(operation, body.Length, arguments, use);
