@@ -65,15 +65,15 @@ public sealed class ClosedChartTests
     public async Task Release_BelowTheFloor_IsNotRolled()
     {
         await using var kubernetes = await FakeKubernetes.StartAsync();
-        await kubernetes.HelmAsync("v35", "install", "csmr", ReleasedFiles.Of("1.2.0").Chart);
+        await kubernetes.HelmAsync("v32", "install", "csmr", ReleasedFiles.Of("1.2.0").Chart);
         string[] upgrade = ["upgrade", "csmr", HelmTool.Chart, "--reuse-values", "--set", "access.open=true"];
 
-        var refusal = (await Assert.ThrowsAsync<HarnessException>(() => kubernetes.HelmAsync("v35", upgrade))).Message;
+        var refusal = (await Assert.ThrowsAsync<HarnessException>(() => kubernetes.HelmAsync("v32", upgrade))).Message;
 
         Assert.Contains("the release runs version 1.2.0", refusal, StringComparison.Ordinal);
         Assert.Contains("scale statefulset/csmr-replica deployment/csmr-gateway", refusal, StringComparison.Ordinal);
         kubernetes.Scale("csmr-replica", 0, "statefulsets");
-        await kubernetes.HelmAsync("v35", upgrade);
+        await kubernetes.HelmAsync("v32", upgrade);
     }
 
     private static string Read(FakeKubernetes kubernetes, string secret, string key) =>
