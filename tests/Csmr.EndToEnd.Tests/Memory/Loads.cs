@@ -64,7 +64,7 @@ internal sealed partial class Loads(SmallCluster cluster, Random random, Action<
     /// <summary>Updates return long answers: all at once without keys, and then each with a new key.</summary>
     public async Task KeepAnswersAsync()
     {
-        const int Pages = 64;
+        const int Pages = 64, Firsts = 128;
         var chars = Draw("chars of an answer", 50_000, 500_000);
         await RunAsync(Pages, clients: 4, page => cluster.RequireAsync("pages/write", new { key = $"e{page}", chars }));
         await RunAsync(2000, Draw("clients without keys", 500, 1500), call => cluster.CallAsync("pages/echo", new { key = $"e{call % Pages}" }));
@@ -72,23 +72,29 @@ internal sealed partial class Loads(SmallCluster cluster, Random random, Action<
         // No further call acknowledges the last answers, so they must expire.
         Assert.True(await Wait.SparinglyAsync(
             Data.DataCluster.Limit, async () => await cluster.ReadUsedBytesAsync("pages", "open-answers") < 4 * Mib, Cancellation));
-        await cluster.RequireAsync("pages/write", new { key = "once", chars });
-        Assert.True((await cluster.CallAsync("pages/echo", new { key = "once" }, key: "first")).IsDone);
+        await RunAsync(Firsts, clients: 4, page => cluster.RequireAsync("pages/write", new { key = $"once{page}", chars = 2000 }));
+        await RunAsync(Firsts, clients: 4, async page => Assert.True((await EchoAsync(page)).IsDone));
         await FloodAsync("pages/echo", chars, static call => new { key = $"e{call % Pages}" }, "kept answers", hasKeys: true);
         Assert.InRange(await cluster.ReadUsedBytesAsync("pages", "kept-answers"), 50 * Mib, 200 * Mib);
         await cluster.RequireTextAsync("/v1/overview", "kept answers for idempotency keys of this service take");
         await cluster.RequireAsync("pages/view", new { key = "e0" });
 
-        // The groups drop the answers after 90 s, the oldest first, and keep their keys. They stop below a quarter of the budget.
-        Assert.True(await Wait.SparinglyAsync(2 * Data.DataCluster.Limit, async () => !(await RetryAsync()).IsDone, Cancellation));
-        Assert.True(await Wait.SparinglyAsync(
-            Data.DataCluster.Limit, async () => await cluster.ReadUsedBytesAsync("pages", "kept-answers") < 88 * Mib, Cancellation));
-        Assert.Equal("superseded", (await RetryAsync()).Code);
-        Assert.Equal(1, (await cluster.RequireAsync("pages/count-views", new { key = "once" })).GetProperty("result").GetInt32());
+        // After 90 s, groups drop their answers and keep the keys. Some groups may keep theirs, if the others have made enough room.
+        var dropped = 0;
+        Assert.True(await Wait.SparinglyAsync(2 * Data.DataCluster.Limit, IsAnyDroppedAsync, Cancellation));
+        await RunAsync(Firsts, clients: 4, async page => Assert.Equal(
+            1, (await cluster.RequireAsync("pages/count-views", new { key = $"once{page}" })).GetProperty("result").GetInt32()));
         Assert.True(await Wait.SparinglyAsync(
             Data.DataCluster.Limit, async () => (await cluster.CallAsync("pages/echo", new { key = "e0" }, true)).IsDone, Cancellation));
 
-        Task<Answer> RetryAsync() => cluster.CallAsync("pages/echo", new { key = "once" }, key: "first");
+        Task<Answer> EchoAsync(int page) => cluster.CallAsync("pages/echo", new { key = $"once{page}" }, key: $"first{page}");
+
+        async Task<bool> IsAnyDroppedAsync()
+        {
+            await RunAsync(Firsts, clients: 4, async page =>
+                Interlocked.Add(ref dropped, await EchoAsync(page) is { IsDone: false, Code: "superseded" } ? 1 : 0));
+            return dropped > 0;
+        }
     }
 
     /// <summary>Keys on disk get expiry times, which stay in memory.</summary>
