@@ -65,15 +65,16 @@ public sealed class ClosedChartTests
     public async Task Release_BelowTheFloor_IsNotRolled()
     {
         await using var kubernetes = await FakeKubernetes.StartAsync();
-        await kubernetes.HelmAsync("v32", "install", "csmr", ReleasedFiles.Of("1.2.0").Chart);
+        await kubernetes.HelmAsync("v35", "install", "csmr", ReleasedFiles.Of("1.2.0").Chart);
         string[] upgrade = ["upgrade", "csmr", HelmTool.Chart, "--reuse-values", "--set", "access.open=true"];
 
-        var refusal = (await Assert.ThrowsAsync<HarnessException>(() => kubernetes.HelmAsync("v32", upgrade))).Message;
+        var refusal = (await Assert.ThrowsAsync<HarnessException>(() => kubernetes.HelmAsync("v35", upgrade))).Message;
 
         Assert.Contains("the release runs version 1.2.0", refusal, StringComparison.Ordinal);
         Assert.Contains("scale statefulset/csmr-replica deployment/csmr-gateway", refusal, StringComparison.Ordinal);
         kubernetes.Scale("csmr-replica", 0, "statefulsets");
-        await kubernetes.HelmAsync("v32", upgrade);
+        await kubernetes.HelmAsync("v35", [.. upgrade, "--force-conflicts", "--set", "checks.skipConflicts=always"]);
+        Assert.Equal(3, (int)kubernetes.Find("statefulsets", "csmr-replica")!["spec"]!["replicas"]!);
     }
 
     private static string Read(FakeKubernetes kubernetes, string secret, string key) =>
