@@ -3,9 +3,9 @@
 # Keep the data:  docker run -p 127.0.0.1:8080:8080 -v csmr:/var/lib/csmr csmr-orleans --open rest
 # Without --open rest, the server needs --access with an access file.
 # The base images come without a shell and run as user 1654; the root file system may be read-only (/tmp for diagnostics, /var/lib/csmr for data).
-ARG SDK=mcr.microsoft.com/dotnet/sdk:10.0
+ARG SDK=mcr.microsoft.com/dotnet/sdk:11.0
 # The variant "extra" has the time zones that schedules need.
-ARG RUNTIME=mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled-extra
+ARG RUNTIME=mcr.microsoft.com/dotnet/aspnet:11.0-resolute-chiseled-extra
 
 # The SDK runs on the processor of the builder, also for an image with another --platform.
 FROM --platform=${BUILDPLATFORM:-linux} ${SDK} AS build

@@ -105,11 +105,7 @@ public sealed class MachineDefinition
     /// <param name="name">The name.</param>
     /// <returns>The operation, or null.</returns>
     public OperationDefinition? Find(ReadOnlySpan<char> name) =>
-#if NET8_0
-        _byName.GetValueOrDefault(name.ToString());
-#else
         _byName.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(name, out var operation) ? operation : null;
-#endif
 }
 
 /// <summary>A setting of a machine that a manifest may give for a service.</summary>

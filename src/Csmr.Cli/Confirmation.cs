@@ -28,7 +28,7 @@ internal sealed class Confirmation(Screen screen)
             return await run();
         }
 
-        await screen.Error.WriteAsync($"{VisibleText.Escape(loss)}\nGo on? [y/N] ");
+        await screen.Error.WriteAsync($"{VisibleText.Escape(loss)}\nGo on? [y/N] ", CancellationToken.None);
         await screen.Error.FlushAsync(CancellationToken.None);
         if ((await ReadLineAsync(cancellation))?.Trim().ToLowerInvariant() is "y" or "yes")
         {

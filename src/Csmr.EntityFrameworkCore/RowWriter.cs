@@ -105,7 +105,9 @@ internal sealed class RowWriter<TRow>(DbContext db, string keyName, long round)
     private async Task DisplaceAsync(Dictionary<string, TRow?> rows, CancellationToken token)
     {
         var table = db.Model.FindEntityType(typeof(TRow))!;
-        var unique = table.GetIndexes().Where(static index => index.IsUnique).Select(static index => index.Properties)
+        var unique = table.GetIndexes().Where(static index => index.IsUnique)
+            .Where(static index => index.Properties.All(one => one is IProperty { DeclaringType: IEntityType }))
+            .Select(static index => index.Properties.Cast<IProperty>())
             .Concat(table.GetKeys().Where(static key => !key.IsPrimaryKey()).Select(static key => key.Properties));
         foreach (var (properties, row) in unique.SelectMany(_ => rows.Values.OfType<TRow>(), static (one, row) => (one, row)))
         {

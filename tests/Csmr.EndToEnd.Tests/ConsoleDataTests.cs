@@ -19,7 +19,7 @@ public sealed class ConsoleDataTests(ConsoleServer server)
     public async Task Save_KeepsTheTimeToLive_AndTheOrderOfMembers()
     {
         const string Value = """{"name":"a","100":1.0,"20":{"2":2,"1":9007199254740993}}""";
-        await server.CallAsync("put", new { key = "expiring", value = JsonDocument.Parse(Value).RootElement, ttlSeconds = 3 * 86_400 });
+        await server.CallAsync("put", new { key = "expiring", value = JsonElement.Parse(Value), ttlSeconds = 3 * 86_400 });
         var before = await ReadEndAsync();
         var page = await ChooseAsync("expiring");
         await Expect(page.Locator("dt:text-is('Expires') + dd")).ToContainTextAsync(new Regex(@"^\d+ \w+ \d{4}, \d\d:"));

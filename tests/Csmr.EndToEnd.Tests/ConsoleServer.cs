@@ -65,7 +65,7 @@ public sealed class ConsoleServer : IAsyncLifetime
         using var answer = await Server.Http.PostAsJsonAsync(new Uri($"/v1/{path}", UriKind.Relative), arguments);
         var body = await answer.Content.ReadAsStringAsync();
         Assert.True(answer.IsSuccessStatusCode, $"{path}: {body}");
-        return JsonDocument.Parse(body).RootElement.Clone();
+        return JsonElement.Parse(body);
     }
 
     /// <summary>The JSON text of a key's value.</summary>

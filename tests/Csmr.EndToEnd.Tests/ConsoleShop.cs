@@ -102,7 +102,7 @@ public sealed class ConsoleShop : IAsyncLifetime
         using var answer = await Server.Http.PostAsJsonAsync(new Uri($"/v1/{operation}", UriKind.Relative), arguments);
         var body = await answer.Content.ReadAsStringAsync();
         Assert.True(answer.IsSuccessStatusCode, $"{operation}: {body}");
-        return JsonDocument.Parse(body).RootElement.Clone();
+        return JsonElement.Parse(body);
     }
 
     /// <summary>Adds a job to a queue without ready ones, and lets it die.</summary>

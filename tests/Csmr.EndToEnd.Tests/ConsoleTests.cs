@@ -341,7 +341,7 @@ public sealed class ConsoleTests(ConsoleTests.Surroundings surroundings) : IClas
         using var answer = await Http.PostAsJsonAsync(new Uri($"/v1/{operation}", UriKind.Relative), arguments);
         var body = await answer.Content.ReadAsStringAsync();
         Assert.True(answer.IsSuccessStatusCode, $"{operation}: {body}");
-        return JsonDocument.Parse(body).RootElement.Clone();
+        return JsonElement.Parse(body);
     }
 
     /// <summary>One server and one browser for all these tests.</summary>

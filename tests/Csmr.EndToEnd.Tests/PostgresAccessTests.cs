@@ -111,7 +111,7 @@ public sealed class PostgresAccessTests
                 HarnessException.Require(!gateway.HasExited, () => $"the gateway ended with code {gateway.ExitCode}:\n{gateway.Output}");
                 using var answer = await gateway.Http.GetAsync(new Uri("/v1/cluster", UriKind.Relative), TestContext.Current.CancellationToken);
                 last = await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
-                return JsonDocument.Parse(last).RootElement.GetProperty("silos").EnumerateArray().Count(static silo => silo.GetProperty("status").GetString() == "Active") == silos;
+                return JsonElement.Parse(last).GetProperty("silos").EnumerateArray().Count(static silo => silo.GetProperty("status").GetString() == "Active") == silos;
             },
             TestContext.Current.CancellationToken);
         Assert.True(sees, $"the gateway did not see {silos} silos: {last}\n{gateway.Output}");

@@ -166,19 +166,22 @@ public sealed partial class WholeServerTests(WholeServerTests.Server server) : I
     [Fact]
     public async Task CommandLine_ShowsGroups_RemovesAReplica_AndSaysWhatIsRefused()
     {
-        // A new cluster is raised in its first moments, by a configuration of its own.
+        // A new cluster is raised in its first moments: by one configuration, or by two if it passes the floor.
         Assert.True(await Wait.UntilAsync(TimeSpan.FromSeconds(30), async () => (await CsmrAsync("upgrade", "status")).Code == 0));
         var (code, text) = await CsmrAsync("groups");
         Assert.Equal(0, code);
         Assert.Equal(["events", "locks", "store", "votes"], text.Split('\n').Select(static line => line.Split(' ')[0]));
 
+        (_, text) = await CsmrAsync("groups", "votes");
+        var raised = text.Split('\n')[0];
+        Assert.Matches("^votes: tally, configuration [12]$", raised);
         (code, text) = await CsmrAsync("remove-replica", "votes", "r1");
         Assert.Equal(0, code);
         Assert.Contains("r1 is removed", text, StringComparison.Ordinal);
         Assert.Contains("votes has 2 voting replicas left", text, StringComparison.Ordinal);
         (code, text) = await CsmrAsync("groups", "votes");
         Assert.Equal(0, code);
-        Assert.StartsWith("votes: tally, configuration 2\n", text, StringComparison.Ordinal);
+        Assert.StartsWith($"votes: tally, configuration {raised[^1] - '0' + 1}\n", text, StringComparison.Ordinal);
         Assert.DoesNotContain("r1@", text, StringComparison.Ordinal);
         (code, text) = await CsmrAsync("move-leader", "votes", "--node", "n9");
         Assert.Equal(1, code);
@@ -225,7 +228,7 @@ public sealed partial class WholeServerTests(WholeServerTests.Server server) : I
         var body = await answer.Content.ReadAsStringAsync();
         Assert.True((int)answer.StatusCode == status, $"{(int)answer.StatusCode} {body}");
         Assert.Equal("application/problem+json", answer.Content.Headers.ContentType?.MediaType);
-        return JsonDocument.Parse(body).RootElement.Clone();
+        return JsonElement.Parse(body);
     }
 
     [GeneratedRegex(@"server gateway: \S+ clients at (?<port>\d+)", RegexOptions.ExplicitCapture)]

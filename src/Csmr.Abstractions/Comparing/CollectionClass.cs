@@ -76,7 +76,7 @@ internal sealed class CollectionClass
         var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : null;
         var name = definition == typeof(ReadOnlyCollection<>) ? "Items"
             : definition == typeof(ReadOnlyDictionary<,>) ? "Dictionary"
-            : definition?.FullName == "System.Collections.ObjectModel.ReadOnlySet`1" ? "Set" // by name, because .NET 8 lacks it
+            : definition == typeof(ReadOnlySet<>) ? "Set"
             : null;
         return name is null ? null : type.GetProperty(name, BindingFlags.Instance | BindingFlags.NonPublic);
     }

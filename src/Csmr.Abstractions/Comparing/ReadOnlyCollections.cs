@@ -11,9 +11,7 @@ internal sealed class ReadOnlyCollections : JsonConverterFactory
     private static readonly Dictionary<Type, Type> Filled = new()
     {
         [typeof(IReadOnlySet<>)] = typeof(HashSet<>),
-#if !NET8_0
         [typeof(ReadOnlySet<>)] = typeof(HashSet<>),
-#endif
         [typeof(ReadOnlyCollection<>)] = typeof(List<>),
         [typeof(ReadOnlyDictionary<,>)] = typeof(Dictionary<,>),
     };

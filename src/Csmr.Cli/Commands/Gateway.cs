@@ -275,7 +275,9 @@ internal static class Gateway
             var remedy = cause.InnerException is AuthenticationException
                 ? $" If the gateway does not use TLS, write http:// instead of https://. If your own authority signed its certificate, set the variable {AuthorityVariable} to the authority's file."
                 : "";
-            return new GatewayAnswer(ExitCode.Usage) { Problem = $"{GatewayAddress.Format(url)} cannot be reached. Nothing was changed. {(cause.InnerException ?? cause).Message}{remedy}" };
+            var reason = cause.GetBaseException().Message;
+            var problem = $"{GatewayAddress.Format(url)} cannot be reached. Nothing was changed. {reason}{remedy}";
+            return new GatewayAnswer(ExitCode.Usage) { Problem = problem };
         }
         catch (JsonException)
         {

@@ -63,7 +63,8 @@ internal static class ReadyCommand
         }
         catch (Exception cause) when (cause is HttpRequestException or SocketException or TaskCanceledException)
         {
-            return (cause.InnerException is AuthenticationException refused ? refused.Message : cause.Message) + Gateway.SuggestTls(http, cause);
+            var reason = cause.InnerException is AuthenticationException ? cause.GetBaseException() : cause;
+            return reason.Message + Gateway.SuggestTls(http, cause);
         }
     }
 

@@ -1,10 +1,7 @@
 using System.Buffers;
-using System.Globalization;
-using System.Text;
 using System.Text.Json;
 using Csmr.Administration.Status;
 using CsvHelper;
-using CsvHelper.Configuration;
 
 namespace Csmr.Cli.Rows;
 
@@ -21,17 +18,17 @@ internal static class CsvExport
     /// <param name="delimiter">What stands between two cells.</param>
     /// <param name="written">Is told the number of rows so far.</param>
     /// <param name="columns">The members of the class; none if they are not known. Then each unclear cell is marked.</param>
-    public static void Write(Stream lines, Stream output, string delimiter, Action<long> written, IEnumerable<ListedColumn>? columns = null)
+    public static void Write(Stream lines, Stream output, char delimiter, Action<long> written, IEnumerable<ListedColumn>? columns = null)
     {
         var (members, own) = ListColumns(lines);
         var marks = members is null ? [] : ListMarks(lines, (columns ?? []).ToLookup(static one => one.Name), members);
 
         // Excel needs the mark to take the file for UTF-8.
-        using var text = new StreamWriter(output, new UTF8Encoding(encoderShouldEmitUTF8Identifier: true), leaveOpen: true);
-        using var csv = new CsvWriter(text, new CsvConfiguration(CultureInfo.InvariantCulture) { Delimiter = delimiter });
+        var options = new CsvWriterOptions { Separator = delimiter, WriteByteOrderMark = true };
+        using var csv = CsvWriter.Create(output, options, leaveOpen: true);
         string[] header = [RowFormat.KeyColumn, .. members?.Select(NameMember) ?? [RowFormat.ValueColumn], .. own.Select(NameOwn)];
         Array.ForEach([.. header, .. marks.Select(static mark => mark.Column)], name => WriteText(csv, name));
-        csv.NextRecord();
+        csv.EndRecord();
         var rows = 0L;
         foreach (var row in Read(lines))
         {
@@ -44,7 +41,7 @@ internal static class CsvExport
             members?.ForEach(member => Write(csv, row.GetProperty("value"), member));
             own.ForEach(name => Write(csv, row, name));
             marks.ForEach(mark => WriteText(csv, string.Join(',', members!.Where(member => mark.Fits(row, member)))));
-            csv.NextRecord();
+            csv.EndRecord();
             written(++rows);
         }
     }
@@ -118,7 +115,7 @@ internal static class CsvExport
     {
         if (!owner.TryGetProperty(name, out var value) || value.ValueKind == JsonValueKind.Null)
         {
-            csv.WriteField("", shouldQuote: false);
+            csv.WriteField("");
         }
         else if (value.ValueKind == JsonValueKind.String)
         {
@@ -126,7 +123,7 @@ internal static class CsvExport
         }
         else
         {
-            csv.WriteField(value.GetRawText(), shouldQuote: value.ValueKind is JsonValueKind.Object or JsonValueKind.Array);
+            WriteJson(csv, value);
         }
     }
 
@@ -139,14 +136,16 @@ internal static class CsvExport
         }
         else
         {
-            csv.WriteField(
-                value.GetRawText(), shouldQuote: value.ValueKind is JsonValueKind.Object or JsonValueKind.Array or JsonValueKind.String);
+            WriteJson(csv, value);
         }
     }
 
+    private static void WriteJson(CsvWriter csv, JsonElement value) => csv.WriteField(
+        value.GetRawText(), value.ValueKind is JsonValueKind.Object or JsonValueKind.Array ? CsvQuoting.Always : CsvQuoting.WhenNeeded);
+
     // An empty text has quotes, and null has none. A spreadsheet may split at other marks than the comma.
     private static void WriteText(CsvWriter csv, string text) => csv.WriteField(
-        RowFormat.Protect(text), shouldQuote: text is "" or [' ', ..] or [.., ' '] || text.AsSpan().ContainsAny(Separators));
+        RowFormat.Protect(text), text is "" || text.ContainsAny(Separators) ? CsvQuoting.Always : CsvQuoting.WhenNeededOrWhitespace);
 
     /// <summary>A column that names the members of a row whose values meet a rule.</summary>
     private sealed record Mark(string Column, Func<string, JsonElement, bool> Rule)

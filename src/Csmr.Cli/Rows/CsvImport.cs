@@ -13,11 +13,11 @@ internal sealed class CsvImport
     // A title may stand above the header.
     private const int HeaderLineMax = 10;
 
-    private static readonly string[] Delimiters = [",", ";", "\t", "|"];
+    private static readonly char[] Delimiters = [',', ';', '\t', '|'];
     private static readonly JsonWriterOptions Unescaped = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     private readonly RowFile _file;
-    private readonly string _delimiter;
+    private readonly char _delimiter;
     private readonly CsvRecord _header;
     private readonly CellValues _values;
     private readonly bool _isPadded;
@@ -54,7 +54,7 @@ internal sealed class CsvImport
         _nulls = Array.IndexOf(ofEntities, NullsColumn);
 
         // A spreadsheet with decimal commas separates by other marks than the comma. An export with tabs has decimal points.
-        var hasPoints = _delimiter == "," || (_delimiter == "\t" && _migration >= 0);
+        var hasPoints = _delimiter == ',' || (_delimiter == '\t' && _migration >= 0);
         _values = new CellValues(options.DecimalMark, options.DateFormat, hasPoints);
         int[] others =
         [
@@ -73,7 +73,7 @@ internal sealed class CsvImport
 
     public IEnumerable<FileRow> Read() => CsvRecords.Read(_file, _delimiter).Where(record => record.Line > _header.Line).Select(ToRow);
 
-    private static (string Delimiter, CsvRecord Header) FindHeader(RowFile file, string keyName)
+    private static (char Delimiter, CsvRecord Header) FindHeader(RowFile file, string keyName)
     {
         var headers = (
             from delimiter in Delimiters

@@ -1,6 +1,4 @@
-using System.Globalization;
 using CsvHelper;
-using CsvHelper.Configuration;
 
 namespace Csmr.Cli.Rows;
 
@@ -13,65 +11,63 @@ internal sealed record CsvRecord(long Line, string?[] Cells, string? Problem);
 /// <summary>Splits a file into rows and cells.</summary>
 internal static class CsvRecords
 {
-    private const int CellCharsMax = 2 << 20;
+    private const int RowBytesMax = 8 << 20;
 
     /// <summary>Lists the rows that have a cell with a text.</summary>
-    /// <exception cref="RowFileException">A cell has no end.</exception>
-    public static IEnumerable<CsvRecord> Read(RowFile file, string delimiter)
+    /// <exception cref="RowFileException">A row has no end.</exception>
+    public static IEnumerable<CsvRecord> Read(RowFile file, char delimiter)
     {
-        var hasBadQuotes = false;
-        var options = new CsvConfiguration(CultureInfo.InvariantCulture)
+        var options = new CsvReaderOptions
         {
-            Delimiter = delimiter,
-            IgnoreBlankLines = false,
-            MaxFieldSize = CellCharsMax,
-
-            // A quote inside a cell, as in 5" disk, is a part of its text.
-            BadDataFound = bad => hasBadQuotes |= bad.Field.StartsWith('"'),
+            Separator = delimiter,
+            HasHeader = false,
+            SkipEmptyLines = false,
+            TrackLineNumbers = true,
+            MaxRecordSize = RowBytesMax,
         };
-        using var parser = new CsvParser(file.Open(), options);
-        for (var line = 1L; MoveNext(parser, file, line); hasBadQuotes = false)
+        using var reader = CsvReader.Create(file.Open(), options);
+        while (MoveNext(reader, file))
         {
-            var cells = ReadCells(parser.Record!, parser.RawRecord, delimiter);
-            var next = line + Math.Max(1, CountLineEnds(parser.RawRecord));
-            var isBlank = Array.TrueForAll(cells, parser.RawRecord.Contains('"') ? string.IsNullOrEmpty : string.IsNullOrWhiteSpace);
-            if (!isBlank)
+            var cells = new string?[reader.FieldCount];
+            var hasBadQuotes = false;
+            for (var i = 0; i < cells.Length; i++)
             {
-                var problem = $"A cell begins with a quote, but does not end with one. The row goes on to line {Math.Max(line, next - 1)}.";
-                yield return new CsvRecord(line, cells, hasBadQuotes ? problem : null);
+                cells[i] = reader.GetRawSpan(i).IsEmpty ? null : reader.GetString(i);
+                hasBadQuotes |= HasBadQuotes(reader.GetRawSpan(i));
             }
 
-            line = next;
+            var isBlank = Array.TrueForAll(cells, reader.RawRecord.Contains((byte)'"') ? string.IsNullOrEmpty : string.IsNullOrWhiteSpace);
+            if (!isBlank)
+            {
+                yield return new CsvRecord(reader.LineNumber, cells, hasBadQuotes ? DescribeBadQuotes(reader) : null);
+            }
         }
     }
 
-    private static int CountLineEnds(ReadOnlySpan<char> raw) => raw.Count('\n') + raw.Count('\r') - raw.Count("\r\n");
-
-    private static bool MoveNext(CsvParser parser, RowFile file, long line)
+    private static bool MoveNext(CsvReader reader, RowFile file)
     {
         try
         {
-            return parser.Read();
+            return reader.Read();
         }
-        catch (MaxFieldSizeException)
+        catch (CsvFormatException cause)
         {
             throw new RowFileException(
-                $"{file.Path}:{line}: a cell has more than {CellCharsMax} characters. Look for a quote that is not closed");
+                $"{file.Path}:{cause.LineNumber}: a row has more than {RowBytesMax >> 20} MiB. Look for a quote that is not closed");
         }
     }
 
-    // The parser does not tell whether a cell had quotes.
-    private static string?[] ReadCells(string[] texts, string raw, string delimiter)
+    // A quote inside a cell, as in 5" disk, is a part of its text. The reader would report only the first fault of a row.
+    private static bool HasBadQuotes(ReadOnlySpan<byte> cell) => cell switch
     {
-        var cells = new string?[texts.Length];
-        var at = 0;
-        for (var i = 0; i < texts.Length; i++)
-        {
-            var isQuoted = at < raw.Length && raw[at] == '"';
-            cells[i] = isQuoted || texts[i].Length > 0 ? texts[i] : null;
-            at += texts[i].Length + delimiter.Length + (isQuoted ? 2 + texts[i].Count('"') : 0);
-        }
+        [(byte)'"', .. var inner, (byte)'"'] => inner.Count((byte)'"') != 2 * inner.Count("\"\""u8),
+        _ => cell.StartsWith((byte)'"'),
+    };
 
-        return cells;
+    private static string DescribeBadQuotes(CsvReader reader)
+    {
+        var row = reader.RawRecord.TrimEnd("\r\n"u8);
+        var last = reader.LineNumber + row.Count((byte)'\n') + row.Count((byte)'\r') - row.Count("\r\n"u8);
+        return $"A cell begins with a quote, but does not end with one. The row goes on to line {last}.";
     }
 }

@@ -32,7 +32,7 @@ internal static class RowFormat
     public static bool IsCsv(string? format, string file) =>
         format is null ? Path.GetExtension(file).ToUpperInvariant() is ".CSV" or ".TSV" : format == "csv";
 
-    public static string GetDelimiter(string file) => Path.GetExtension(file).ToUpperInvariant() is ".TSV" ? "\t" : ",";
+    public static char GetDelimiter(string file) => Path.GetExtension(file).ToUpperInvariant() is ".TSV" ? '\t' : ',';
 
     // "Placed At" and "placed_at" both mean placedAt.
     public static bool AreAlike(string? one, string other) =>

@@ -41,7 +41,7 @@ internal static class JobTrace
     public static T? Read<T>(JsonElement body, JsonSerializerOptions format)
     {
         if (Find(body) is null
-            || format.GetTypeInfo(typeof(T)).Properties.Any(
+            || format.GetTypeInfo<T>().Properties.Any(
                 static member => Member.Equals(member.Name, StringComparison.OrdinalIgnoreCase)))
         {
             return JobFormat.Read<T>(body, format);

@@ -131,7 +131,7 @@ public sealed class ConnectionTls
         }
         catch (Exception cause) when (cause is AuthenticationException or IOException or OperationCanceledException or InvalidOperationException)
         {
-            Report($"a connection with {context.RemoteEndPoint} is refused: {cause.Message}");
+            Report($"a connection with {context.RemoteEndPoint} is refused: {cause.GetBaseException().Message}");
             var abortion = new ConnectionAbortedException("The TLS handshake failed.", cause);
             context.Abort(abortion);
             throw abortion;

@@ -76,11 +76,7 @@ public sealed record TlsCertificates(SslStreamCertificateContext Own, X509Certif
         {
             // TLS of Windows cannot use a key that exists only in the memory of this process.
             using var inMemory = own;
-#if NET8_0
-            own = new X509Certificate2(inMemory.Export(X509ContentType.Pkcs12));
-#else
             own = X509CertificateLoader.LoadPkcs12(inMemory.Export(X509ContentType.Pkcs12), password: null);
-#endif
         }
 
         return SslStreamCertificateContext.Create(own, chain, offline: true);

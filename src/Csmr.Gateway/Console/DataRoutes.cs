@@ -49,7 +49,7 @@ internal static class DataRoutes
 
     private static async Task AnswerAsync(HttpContext context, Plan plan, GroupId group, IServiceReader reader, RestOptions options)
     {
-        if (JsonContent.FindFault(context.Request) is { } fault)
+        if (JsonMedia.FindFault(context.Request) is { } fault)
         {
             await ProblemWriter.WriteAsync(context, new Problem(ProblemTypes.UnsupportedMediaType, fault));
             return;

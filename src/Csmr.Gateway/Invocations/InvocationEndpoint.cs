@@ -43,7 +43,7 @@ internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions o
     private async ValueTask<InvocationRequest?> ReadAsync(HttpContext context)
     {
         var request = context.Request;
-        if (JsonContent.FindFault(request) is { } fault)
+        if (JsonMedia.FindFault(request) is { } fault)
         {
             await ProblemWriter.WriteAsync(context, new Problem(ProblemTypes.UnsupportedMediaType, fault));
             return null;
@@ -153,7 +153,7 @@ internal sealed partial class InvocationEndpoint(IInvoker invoker, RestOptions o
             response.Headers[HeaderNames.AnswerTag] = AnswerTag.Of(reply.Body);
         }
 
-        response.ContentType = JsonContent.Type;
+        response.ContentType = JsonMedia.Type;
         var body = request.IsExplained ? StepsJson.AddTo(reply.Body, reply.Steps) : reply.Body;
         response.ContentLength = body.Length;
         return body.Length <= UnsentAnswers.PieceBytes

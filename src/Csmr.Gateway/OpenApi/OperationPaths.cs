@@ -169,7 +169,7 @@ internal static class OperationPaths
     internal static Dictionary<string, IOpenApiMediaType> Json(OpenApiDocument document, string schema, JsonNode example) =>
         new(StringComparer.Ordinal)
         {
-            [JsonContent.Type] = new OpenApiMediaType { Schema = new OpenApiSchemaReference(schema, document), Example = example },
+            [JsonMedia.Type] = new OpenApiMediaType { Schema = new OpenApiSchemaReference(schema, document), Example = example },
         };
 
     internal static OpenApiResponses Ordered(SortedDictionary<string, IOpenApiResponse> responses)

@@ -57,7 +57,7 @@ internal static class StatusPaths
                 Description = summary,
                 Content = new Dictionary<string, IOpenApiMediaType>(StringComparer.Ordinal)
                 {
-                    [JsonContent.Type] = new OpenApiMediaType { Schema = new OpenApiSchemaReference(schema, document) },
+                    [JsonMedia.Type] = new OpenApiMediaType { Schema = new OpenApiSchemaReference(schema, document) },
                 },
             },
         };

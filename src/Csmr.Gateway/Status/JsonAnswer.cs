@@ -13,7 +13,7 @@ internal static class JsonAnswer
     public static Task WriteAsync(HttpContext context, ReadOnlyMemory<byte> utf8)
     {
         var response = context.Response;
-        response.ContentType = JsonContent.Type;
+        response.ContentType = JsonMedia.Type;
         response.ContentLength = utf8.Length;
         response.Headers.CacheControl = "no-store";
         return response.Body.WriteAsync(utf8, context.RequestAborted).AsTask();

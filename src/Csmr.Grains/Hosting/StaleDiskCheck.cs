@@ -56,7 +56,9 @@ internal sealed partial class StaleDiskCheck(
     private async Task StartAsync(IDiskHistory disk)
     {
         var first = membership.CurrentSnapshot.Members.Values.Where(IsOther).Select(member => AskAsync(disk, member.SiloAddress)).ToArray();
-        await Task.WhenAny(Task.WhenAll(first), Task.Delay(AnswerLimit, clock));
+        Task all = Task.WhenAll(first);
+        await all.WaitAsync(AnswerLimit, clock)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         foreach (var answer in first)
         {
             if (!answer.IsCompleted)

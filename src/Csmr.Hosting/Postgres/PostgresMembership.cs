@@ -61,7 +61,7 @@ internal static class PostgresMembership
             {
                 if (isFirst)
                 {
-                    await output.WriteLineAsync($"Waiting for the PostgreSQL database {place}: {cause.Message}");
+                    await output.WriteLineAsync($"Waiting for the PostgreSQL database {place}: {cause.Message}", CancellationToken.None);
                 }
 
                 await Task.Delay(Pause, cancellationToken);

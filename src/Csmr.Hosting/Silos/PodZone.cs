@@ -49,7 +49,7 @@ internal sealed class PodZone(string account, Func<string, string?> environment)
 
         if (trouble is not null)
         {
-            await warnings.WriteLineAsync($"The zone of this server is unknown: {trouble}");
+            await warnings.WriteLineAsync($"The zone of this server is unknown: {trouble}", CancellationToken.None);
         }
 
         return () => _zone;

@@ -33,7 +33,9 @@ internal static class StartupMessage
         await WriteSilosAsync(options, silos, output);
         if (options.Role != ServerRole.All && IPAddress.IsLoopback(options.Advertised) && options.AdvertisedName is null)
         {
-            await output.WriteLineAsync("Only processes on this machine can reach this address. For a cluster of several machines, set --advertise.");
+            await output.WriteLineAsync(
+                "Only processes on this machine can reach this address. For a cluster of several machines, set --advertise.",
+                CancellationToken.None);
         }
 
         var view = silos.Services.GetRequiredService<IClusterView>();
@@ -58,13 +60,19 @@ internal static class StartupMessage
             : view.AwaitedRestore is not null ? "is waiting for its restore"
             : options.Role == ServerRole.All ? "is still starting"
             : "is waiting for a quorum of replicas";
-        await output.WriteLineAsync($"Composition {plan.Name}, version {plan.Version}, {state}.");
+        await output.WriteLineAsync($"Composition {plan.Name}, version {plan.Version}, {state}.", CancellationToken.None);
         if (givesExamples && silos.Settings.FirstOrDefault(static silo => silo is { Directory: null, ServesClients: true }) is { } gateway)
         {
             var client = $$"""{ "ClusterId": "{{gateway.Cluster}}", "Gateways": ["{{new IPEndPoint(gateway.Advertised, gateway.GatewayPort)}}"] }""";
-            await output.WriteLineAsync($$"""For the .NET client, in appsettings.json: { "Csmr": {{client}} }""");
+            await output.WriteLineAsync($$"""For the .NET client, in appsettings.json: { "Csmr": {{client}} }""", CancellationToken.None);
         }
 
+        await WriteAddressesAsync(options, plan, silos, givesExamples, output);
+        await output.FlushAsync(CancellationToken.None);
+    }
+
+    private static async Task WriteAddressesAsync(ServerOptions options, Plan plan, SiloSet silos, bool givesExamples, TextWriter output)
+    {
         if (silos.Settings.FirstOrDefault(static silo => silo.Urls is not null)?.Urls is { } urls)
         {
             urls = GetServedUrls(urls, silos.Services);
@@ -87,8 +95,6 @@ internal static class StartupMessage
                 }
             }
         }
-
-        await output.FlushAsync(CancellationToken.None);
     }
 
     /// <summary>Returns example calls: one operation that writes, one that reads, and the cluster's status.</summary>

@@ -56,9 +56,9 @@ internal readonly ref struct IndexEntry
 
     private static void Shift(Span<byte> bytes, int step)
     {
-        foreach (ref var one in bytes)
+        for (var at = 0; at < bytes.Length; at++)
         {
-            one = (byte)(one + step);
+            bytes[at] = (byte)(bytes[at] + step);
         }
     }
 }

@@ -14,7 +14,7 @@ public static class AuditedStore
         using var answer = await http.PostAsJsonAsync(new Uri($"/v1/{operation}", UriKind.Relative), arguments);
         var body = await answer.Content.ReadAsStringAsync();
         HarnessException.Require(answer.StatusCode == HttpStatusCode.OK, () => $"{operation}: {(int)answer.StatusCode} {body}");
-        return JsonDocument.Parse(body).RootElement.Clone();
+        return JsonElement.Parse(body);
     }
 
     /// <summary>Every acknowledged put is there, every open one gets a true answer when repeated, and each is in the audit log exactly once.</summary>

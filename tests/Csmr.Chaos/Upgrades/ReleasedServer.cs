@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.Json;
 using Csmr.Harness;
 using Csmr.Harness.Clusters;
@@ -6,18 +7,21 @@ using Csmr.TestKit.Released;
 namespace Csmr.Chaos.Upgrades;
 
 /// <summary>
-/// The server of a release: its own assemblies from <c>tests/Released</c>, with the packages of today's build. Beside it is a program that calls as a
-/// user's program of that release does.
+/// The server of a release: its own assemblies from <c>tests/Released</c>, with its packages from NuGet's folder. Beside it is a program
+/// that calls as a user's program of that release does.
 /// </summary>
 public sealed class ReleasedServer : IAsyncDisposable
 {
     private const string Dependencies = "Csmr.Server.deps.json";
 
+    private static readonly string PackageRoot = typeof(ReleasedServer).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
+        .Single(static one => one.Key == "NuGetPackageRoot").Value!;
+
     private readonly TemporaryDirectory _directory = new();
 
     /// <summary>Makes the folder of a release.</summary>
     /// <param name="release">The release.</param>
-    /// <exception cref="HarnessException">Today's build has another version of a package.</exception>
+    /// <exception cref="HarnessException">A package has not been downloaded.</exception>
     public ReleasedServer(ReleasedFiles release)
     {
         ArgumentNullException.ThrowIfNull(release);
@@ -37,7 +41,7 @@ public sealed class ReleasedServer : IAsyncDisposable
     /// <summary>Lets every process of a cluster begin with a release. Replicas serve HTTP, as in the chart.</summary>
     /// <param name="options">The cluster.</param>
     /// <param name="release">The release.</param>
-    /// <exception cref="HarnessException">Today's build has another version of a package.</exception>
+    /// <exception cref="HarnessException">A package has not been downloaded.</exception>
     public static void Prepare(ServerClusterOptions options, ReleasedFiles release)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -71,28 +75,24 @@ public sealed class ReleasedServer : IAsyncDisposable
         }
 
         File.Copy(Path.Combine(folder, "Csmr.Server.runtimeconfig.json"), Path.Combine(folder, "Relay.runtimeconfig.json"));
-        var today = ReadPackages(ServerProcess.Today).Select(static package => package.Name).ToHashSet(StringComparer.Ordinal);
-        foreach (var (package, files) in ReadPackages(folder))
+        foreach (var (package, file) in ListAssemblies(folder))
         {
-            foreach (var file in files.Where(file => !File.Exists(Path.Combine(folder, file))))
+            var link = Path.Combine(folder, Path.GetFileName(file));
+            if (!File.Exists(link))
             {
-                HarnessException.Require(today.Contains(package), () =>
-                    $"the server of release {release.Commit} needs {file} of {package}, and today's build has another version. Run: scripts/released {release.Commit} --pack. It packs that file too; commit tests/Released/{release.Commit}.");
-                File.CreateSymbolicLink(Path.Combine(folder, file), Path.Combine(ServerProcess.Today, file));
+                var target = Path.Combine(PackageRoot, package.ToLowerInvariant(), file);
+                HarnessException.Require(File.Exists(target), () =>
+                    $"the server of release {release.Commit} needs {package}. Add it to tests/Released/Packages.props.");
+                File.CreateSymbolicLink(link, target);
             }
         }
     }
 
-    /// <summary>The packages of a server, as <c>Name/1.2.3</c>, with their assemblies.</summary>
-    private static IEnumerable<(string Name, IReadOnlyList<string> Files)> ReadPackages(string folder)
-    {
-        using var json = JsonDocument.Parse(File.ReadAllBytes(Path.Combine(folder, Dependencies)));
-        foreach (var library in json.RootElement.GetProperty("targets").EnumerateObject().Single().Value.EnumerateObject())
-        {
-            if (library.Value.TryGetProperty("runtime", out var files))
-            {
-                yield return (library.Name, [.. files.EnumerateObject().Select(static file => Path.GetFileName(file.Name))]);
-            }
-        }
-    }
+    /// <summary>Lists the assemblies of a server, each with its package as <c>Name/1.2.3</c>, and its path in that.</summary>
+    private static IEnumerable<(string Package, string File)> ListAssemblies(string folder) =>
+        from library in JsonElement.Parse(File.ReadAllBytes(Path.Combine(folder, Dependencies)))
+            .GetProperty("targets").EnumerateObject().Single().Value.EnumerateObject()
+        where library.Value.TryGetProperty("runtime", out _)
+        from file in library.Value.GetProperty("runtime").EnumerateObject()
+        select (library.Name, file.Name);
 }

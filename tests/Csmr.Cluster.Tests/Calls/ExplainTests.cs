@@ -166,7 +166,7 @@ public sealed class ExplainTests(ExplainTests.Host fixture) : IClassFixture<Expl
         using var response = await fixture.Rest.Http.SendAsync(request);
         var text = await response.Content.ReadAsStringAsync();
         Assert.True(response.StatusCode == status, $"{(int)response.StatusCode} {text}");
-        return JsonDocument.Parse(text).RootElement;
+        return JsonElement.Parse(text);
     }
 
     /// <summary>Silos with the manifest, and REST over them.</summary>

@@ -40,7 +40,7 @@ public sealed class CheckpointHost : IAsyncLifetime
         Assert.True(begun.StatusCode == HttpStatusCode.Accepted, await begun.Content.ReadAsStringAsync());
         JsonElement job = default;
         await Until.TrueAsync(
-            async () => (job = JsonDocument.Parse(await Http.GetStringAsync(begun.Headers.Location)).RootElement).GetProperty("state").GetString() != "running",
+            async () => (job = JsonElement.Parse(await Http.GetStringAsync(begun.Headers.Location))).GetProperty("state").GetString() != "running",
             "the job ends");
         Assert.True(job.GetProperty("state").GetString() == state, job.GetRawText());
         return job;
@@ -125,7 +125,7 @@ public sealed class CheckpointRouteTests(CheckpointHost host) : IClassFixture<Ch
             Assert.Equal(HttpStatusCode.Created, uploaded.StatusCode);
         }
 
-        var shown = JsonDocument.Parse(await host.Http.GetStringAsync($"/v1/checkpoints/{id}")).RootElement;
+        var shown = JsonElement.Parse(await host.Http.GetStringAsync($"/v1/checkpoints/{id}"));
         Assert.Equal(content.Length, shown.GetProperty("bytes").GetInt64());
         Assert.Equal(["events", "kv"], shown.GetProperty("groups").EnumerateArray().Select(static group => group.GetProperty("group").GetString()));
         using var request = new HttpRequestMessage(HttpMethod.Post, $"/v1/checkpoints/{id}/restore") { Content = Bodies.Json("""{"services": {"kv": "kv"}}""") };

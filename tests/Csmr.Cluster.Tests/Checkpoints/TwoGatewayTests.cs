@@ -46,7 +46,7 @@ public sealed class ThreeDoors : IAsyncLifetime
         using var request = new HttpRequestMessage(method, path) { Content = body is null ? null : Bodies.Json(body) };
         using var answer = await _doors[_asked++ % _doors.Count].Http.SendAsync(request);
         var text = await answer.Content.ReadAsStringAsync();
-        return (answer.StatusCode, text.Length == 0 ? default : JsonDocument.Parse(text).RootElement);
+        return (answer.StatusCode, text.Length == 0 ? default : JsonElement.Parse(text));
     }
 
     /// <summary>Begins a job and asks for it, each time another silo, until it has ended.</summary>

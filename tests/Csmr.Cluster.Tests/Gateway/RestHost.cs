@@ -140,7 +140,7 @@ public sealed class RestHost : IAsyncLifetime
         var text = await response.Content.ReadAsStringAsync();
         Assert.True((int)response.StatusCode == status, $"{(int)response.StatusCode} {text}");
         Assert.Equal("application/problem+json", response.Content.Headers.ContentType?.MediaType);
-        var problem = JsonDocument.Parse(text).RootElement;
+        var problem = JsonElement.Parse(text);
         Assert.Equal($"urn:csmr:problem:{slug}", problem.GetProperty("type").GetString());
         Assert.Equal(status, problem.GetProperty("status").GetInt32());
         foreach (var member in new[] { "title", "detail", "code", "outcome", "requestId", "traceId" })

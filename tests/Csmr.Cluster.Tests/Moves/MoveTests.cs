@@ -129,7 +129,7 @@ public sealed class MoveTests
         Assert.Equal(before, Text(Done(await cluster.CallAsync("put", """{"key": "a", "value": "of store"}""", key: "once"))));
         Assert.Equal(CallStatus.KeyReused, (await cluster.CallAsync("put", """{"key": "a", "value": "other"}""", key: "once")).Status);
         var version = JsonDocument.Parse(Done(await cluster.CallAsync("put", """{"key": "a", "value": 1}""")).Body).RootElement.GetProperty("version").GetInt64();
-        Assert.True(version > JsonDocument.Parse(before).RootElement.GetProperty("version").GetInt64());
+        Assert.True(version > JsonElement.Parse(before).GetProperty("version").GetInt64());
     }
 
     /// <summary>More keys than one move takes, with the leaders of both groups killed in the middle: the job goes on, or is asked for again, until all are there.</summary>

@@ -130,7 +130,7 @@ public sealed class AccessTests : IAsyncLifetime
             }
         }
 
-        var lines = _files.AuditLines.Select(static line => JsonDocument.Parse(line).RootElement).ToArray();
+        var lines = _files.AuditLines.Select(static line => JsonElement.Parse(line)).ToArray();
         Assert.Equal(table.Count(static row => row.Status == 403) + 3, lines.Length);
         Assert.Equal(
             ["ops POST /v1/groups/early/leader 200", "ops DELETE /v1/groups/early/replicas/r1 200", "ops GET /v1/jobs/unknown 404"],

@@ -73,7 +73,7 @@ public sealed class JobsTests
 
         Assert.Null(await TakeAsync(sample, leaseSeconds: 300));
         Assert.False((await SubmitAsync(sample, "poison")).GetProperty("isNew").GetBoolean());
-        var dead = JsonDocument.Parse(await sample.ResultAsync("dead", """{"queue": "mail"}""")).RootElement[0];
+        var dead = JsonElement.Parse(await sample.ResultAsync("dead", """{"queue": "mail"}"""))[0];
         Assert.Equal(3, dead.GetProperty("attempts").GetInt64());
         Assert.Equal("true", await sample.ResultAsync("redrive", $$"""{"queue": "mail", "job": {{dead.GetProperty("job")}}}"""));
         Assert.Equal("poison", NameOf((await TakeAsync(sample, leaseSeconds: 300))!.Value));

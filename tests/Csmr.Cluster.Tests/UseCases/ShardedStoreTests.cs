@@ -64,7 +64,7 @@ public sealed class ShardedStoreTests
         var seen = new HashSet<string>();
         for (var i = 0; i < 50 || seen.Count < 3; i++)
         {
-            var values = JsonDocument.Parse(await ValuesAsync(sample, Keys)).RootElement.EnumerateArray().Select(static value => value.GetRawText()).Distinct();
+            var values = JsonElement.Parse(await ValuesAsync(sample, Keys)).EnumerateArray().Select(static value => value.GetRawText()).Distinct();
             seen.Add(Assert.Single(values));
         }
 

@@ -13,12 +13,9 @@ public sealed partial class PackageTests
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromMinutes(2);
 
     /// <summary>The programs and settings are those of the pages. Only their ports are others.</summary>
-    [Theory]
-    [InlineData("net10.0")]
-    [InlineData(Net8)]
-    public async Task Programs_OfTheBackendsPages_RunOnTheShippedManifest(string framework)
+    [Fact]
+    public async Task Programs_OfTheBackendsPages_RunOnTheShippedManifest()
     {
-        var dotnet = framework == Net8 ? FindDotNet8() : "dotnet";
         var (version, tools) = (await feed.VersionAsync(), await feed.ToolsAsync());
         using var place = new TemporaryDirectory();
         var (url, web, port) =
@@ -28,7 +25,7 @@ public sealed partial class PackageTests
                 $"{port}"],
             feed.Place,
             place.Path);
-        WriteBackendPrograms(place.Sub("programs"), version, port, framework);
+        WriteBackendPrograms(place.Sub("programs"), version, port);
         await feed.RunAsync(place.Sub("programs"), "dotnet", "build", "-v", "quiet");
 
         foreach (var name in new[] { "Settings", "Code" })
@@ -58,7 +55,7 @@ public sealed partial class PackageTests
         {
             var folder = place.Sub($"programs/{name}");
             var program = OwnedProcess.Start(
-                [dotnet, $"bin/Debug/{framework}/{name}.dll", "--urls", web, $"--Orleans:ClusterId={name}"], feed.Place, folder);
+                ["dotnet", $"bin/Debug/net11.0/{name}.dll", "--urls", web, $"--Orleans:ClusterId={name}"], feed.Place, folder);
             await PrintsAsync(program, "Application started");
             return program;
         }
@@ -83,7 +80,7 @@ public sealed partial class PackageTests
         return await answer.Content.ReadAsStringAsync();
     }
 
-    private void WriteBackendPrograms(string folder, string version, int port, string framework)
+    private void WriteBackendPrograms(string folder, string version, int port)
     {
         var orleans = (string?)XDocument.Load(Repository.At("Directory.Packages.props")).Descendants("PackageVersion")
             .Single(static package => (string?)package.Attribute("Include") == "Microsoft.Orleans.Server").Attribute("Version");
@@ -114,7 +111,7 @@ public sealed partial class PackageTests
             File.WriteAllText(Path.Combine(project, $"{name}.csproj"), $"""
                 <Project Sdk="Microsoft.NET.Sdk.Web">
                   <PropertyGroup>
-                    <TargetFramework>{framework}</TargetFramework>
+                    <TargetFramework>net11.0</TargetFramework>
                     <UseAppHost>false</UseAppHost>
                     <ImplicitUsings>enable</ImplicitUsings>
                     <Nullable>enable</Nullable>
@@ -127,13 +124,6 @@ public sealed partial class PackageTests
 
         var projects = programs.Select(static program => $"""<Project Path="{program.Name}/{program.Name}.csproj" />""");
         File.WriteAllText(Path.Combine(folder, "All.slnx"), $"<Solution>{string.Concat(projects)}</Solution>");
-        if (framework == Net8)
-        {
-            WriteNet8Sources(folder);
-        }
-        else
-        {
-            WriteSources(folder);
-        }
+        WriteSources(folder);
     }
 }

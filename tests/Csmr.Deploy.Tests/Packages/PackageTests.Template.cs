@@ -92,7 +92,7 @@ public sealed partial class PackageTests
         Assert.Contains("succeeded: 7", await feed.RunAsync(bank, "dotnet", "test", "--no-build"), StringComparison.Ordinal);
         var path = $"PATH={tools}:{Environment.GetEnvironmentVariable("PATH")}";
         var dashboard = $"ASPIRE_DASHBOARD_OTLP_HTTP_ENDPOINT_URL={collector.Url}";
-        var log = await feed.RunAsync(bank, "env", path, dashboard, "dotnet", "AppHost/bin/Debug/net10.0/AppHost.dll");
+        var log = await feed.RunAsync(bank, "env", path, dashboard, "dotnet", "AppHost/bin/Debug/net11.0/AppHost.dll");
 
         var answers = Path.Combine(bank, "Caller", "answers.txt");
         Assert.True(File.Exists(answers), log);

@@ -63,7 +63,7 @@ public sealed partial class PackageTests(PackageFeed feed) : IClassFixture<Packa
         var plain = place.Sub("plain");
         var package = Path.Combine(feed.Folder, $"Csmr.Server.any.{version}.nupkg");
         await ZipFile.ExtractToDirectoryAsync(package, plain, TestContext.Current.CancellationToken);
-        var program = Path.Combine(plain, "tools", "net10.0", "any");
+        var program = Path.Combine(plain, "tools", "net11.0", "any");
         Assert.DoesNotContain(Directory.GetFiles(program, "*.dll"), IsCompiled);
         Assert.True(File.Exists(Path.Combine(program, "Csmr.Grains.dll")), program);
     }
@@ -105,7 +105,7 @@ public sealed partial class PackageTests(PackageFeed feed) : IClassFixture<Packa
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
               </PropertyGroup>

@@ -73,7 +73,7 @@ public sealed class AuthorityFileTests : IDisposable
         }
         catch (HttpRequestException cause) when (cause.InnerException is AuthenticationException reason)
         {
-            Assert.Matches("^The gateway's certificate is not trusted: .{10,}\\.$", reason.Message);
+            Assert.Matches("^The gateway's certificate is not trusted: .{10,}\\.$", reason.GetBaseException().Message);
             return false;
         }
         finally

@@ -49,7 +49,8 @@ internal static class StarvedServers
         using var puts = RestPuts.ToCsmr(cluster.Gateways[0].Url!);
         var overload = FixedRate.OverloadAsync(Clients, puts.PutAsync);
         var threads = threadsBefore;
-        while (await Task.WhenAny(overload, Task.Delay(TimeSpan.FromSeconds(1))) != overload) // pause: between two looks at the threads
+        using var looks = new PeriodicTimer(TimeSpan.FromSeconds(1));
+        while (await looks.WaitForNextTickAsync() && !overload.IsCompleted)
         {
             threads = Math.Max(threads, CountMostPoolThreads(cluster));
         }

@@ -60,7 +60,8 @@ internal static class GroupDiscovery
 
             // A node that has just joined answers in a moment.
             await Task.Delay(shortest, clock);
-            await Task.WhenAny(changed, Task.Delay(pause, clock));
+            await changed.WaitAsync(pause, clock)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             pause = changed.IsCompleted ? TimeSpan.Zero : TimeSpan.FromTicks(Math.Min((pause + shortest).Ticks * 2, PauseMax.Ticks));
         }
 

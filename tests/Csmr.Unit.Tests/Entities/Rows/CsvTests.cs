@@ -75,10 +75,10 @@ public sealed class CsvTests : IDisposable
         problem, Assert.Throws<RowFileException>(() => Import(Encoding.UTF8.GetBytes(text), Columns)).Message, StringComparison.Ordinal);
 
     [Theory]
-    [InlineData(true, ",")]
-    [InlineData(true, "\t")]
-    [InlineData(false, ",")]
-    public void Export_OfAnyText_HasNoFormula_AndComesBackAsItWas(bool isOfEntities, string delimiter)
+    [InlineData(true, ',')]
+    [InlineData(true, '\t')]
+    [InlineData(false, ',')]
+    public void Export_OfAnyText_HasNoFormula_AndComesBackAsItWas(bool isOfEntities, char delimiter)
     {
         object[] rows = [.. Texts.Select((text, at) => isOfEntities
             ? new
@@ -118,7 +118,7 @@ public sealed class CsvTests : IDisposable
         using var input = new MemoryStream(Encoding.UTF8.GetBytes(string.Concat(lines.Select(static line => $"{line}\n"))));
         using var csv = new MemoryStream();
 
-        CsvExport.Write(input, csv, ",", static _ => { });
+        CsvExport.Write(input, csv, ',', static _ => { });
 
         var imported = Import(csv.ToArray(), isOfEntities ? Columns : null);
         Assert.Equal(lines.Select(Parse), imported.Select(Parse), JsonElement.DeepEquals);
@@ -132,7 +132,7 @@ public sealed class CsvTests : IDisposable
         using var input = new MemoryStream([.. """{"key":"a","value":{"name":"12","note":null,"tags":"12"},"migration":1}"""u8]);
         using var csv = new MemoryStream();
 
-        CsvExport.Write(input, csv, ",", static _ => { }, Columns);
+        CsvExport.Write(input, csv, ',', static _ => { }, Columns);
 
         Assert.Equal("\ufeffkey,name,note,tags,$migration,$texts\r\na,12,,12,1,tags\r\n", Encoding.UTF8.GetString(csv.ToArray()));
     }

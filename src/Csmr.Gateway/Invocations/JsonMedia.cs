@@ -3,7 +3,7 @@ using Microsoft.Net.Http.Headers;
 namespace Csmr.Gateway.Invocations;
 
 /// <summary>Checks whether a request contains JSON.</summary>
-internal static class JsonContent
+internal static class JsonMedia
 {
     public const string Type = "application/json";
 

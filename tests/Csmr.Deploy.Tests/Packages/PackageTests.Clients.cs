@@ -4,10 +4,8 @@ namespace Csmr.Deploy.Tests.Packages;
 
 public sealed partial class PackageTests
 {
-    private const string Net8 = "net8.0";
-
-    // It is C# 12, as in each new project for .NET 8. Both clients must print the same.
-    private const string Net8Program = """
+    // Both clients must print the same.
+    private const string ClientProgram = """
         using Csmr.Client;
         using Csmr.Client.Rest;
         using Microsoft.Extensions.DependencyInjection;
@@ -31,7 +29,6 @@ public sealed partial class PackageTests
         builder.Services.AddCsmrWorker<Mail, MailHandler>(name);
         using var host = builder.Build();
         await host.StartAsync();
-        Console.WriteLine($".NET {Environment.Version.Major}");
 
         var store = host.Services.GetRequiredService<IKeyValueStore>();
         var once = new CallOptions { IdempotencyKey = $"größe-{name}" };
@@ -81,9 +78,8 @@ public sealed partial class PackageTests
         """;
 
     [Fact]
-    public async Task Clients_OnDotNet8_CallAServerAndRunAWorker()
+    public async Task Clients_FromTheirPackages_CallAServerAndRunAWorker()
     {
-        var dotnet = FindDotNet8();
         var version = await feed.VersionAsync();
         var tools = await feed.ToolsAsync();
         using var place = new TemporaryDirectory();
@@ -94,20 +90,16 @@ public sealed partial class PackageTests
             feed.Place,
             place.Path);
         var folder = Directory.CreateDirectory(place.Sub("program")).FullName;
-        WriteNet8Sources(folder);
-        File.WriteAllText(Path.Combine(folder, "Program.cs"), Net8Program);
+        WriteSources(folder);
+        File.WriteAllText(Path.Combine(folder, "Program.cs"), ClientProgram);
         File.WriteAllText(Path.Combine(folder, "Mailer.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>{Net8}</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <UseAppHost>false</UseAppHost>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
-                <CheckEolTargetFramework>false</CheckEolTargetFramework>
-                <NuGetAudit>false</NuGetAudit>
-                <!-- A source may have only a later patch of a dependency. -->
-                <NoWarn>NU1603</NoWarn>
               </PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="Csmr.Client" Version="{version}" />
@@ -120,20 +112,8 @@ public sealed partial class PackageTests
 
         foreach (var (client, address) in new[] { ("rest", url), ("orleans", $"127.0.0.1:{port}") })
         {
-            var output = await feed.RunAsync(folder, dotnet, $"bin/Debug/{Net8}/Mailer.dll", client, address);
-            Assert.Equal([".NET 8", "once: True", "a b of 3", "read: True", "handled: True", "NotDone"], output.Trim().Split('\n'));
+            var output = await feed.RunAsync(folder, "dotnet", "bin/Debug/net11.0/Mailer.dll", client, address);
+            Assert.Equal(["once: True", "a b of 3", "read: True", "handled: True", "NotDone"], output.Trim().Split('\n'));
         }
-    }
-
-    /// <summary>Adds the feed to the machine's sources. A project for .NET 8 needs packages that this repository does not use.</summary>
-    private void WriteNet8Sources(string folder) => File.WriteAllText(
-        Path.Combine(folder, "nuget.config"),
-        $"""<configuration><packageSources><add key="feed" value="{feed.Folder}" /></packageSources></configuration>""");
-
-    private static string FindDotNet8()
-    {
-        var program = Repository.At("artifacts", "tools", "dotnet8", "lib", "dotnet", "dotnet");
-        Assert.SkipUnless(File.Exists(program), $"{program} is missing. scripts/test installs .NET 8 with micromamba.");
-        return program;
     }
 }
