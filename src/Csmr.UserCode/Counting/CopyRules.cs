@@ -34,9 +34,14 @@ internal sealed class CopyRules(string root, string[] trusted, int[] initializer
         }
 
         var added = new AddedCode(module, [.. ListOwnTypes(module), .. path == root ? [] : ListTypesOfRoot(module)]);
+        var isOld = Net10Code.IsOld(root);
         foreach (var method in module.GetTypes().SelectMany(static type => type.Methods).Where(static method => method.HasBody))
         {
             CountedMethod.Rewrite(method, added);
+            if (isOld)
+            {
+                Net10Code.Rewrite(method.Body);
+            }
         }
     }
 

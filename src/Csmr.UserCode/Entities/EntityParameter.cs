@@ -126,11 +126,11 @@ internal sealed class EntityParameter(ParameterInfo parameter, CallJson json)
         }
     }
 
-    // C# would convert 5 to a long, but a later call gets its arguments as objects.
+    // C# would convert 5 to a long, but a later call gets its arguments as objects. 9.99 must become 9.99m, in each build.
     private object? Fit(object? argument) =>
         DeclaredTypes.Plain(parameter.ParameterType) is var type && argument is IConvertible
             && (type.IsPrimitive || type == typeof(decimal))
-            ? Convert.ChangeType(argument, type)
+            ? Net10Numbers.ChangeType(argument, type)
             : argument;
 
     private static long? ToBound(object bound, int step) =>

@@ -104,10 +104,16 @@ internal sealed class ArgumentRules(bool isWhole)
             // [Range(1, 10)] rounds a decimal to an integer before it compares, and would take 0.6.
             if (rule is RangeAttribute { Minimum: int least, Maximum: int most } range && value is decimal or double or float)
             {
-                var number = Convert.ToDecimal(value);
+                var number = Net10Numbers.ToDecimal(value);
                 var isInside = (range.MinimumIsExclusive ? number > least : number >= least)
                     && (range.MaximumIsExclusive ? number < most : number <= most);
                 return isInside ? null : rule.FormatErrorMessage(name);
+            }
+
+            // The rule would convert it with .NET, whose versions differ in the last digit.
+            if (rule is RangeAttribute { Minimum: double } && value is decimal exact)
+            {
+                value = Net10Numbers.ToDouble(exact);
             }
 
             return context is not null ? rule.GetValidationResult(value, context)?.ErrorMessage

@@ -1,0 +1,88 @@
+using Csmr.TestKit.Machines;
+using Csmr.UserCode;
+using Csmr.UserCode.Builds;
+using Mono.Cecil;
+
+namespace Csmr.Unit.Tests.Entities;
+
+/// <summary>A build computes as the .NET that it was compiled for. The values for 10 are those that .NET 10.0.0 prints.</summary>
+public sealed class Net10NumberTests
+{
+    private static readonly (string Code, string Net10, string Net11)[] Cases =
+    [
+        ("(decimal)Id(9.99)", "9.99", "9.990000000000000213162820728"),
+        ("(decimal)Id(-14.1f)", "-14.1", "-14.1000003814697265625"),
+        ("(decimal)Id(1e23)", "100000000000000000000000", "99999999999999991611392"),
+        ("new decimal(Id(9.99))", "9.99", "9.990000000000000213162820728"),
+        ("InVariable(9.99)", "9.99", "9.990000000000000213162820728"),
+        ("Convert.ToDecimal(Id<object>(9.99))", "9.99", "9.990000000000000213162820728"),
+        ("decimal.CreateChecked(Id(9.99))", "9.99", "9.990000000000000213162820728"),
+        ("new[] { 9.99 }.Select(Convert.ToDecimal).Sum()", "9.99", "9.990000000000000213162820728"),
+        ("Prices.Of(9.99)", "9.99", "9.990000000000000213162820728"),
+        ("(double)Id(10000000000000.099609375m)", "10000000000000.098", "10000000000000.1"),
+        ("(long)(double)new BigInteger(long.MaxValue / 2)", "4611686018427387392", "4611686018427387904"),
+        ("Math.Round(Id(6.55), 1)", "6.6", "6.5"),
+        ("double.Round(Id(655.925), 2, MidpointRounding.AwayFromZero)", "655.93", "655.92"),
+        ("Math.Round(Id(6.55m), 1)", "6.6", "6.6"),
+        ("(byte)Id(300.0)", "44", "255"),
+        ("(short)(Id(true) ? Id(65578.0) : 1)", "42", "32767"),
+        ("(byte)Id(0x1_0000_012CL)", "44", "44"),
+    ];
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(11)]
+    public void Entity_AndItsLibrary_ComputeAsTheDotNetOfTheEntity(int version)
+    {
+        var till = Load(version, $$"""
+            [Creates] public string Add() => string.Join(" ", {{string.Join(", ", Cases.Select(static one => one.Code))}});
+            static T Id<T>(T value) => value;
+            static string InVariable(double value) { var exact = new decimal(value); return exact.ToString(); }
+            """);
+
+        var results = till.Call("add", ("key", "k")).Outcome.Fields[0];
+
+        Assert.Equal(Value.Of(string.Join(' ', Cases.Select(one => version == 10 ? one.Net10 : one.Net11))), results);
+    }
+
+    [Fact]
+    public void LaterCall_GivesADecimalTheDigitsThatWereWritten()
+    {
+        var till = Load(11, """
+            [Creates] public int Add(EntityContext context)
+            {
+                context.CallLater(nameof(Pay), TimeSpan.FromDays(1), 9.99);
+                return context.CancelCalls(nameof(Pay), 9.99m);
+            }
+            public void Pay(decimal price) { }
+            """);
+
+        Assert.Equal(Value.Of(1), till.Call("add", ("key", "k")).Outcome.Fields[0]);
+    }
+
+    [Fact]
+    public void Range_OfIntegers_JudgesADoubleBy15Digits()
+    {
+        var till = Load(11, "[Creates] public int Add([System.ComponentModel.DataAnnotations.Range(0, 3)] double share) => 1;");
+
+        Assert.Equal(Value.Of(1), till.Call("add", ("key", "k"), ("share", Value.OfJson([.. "3.0000000000000004"u8]))).Outcome.Fields[0]);
+    }
+
+    private static MachineUnderTest Load(int version, string members)
+    {
+        using var folder = new BuildFolder();
+        var library = folder.Compile("Prices", "public static class Prices { public static decimal Of(double value) => (decimal)value; }");
+        var source = $$"""
+            using System; using System.Linq; using System.Numerics; using Csmr.Entities;
+            [Entity] public sealed class Till { {{members}} }
+            """;
+        var file = folder.Compile("Tills", source, isOptimized: true, library);
+        using (var module = ModuleDefinition.ReadModule(file, new ReaderParameters { ReadWrite = true }))
+        {
+            ((AssemblyNameReference)module.TypeSystem.CoreLibrary).Version = new Version(version, 0, 0, 0);
+            module.Write();
+        }
+
+        return new MachineUnderTest(MachineAssemblies.GetEntity(Build.LoadToCompare(file).GetType("Till")!));
+    }
+}
