@@ -29,6 +29,20 @@ public sealed class ReusedKeyTests
                 steps: [{id: hit, call: hits.add}, {id: kept, call: bills.put, with: {key: $in.order, value: $in.note}}]
                 return: $hit.value
               visit: {steps: [{id: hit, call: hits.add}], return: $hit.value}
+              open:
+                consistency: independent
+                steps: [{id: hit, call: hits.add}, {id: kept, call: bills.put, with: {key: door, value: open}}]
+                return: $hit.value
+              close:
+                consistency: independent
+                steps: [{id: hit, call: hits.add}, {id: kept, call: bills.put, with: {key: door, value: closed}}]
+                return: $hit.value
+              close-first:
+                consistency: independent
+                steps:
+                  - {id: hit, call: hits.add}
+                  - {id: kept, call: bills.put, with: {key: door, value: closed}, when: {equals: [$hit.value, 1]}}
+                return: $hit.value
           shipping:
             extend: parcels
             operations:
@@ -48,6 +62,8 @@ public sealed class ReusedKeyTests
     [InlineData("billing.bill", Order, "billing.bill", """{"order": "o2", "note": {"a": 1, "b": 2}}""")]
     [InlineData("shipping.ship", Order, "billing.visit", "{}")]
     [InlineData("hits.add", "{}", "shipping.ship", Order)]
+    [InlineData("billing.open", "{}", "billing.close", "{}")]
+    [InlineData("billing.close", "{}", "billing.close-first", "{}")]
     public async Task OtherCall_WithAnEqualStep_IsRefusedAtThatStep(string first, string arguments, string other, string otherArguments)
     {
         await CallAsync(first, arguments);
