@@ -22,16 +22,7 @@ internal readonly record struct CallMark(ulong Hash, bool IsSent)
         }
 
         var writer = WireWriter.Begin();
-        foreach (var step in operation.Steps)
-        {
-            writer.String(step.Router.Groups[0].Name);
-            writer.String(step.Operation.Name);
-            writer.String($"{step.OnRefusal}");
-            foreach (var expression in step.Arguments.Append(step.When).Append(step.Require))
-            {
-                Write(writer, expression, operation, arguments);
-            }
-        }
+        new MarkedSteps(operation, arguments, writer).Write();
 
         // A retry may meet a manifest with further parameters, or with another order.
         var given = operation.Parameters.Zip(arguments).Where(static one => !one.Second.IsNull);
@@ -45,46 +36,4 @@ internal readonly record struct CallMark(ulong Hash, bool IsSent)
         writer.Drop();
         return new CallMark(hash, isSent);
     }
-
-    /// <summary>Writes what an expression computes. A check of a value changes no value, and each kind of null is the same.</summary>
-    private static void Write(WireWriter writer, Expression? expression, OperationPlan operation, Value[] arguments)
-    {
-        switch (expression)
-        {
-            case CastExpression or CheckExpression or JsonExpression:
-                Write(writer, expression.Parts().Single(), operation, arguments);
-                break;
-            case ConstantExpression constant:
-                writer.Value(constant.Constant);
-                break;
-            case ArgumentExpression argument when !arguments[argument.Index].IsNull:
-                writer.String($"$in.{operation.Parameters[argument.Index].Name}");
-                break;
-            case null or ArgumentExpression:
-                writer.Value(Value.Null);
-                break;
-            default:
-                writer.String($"{expression.GetType().Name} {Describe(expression)} {expression.Parts().Count()}");
-                foreach (var part in expression.Parts())
-                {
-                    Write(writer, part, operation, arguments);
-                }
-
-                break;
-        }
-    }
-
-    private static string Describe(Expression expression) => expression switch
-    {
-        FieldExpression field => $"{field.Step}.{field.Field}",
-        RefusalExpression refusal => $"{refusal.Step}",
-        RecordExpression record => string.Join(',', record.Members.Select(static member => member.Name)),
-        MemberExpression member => member.Name,
-        ItemExpression item => $"{item.Index}",
-        ArithmeticExpression arithmetic => $"{arithmetic.Operator}",
-        ComparisonExpression comparison => $"{comparison.Operator}",
-        GatherExpression gather => $"{gather.Kind}",
-        PartitionExpression partition => $"{partition.Partition}",
-        _ => "",
-    };
 }

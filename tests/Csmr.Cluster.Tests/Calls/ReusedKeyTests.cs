@@ -18,8 +18,10 @@ public sealed class ReusedKeyTests
         apiVersion: csmr/v3
         kind: Composition
         metadata: {name: shop}
-        services: {hits: {machine: counter}, bills: {machine: kv}, parcels: {machine: kv}}
+        services: {hits: {machine: counter}, bills: {machine: kv}, parcels: {machine: kv}, early: {machine: kv}, late: {machine: kv}}
         compose:
+          at-c: {partition: {by: {put: key}, ranges: [{to: c, service: early}, {from: c, service: late}]}}
+          at-n: {partition: {by: {put: key}, ranges: [{to: n, service: early}, {from: n, service: late}]}}
           billing:
             extend: bills
             operations:
@@ -32,6 +34,33 @@ public sealed class ReusedKeyTests
               open:
                 consistency: independent
                 steps: [{id: hit, call: hits.add}, {id: kept, call: bills.put, with: {key: door, value: open}}]
+                return: $hit.value
+              open-maybe:
+                consistency: independent
+                in: {flag: {type: bool, optional: true}}
+                steps: [{id: hit, call: hits.add}, {id: kept, call: bills.put, with: {key: door, value: open}, when: $in.flag}]
+                return: $hit.value
+              file-early:
+                consistency: independent
+                in: {order: string}
+                steps: [{id: hit, call: hits.add}, {id: kept, call: at-c.put, with: {key: $in.order, value: 1}}]
+                return: $hit.value
+              file-late:
+                consistency: independent
+                in: {order: string}
+                steps: [{id: hit, call: hits.add}, {id: kept, call: at-n.put, with: {key: $in.order, value: 1}}]
+                return: $hit.value
+              note:
+                consistency: independent
+                in: {order: string, note: json}
+                steps: [{id: hit, call: hits.add}, {id: kept, call: bills.put, with: {key: a, value: {a: $in.order, b: $in.note}}}]
+                return: $hit.value
+              note-again:
+                consistency: independent
+                in: {order: string, note: json, ttl: {type: long, optional: true}}
+                steps:
+                  - {id: hit, call: hits.add}
+                  - {id: kept, call: bills.put, with: {key: a, value: {b: $in.note, a: $in.order}, ttlSeconds: $in.ttl}}
                 return: $hit.value
               close:
                 consistency: independent
@@ -63,6 +92,8 @@ public sealed class ReusedKeyTests
     [InlineData("shipping.ship", Order, "billing.visit", "{}")]
     [InlineData("hits.add", "{}", "shipping.ship", Order)]
     [InlineData("billing.open", "{}", "billing.close", "{}")]
+    [InlineData("billing.open-maybe", "{}", "billing.open", "{}")]
+    [InlineData("billing.file-early", """{"order": "f"}""", "billing.file-late", """{"order": "f"}""")]
     [InlineData("billing.close", "{}", "billing.close-first", "{}")]
     public async Task OtherCall_WithAnEqualStep_IsRefusedAtThatStep(string first, string arguments, string other, string otherArguments)
     {
@@ -82,12 +113,14 @@ public sealed class ReusedKeyTests
     }
 
     /// <summary>So a retry gets its answer after its composition was renamed.</summary>
-    [Fact]
-    public async Task Call_ThatDoesTheSameUnderAnotherName_IsARetry()
+    [Theory]
+    [InlineData("billing.visit", "shipping.visit", "{}")]
+    [InlineData("billing.note", "billing.note-again", Order)]
+    public async Task Call_ThatDoesTheSameUnderAnotherName_IsARetry(string first, string second, string arguments)
     {
-        await CallAsync("billing.visit", "{}");
+        await CallAsync(first, arguments);
 
-        Assert.True((await CallAsync("shipping.visit", "{}")).IsReplayed);
+        Assert.True((await CallAsync(second, arguments)).IsReplayed);
     }
 
     [Theory]
