@@ -145,7 +145,8 @@ internal static class CsvExport
 
     // An empty text has quotes, and null has none. A spreadsheet may split at other marks than the comma.
     private static void WriteText(CsvWriter csv, string text) => csv.WriteField(
-        RowFormat.Protect(text), text is "" || text.ContainsAny(Separators) ? CsvQuoting.Always : CsvQuoting.WhenNeededOrWhitespace);
+        RowFormat.Protect(text),
+        string.IsNullOrWhiteSpace(text) || text.ContainsAny(Separators) ? CsvQuoting.Always : CsvQuoting.WhenNeededOrWhitespace);
 
     /// <summary>A column that names the members of a row whose values meet a rule.</summary>
     private sealed record Mark(string Column, Func<string, JsonElement, bool> Rule)

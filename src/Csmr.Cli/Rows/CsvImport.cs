@@ -75,14 +75,28 @@ internal sealed class CsvImport
 
     private static (char Delimiter, CsvRecord Header) FindHeader(RowFile file, string keyName)
     {
-        var headers = (
-            from delimiter in Delimiters
-            from record in CsvRecords.Read(file, delimiter).Take(HeaderLineMax)
-            where Array.Exists(record.Cells, cell => AreAlike(cell, keyName))
-            orderby record.Line, record.Cells.Length descending
-            select (delimiter, record)).ToArray();
-        return headers is [var first, ..] ? first
-            : throw new RowFileException(
+        var headers = new List<(char Delimiter, CsvRecord Record)>();
+        RowFileException? failure = null;
+        foreach (var delimiter in Delimiters)
+        {
+            try
+            {
+                var records = CsvRecords.Read(file, delimiter).Take(HeaderLineMax);
+                if (records.FirstOrDefault(record => Array.Exists(record.Cells, cell => AreAlike(cell, keyName))) is { } header)
+                {
+                    headers.Add((delimiter, header));
+                }
+            }
+            catch (RowFileException cause)
+            {
+                // With a wrong delimiter, a closing quote may open a cell that has no end.
+                failure ??= cause;
+            }
+        }
+
+        return headers.Count > 0
+            ? headers.MinBy(static one => (one.Record.Line, -one.Record.Cells.Length))
+            : throw failure ?? new RowFileException(
                 $"{file.Path} has no header with the column '{keyName}'. Add it, or name another one with --key-column");
     }
 

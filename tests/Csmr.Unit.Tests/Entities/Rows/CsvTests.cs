@@ -42,6 +42,16 @@ public sealed class CsvTests : IDisposable
         Assert.Equal([Clean], Import(Encoding.GetEncoding(encoding).GetBytes(text), Columns));
     }
 
+    [Fact]
+    public void LargeFile_WithAnotherDelimiterBeforeAQuote_IsRead_ButAQuoteWithoutAnEndIsRefused()
+    {
+        var rows = string.Concat(Enumerable.Repeat($"b,{new string('x', 100_000)}\n", 180));
+
+        Assert.Equal(181, Import(Encoding.UTF8.GetBytes($"key,name\na,\"color: red;\"\n{rows}"), Columns).Length);
+        var refusal = Assert.Throws<RowFileException>(() => Import(Encoding.UTF8.GetBytes($"key,name\na,\"open\n{rows}"), Columns));
+        Assert.Contains("rows.csv:2: a row has more than 8 MiB", refusal.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("count", "1200.0", "1200")]
     [InlineData("count", "1.200E+03", "1200")]
@@ -106,6 +116,7 @@ public sealed class CsvTests : IDisposable
     [Theory]
     [InlineData("", true)]
     [InlineData("""{"key":" ","value":" "}""", false)]
+    [InlineData("""{"key":"\u00a0","value":"\u2028"}""", false)]
     [InlineData("""{"key":"a","value":{"name":"x"},"migration":1}|{"key":"b","value":{"name":"y","note":null},"migration":1}""", true)]
     [InlineData("""{"key":"a","value":{"tags":[1]},"migration":1,"notes":{"tags":{"id":1}}}""", true)]
     [InlineData("""{"key":"a","value":{"tags":"12"},"migration":1}|{"key":"b","value":{"tags":12},"migration":1}""", true)]
