@@ -79,6 +79,12 @@ internal sealed class CountedCall(MethodBody body, AddedCode added, VariableDefi
             return [];
         }
 
+        if (Owner == "MemoryExtensions" && _called is GenericInstanceMethod { GenericArguments: [var item] })
+        {
+            var walk = new GenericInstanceMethod(added.Import(typeof(Sizes), nameof(Sizes.WalkSpan))) { GenericArguments = { item } };
+            return [Op(OpCodes.Dup), Instruction.Create(OpCodes.Ldc_R8, steps), Load(meter), Instruction.Create(OpCodes.Call, walk)];
+        }
+
         var input = Owner == "List`1" ? Op(OpCodes.Dup) : Load(Arguments[0]);
         var skipped = _called.Name is "Insert" or "RemoveAt" ? Load(Arguments[0]) : Number(0);
         return

@@ -97,6 +97,7 @@ internal static class Prices
         ("List`1", "Contains" or "IndexOf" or "Remove", 1) =>
             ((GenericInstanceType)called.DeclaringType).GenericArguments[0].IsPrimitive ? 0.125 : 1,
         ("Enumerable", "Sum" or "Min" or "Max" or "Average", 1) or ("List`1", "Reverse", 0) or ("Array", "Reverse", 1) => 1,
+        ("MemoryExtensions", "Min" or "Max", 1) => 1,
         (_, "HashData" or "ComputeHash", 1) or ("JsonSerializer", "Deserialize", _) or ("JsonDocument" or "JsonNode", "Parse", _) =>
             called.Parameters[0].ParameterType is { IsArray: true } or { MetadataType: MetadataType.String } ? 2 : 0,
         _ => 0,

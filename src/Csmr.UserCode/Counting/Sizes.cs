@@ -30,6 +30,10 @@ public static class Sizes
     public static void Walk(object? collection, int skipped, double stepsOfItem, Meter meter) =>
         meter.Spend((long)(Math.Max(0, Count(collection) - (uint)skipped) * stepsOfItem));
 
+    /// <summary>From .NET 11 on, <c>array.Max()</c> is a method of spans.</summary>
+    public static void WalkSpan<T>(ReadOnlySpan<T> items, double stepsOfItem, Meter meter) =>
+        meter.Spend((long)(items.Length * stepsOfItem));
+
     /// <summary>The time of a multiplication grows faster than its number.</summary>
     public static void NoteNumber(BigInteger number, Meter meter)
     {
