@@ -33,6 +33,7 @@ public sealed class ReplayTests(ITestOutputHelper output)
     [InlineData("trouble", 259692719908898, "a group refuses the gateway and takes part later; the other one gives up, and is lost")]
     [InlineData("trouble", 5011108, "a move meets a wide read that is retried again and again")]
     [InlineData("trouble-split", 271802202876702, "a lead answers and is lost, and its call is rolled back before the other group is asked")]
+    [InlineData("trouble-split", 68811075651752, "a lead answers with a refusal, and a third group is reset before the second is asked")]
     [InlineData("released", 71234567890460, "a damaged move would drop keys that it has not packed", Traits = ["Long", "seeds"])]
     [InlineData("released", 77123456789339, "a changed byte makes a command of a later release", Traits = ["Long", "seeds"])]
     [InlineData("released", 91350660200965, "an answer names an owner that is too long for an argument", Traits = ["Long", "seeds"])]

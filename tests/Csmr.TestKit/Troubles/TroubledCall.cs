@@ -52,6 +52,9 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
 
     private bool HasLostLead => _split is not null && _replies.ContainsKey(asked[_split.Lead]) && groups.Down.Contains(asked[_split.Lead]);
 
+    private bool IsUndoneWithLostGroup => _split is not null && groups.Down.Overlaps(asked)
+        && _replies.GetValueOrDefault(asked[_split.Lead]).Outcome is { } ofLead && request.IsRefused([ofLead]);
+
     public void Try(long clock)
     {
         _hasLostTry |= _tries++ > 0 && !IsRefused;
@@ -164,8 +167,9 @@ internal sealed class TroubledCall(ListRequest request, int[] asked, TroubledGro
             return;
         }
 
-        // M12: only the lost lead had answered, so the reset has rolled the call back. The gateway says that the outcome is unknown.
-        if (reply.Kind == CommandReplyKind.Expired && HasLostLead && groups.All[group].Machine.LastReset > 0)
+        // M12: the reset has rolled the call back, because only the lost lead had answered, or the lead had rolled it back already. The
+        // gateway says that the outcome is unknown.
+        if (reply.Kind == CommandReplyKind.Expired && (HasLostLead || IsUndoneWithLostGroup) && groups.All[group].Machine.LastReset > 0)
         {
             IsOver = true;
             return;
