@@ -8,7 +8,16 @@ namespace Csmr.States;
 internal class UtcDateTimeConverter : JsonConverter<DateTime>
 {
     public override DateTime Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        reader.GetDateTime() is { Kind: not DateTimeKind.Local } time ? time : reader.GetDateTimeOffset().UtcDateTime;
+        ReadTime(ref reader) is { Kind: not DateTimeKind.Local } time ? time : reader.GetDateTimeOffset().UtcDateTime;
+
+    /// <summary>Refuses the hour 24, which .NET takes from version 11 on. A refused call must stay refused in a replay.</summary>
+    public static DateTime ReadTime(ref Utf8JsonReader reader)
+    {
+        var time = reader.GetDateTime();
+        var isPlain = !reader.HasValueSequence && !reader.ValueIsEscaped;
+        var hasHour24 = isPlain ? reader.ValueSpan.IndexOf("T24"u8) >= 0 : reader.GetString()!.Contains("T24", StringComparison.Ordinal);
+        return hasHour24 ? throw new JsonException() : time;
+    }
 
     public override void Write(Utf8JsonWriter writer, DateTime value, JsonSerializerOptions options) =>
         writer.WriteStringValue(value.Kind == DateTimeKind.Local ? DateTime.SpecifyKind(value, DateTimeKind.Unspecified) : value);
@@ -18,7 +27,9 @@ internal class UtcDateTimeConverter : JsonConverter<DateTime>
 internal class DateTimeOffsetConverter : JsonConverter<DateTimeOffset>
 {
     public override DateTimeOffset Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        reader.GetDateTime() is { Kind: DateTimeKind.Unspecified } time ? new(time, TimeSpan.Zero) : reader.GetDateTimeOffset();
+        UtcDateTimeConverter.ReadTime(ref reader) is { Kind: DateTimeKind.Unspecified } time
+            ? new(time, TimeSpan.Zero)
+            : reader.GetDateTimeOffset();
 
     public override void Write(Utf8JsonWriter writer, DateTimeOffset value, JsonSerializerOptions options) =>
         writer.WriteStringValue(value);

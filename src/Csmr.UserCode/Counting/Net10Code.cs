@@ -5,7 +5,7 @@ using Mono.Cecil.Cil;
 namespace Csmr.UserCode.Counting;
 
 /// <summary>
-/// Lets a build that was compiled for .NET 10 or earlier compute with numbers as it did there. It changes a method after
+/// Lets a build that was compiled for .NET 10 or earlier compute with numbers and times as it did there. It changes a method after
 /// <see cref="CountedMethod"/>, so each call keeps its price.
 /// </summary>
 internal static class Net10Code
@@ -35,11 +35,46 @@ internal static class Net10Code
                 body.Instructions.Insert(at + 1, Instruction.Create(written.OpCode));
                 written.OpCode = OpCodes.Conv_I4;
             }
+            else if (ParsesTime(written))
+            {
+                PrepareText(body, at);
+            }
             else if (FindReplacement(written) is { } replacement)
             {
                 written.OpCode = written.OpCode == OpCodes.Ldftn ? OpCodes.Ldftn : OpCodes.Call;
                 written.Operand = body.Method.Module.ImportReference(replacement);
             }
+        }
+    }
+
+    private static bool ParsesTime(Instruction written) => written.OpCode == OpCodes.Call && written.Operand is MethodReference
+    {
+        DeclaringType.FullName: "System.DateTime" or "System.DateTimeOffset" or "System.TimeOnly",
+        Name: "Parse" or "TryParse" or "ParseExact" or "TryParseExact",
+        Parameters: [{ ParameterType.FullName: "System.String" or "System.ReadOnlySpan`1<System.Char>" }, ..],
+    };
+
+    /// <summary>Passes the first argument of a call through <see cref="Net10Times"/>.</summary>
+    private static void PrepareText(Mono.Cecil.Cil.MethodBody body, int at)
+    {
+        var written = body.Instructions[at];
+        var called = (MethodReference)written.Operand;
+        VariableDefinition[] others = [.. called.Parameters.Skip(1).Select(one => AddedCode.AddLocal(body, one.ParameterType))];
+        var hasFormat = others is [{ VariableType.MetadataType: MetadataType.String }, ..];
+        var name = called.Parameters[0].ParameterType.IsGenericInstance ? nameof(Net10Times.OfSpan) : nameof(Net10Times.OfString);
+        Instruction[] code =
+        [
+            .. Enumerable.Reverse(others).Select(AddedCode.Store),
+            hasFormat ? AddedCode.Load(others[0]) : AddedCode.Op(OpCodes.Ldnull),
+            Instruction.Create(OpCodes.Call, body.Method.Module.ImportReference(typeof(Net10Times).GetMethod(name))),
+            .. others.Select(AddedCode.Load),
+            Instruction.Create(OpCodes.Call, called),
+        ];
+        written.OpCode = OpCodes.Nop;
+        written.Operand = null;
+        foreach (var (offset, added) in code.Index())
+        {
+            body.Instructions.Insert(at + 1 + offset, added);
         }
     }
 

@@ -23,7 +23,7 @@ public static class Net10Numbers
     public static decimal ToDecimal(object? value) => ToDecimal(value, provider: null);
 
     public static decimal ToDecimal(object? value, IFormatProvider? provider) =>
-        Convert.ToDecimal(Prepare(value, typeof(decimal)), provider);
+        Convert.ToDecimal(Prepare(value, TypeCode.Decimal), provider);
 
     /// <summary>Stands for a constructor that fills a variable.</summary>
     public static void Construct(out decimal variable, double value) => variable = ToDecimal(value);
@@ -51,7 +51,7 @@ public static class Net10Numbers
 
     public static double ToDouble(object? value) => ToDouble(value, provider: null);
 
-    public static double ToDouble(object? value, IFormatProvider? provider) => Convert.ToDouble(Prepare(value, typeof(double)), provider);
+    public static double ToDouble(object? value, IFormatProvider? provider) => Convert.ToDouble(Prepare(value, TypeCode.Double), provider);
 
     public static float ToSingle(decimal value) => (float)ToDouble(value);
 
@@ -59,12 +59,25 @@ public static class Net10Numbers
 
     public static float ToSingle(object? value) => ToSingle(value, provider: null);
 
-    public static float ToSingle(object? value, IFormatProvider? provider) => Convert.ToSingle(Prepare(value, typeof(float)), provider);
+    public static float ToSingle(object? value, IFormatProvider? provider) => Convert.ToSingle(Prepare(value, TypeCode.Single), provider);
 
     public static object? ChangeType(object? value, Type type) => ChangeType(value, type, provider: null);
 
     public static object? ChangeType(object? value, Type type, IFormatProvider? provider) =>
-        Convert.ChangeType(Prepare(value, type), type, provider);
+        Convert.ChangeType(Prepare(value, Type.GetTypeCode(type)), type, provider);
+
+    public static object? ChangeType(object? value, TypeCode code) => ChangeType(value, code, provider: null);
+
+    public static object? ChangeType(object? value, TypeCode code, IFormatProvider? provider) =>
+        Convert.ChangeType(Prepare(value, code), code, provider);
+
+    public static double DegreesToRadians(double degrees) => degrees * Math.PI / 180;
+
+    public static float DegreesToRadians(float degrees) => degrees * MathF.PI / 180;
+
+    public static double RadiansToDegrees(double radians) => radians * 180 / Math.PI;
+
+    public static float RadiansToDegrees(float radians) => radians * 180 / MathF.PI;
 
     public static double Round(double value, int digits) => Round(value, digits, MidpointRounding.ToEven);
 
@@ -87,12 +100,12 @@ public static class Net10Numbers
         : throw new ArgumentOutOfRangeException(nameof(digits), $"Rounding digits must be between 0 and {digitsMax}, inclusive.");
 
     /// <summary>Makes a conversion that has changed. Other values stay as they are.</summary>
-    private static object? Prepare(object? value, Type type) => value switch
+    private static object? Prepare(object? value, TypeCode wanted) => (value, wanted) switch
     {
-        double number when type == typeof(decimal) => ToDecimal(number),
-        float number when type == typeof(decimal) => ToDecimal(number),
-        decimal number when type == typeof(double) => ToDouble(number),
-        decimal number when type == typeof(float) => ToSingle(number),
+        (double number, TypeCode.Decimal) => ToDecimal(number),
+        (float number, TypeCode.Decimal) => ToDecimal(number),
+        (decimal number, TypeCode.Double) => ToDouble(number),
+        (decimal number, TypeCode.Single) => ToSingle(number),
         _ => value,
     };
 

@@ -1,3 +1,4 @@
+using System.Text;
 using Csmr.TestKit.Machines;
 using Csmr.UserCode;
 using Csmr.UserCode.Builds;
@@ -16,6 +17,13 @@ public sealed class Net10NumberTests
         ("new decimal(Id(9.99))", "9.99", "9.990000000000000213162820728"),
         ("InVariable(9.99)", "9.99", "9.990000000000000213162820728"),
         ("Convert.ToDecimal(Id<object>(9.99))", "9.99", "9.990000000000000213162820728"),
+        ("Convert.ChangeType(Id(9.99), TypeCode.Decimal)", "9.99", "9.990000000000000213162820728"),
+        ("double.RadiansToDegrees(Id(6.55))", "375.28735581068923", "375.2873558106892"),
+        ("TimeOnly.TryParse(\"24:00\", out _)", "False", "True"),
+        ("TimeOnly.TryParse(\"24:00:00\".AsSpan(), out _)", "False", "True"),
+        ("TimeOnly.TryParseExact(\"24:00\", \"HH:mm\", out _)", "False", "True"),
+        ("TimeOnly.ParseExact(\"24:00\", \"mm:ss\").Minute", "24", "24"),
+        ("TimeOnly.Parse(\"10:24:00\").Minute", "24", "24"),
         ("decimal.CreateChecked(Id(9.99))", "9.99", "9.990000000000000213162820728"),
         ("new[] { 9.99 }.Select(Convert.ToDecimal).Sum()", "9.99", "9.990000000000000213162820728"),
         ("Prices.Of(9.99)", "9.99", "9.990000000000000213162820728"),
@@ -66,6 +74,20 @@ public sealed class Net10NumberTests
         var till = Load(11, "[Creates] public int Add([System.ComponentModel.DataAnnotations.Range(0, 3)] double share) => 1;");
 
         Assert.Equal(Value.Of(1), till.Call("add", ("key", "k"), ("share", Value.OfJson([.. "3.0000000000000004"u8]))).Outcome.Fields[0]);
+    }
+
+    [Theory]
+    [InlineData("DateTime")]
+    [InlineData("DateTimeOffset")]
+    public void Argument_WithTheHour24_IsRefused(string type)
+    {
+        var till = Load(11, $"public record Slot({type} At); [Creates] public int Add(Slot slot) => slot.At.Day;");
+
+        Assert.Equal(Value.Of(24), Add("2030-01-24T00:24:00Z").Outcome.Fields[0]);
+        Assert.Equal("entity.invalid-argument", Add("2030-01-01T24:00:00Z").Code);
+
+        Answer Add(string time) =>
+            till.Call("add", ("key", "k"), ("slot", Value.OfJson(Encoding.UTF8.GetBytes($$"""{"at":"{{time}}"}"""))));
     }
 
     private static MachineUnderTest Load(int version, string members)
