@@ -10,6 +10,10 @@ internal sealed class ZoneClock(TimeZoneInfo zone)
     private const long DaySeconds = 86_400;
     private const int LastListedYear = 2037;
 
+    private static readonly DateTimeOffset FarJanuary = new(2100, 1, 15, 0, 0, 0, TimeSpan.Zero);
+
+    private bool HasSummerInJanuary => zone.GetUtcOffset(FarJanuary) > zone.GetUtcOffset(FarJanuary.AddMonths(6));
+
     /// <summary>Finds the first moment after a given one. If the clocks go forward over a local time, its moment is the change.</summary>
     /// <param name="after">The given moment.</param>
     /// <param name="findLocal">Finds the first wanted local time after a local time; null if there is none.</param>
@@ -52,6 +56,11 @@ internal sealed class ZoneClock(TimeZoneInfo zone)
         return null;
     }
 
+    /// <summary>Finds the same date and weekday, in a given year or before it.</summary>
+    private static DateTimeOffset FindListed(DateTimeOffset time, int lastYear) => Enumerable.Range(time.Year - lastYear, 28)
+        .Select(years => time.AddYears(-years))
+        .First(earlier => earlier.DayOfWeek == time.DayOfWeek);
+
     /// <summary>Finds the first moment with another offset, after one moment and up to another.</summary>
     private long? FindChange(long after, long upTo)
     {
@@ -82,9 +91,14 @@ internal sealed class ZoneClock(TimeZoneInfo zone)
     private long GetOffset(long moment)
     {
         var time = DateTimeOffset.FromUnixTimeSeconds(moment);
-        if (time.Year > LastListedYear && GetOffsetsAround(time) is var around && around.Before != around.After)
+        if (time.AddDays(3).Year > LastListedYear && HasSummerInJanuary)
         {
-            var listed = Enumerable.Range(time.Year - LastListedYear, 28).Select(years => time.AddYears(-years)).First(earlier => earlier.DayOfWeek == time.DayOfWeek);
+            // .NET 11 misses the winter of these zones in the year in which the rule begins.
+            time = FindListed(time, LastListedYear - 1);
+        }
+        else if (time.Year > LastListedYear && GetOffsetsAround(time) is var around && around.Before != around.After)
+        {
+            var listed = FindListed(time, LastListedYear);
             time = GetOffsetsAround(listed) == around ? listed : time;
         }
 

@@ -24,6 +24,16 @@ public sealed class ZoneChangeTests
         Assert.Empty(changes.Select(FindDifference).OfType<string>());
     }
 
+    /// <summary>The data list the changes up to 2037 or 2038, and then give a rule.</summary>
+    [Theory]
+    [InlineData("Australia/Sydney")]
+    [InlineData("Australia/Lord_Howe")]
+    public void Midnight_OfEachNewYear_HasTheSummerTimeOfTheSouth(string zone) => Assert.All(Enumerable.Range(2027, 16), year =>
+    {
+        var midnight = new DateTimeOffset(year, 1, 1, 0, 0, 0, TimeSpan.FromHours(11)).ToUnixTimeMilliseconds();
+        Assert.Equal(midnight, CronTimes.FindNext("0 0 1 1 *", zone, midnight - (Hour * 1000)).AtMs);
+    });
+
     /// <summary>The small letters come first, because .NET keeps each zone that it has found under its name in any letter case.</summary>
     [Fact]
     public void Names_OfAllZones_AreKnownInAnyLetterCase() => Assert.All(ListZones(withAliases: true), static name =>
