@@ -21,6 +21,10 @@ public sealed class ProgressWalkTests
 
     [Fact]
     [Trait("Long", "seeds")]
+    public void Call_ThatMeetsAMoveOfItsKey_IsAnsweredAtALaterTry() => Assert.NotEmpty(Walk(seed: 75651558));
+
+    [Fact]
+    [Trait("Long", "seeds")]
     public void Calls_WithFurtherSeeds_AreAnswered_AndAcceptedWorkEnds() =>
         Assert.Contains("full", FurtherSeeds.Run(FurtherSeeds.After(4, seeds: 15), Walk).SelectMany(static seen => seen));
 
@@ -167,11 +171,7 @@ public sealed class ProgressWalkTests
         var begunMs = cluster.NowMs;
         foreach (var key in Keys)
         {
-            var home = cluster.Groups.Skip(1).Single(group => group.Has(key));
-            if (cluster.Find(home.Plan.Id, key).Group != lost.Plan.Id)
-            {
-                Assert.Equal(CommandReplyKind.Executed, cluster.Await("close", new { key, isClosed = false }, seconds: 8));
-            }
+            CallHealthyKey(cluster, lost, key);
         }
 
         if (lost != cluster.Groups[0])
@@ -182,6 +182,24 @@ public sealed class ProgressWalkTests
         if (cluster.NowMs > begunMs)
         {
             seen.Add("waited");
+        }
+    }
+
+    /// <summary>Like a gateway, it calls again if the key is being moved.</summary>
+    private static void CallHealthyKey(PeerCluster cluster, PeerGroup lost, string key)
+    {
+        var home = cluster.Groups.Skip(1).Single(group => group.Has(key));
+        var endMs = cluster.NowMs + 8_000;
+        while (cluster.Find(home.Plan.Id, key).Group != lost.Plan.Id)
+        {
+            var kind = cluster.Await("close", new { key, isClosed = false }, seconds: 8);
+            if (kind != CommandReplyKind.Moved || cluster.NowMs >= endMs)
+            {
+                Assert.Equal(CommandReplyKind.Executed, kind);
+                return;
+            }
+
+            cluster.Pass(seconds: 1);
         }
     }
 
