@@ -20,6 +20,9 @@ jobs:
       - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v3
       # As root, the tests install their tools, and make their own networks and disks.
       - run: sudo --preserve-env env "PATH=$PATH" .ci/run ${{ github.ref_type == 'tag' && '--all' || '' }}
