@@ -107,9 +107,13 @@ internal sealed class ApplicationServer(
     // The web server still takes requests meanwhile.
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
-        if (FailedServices.Find(application) is not null)
+        if (FailedServices.Find(application) is { } failed)
         {
             SetFailed();
+            UncaughtEnd.Expect(
+                uncaught => FailedServices.IsFailureOf(failed, uncaught),
+                Environment.ExitCode,
+                $"The program has stopped, because the service {failed.GetType().Name} has failed.");
         }
 
         lifetime.StopApplication();

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Options;
 
 namespace Csmr.Hosting.Silos;
 
-/// <summary>Tells a host that a background service has stopped from one that was asked to stop. .NET ends both with the code 0.</summary>
+/// <summary>Tells a host that a background service has stopped from one that was asked to stop.</summary>
 internal static partial class FailedServices
 {
     public const string LogCategory = "Csmr.Server.Services";
@@ -19,6 +19,11 @@ internal static partial class FailedServices
             ? services.FirstOrDefault(static service => service.ExecuteTask is { IsFaulted: true })
             : null;
     }
+
+    /// <summary>Whether an exception is that of the service. The host throws it again at the end of its stop.</summary>
+    public static bool IsFailureOf(BackgroundService? service, object thrown) =>
+        service?.ExecuteTask?.Exception?.InnerException is { } cause
+        && (thrown == cause || (thrown is AggregateException all && all.InnerExceptions.Contains(cause)));
 
     /// <summary>Logs the exception of that service, and returns the reason of the stop as a clause; null if there is none.</summary>
     public static string? Report(IServiceProvider host)

@@ -120,6 +120,10 @@ internal sealed partial class SiloNode : IAsyncDisposable
             // The stop took too long, or Orleans cannot stop a silo that is still starting, or the host could not make its services.
             // All acknowledged data are on the disk already.
         }
+        catch (Exception cause) when (FailedServices.IsFailureOf(FailedServices.Find(Host.Services), cause))
+        {
+            // The host has stopped. The process reports that failure itself, and must stop its other silos too.
+        }
 
         await DisposeHostAsync();
     }
