@@ -84,13 +84,16 @@ public sealed partial class PackageTests
         await collector.StartAsync();
         var bank = solution.Folder;
         var tools = await feed.ToolsAsync();
-        AddAppHost(solution);
+        var aspire = XDocument.Load(Repository.At("Directory.Packages.props")).Descendants("PackageVersion")
+            .Single(static package => (string?)package.Attribute("Include") == "Aspire.Hosting").Attribute("Version")!.Value;
+        AddAppHost(solution, aspire);
+        await feed.RunAsync(bank, "dotnet", "tool", "install", "Aspire.Cli", "--version", aspire, "--tool-path", "../aspire");
+        var path = $"PATH={tools}:{solution.At("../aspire")}:{Environment.GetEnvironmentVariable("PATH")}";
 
         // NU1603 says only that a source has a later version of a dependency than the lowest one.
         string[] strict = ["-p:TreatWarningsAsErrors=true", "-p:WarningsNotAsErrors=NU1603", "-p:NuGetAudit=false"];
-        await feed.RunAsync(bank, ["dotnet", "build", "-v", "quiet", .. strict]);
+        await feed.RunAsync(bank, ["env", path, "dotnet", "build", "-v", "quiet", .. strict]);
         Assert.Contains("succeeded: 7", await feed.RunAsync(bank, "dotnet", "test", "--no-build"), StringComparison.Ordinal);
-        var path = $"PATH={tools}:{Environment.GetEnvironmentVariable("PATH")}";
         var dashboard = $"ASPIRE_DASHBOARD_OTLP_HTTP_ENDPOINT_URL={collector.Url}";
         var log = await feed.RunAsync(bank, "env", path, dashboard, "dotnet", "AppHost/bin/Debug/net11.0/AppHost.dll");
 
@@ -129,13 +132,11 @@ public sealed partial class PackageTests
     }
 
     /// <summary>Adds an AppHost and a caller to a new solution. Aspire's SDK and orchestrator come from nuget.org.</summary>
-    private static void AddAppHost(TemplateSolution solution)
+    private static void AddAppHost(TemplateSolution solution, string aspire)
     {
-        var aspire = XDocument.Load(Repository.At("Directory.Packages.props")).Descendants("PackageVersion")
-            .Single(static package => (string?)package.Attribute("Include") == "Aspire.Hosting").Attribute("Version")!.Value;
         solution.Write("AppHost/AppHost.csproj", $"""
             <Project Sdk="Aspire.AppHost.Sdk/{aspire}">
-              <PropertyGroup><OutputType>Exe</OutputType><NoWarn>ASPIRE010</NoWarn></PropertyGroup>
+              <PropertyGroup><OutputType>Exe</OutputType></PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="Csmr.Aspire" Version="$(CsmrVersion)" />
                 <ProjectReference Include="../Bank/Bank.csproj" />
