@@ -136,7 +136,8 @@ public sealed partial class PackageTests
     {
         solution.Write("AppHost/AppHost.csproj", $"""
             <Project Sdk="Aspire.AppHost.Sdk/{aspire}">
-              <PropertyGroup><OutputType>Exe</OutputType></PropertyGroup>
+              <!-- Aspire 17 calls this SDK and AddProject obsolete. AddCsmr needs the types of Projects that the SDK generates. -->
+              <PropertyGroup><OutputType>Exe</OutputType><NoWarn>ASPIRE012;CS0618</NoWarn></PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="Csmr.Aspire" Version="$(CsmrVersion)" />
                 <ProjectReference Include="../Bank/Bank.csproj" />
