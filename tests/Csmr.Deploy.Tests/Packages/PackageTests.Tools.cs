@@ -15,7 +15,7 @@ public sealed partial class PackageTests
 
         using var routes = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{PortAllocator.Next()}") };
         string[] settings = [$"CSMR_URLS=http://127.0.0.1:{PortAllocator.Next()}", "CSMR_GATEWAY_PORT=0", "NuGetAudit=false"];
-        string[] command = ["dotnet", "watch", "--project", "Bank", "--", "--urls", routes.BaseAddress.OriginalString];
+        string[] command = ["dotnet", "watch", "--no-hot-reload", "--project", "Bank", "--", "--urls", routes.BaseAddress.OriginalString];
         await using var watch = OwnedProcess.Start(["env", .. settings, .. command], feed.Place, solution.Folder);
         var accounts = 0;
 
