@@ -21,6 +21,9 @@ public sealed record Place
     /// <summary>The server's file in <see cref="Build"/>: another one for a program that runs the server as a library.</summary>
     public string Program { get; init; } = "Csmr.Server.dll";
 
+    /// <summary>The program <c>dotnet</c> that runs the server.</summary>
+    public string Host { get; init; } = "dotnet";
+
     /// <summary>The same place with one more variable.</summary>
     public Place With(string name, string value) =>
         this with { Environment = new Dictionary<string, string>(Environment, StringComparer.Ordinal) { [name] = value } };

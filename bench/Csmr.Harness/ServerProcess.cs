@@ -50,9 +50,9 @@ public sealed class ServerProcess : IAsyncDisposable
 
     /// <summary>Starts a server in surroundings of its own.</summary>
     public static ServerProcess Start(Uri? url, Place? place, string? logFile, params IEnumerable<string> arguments) =>
-        new(OwnedProcess.Start(["dotnet", FindProgram(place ?? new Place()), .. arguments], place, Repository.Root, logFile), url);
+        new(OwnedProcess.Start([.. FindProgram(place ?? new Place()), .. arguments], place, Repository.Root, logFile), url);
 
-    private static string FindProgram(Place place) => Path.Combine(place.Build ?? Today, place.Program);
+    private static string[] FindProgram(Place place) => [place.Host, Path.Combine(place.Build ?? Today, place.Program)];
 
     public static ServerProcess StartCli(params IEnumerable<string> arguments) =>
         new(OwnedProcess.Start(Command("Csmr.Cli", "csmr.dll", arguments), workingDirectory: Repository.Root), null);

@@ -60,7 +60,8 @@ public static class MachineAssemblies
         var types = assemblies.SelectMany(ListTypes).ToArray();
         var entities = types.Where(type => EntityType.IsEntity(type) && EntityType.GetName(type) == name)
             .Select(type => GetEntity(type, excuses));
-        var others = types.Where(IsMachineType).Select(TryCreate).OfType<IStateMachineType>().Where(one => one.Definition.Name == name);
+        var others = types.Where(IsMachineType).Select(static type => TryCreate(Prepare(type.Assembly).GetType(type.FullName!)!))
+            .OfType<IStateMachineType>().Where(one => one.Definition.Name == name);
         return (entities.ToArray<IStateMachineType>() is [_, ..] found ? found : [.. others]) switch
         {
             [] => null,
@@ -74,14 +75,27 @@ public static class MachineAssemblies
         ListTypes(assembly).Where(EntityType.IsEntity).OrderBy(static type => type.FullName, StringComparer.Ordinal);
 
     /// <summary>Returns the class that its author has written.</summary>
-    public static Type GetClass(IStateMachineType machine) => (machine as EntityType)?.Code.Written ?? machine.GetType();
+    public static Type GetClass(IStateMachineType machine) =>
+        (machine as EntityType)?.Code.Written ?? BuildLoader.FindWritten(machine.GetType());
 
     private static MachineCatalog Add(MachineCatalog catalog, Assembly assembly, Excuse? excuses)
     {
         var entities = ListEntities(assembly).Select(type => GetEntity(type, excuses)).ToArray();
         return entities.Length == 0 || ListTypes(assembly).Any(IsMachineType)
-            ? catalog.With(assembly).With(entities)
+            ? catalog.With(Prepare(assembly)).With(entities)
             : catalog.With(entities);
+    }
+
+    private static Assembly Prepare(Assembly assembly)
+    {
+        try
+        {
+            return BuildLoader.PrepareMachines(assembly);
+        }
+        catch (NotSupportedException cause)
+        {
+            throw new MachineCatalogException(cause.Message, cause);
+        }
     }
 
     private static bool IsMachineType(Type type) =>

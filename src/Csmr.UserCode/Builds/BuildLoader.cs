@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.Loader;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Entities;
+using Csmr.UserCode.Net10;
 
 namespace Csmr.UserCode.Builds;
 
@@ -24,7 +25,8 @@ internal sealed class BuildLoader : AssemblyLoadContext
 {
     private static readonly AssemblyLoadContext Server = GetLoadContext(typeof(BuildLoader).Assembly)!;
     private static readonly ConcurrentDictionary<string, BuildLoader> Running = new();
-    private static readonly ConditionalWeakTable<Assembly, ConcurrentDictionary<string, BuildLoader>> Counting = [];
+    private static readonly ConditionalWeakTable<Assembly, ConcurrentDictionary<string, BuildLoader>> Copies = [];
+    private static readonly ConditionalWeakTable<Assembly, Assembly> Written = [];
     private static readonly ConditionalWeakTable<Assembly, string> Files = [];
     private static readonly string NativeEnding = OperatingSystem.IsWindows() ? ".dll" : OperatingSystem.IsMacOS() ? ".dylib" : ".so";
 
@@ -58,13 +60,25 @@ internal sealed class BuildLoader : AssemblyLoadContext
         }
 
         var trusted = CodeRules.Of(entity).TrustedAssemblies;
-        var rules = new CopyRules(path, trusted, [.. initializers.Select(static method => method.MetadataToken)]);
-        var folder = Path.GetDirectoryName(path)!;
-        var source = (GetLoadContext(entity.Assembly) as BuildLoader)?._source ?? new BuildSource(folder, folder);
-        var loader = Counting.GetOrCreateValue(entity.Assembly).GetOrAdd(rules.Key, _ => new BuildLoader(source, rules));
-        loader.LoadFile(path);
-        return loader;
+        return Copy(entity.Assembly, path, new CopyRules(path, trusted, [.. initializers.Select(static method => method.MetadataToken)]));
     }
+
+    /// <summary>Returns the assembly from which the state machines of a user's assembly run: a copy, if it is for .NET 10.</summary>
+    public static Assembly PrepareMachines(Assembly written)
+    {
+        if (FindFile(written) is not { Length: > 0 } path || !Net10Code.IsOld(path))
+        {
+            return written;
+        }
+
+        var copy = Copy(written, path, new CopyRules(path, trusted: [], initializers: []) { IsOfEntity = false }).LoadFile(path);
+        Written.TryAdd(copy, written);
+        return copy;
+    }
+
+    /// <summary>Finds a class of <see cref="PrepareMachines"/> in the assembly that its author has written.</summary>
+    public static Type FindWritten(Type type) =>
+        Written.TryGetValue(type.Assembly, out var written) ? written.GetType(type.FullName!)! : type;
 
     public Assembly LoadFile(string path) => _loaded.GetOrAdd(File.Exists(path) ? path : throw Missing(path), Prepare).Value;
 
@@ -84,6 +98,15 @@ internal sealed class BuildLoader : AssemblyLoadContext
         }
 
         return Array.Find([own, Path.Combine(_source.Otherwise, file)], File.Exists) is { } path ? LoadFile(path) : null;
+    }
+
+    private static BuildLoader Copy(Assembly written, string path, CopyRules rules)
+    {
+        var folder = Path.GetDirectoryName(path)!;
+        var source = (GetLoadContext(written) as BuildLoader)?._source ?? new BuildSource(folder, folder);
+        var loader = Copies.GetOrCreateValue(written).GetOrAdd(rules.Key, _ => new BuildLoader(source, rules));
+        loader.LoadFile(path);
+        return loader;
     }
 
     private static FileNotFoundException Missing(string path) => new($"There is no file '{path}'.", path);

@@ -1,47 +1,51 @@
 using System.Diagnostics;
 using System.Reflection;
 using Csmr.UserCode.Builds;
+using Csmr.UserCode.Net10;
 using Mono.Cecil;
 using Mono.Cecil.Cil;
 
 namespace Csmr.UserCode.Counting;
 
-/// <summary>How the copy of an entity's code differs from its files.</summary>
-/// <param name="root">The entity's file.</param>
+/// <summary>How the copy of a machine's code differs from its files.</summary>
+/// <param name="root">The machine's file.</param>
 /// <param name="trusted">The names of its trusted libraries. They may have caches, so their steps may differ between replicas.</param>
 /// <param name="initializers">The tokens of the <see cref="Checks.ModuleInitializers"/> that it needs.</param>
 internal sealed class CopyRules(string root, string[] trusted, int[] initializers)
 {
-    /// <summary>The entities of a file that have the same key share a copy.</summary>
-    public string Key => $"{string.Join(',', trusted)} {string.Join(',', initializers)}";
+    private readonly bool _isOld = Net10Code.IsOld(root);
+
+    /// <summary>The machines of a file that have the same key share a copy.</summary>
+    public string Key => $"{IsOfEntity} {string.Join(',', trusted)} {string.Join(',', initializers)}";
+
+    /// <summary>A state machine of a user counts no steps, and runs all its initializers.</summary>
+    public bool IsOfEntity { get; init; } = true;
 
     public bool Rewrites(string path) => AssemblyName.GetAssemblyName(path) is var name
         && !Libraries.IsOfDotNet(name) && !Libraries.IsShared(path)
-        && (path == root || !trusted.Contains(name.Name) || Build.ReadReferences(path).Any(IsOfOrleans));
+        && (_isOld || path == root || Counts(name.Name) || Build.ReadReferences(path).Any(IsOfOrleans));
+
+    public bool Counts(string? assembly) => IsOfEntity && !trusted.Contains(assembly);
 
     public void Apply(string path, ModuleDefinition module)
     {
         var attributes = module.Assembly.CustomAttributes;
         attributes.Where(IsLeftOut).ToList().ForEach(one => attributes.Remove(one));
-        if (path == root)
+        if (path == root && IsOfEntity)
         {
             RemoveInitializers(module);
         }
 
-        if (trusted.Contains(module.Assembly.Name.Name))
+        var methods = module.GetTypes().SelectMany(static type => type.Methods).Where(static method => method.HasBody).ToList();
+        if (Counts(module.Assembly.Name.Name))
         {
-            return;
+            var added = new AddedCode(module, [.. ListOwnTypes(module), .. path == root ? [] : ListTypesOfRoot(module)]);
+            methods.ForEach(method => CountedMethod.Rewrite(method, added));
         }
 
-        var added = new AddedCode(module, [.. ListOwnTypes(module), .. path == root ? [] : ListTypesOfRoot(module)]);
-        var isOld = Net10Code.IsOld(root);
-        foreach (var method in module.GetTypes().SelectMany(static type => type.Methods).Where(static method => method.HasBody))
+        if (_isOld)
         {
-            CountedMethod.Rewrite(method, added);
-            if (isOld)
-            {
-                Net10Code.Rewrite(method.Body);
-            }
+            methods.ForEach(static method => Net10Code.Rewrite(method.Body));
         }
     }
 

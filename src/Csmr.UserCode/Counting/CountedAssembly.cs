@@ -22,8 +22,13 @@ internal sealed record CountedAssembly(byte[] Code, byte[]? Symbols)
         }
         catch (Exception cause) when (cause is not (IOException or OutOfMemoryException))
         {
+            var file = Path.GetFileName(path);
             throw new NotSupportedException(
-                $"The steps of {Path.GetFileName(path)} cannot be counted: {cause.Message} Name it in TrustedAssemblies.", cause);
+                rules.Counts(Path.GetFileNameWithoutExtension(path))
+                    ? $"The steps of {file} cannot be counted: {cause.Message} Name it in TrustedAssemblies."
+                    : $"{file} cannot be rewritten to compute as on .NET 10: {cause.Message} Compile your code for net11.0. If it has "
+                        + "stored data, restore a checkpoint of them in a new cluster.",
+                cause);
         }
     }
 

@@ -7,6 +7,7 @@ using Csmr.Composition.Json;
 using Csmr.Entities;
 using Csmr.UserCode.Counting;
 using Csmr.UserCode.Json;
+using Csmr.UserCode.Net10;
 
 namespace Csmr.UserCode.Entities;
 

@@ -4,6 +4,7 @@ using System.Reflection;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.RegularExpressions;
 using Csmr.UserCode.Counting;
+using Csmr.UserCode.Net10;
 
 namespace Csmr.UserCode.Json;
 

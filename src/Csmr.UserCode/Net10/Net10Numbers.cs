@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Numerics;
 
-namespace Csmr.UserCode.Counting;
+namespace Csmr.UserCode.Net10;
 
 /// <summary>
 /// Converts and rounds numbers as .NET 10 did. There, <c>(decimal)9.99</c> is 9.99; in .NET 11 it is 9.990000000000000213162820728.
@@ -19,6 +19,11 @@ public static class Net10Numbers
     public static decimal ToDecimal(double value) => KeepDigits(value, digits: 15);
 
     public static decimal ToDecimal(float value) => KeepDigits(value, digits: 7);
+
+    public static decimal ToDecimal(Half value) => ToDecimal((float)value);
+
+    public static decimal ToDecimal(IConvertible value, IFormatProvider? provider) =>
+        Prepare(value, TypeCode.Decimal).ToDecimal(provider);
 
     public static decimal ToDecimal(object? value) => ToDecimal(value, provider: null);
 
@@ -49,6 +54,8 @@ public static class Net10Numbers
         return value.Sign * Math.ScaleB((long)(size >> cut), cut);
     }
 
+    public static double ToDouble(IConvertible value, IFormatProvider? provider) => Prepare(value, TypeCode.Double).ToDouble(provider);
+
     public static double ToDouble(object? value) => ToDouble(value, provider: null);
 
     public static double ToDouble(object? value, IFormatProvider? provider) => Convert.ToDouble(Prepare(value, TypeCode.Double), provider);
@@ -57,9 +64,36 @@ public static class Net10Numbers
 
     public static float ToSingle(BigInteger value) => (float)ToDouble(value);
 
+    public static float ToSingle(IConvertible value, IFormatProvider? provider) => Prepare(value, TypeCode.Single).ToSingle(provider);
+
     public static float ToSingle(object? value) => ToSingle(value, provider: null);
 
     public static float ToSingle(object? value, IFormatProvider? provider) => Convert.ToSingle(Prepare(value, TypeCode.Single), provider);
+
+    public static Half ToHalf(decimal value) => (Half)ToSingle(value);
+
+    public static Half ToHalf(BigInteger value) => (Half)ToDouble(value);
+
+    public static byte ToByte(Half value) => (byte)(int)value;
+
+    public static sbyte ToSByte(Half value) => (sbyte)(int)value;
+
+    public static short ToInt16(Half value) => (short)(int)value;
+
+    public static ushort ToUInt16(Half value) => (ushort)(int)value;
+
+    public static char ToChar(Half value) => (char)(int)value;
+
+    public static DateTime ToDateTime(IConvertible value, IFormatProvider? provider) =>
+        Prepare(value, TypeCode.DateTime).ToDateTime(provider);
+
+    public static DateTime ToDateTime(object? value) => ToDateTime(value, provider: null);
+
+    public static DateTime ToDateTime(object? value, IFormatProvider? provider) =>
+        Convert.ToDateTime(Prepare(value, TypeCode.DateTime), provider);
+
+    public static object ToType(IConvertible value, Type type, IFormatProvider? provider) =>
+        Prepare(value, Type.GetTypeCode(type)).ToType(type, provider);
 
     public static object? ChangeType(object? value, Type type) => ChangeType(value, type, provider: null);
 
@@ -75,9 +109,13 @@ public static class Net10Numbers
 
     public static float DegreesToRadians(float degrees) => degrees * MathF.PI / 180;
 
+    public static Half DegreesToRadians(Half degrees) => (Half)DegreesToRadians((float)degrees);
+
     public static double RadiansToDegrees(double radians) => radians * 180 / Math.PI;
 
     public static float RadiansToDegrees(float radians) => radians * 180 / MathF.PI;
+
+    public static Half RadiansToDegrees(Half radians) => (Half)RadiansToDegrees((float)radians);
 
     public static double Round(double value, int digits) => Round(value, digits, MidpointRounding.ToEven);
 
@@ -95,9 +133,15 @@ public static class Net10Numbers
         return Math.Abs(value) < 1e8f ? MathF.Round(value * factor, mode) / factor : value;
     }
 
+    public static Half Round(Half value, int digits) => Round(value, digits, MidpointRounding.ToEven);
+
+    public static Half Round(Half value, int digits, MidpointRounding mode) => (Half)Round((float)value, digits, mode);
+
     private static double FindFactor(int digits, int digitsMax) => digits >= 0 && digits <= digitsMax
         ? Tens[digits]
         : throw new ArgumentOutOfRangeException(nameof(digits), $"Rounding digits must be between 0 and {digitsMax}, inclusive.");
+
+    private static IConvertible Prepare(IConvertible value, TypeCode wanted) => (IConvertible)Prepare((object)value, wanted)!;
 
     /// <summary>Makes a conversion that has changed. Other values stay as they are.</summary>
     private static object? Prepare(object? value, TypeCode wanted) => (value, wanted) switch
@@ -106,6 +150,7 @@ public static class Net10Numbers
         (float number, TypeCode.Decimal) => ToDecimal(number),
         (decimal number, TypeCode.Double) => ToDouble(number),
         (decimal number, TypeCode.Single) => ToSingle(number),
+        (string text, TypeCode.DateTime) => Net10Times.OfString<DateTime>(text, formats: null),
         _ => value,
     };
 

@@ -1,13 +1,14 @@
 using System.Text;
 using Csmr.TestKit.Machines;
+using Csmr.Unit.Tests.Entities;
 using Csmr.UserCode;
 using Csmr.UserCode.Builds;
 using Mono.Cecil;
 
-namespace Csmr.Unit.Tests.Entities;
+namespace Csmr.Unit.Tests.Net10;
 
 /// <summary>A build computes as the .NET that it was compiled for. The values for 10 are those that .NET 10.0.0 prints.</summary>
-public sealed class Net10NumberTests
+public sealed class Net10NumberTests : IDisposable
 {
     private static readonly (string Code, string Net10, string Net11)[] Cases =
     [
@@ -27,6 +28,9 @@ public sealed class Net10NumberTests
         ("decimal.CreateChecked(Id(9.99))", "9.99", "9.990000000000000213162820728"),
         ("new[] { 9.99 }.Select(Convert.ToDecimal).Sum()", "9.99", "9.990000000000000213162820728"),
         ("Prices.Of(9.99)", "9.99", "9.990000000000000213162820728"),
+        ("Rates.Of(9.99)", "9.99", "9.990000000000000213162820728"),
+        ("Create<decimal>(9.99)", "9.99", "9.990000000000000213162820728"),
+        ("TimeOnly.TryParseExact(\"2400\", \"HHmm\", out _)", "False", "True"),
         ("(double)Id(10000000000000.099609375m)", "10000000000000.098", "10000000000000.1"),
         ("(long)(double)new BigInteger(long.MaxValue / 2)", "4611686018427387392", "4611686018427387904"),
         ("Math.Round(Id(6.55), 1)", "6.6", "6.5"),
@@ -37,20 +41,54 @@ public sealed class Net10NumberTests
         ("(byte)Id(0x1_0000_012CL)", "44", "44"),
     ];
 
+    private readonly BuildFolder _folder = new();
+
+    private static string AllCases => $$"""
+        string Add() => string.Join(" ", {{string.Join(", ", Cases.Select(static one => one.Code))}});
+        static T Id<T>(T value) => value;
+        static T Create<T>(double value) where T : INumber<T> => T.CreateSaturating(value);
+        static string InVariable(double value) { var exact = new decimal(value); return exact.ToString(); }
+        """;
+
+    public void Dispose() => _folder.Dispose();
+
     [Theory]
     [InlineData(10)]
     [InlineData(11)]
-    public void Entity_AndItsLibrary_ComputeAsTheDotNetOfTheEntity(int version)
+    public void Entity_AndItsLibraries_ComputeAsTheDotNetOfTheEntity(int version)
     {
-        var till = Load(version, $$"""
-            [Creates] public string Add() => string.Join(" ", {{string.Join(", ", Cases.Select(static one => one.Code))}});
-            static T Id<T>(T value) => value;
-            static string InVariable(double value) { var exact = new decimal(value); return exact.ToString(); }
+        var till = Load(version, $"[Creates] public {AllCases}");
+
+        Assert.Equal(ListResults(version), till.Call("add", ("key", "k")).Outcome.Fields[0]);
+    }
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(11)]
+    public void StateMachine_AndItsLibraries_ComputeAsTheDotNetOfTheMachine(int version)
+    {
+        var file = Compile(version, $$"""
+            public sealed class Till : IStateMachineType, IStateMachine
+            {
+                public MachineDefinition Definition { get; } = new("till", "A till.", [new OperationDefinition
+                {
+                    Name = "add", Summary = "Adds.", Access = OperationAccess.Update, Parameters = [],
+                    Fields = [new FieldDefinition("all", ValueTypes.String, "The results.")],
+                }]);
+                public IStateMachine Create(MachineSettings settings) => new Till();
+                public Outcome Apply(Invocation invocation, in ApplyContext context) => Outcome.Done(Value.Of(Add()));
+                public Footprint FootprintOf(Invocation invocation) => Footprint.Everything;
+                public void Snapshot(System.Buffers.IBufferWriter<byte> writer) { }
+                public void Restore(ReadOnlyMemory<byte> snapshot) { }
+                {{AllCases}}
+            }
             """);
+        var running = MachineAssemblies.Add(MachineCatalog.Empty, file, excuses: null).Find("till")!;
+        var build = Build.Find(running)!;
+        var kept = MachineAssemblies.Find([build.LoadKept(file, build.Id)], "till")!;
 
-        var results = till.Call("add", ("key", "k")).Outcome.Fields[0];
-
-        Assert.Equal(Value.Of(string.Join(' ', Cases.Select(one => version == 10 ? one.Net10 : one.Net11))), results);
+        Assert.Equal(["Prices.dll", "Rates.dll", "Tills.dll"], build.Files.Keys);
+        Assert.All([running, kept], till => Assert.Equal(ListResults(version), new MachineUnderTest(till).Call("add").Outcome.Fields[0]));
     }
 
     [Fact]
@@ -90,21 +128,23 @@ public sealed class Net10NumberTests
             till.Call("add", ("key", "k"), ("slot", Value.OfJson(Encoding.UTF8.GetBytes($$"""{"at":"{{time}}"}"""))));
     }
 
-    private static MachineUnderTest Load(int version, string members)
-    {
-        using var folder = new BuildFolder();
-        var library = folder.Compile("Prices", "public static class Prices { public static decimal Of(double value) => (decimal)value; }");
-        var source = $$"""
-            using System; using System.Linq; using System.Numerics; using Csmr.Entities;
-            [Entity] public sealed class Till { {{members}} }
-            """;
-        var file = folder.Compile("Tills", source, isOptimized: true, library);
-        using (var module = ModuleDefinition.ReadModule(file, new ReaderParameters { ReadWrite = true }))
-        {
-            ((AssemblyNameReference)module.TypeSystem.CoreLibrary).Version = new Version(version, 0, 0, 0);
-            module.Write();
-        }
+    private static Value ListResults(int version) => Value.Of(string.Join(' ', Cases.Select(one => version == 10 ? one.Net10 : one.Net11)));
 
+    private MachineUnderTest Load(int version, string members)
+    {
+        var file = Compile(version, $$"""[Entity(TrustedAssemblies = ["Rates"])] public sealed class Till { {{members}} }""");
         return new MachineUnderTest(MachineAssemblies.GetEntity(Build.LoadToCompare(file).GetType("Till")!));
+    }
+
+    private string Compile(int version, string classes)
+    {
+        string Library(string name) =>
+            _folder.Compile(name, $"public static class {name} {{ public static decimal Of(double value) => (decimal)value; }}");
+        var source = $"using System; using System.Linq; using System.Numerics; using Csmr; using Csmr.Entities; {classes}";
+        var file = _folder.Compile("Tills", source, isOptimized: true, Library("Prices"), Library("Rates"));
+        using var module = ModuleDefinition.ReadModule(file, new ReaderParameters { ReadWrite = true });
+        ((AssemblyNameReference)module.TypeSystem.CoreLibrary).Version = new Version(version, 0, 0, 0);
+        module.Write();
+        return file;
     }
 }
