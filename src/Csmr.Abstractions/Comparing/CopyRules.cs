@@ -9,28 +9,14 @@ namespace Csmr.Comparing;
 /// <summary>What counts when a program compares a value that it sends with its copy: the fields that other code can observe.</summary>
 internal sealed class CopyRules(JsonSerializerOptions contracts) : IComparisonRules
 {
-    private static readonly ConcurrentDictionary<Type, FieldInfo[]> Known = new();
+    private readonly ConcurrentDictionary<Type, FieldInfo[]> _known = new();
+    private readonly ConcurrentDictionary<Type, bool> _hideInText = new();
 
     public bool ComparesOnlyJson => true;
 
-    /// <summary>
-    /// Lists the fields of a user's type that code outside it can observe, without caches and those with <c>[JsonIgnore]</c>.
-    /// </summary>
-    public static IEnumerable<FieldInfo> ListObserved(Type type)
-    {
-        var code = new ClassCode(type);
-        var ignored = type.GetProperties().Where(HiddenFields.IsIgnored).Select(static one => $"get_{one.Name}");
-        var readers = code.Methods.Where(one => IsReader(one) && !ignored.Contains(one.Name)).ToArray();
-        return code.Fields
-            .Where(field => !HiddenFields.IsLeftOutOnPurpose(field) && !code.IsCache(field))
-            .Where(field => !field.IsPrivate || Array.Exists(readers, reader => code.Uses(reader, field)));
-    }
+    public IEnumerable<FieldInfo> ListFields(Type type) => _known.GetOrAdd(type, static (type, rules) => rules.ListObserved(type), this);
 
-    public IEnumerable<FieldInfo> ListFields(Type type) => Known.GetOrAdd(type, static type =>
-        !ValueComparison.IsOfDotNet(type) ? [.. ListObserved(type)]
-        : type.IsAssignableTo(typeof(ITuple)) || type.Name == typeof(KeyValuePair<,>).Name
-            ? type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
-            : []);
+    public bool LookAlike(object value, object copy) => !MayHideInText(value.GetType()) || value.ToString() == copy.ToString();
 
     public bool IsOfLibrary(Type type) => contracts.GetTypeInfo(type).Kind == JsonTypeInfoKind.None;
 
@@ -38,10 +24,34 @@ internal sealed class CopyRules(JsonSerializerOptions contracts) : IComparisonRu
 
     public bool IsStatic(object value) => false;
 
-    // An explicit implementation of an interface is private and virtual. The methods that the compiler gives a record read each field.
-    private static bool IsReader(MethodInfo method) =>
-        method.ReturnType != typeof(void)
-        && method is { IsPrivate: false, IsFamily: false } or { IsPrivate: true, IsVirtual: true }
-        && (method.IsSpecialName
-            || !(method.IsDefined(typeof(CompilerGeneratedAttribute)) || HiddenFields.IsEntity(method.DeclaringType!)));
+    // An explicit implementation of an interface is private and virtual.
+    private static bool IsForOthers(MethodInfo method) =>
+        method is { IsPrivate: false, IsFamily: false } or { IsPrivate: true, IsVirtual: true };
+
+    // The methods that the compiler gives a record read each field.
+    private static bool Answers(MethodInfo method) => IsForOthers(method) && !method.IsSpecialName && method.ReturnType != typeof(void)
+        && method.Name != nameof(ToString) && !method.IsDefined(typeof(CompilerGeneratedAttribute))
+        && !HiddenFields.IsEntity(method.DeclaringType!);
+
+    private bool MayHideInText(Type type) => _hideInText.GetOrAdd(type, static (type, rules) =>
+        TypeFields.Of(type) is var fields && !HiddenFields.IsEntity(type)
+        && fields.All.Except(rules.ListFields(type)).Any(field => !HiddenFields.IsLeftOut(field, fields)), this);
+
+    /// <summary>A private field is skipped if only the JSON and the text of its object can tell of it. Both are compared.</summary>
+    private FieldInfo[] ListObserved(Type type)
+    {
+        if (ValueComparison.IsOfDotNet(type))
+        {
+            var isTuple = type.IsAssignableTo(typeof(ITuple)) || type.Name == typeof(KeyValuePair<,>).Name;
+            return isTuple ? type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic) : [];
+        }
+
+        var fields = TypeFields.Of(type);
+        var seen = fields.Properties.Where(static one => IsForOthers(one.GetMethod!) && !HiddenFields.IsIgnored(one)).ToArray();
+        var shown = seen.Select(one => fields.FindShown(one)?.Field).ToArray();
+        var showsAll = IsOfLibrary(type) || TypeFields.ListMethods(type).Any(Answers)
+            || Array.Exists(seen, one => !one.GetMethod!.IsPublic && fields.FindShown(one) is null);
+        var kept = fields.All.Where(field => !HiddenFields.IsLeftOut(field, fields));
+        return [.. kept.Where(field => showsAll || !field.IsPrivate || shown.Contains(field))];
+    }
 }

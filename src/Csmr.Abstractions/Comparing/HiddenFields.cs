@@ -6,30 +6,42 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Csmr.Comparing;
 
-/// <summary>
-/// Finds a type whose copy would give other answers, because they depend on a field that its JSON lacks. A field that no public member
-/// reads is no part of the value, and neither is a cache or a constant.
-/// </summary>
+/// <summary>The rule for values that travel: each field is in the JSON, is a constant, or has <c>[JsonIgnore]</c>.</summary>
+/// <remarks>
+/// A field is in the JSON if it is a member of it, or if a member <see cref="TypeFields">shows it</see>. Each other field is hidden, and a
+/// user's build warns of it. Such a type still travels if its copy can be checked: <see cref="ComputedMembers"/> compares what its
+/// properties compute. Two kinds of type are refused before any value travels: one with a method that has a result, because no JSON has
+/// that, and one whose property reads a hidden collection that each copy has empty.
+/// </remarks>
 internal sealed class HiddenFields
 {
+    private const string Advice = "Give it a public property or [JsonInclude]. If it is a cache or a constant, give it [JsonIgnore].";
+
     // A generic type may have a property of an ever longer type.
     private const int TypesMax = 2000;
 
     private readonly JsonTypeInfo _contract;
-    private readonly ClassCode _code;
-    private readonly MemberInfo[] _members;
+    private readonly FieldInfo[] _hidden;
+    private readonly FieldInfo[] _unsure;
 
-    private HiddenFields(JsonTypeInfo contract)
+    // A setter or a parameter of the constructor without a known field. Each may fill a hidden one, as Euros fills _cents.
+    private readonly int _fillers;
+
+    public HiddenFields(JsonTypeInfo contract)
     {
         _contract = contract;
-        _code = new ClassCode(contract.Type);
-        var readable = contract.Properties.Where(static one => one.Get is not null);
-        _members = [.. readable.Select(static one => one.AttributeProvider).OfType<MemberInfo>()];
+        var fields = TypeFields.Of(contract.Type);
+        var members = contract.Properties.Where(static one => one.Get is not null).ToArray();
+        var shown = members.Select(fields.FindShown).OfType<ShownField>().ToArray();
+        var lacking = fields.All.Where(field => !Array.Exists(shown, one => one.Field.HasSameMetadataDefinitionAs(field)));
+        _hidden = [.. lacking.Where(field => !IsLeftOut(field, fields) && !IsConstant(field))];
+        _fillers = members.Count(one => fields.FindShown(one) is null && one is not { Set: null, AssociatedParameter: null });
+        _unsure = [.. shown.Where(static one => !one.IsSure).Select(static one => one.Field)];
     }
 
-    /// <summary>Returns sentences with the advice; null if each value of the type, and of the types in it, comes back.</summary>
+    /// <summary>Returns sentences with the advice; null if the type, and each type in it, may travel.</summary>
     public static string? Find(JsonTypeInfo root) => ListContracts(root)
-        .Select(static contract => WholeObjects.IsOfUser(contract) ? new HiddenFields(contract).Describe() : FindInCollection(contract))
+        .Select(static one => WholeObjects.IsOfUser(one) ? new HiddenFields(one).Refuse() : FindInCollection(one))
         .FirstOrDefault(static flaw => flaw is not null);
 
     /// <summary>Lists a type, and the types in it.</summary>
@@ -47,17 +59,30 @@ internal sealed class HiddenFields
         }
     }
 
-    /// <summary>Lists the fields that the JSON of a user's type lacks, and that may hold something else than a reader gives them.</summary>
-    public static IEnumerable<FieldInfo> List(JsonTypeInfo contract) => new HiddenFields(contract).ListHidden();
-
     public static bool IsEntity(Type type) =>
         type.CustomAttributes.Any(static one => one.AttributeType.FullName == "Csmr.Entities.EntityAttribute");
 
-    public static bool IsLeftOutOnPurpose(FieldInfo field) =>
-        IsIgnored(field) || IsIgnored(Array.Find(field.DeclaringType!.GetProperties(), one => one.Name == ValueLoss.GetWrittenName(field)));
+    /// <summary>Whether a field holds the handlers of an event, or has <c>[JsonIgnore]</c>, also by a property that shows it.</summary>
+    public static bool IsLeftOut(FieldInfo field, TypeFields fields) => IsIgnored(field)
+        || field.DeclaringType!.GetEvent(field.Name) is not null
+        || fields.Properties.Where(one => fields.FindShown(one)?.Field == field && (IsIgnored(one) || one.GetMethod!.IsPublic))
+            .Select(IsIgnored).Distinct().ToArray() is [true];
 
-    public static bool IsIgnored(MemberInfo? member) =>
-        member?.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always };
+    public static bool IsIgnored(MemberInfo member) =>
+        member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always };
+
+    /// <summary>Whether a computed property may use a field that holds something else in a copy.</summary>
+    public bool MayChange(PropertyInfo computed) =>
+        _hidden.Length > 0 || Array.Exists(_unsure, field => TypeFields.Of(_contract.Type).Needs(computed, field));
+
+    /// <summary>Returns sentences with the advice; null if each field follows the rule.</summary>
+    public string? Describe() => _hidden.Length > _fillers ? $"{NameHidden()} is not in its JSON. {Advice}" : null;
+
+    /// <summary>Says that a computed property of a copy has another value.</summary>
+    public string DescribeChange(MemberInfo property) =>
+        $"{ValueLoss.Name(_contract.Type)}.{property.Name} would come back with another value. " + (_hidden.Length > 0
+            ? $"{NameHidden()} is not in its JSON. Give it a public property or [JsonInclude]."
+            : "Let the properties of its collections show all their items.");
 
     private static string? FindInCollection(JsonTypeInfo contract) =>
         contract.Kind == JsonTypeInfoKind.Enumerable
@@ -74,53 +99,44 @@ internal sealed class HiddenFields
             .OfType<Type>();
     }
 
-    private static bool IsOfUser(MethodInfo method) =>
-        !method.IsDefined(typeof(CompilerGeneratedAttribute)) && !ValueComparison.IsOfDotNet(method.GetBaseDefinition().DeclaringType!);
+    private static bool CanChange(Type type) => type != typeof(string) && !type.IsValueType
+        && (typeof(IEnumerable).IsAssignableFrom(type) ? !CollectionClass.Of(type).IsReadOnly : !ValueComparison.IsOfDotNet(type));
 
-    private IEnumerable<FieldInfo> ListHidden() =>
-        _code.Fields.Where(field => !IsCarried(field) && !IsLeftOutOnPurpose(field) && !_code.IsCache(field) && Varies(field));
+    private string NameHidden() => string.Join(" or ", _hidden.Select(ValueLoss.Name));
 
-    private string? Describe()
+    private string? Refuse() => Describe() is null ? null : DescribeCollection() ?? DescribeMethod();
+
+    private string? DescribeCollection()
     {
-        var readers = ListReaders().ToArray();
-        return (from field in ListHidden()
-                from reader in readers
-                where _code.Uses(reader.Code, field)
-                select $"{ValueLoss.Name(_contract.Type)}.{reader.Name} depends on {ValueLoss.GetWrittenName(field)}, which is not in its "
-                    + "JSON. Give that field a public property, or use a record with the values.").FirstOrDefault();
+        var fields = TypeFields.Of(_contract.Type);
+        var flaws =
+            from field in _hidden
+            where field.FieldType != typeof(string) && field.FieldType.IsAssignableTo(typeof(IEnumerable))
+            from property in _contract.Properties.Select(static one => one.AttributeProvider).OfType<PropertyInfo>()
+            where !IsIgnored(property) && fields.Needs(property, field) && fields.CanTry(property) && BeginsEmpty(field)
+            select $"{ValueLoss.Name(_contract.Type)}.{property.Name} depends on {ValueLoss.GetWrittenName(field)}, which is not in its "
+                + $"JSON. {Advice}";
+        return flaws.FirstOrDefault();
     }
+
+    private bool BeginsEmpty(FieldInfo collection) => _contract.CreateObject is { } create
+        && (collection.GetValue(create()) is not IEnumerable items || (!items.GetType().IsValueType && !items.Cast<object?>().Any()));
 
     // The methods of an entity are calls of the cluster, and not of a copy.
-    private IEnumerable<(string Name, MethodInfo Code)> ListReaders()
+    private string? DescribeMethod()
     {
-        var isEntity = IsEntity(_contract.Type);
-        var methods = _code.Methods.Where(
-            one => !isEntity && one is { IsPublic: true, IsSpecialName: false } && one.ReturnType != typeof(void));
-        return _members.OfType<PropertyInfo>().Select(static one => (one.Name, one.GetMethod!))
-            .Concat(methods.Where(IsOfUser).Select(static one => (one.Name, one)));
+        var method = TypeFields.ListMethods(_contract.Type).FirstOrDefault(static one =>
+            one is { IsPublic: true, IsSpecialName: false } && one.ReturnType != typeof(void)
+            && !one.IsDefined(typeof(CompilerGeneratedAttribute)) && !ValueComparison.IsOfDotNet(one.GetBaseDefinition().DeclaringType!));
+        return method is not null && !IsEntity(_contract.Type)
+            ? $"{ValueLoss.Name(_contract.Type)}.{method.Name} of a copy could give another answer. {Describe()}"
+            : null;
     }
 
-    private bool IsCarried(FieldInfo field) =>
-        Array.Exists(_members, member => Carries(member, field))
-        || (WholeObjects.FindConstructor(_contract) is { } constructor && _code.Fills(constructor, field));
-
-    private bool Carries(MemberInfo member, FieldInfo field) => member is PropertyInfo property
-        ? _code.FindShown(property)?.HasSameMetadataDefinitionAs(field) == true || (property.SetMethod is { } set && _code.Uses(set, field))
-        : member.HasSameMetadataDefinitionAs(field);
-
-    /// <summary>Whether a field may hold something else than the reader's constructor gives it.</summary>
-    private bool Varies(FieldInfo field)
-    {
-        var isConstructed = _contract.Type.IsValueType || WholeObjects.FindConstructor(_contract) is not null;
-        if (!isConstructed || field is { IsPrivate: false, IsInitOnly: false } || _code.Constructors.Any(one => _code.Fills(one, field)))
-        {
-            return true;
-        }
-
-        var type = field.FieldType;
-        var canChange = type != typeof(string) && (
-            typeof(IEnumerable).IsAssignableFrom(type) || !(type.IsEnum || ValueComparison.IsOfDotNet(type)));
-        return _code.Methods.Any(method => _code.Sets(method, field)
-            || (canChange && !method.Name.StartsWith("get_", StringComparison.Ordinal) && IsOfUser(method) && _code.Uses(method, field)));
-    }
+    /// <summary>Whether only a constructor decides what a field holds, and the reader runs each one that takes arguments.</summary>
+    private bool IsConstant(FieldInfo field) => field.IsInitOnly && !CanChange(field.FieldType)
+        && WholeObjects.FindConstructor(_contract) is { } used
+        && Array.TrueForAll(
+            _contract.Type.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic),
+            one => one == used || one.GetParameters().All(parameter => parameter.ParameterType == _contract.Type));
 }

@@ -14,8 +14,8 @@ internal sealed class KnownObjects(JsonSerializerOptions plain) : JsonConverterF
     // If it could be changed, a reader would change the static object.
     public override bool CanConvert(Type typeToConvert) =>
         typeToConvert.IsClass && !ValueComparison.IsOfDotNet(typeToConvert) && !ValueComparison.HasOwnEquals(typeToConvert)
-        && ListFields(typeToConvert).Any() && new ClassCode(typeToConvert) is var code && code.Fields.All(field => IsConstant(field, code))
-        && (code.Fields.All(IsValue) || typeToConvert.GetConstructors().Length == 0)
+        && ListFields(typeToConvert).Any() && IsConstant(typeToConvert)
+        && (TypeFields.ListFields(typeToConvert).All(IsValue) || typeToConvert.GetConstructors().Length == 0)
         && plain.GetTypeInfo(typeToConvert) is { PolymorphismOptions: null } contract && WholeObjects.IsOfUser(contract);
 
     public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
@@ -24,8 +24,15 @@ internal sealed class KnownObjects(JsonSerializerOptions plain) : JsonConverterF
     // A class with a collection counts only if nobody else can make one. A Cart.Empty is no constant.
     private static bool IsValue(FieldInfo field) => field.FieldType.IsValueType || field.FieldType == typeof(string);
 
-    private static bool IsConstant(FieldInfo field, ClassCode code) =>
-        field.IsInitOnly || (field.IsPrivate && !code.Methods.Any(method => code.Sets(method, field)));
+    // A private setter is often there only for a serializer. A method without a result, or a setter for other code, changes its object.
+    private static bool IsConstant(Type type)
+    {
+        var hasChanger = TypeFields.ListMethods(type).Any(static one => one is { IsPrivate: false, IsFamily: false } && IsChanger(one));
+        return TypeFields.ListFields(type).All(field => field.IsInitOnly || (field.IsPrivate && !hasChanger));
+    }
+
+    private static bool IsChanger(MethodInfo method) =>
+        method.ReturnType == typeof(void) && method.ReturnParameter.GetRequiredCustomModifiers() is []; // init has one
 
     // A property such as Empty => new() has no field, and is no known object.
     private static IEnumerable<FieldInfo> ListFields(Type type) => type.GetFields(Statics | BindingFlags.NonPublic)

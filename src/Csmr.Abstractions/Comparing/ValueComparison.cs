@@ -18,6 +18,9 @@ internal interface IComparisonRules
     /// <summary>Lists the fields that must come back, with those of the base classes.</summary>
     IEnumerable<FieldInfo> ListFields(Type type);
 
+    /// <summary>Whether two objects of one type are equal in what the listed fields do not tell.</summary>
+    bool LookAlike(object value, object copy) => true;
+
     /// <summary>Whether the type is of a library, so that its <c>Equals</c> decides. Its fields may be caches.</summary>
     bool IsOfLibrary(Type type);
 
@@ -155,6 +158,7 @@ internal sealed class ValueComparison
             _ when value.GetType() != copy.GetType() => LossKind.Type,
             (Delegate code, Delegate other) => CompareDelegates(pair, code, other),
             _ when IsOpaque(value.GetType()) => Unless(value.Equals(copy)),
+            _ when !_rules.LookAlike(value, copy) => LossKind.Value,
             _ => CompareFields(pair, value, copy, _rules.ListFields(value.GetType())),
         };
     }

@@ -19,6 +19,7 @@ internal sealed class ValueFormat
     private static readonly ConditionalWeakTable<Type, Type> NamingBases = [];
 
     private readonly ConcurrentDictionary<Type, string?> _flaws = new();
+    private readonly CopyRules _rules;
 
     /// <summary>Makes the format.</summary>
     /// <param name="basis">Its names and converters.</param>
@@ -32,7 +33,12 @@ internal sealed class ValueFormat
             TypeInfoResolver = resolver.WithAddedModifier(WholeObjects.Read),
         };
         Contracts.MakeReadOnly();
-        Reading = new JsonSerializerOptions(Contracts) { Converters = { new KnownObjects(Contracts), new ReadOnlyCollections() } };
+        _rules = new CopyRules(Contracts);
+        Reading = new JsonSerializerOptions(Contracts)
+        {
+            Converters = { new KnownObjects(Contracts), new ReadOnlyCollections() },
+            TypeInfoResolver = Contracts.TypeInfoResolver!.WithAddedModifier(contract => ComputedMembers.Compare(contract, Contracts)),
+        };
         Reading.MakeReadOnly();
         Writing = new JsonSerializerOptions(Contracts)
         {
@@ -96,12 +102,16 @@ internal sealed class ValueFormat
         {
             copy = json.Deserialize(declared, Reading);
         }
+        catch (PayloadMisfitException changed)
+        {
+            throw new ArgumentException(changed.Message, changed);
+        }
         catch (Exception cause) when (cause is JsonException or NotSupportedException or InvalidOperationException or ArgumentException)
         {
             return cause;
         }
 
-        var loss = ValueComparison.FindLoss(new CopyRules(Contracts), value, copy, declared, $"A {ValueLoss.Name(value.GetType())}");
+        var loss = ValueComparison.FindLoss(_rules, value, copy, declared, $"A {ValueLoss.Name(value.GetType())}");
         return loss is null ? null : throw new ArgumentException(loss.ToString());
     }
 

@@ -39,10 +39,10 @@ internal static class WholeObjects
             contract.CreateObject = () => constructor?.Invoke(null) ?? RuntimeHelpers.GetUninitializedObject(contract.Type);
         }
 
-        var code = new ClassCode(contract.Type);
+        var fields = TypeFields.Of(contract.Type);
         foreach (var member in contract.Properties.Where(static one => one is { Set: null, Get: not null, AssociatedParameter: null }))
         {
-            var shown = member.AttributeProvider is PropertyInfo { SetMethod: null } property ? code.FindShown(property) : null;
+            var shown = member.AttributeProvider is PropertyInfo { SetMethod: null } property ? fields.FindShown(property)?.Field : null;
             member.Set = shown is null
                 ? HiddenSetters.Find(member.AttributeProvider)
                 : (owner, value) => shown.SetValue(owner, Convert(value, shown, owner, contract.Options));

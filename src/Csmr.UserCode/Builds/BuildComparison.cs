@@ -85,7 +85,7 @@ internal sealed class BuildComparison(EntityType earlier, EntityType next)
     {
         var operands = ListCode(earlier).SelectMany(static facts => Instructions.Read(facts.Method)).Select(static one => one.Operand)
             .ToList();
-        var ofClass = new ClassCode(earlier.Code.Written).Methods.SelectMany(Instructions.Read).Select(static one => one.Operand);
+        var ofClass = TypeFields.ListMethods(earlier.Code.Written).SelectMany(Instructions.Read).Select(static one => one.Operand);
         var called = operands.Concat(ofClass).OfType<MethodBase>().Select(static method => method.Name).ToHashSet(StringComparer.Ordinal);
         var texts = operands.OfType<string>().ToHashSet(StringComparer.Ordinal);
         var hasLaterCalls = called.Contains(nameof(EntityContext.CallLater));

@@ -143,7 +143,7 @@ internal sealed class TypeChanges(JsonSerializerOptions earlier, JsonSerializerO
 
     private static bool IsComputed(JsonPropertyInfo member) =>
         member is { Set: null, AssociatedParameter: null } && HiddenSetters.Find(member.AttributeProvider) is null
-        && (member.AttributeProvider is not PropertyInfo property || new ClassCode(member.DeclaringType).FindShown(property) is null);
+        && TypeFields.Of(member.DeclaringType).FindShown(member) is null;
 
     // A typed id is written as the value in it.
     private string? FindInKeys(JsonTypeInfo was, JsonTypeInfo now, StoredPlace place)

@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
 
@@ -10,8 +9,6 @@ namespace Csmr.UserCode.Checks;
 /// </summary>
 internal static class DoubtfulTypes
 {
-    private static readonly string[] Arithmetic = ["op_Addition", "op_Subtraction", "op_Multiply", "op_Division", "Concat"];
-
     /// <summary>Returns sentences with the advice; null if there is no doubt.</summary>
     public static string? Find(ValueFormat format, JsonTypeInfo root) => HiddenFields.ListContracts(root)
         .Select(contract => contract.Type == typeof(object) && contract != root
@@ -39,7 +36,7 @@ internal static class DoubtfulTypes
     {
         JsonTypeInfoKind.None => null,
         JsonTypeInfoKind.Object => FindUnnamedClass(contract) ?? FindHiddenField(contract) ?? FindInMembers(format, contract),
-        _ => new ClassCode(contract.Type).Fields.Any(IsOfProperty)
+        _ => TypeFields.ListFields(contract.Type).Any(IsOfProperty)
             ? $"{ValueLoss.Name(contract.Type)} is a collection, so its JSON lacks its properties. Use a record that has the collection."
             : null,
     };
@@ -61,44 +58,13 @@ internal static class DoubtfulTypes
     }
 
     private static string? FindHiddenField(JsonTypeInfo contract) =>
-        WholeObjects.IsOfUser(contract) && !HiddenFields.IsEntity(contract.Type)
-        && HiddenFields.List(contract).Intersect(CopyRules.ListObserved(contract.Type)).FirstOrDefault() is { } field
-            ? $"{ValueLoss.Name(field)} is not in its JSON. Give it a public property, or [JsonIgnore]."
+        WholeObjects.IsOfUser(contract) && (!HiddenFields.IsEntity(contract.Type) || contract.Properties.Any(IsComputed))
+            ? new HiddenFields(contract).Describe()
             : null;
 
-    private static string? FindInMembers(ValueFormat format, JsonTypeInfo contract)
-    {
-        if (!WholeObjects.IsOfUser(contract) || WholeObjects.FindConstructor(contract) is not { } constructor)
-        {
-            return null;
-        }
+    private static bool IsComputed(JsonPropertyInfo member) => member is { Set: null, Get: not null, AssociatedParameter: null };
 
-        var code = new ClassCode(contract.Type);
-        var flaws =
-            from member in contract.Properties
-            let field = member.AttributeProvider is PropertyInfo property ? code.FindShown(property) : member.AttributeProvider as FieldInfo
-            where field is not null
-            select FindInMember(member, field, code, constructor);
-        return flaws.FirstOrDefault(static flaw => flaw is not null) ?? SampleCopies.FindChange(format, contract);
-    }
-
-    private static string? FindInMember(JsonPropertyInfo member, FieldInfo field, ClassCode code, ConstructorInfo constructor)
-    {
-        if (member.AssociatedParameter is not null && code.ListFillings(constructor, field).Any(static filling => filling.Exists(Computes)))
-        {
-            return $"The constructor computes {ValueLoss.Name(field)}, and runs again when it is read. Compute it in a static method.";
-        }
-
-        var isSkipped = ((MemberInfo)member.AttributeProvider!).GetCustomAttribute<JsonIgnoreAttribute>()?.Condition
-            is JsonIgnoreCondition.WhenWritingDefault or JsonIgnoreCondition.WhenWritingNull;
-        var hasInitial = member.AssociatedParameter is { } parameter
-            ? parameter is { HasDefaultValue: true, DefaultValue: not (null or false or 0 or 0L or 0m) }
-            : code.Sets(constructor, field);
-        return isSkipped && hasInitial
-            ? $"{ValueLoss.Name(field)} gets its initial value if its JSON is left out. Remove [JsonIgnore]."
-            : null;
-    }
-
-    private static bool Computes(Instruction instruction) =>
-        instruction.Is("add", "sub", "mul", "div", "neg") || (instruction.Operand is MethodBase called && Arithmetic.Contains(called.Name));
+    private static string? FindInMembers(ValueFormat format, JsonTypeInfo contract) => WholeObjects.IsOfUser(contract)
+        ? SampleCopies.FindInitialValue(format, contract) ?? SampleCopies.FindChange(format, contract)
+        : null;
 }

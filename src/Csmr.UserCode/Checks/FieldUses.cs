@@ -1,6 +1,5 @@
 using System.Reflection;
 using System.Reflection.Emit;
-using Csmr.Comparing;
 using Csmr.UserCode.Builds;
 
 namespace Csmr.UserCode.Checks;

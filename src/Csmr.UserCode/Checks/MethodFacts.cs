@@ -1,5 +1,4 @@
 using System.Reflection;
-using Csmr.Comparing;
 using Csmr.UserCode.Messages;
 
 namespace Csmr.UserCode.Checks;

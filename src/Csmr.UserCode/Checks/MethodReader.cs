@@ -1,6 +1,5 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using Csmr.Comparing;
 using Csmr.Entities;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Messages;

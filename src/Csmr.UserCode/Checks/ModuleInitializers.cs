@@ -2,7 +2,6 @@ using System.Reflection;
 using System.Reflection.Metadata;
 using System.Reflection.Metadata.Ecma335;
 using System.Reflection.PortableExecutable;
-using Csmr.Comparing;
 using Csmr.UserCode.Builds;
 
 namespace Csmr.UserCode.Checks;

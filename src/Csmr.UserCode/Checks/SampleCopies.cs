@@ -1,5 +1,7 @@
+using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Csmr.Comparing;
 
@@ -39,6 +41,28 @@ internal static class SampleCopies
             JsonSerializer.SerializeToNode(json.Deserialize(contract.Type, format.Reading), contract.Type, format.Contracts);
     }
 
+    /// <summary>Finds a member that is not written if it is 0, false or null, and is something else if it is not read.</summary>
+    public static string? FindInitialValue(ValueFormat format, JsonTypeInfo contract)
+    {
+        var skipped = contract.Properties.Where(IsSkippedIfDefault).ToArray();
+        try
+        {
+            var sample = Make(contract, depth: 0)!.AsObject();
+            Array.ForEach(skipped, member => sample.Remove(member.Name));
+            var written = JsonSerializer.SerializeToNode(sample.Deserialize(contract.Type, format.Reading), contract)!;
+            return skipped.Where(member => written[member.Name] is not null)
+                .Select(member => $"{ValueLoss.Name(contract.Type)}.{((MemberInfo)member.AttributeProvider!).Name} gets its initial value "
+                    + "if its JSON is left out. Remove [JsonIgnore].")
+                .FirstOrDefault();
+        }
+#pragma warning disable CA1031 // The user's constructor may throw anything for a sample.
+        catch (Exception)
+#pragma warning restore CA1031
+        {
+            return null;
+        }
+    }
+
     /// <summary>Whether the serializer can make such a collection.</summary>
     public static bool CanRead(ValueFormat format, JsonTypeInfo collection)
     {
@@ -52,6 +76,10 @@ internal static class SampleCopies
             return false;
         }
     }
+
+    private static bool IsSkippedIfDefault(JsonPropertyInfo member) => member is not { Set: null, AssociatedParameter: null }
+        && (member.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition
+            is JsonIgnoreCondition.WhenWritingDefault or JsonIgnoreCondition.WhenWritingNull;
 
     private static JsonNode? Make(JsonTypeInfo contract, int depth)
     {

@@ -1,6 +1,5 @@
 using System.Reflection;
 using System.Reflection.Emit;
-using Csmr.Comparing;
 
 namespace Csmr.UserCode.Checks;
 

@@ -1,6 +1,5 @@
 using System.Collections;
 using System.Reflection;
-using Csmr.Comparing;
 
 namespace Csmr.UserCode.Checks;
 

@@ -51,7 +51,8 @@ internal static class MethodSweep
                 new[] { TimeSpan.Zero, new(1234567890123) }, new[] { new DateTime(638000000000000123, DateTimeKind.Utc) },
                 new[] { new DateTimeOffset(2030, 1, 31, 12, 0, 0, TimeSpan.FromHours(1)) }, new[] { new DateOnly(2030, 1, 31) },
                 new[] { new TimeOnly(23, 59, 1) }, new[] { typeof(decimal), typeof(double), typeof(DateTime) },
-                new object[] { 9.99, 9.99f, 10000000000000.099609375m, 300, "2030-01-31T24:00:00Z" }, new[] { new[] { "yyyyMMddHHmm", "O" } },
+                new object[] { 9.99, 9.99f, 10000000000000.099609375m, 300, "2030-01-31T24:00:00Z" },
+                new[] { new[] { "yyyyMMddHHmm", "O" } },
                 new[]
                 {
                     "", "-0", "9.99", " 1e5 ", "1,000", "24:00", "203001242400", "203001240024", "yyyyMMddHHmm", "2030-01-24T00:24:00Z",
@@ -158,7 +159,8 @@ internal static class MethodSweep
     {
         var result = module.ImportReference((method as MethodInfo)?.ReturnType ?? type);
         var owner = method.DeclaringType!;
-        var call = new MethodDefinition($"{type.Name} as {owner.Name}: {method}", MethodAttributes.Public | MethodAttributes.Static, result);
+        var name = $"{type.Name} as {owner.Name}: {method}";
+        var call = new MethodDefinition(name, MethodAttributes.Public | MethodAttributes.Static, result);
         var code = call.Body.GetILProcessor();
         var hasTarget = method is { IsStatic: false, IsConstructor: false };
         if (hasTarget)

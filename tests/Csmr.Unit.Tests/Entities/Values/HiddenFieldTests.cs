@@ -3,14 +3,22 @@ using System.Text.Json;
 using Csmr.Client;
 using Csmr.UserCode.Builds;
 using Csmr.UserCode.Checks;
+using Mono.Cecil;
+using Mono.Cecil.Cil;
+using Mono.Cecil.Rocks;
 
 namespace Csmr.Unit.Tests.Entities.Values;
 
 /// <summary>
-/// A class comes back with the same text, or its type is refused. The compiler writes other code for Debug than for Release.
+/// A class comes back with the same text, or it is refused. That holds for the code of Debug and Release, and under a coverage tool.
 /// </summary>
 public sealed class HiddenFieldTests
 {
+    private const string Usings =
+        "using System.Collections.Generic; using System.Collections.Immutable; using System.Linq; using System.Text.Json.Serialization;";
+
+    private const string Coverage = "public static class Coverage { static int s_hits; public static void Hit() => s_hits++; }";
+
     private const string Make = "public static T Make() { var t = new T(); t.Add(3); t.Add(4); return t; }";
 
     private static readonly (string Source, string? Refused)[] Classes =
@@ -25,7 +33,6 @@ public sealed class HiddenFieldTests
             + $"public void Add(int n) {{ A.Add(n); _sum = null; }} {Make} {Show("Sum")} }}", null),
         ($"class T {{ readonly int _rate = 2; public int N; public int Tax => N * _rate; public void Add(int n) => N += n; "
             + $"{Make} {Show("Tax")} }}", null),
-        ($"class T {{ int _calls; public int N; public void Add(int n) {{ N += n; _calls++; }} {Make} {Show("N")} }}", null),
         ($"class T(decimal euros) {{ long _cents = (long)(euros * 100); public decimal Euros => _cents / 100m; "
             + $"public static T Make() => new(2.5m); {Show("Euros")} }}", null),
         ($"class T {{ public T(int number) => Code = $\"T{{number}}\"; public string Code {{ get; }} "
@@ -41,24 +48,26 @@ public sealed class HiddenFieldTests
         ("class T { public System.Collections.Immutable.ImmutableStack<int> A; public static T Make() => new(); }",
             "ImmutableStack is read in the opposite order. Use a Stack or a List."),
         ($"struct T {{ long _points; public decimal Value => _points / 100m; public void Add(int n) => _points += n; {Make} }}",
-            "T.Value depends on _points"),
+            "T.Value would come back"),
         ($"class T {{ List<int> _a = []; public int Count => _a.Count; public void Add(int n) => _a.Add(n); {Make} }}",
             "T.Count depends on _a"),
         ($"class T {{ List<int> _a = []; public IEnumerable<int> Odd => _a.Where(n => n % 2 == 1); public void Add(int n) => _a.Add(n); "
             + $"{Make} }}", "T.Odd depends on _a"),
         ($"class T {{ int _n; public IEnumerable<int> All {{ get {{ yield return _n; }} }} public void Add(int n) => _n += n; {Make} }}",
-            "T.All depends on _n"),
+            "T.All would come back"),
         ($"class T {{ public int Id; int _n; public int Total() => _n; public void Add(int n) => _n += n; {Make} }}",
-            "T.Total depends on _n"),
+            "T.Total of a copy"),
         ($"class T {{ List<int> _a; List<int> A => _a ??= []; public int Total => A.Sum(); public void Add(int n) => A.Add(n); {Make} }}",
-            "T.Total depends on _a"),
+            "T.Total would come back"),
         ($"class T {{ public string Name; string _nick; public string Nick => _nick ??= Name; "
-            + $"public void Add(int n) => _nick = n.ToString(); {Make} }}", "T.Nick depends on _nick"),
+            + $"public void Add(int n) => _nick = n.ToString(); {Make} {Show("Nick")} }}", null),
         ($"abstract class B {{ public int Total => Sum(); protected abstract int Sum(); }} public class T : B {{ int _s; "
-            + $"protected override int Sum() => _s; public void Add(int n) => _s += n; {Make} }}", "T.Total depends on _s"),
-        ($"class T {{ public int N; int? _t; public int Twice() => _t ??= N * 2; public void Add(int n) => N += n; "
+            + $"protected override int Sum() => _s; public void Add(int n) => _s += n; {Make} {Show("Total")} }}", null),
+        ($"abstract class B {{ public int Total => Sum(); protected abstract int Sum(); }} public class T : B {{ int _s; "
+            + $"protected override int Sum() => _s + 1; public void Add(int n) => _s += n; {Make} }}", "T.Total would come back"),
+        ($"class T {{ public int N; [JsonIgnore] int? _t; public int Twice() => _t ??= N * 2; public void Add(int n) => N += n; "
             + $"{Make} {Show("Twice()")} }}", null),
-        ($"class T {{ public int N; bool _touched; [System.Text.Json.Serialization.JsonIgnore] public bool IsDirty => _touched; "
+        ($"class T {{ public int N; bool _touched; [JsonIgnore] public bool IsDirty => _touched; "
             + $"public void Add(int n) {{ N += n; _touched = true; }} {Make} {Show("N")} }}", null),
         ("class T { public T(string value) { if (!value.Contains('@')) throw new System.Exception(value + \" is wrong\"); "
             + $"Value = value.Trim(); }} public string Value {{ get; }} public static T Make() => new(\"a@b\"); {Show("Value")} }}", null),
@@ -67,7 +76,41 @@ public sealed class HiddenFieldTests
         ($"record T(IEnumerable<System.Guid> Ids) {{ "
             + $"public static T Make() => new(Enumerable.Range(0, 3).Select(_ => System.Guid.NewGuid())); "
             + $"{Show("Ids.Count()")} }}", null),
-        ("class T(int seed) { public int Twice => 2 * seed; public static T Make() => new(7); }", "T.Twice depends on seed"),
+        ("class T(int seed) { public int Twice => 2 * seed; public static T Make() => new(7); }", "T.Twice would come back"),
+        ($"class T {{ List<int> _a = [], _b = [9]; public IEnumerable<int> Open => _a; public IList<int> Paid => _b.AsReadOnly(); "
+            + $"public void Add(int n) => _a.Add(n); {Make} {Show("Open.Sum() * Paid.Sum()")} }}", null),
+        ($"class T {{ int _a, _b = 1; public int Net => _a; public int Tax => _b; public int Gross => _a + _b; "
+            + $"public void Add(int n) => _b += _a += n; {Make} {Show("Net * Gross")} }}", null),
+        ($"class T {{ Dictionary<string, int> _a = []; public IReadOnlyDictionary<string, int> Sizes => _a; "
+            + $"public int Of(string key) => _a[key]; public void Add(int n) => _a[\"k\"] = n; {Make} {Show("Of(\"k\")")} }}", null),
+        ($"class T {{ ImmutableList<int> _a = []; public IReadOnlyList<int> Items => _a; public void Add(int n) => _a = _a.Add(n); "
+            + $"{Make} {Show("Items.Sum()")} }}", null),
+        ($"class T {{ List<int> _a = []; public List<int> Big => _a.FindAll(n => n != 3); public List<int> All => _a.ToList(); "
+            + $"public void Add(int n) => _a.Add(n); {Make} }}", "T.All would come back"),
+        ($"class T {{ List<int> _a = []; public List<int> A => _a.FindAll(n => n != 3); public int Count => _a.Count; "
+            + $"public void Add(int n) => _a.Add(n); {Make} }}", "T.Count would come back"),
+        ($"class T {{ int _n; public int N => System.Math.Max(0, _n); public bool Owes => _n < 0; "
+            + $"public void Add(int n) => _n -= n; {Make} }}", "T.Owes would come back"),
+        ($"class T {{ long _cents; public decimal Euros {{ get => _cents / 100m; set => _cents = (long)(value * 100); }} "
+            + $"public bool Covers(long cents) => _cents > cents; public void Add(int n) => _cents += n; "
+            + $"{Make} {Show("Covers(6)")} }}", null),
+        ($"class T {{ [JsonInclude] int _n; public int Total() => _n; public void Add(int n) => _n += n; "
+            + $"{Make} {Show("Total()")} }}", null),
+        ($"class T {{ public static readonly T Paid = new() {{ N = 1 }}; T() {{ }} public int N {{ get; private set; }} "
+            + $"public static T Make() => Paid; {Show("this == Paid")} }}", null),
+        ($"class T {{ public int N; public event System.Action Added; public bool IsBig() => N > 5; "
+            + $"public void Add(int n) {{ N += n; Added += () => {{ }}; }} {Make} {Show("IsBig()")} }}", null),
+    ];
+
+    /// <summary>The build warns of a field, but the copy of this value is the same.</summary>
+    private static readonly string[] Harmless =
+    [
+        $"class T {{ int _calls; public int N; public int Twice => 2 * N; public void Add(int n) {{ N += n; _calls++; }} "
+            + $"{Make} {Show("N")} }}",
+        $"class T {{ readonly int[] _rates = [2, 3]; public int N; public int Tax => N * _rates[1]; public void Add(int n) => N += n; "
+            + $"{Make} {Show("Tax")} }}",
+        $"struct T {{ public int N; bool _isKnown; int _sum; public void Add(int n) {{ N += n; _isKnown = false; }} "
+            + $"public int Sum {{ get {{ _sum = _isKnown ? _sum : N + 1; _isKnown = true; return _sum; }} }} {Make} {Show("Sum")} }}",
     ];
 
     /// <summary>Some of their values come back, so a type is not refused. The build warns, and a client refuses this value.</summary>
@@ -79,7 +122,7 @@ public sealed class HiddenFieldTests
         ("interface I { int N { get; set; } } public class T : I { int I.N { get; set; } "
             + "public static T Make() { I t = new T(); t.N = 4; return (T)t; } }", "I.N is not in its JSON"),
         ("class T(decimal price) { public decimal Price { get; } = price * 1.2m; public static T Make() => new(100); }",
-            "The constructor computes T.Price"),
+            "'price' of T changes each time"),
         ("class T { public T(decimal amount) => Amount = WithVat(amount); public decimal Amount { get; } "
             + "static decimal WithVat(decimal net) => net * 1.19m; public static T Make() => new(100); }", "'amount' of T changes each time"),
         ("class T { public string Text { get; set => field = value.Replace(\"&\", \"&amp;\"); } = \"\"; "
@@ -111,30 +154,92 @@ public sealed class HiddenFieldTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Class_ComesBack_OrIsRefused(bool isOptimized)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void Class_ComesBack_OrIsRefused(bool isOptimized, bool isCovered)
     {
         using var folder = new BuildFolder();
-        var source = string.Concat(Classes.Select(static (one, at) => $"namespace N{at} {{ public {one.Source} }}\n"));
-        var build = Build.LoadToCompare(
-            folder.Compile("Classes", $"using System.Collections.Generic; using System.Linq; {source}", isOptimized));
+        var source = string.Concat(Classes.Select(static one => one.Source).Concat(Harmless)
+            .Select(static (one, at) => $"namespace N{at} {{ public {one} }}\n"));
+        var file = folder.Compile("Classes", $"{Usings} {source} {Coverage}", isOptimized);
+        if (isCovered)
+        {
+            CountEachStatement(file);
+        }
+
+        var build = Build.LoadToCompare(file);
 
         Assert.All(Classes, (one, at) => Check(build.GetType($"N{at}.T")!, one.Refused));
+        Assert.All(Harmless.Select((_, at) => build.GetType($"N{Classes.Length + at}.T")!), static type =>
+        {
+            AssertComesBack(type);
+            Assert.Contains("is not in its JSON", BuildAdvice.FindFlaw(type), StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
+    public void ComputedProperty_ThatUsesNoDoubtfulField_MayHaveAnotherValueInTheCopy()
+    {
+        var read = InterfaceFormat.OfClasses.ReadWaiting(JsonElement.Parse("""{"lines": [3], "age": 99}"""), typeof(Aging));
+
+        Assert.Equal([3], ((Aging)read!).Lines);
     }
 
     private static string Show(string expression) => $"public override string ToString() => ({expression}).ToString();";
 
-    private static void Check(Type type, string? refused)
+    /// <summary>Does what a coverage tool does: it adds a call to each method, and before each of its ends.</summary>
+    private static void CountEachStatement(string file)
+    {
+        using var module = ModuleDefinition.ReadModule(file, new ReaderParameters { ReadWrite = true });
+        var hit = module.GetType("Coverage").Methods[0];
+        foreach (var method in module.GetTypes().SelectMany(static type => type.Methods).Where(one => one.HasBody && one != hit))
+        {
+            method.Body.SimplifyMacros();
+            var code = method.Body.GetILProcessor();
+            foreach (var place in method.Body.Instructions.Where(static one => one.Previous is null || one.OpCode == OpCodes.Ret).ToArray())
+            {
+                code.InsertBefore(place, code.Create(OpCodes.Call, hit));
+            }
+        }
+
+        module.Write();
+    }
+
+    private static object MakeValue(Type type) => type.GetMethod("Make", BindingFlags.Public | BindingFlags.Static)!.Invoke(null, null)!;
+
+    private static void AssertComesBack(Type type)
     {
         var format = InterfaceFormat.OfClasses;
-        var value = type.GetMethod("Make", BindingFlags.Public | BindingFlags.Static)!.Invoke(null, null)!;
+        var value = MakeValue(type);
 
-        Assert.Equal(refused, format.FindFlaw(type)?.Split(',')[0]);
+        Assert.Equal($"{value}", $"{format.ReadWaiting(format.Write(value), type)}");
+    }
+
+    private static void Check(Type type, string? refused)
+    {
         if (refused is null)
         {
-            Assert.Equal($"{value}", $"{format.Write(value).Deserialize(type, format.Reading)}");
+            AssertComesBack(type);
             Assert.Null(BuildAdvice.FindFlaw(type));
+            return;
         }
+
+        var format = InterfaceFormat.OfClasses;
+        var value = MakeValue(type);
+        Assert.StartsWith(refused, Assert.Throws<ArgumentException>(() => format.Write(value)).Message, StringComparison.Ordinal);
+
+        // A writer that does not compare, such as an entity, leaves that to the reader.
+        var json = format.FindFlaw(type) is null ? JsonSerializer.SerializeToElement(value, format.Contracts) : JsonElement.Parse("{}");
+        Assert.StartsWith(refused, Assert.ThrowsAny<JsonException>(() => format.ReadWaiting(json, type)).Message, StringComparison.Ordinal);
+    }
+
+    public sealed class Aging
+    {
+        private readonly List<int> _lines = [];
+
+        public int[] Lines => [.. _lines];
+
+        public int Age => GetType().Name.Length;
     }
 }

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Reflection;
 using System.Reflection.Emit;
 
-namespace Csmr.Comparing;
+namespace Csmr.UserCode.Checks;
 
 /// <summary>An instruction of a method.</summary>
 /// <param name="Offset">Its place in the method.</param>
