@@ -1,6 +1,4 @@
-using Csmr.Grains.Administration.Checkpoints;
 using Csmr.Grains.Routing;
-using Csmr.Grains.Silos;
 using Orleans.Runtime;
 
 namespace Csmr.Grains.Administration;
@@ -8,10 +6,9 @@ namespace Csmr.Grains.Administration;
 /// <summary>See <see cref="IClusterHistory"/>. However many people ask, the silos are asked once in two seconds.</summary>
 /// <param name="events">The events that this silo has noticed.</param>
 /// <param name="self">This silo.</param>
-/// <param name="membership">The members of the cluster.</param>
-/// <param name="grains">Makes references.</param>
+/// <param name="silos">Asks all silos.</param>
 /// <param name="clock">The time.</param>
-internal sealed class ClusterHistory(ClusterEvents events, ILocalSiloDetails self, IClusterMembershipService membership, IGrainFactory grains, TimeProvider clock) : IClusterHistory
+internal sealed class ClusterHistory(ClusterEvents events, ILocalSiloDetails self, ClusterSilos silos, TimeProvider clock) : IClusterHistory
 {
     private static readonly TimeSpan Freshness = TimeSpan.FromSeconds(2);
 
@@ -31,7 +28,7 @@ internal sealed class ClusterHistory(ClusterEvents events, ILocalSiloDetails sel
         {
             if (_last is null || clock.GetElapsedTime(_askedAt) > Freshness)
             {
-                (_last, _askedAt) = (AskAsync(), clock.GetTimestamp());
+                (_last, _askedAt) = (AskForCallsAsync(), clock.GetTimestamp());
             }
 
             return _last;
@@ -44,8 +41,8 @@ internal sealed class ClusterHistory(ClusterEvents events, ILocalSiloDetails sel
     /// <inheritdoc/>
     public async Task<IReadOnlyList<WaitingClient>> GetWaitersAsync(GroupId group, string key)
     {
-        var waiters = await AskAllAsync<WaitingClient>(new KeeperQuestion(KeeperSubject.Waiters, group.Name, Key: key));
-        return [.. waiters.OrderByDescending(static waiter => waiter.WaitedMs)];
+        var (answers, _) = await silos.AskAllAsync((IHistoryGrain grain) => grain.ListWaitersAsync(group.Name, key));
+        return [.. answers.SelectMany(static one => one.Answer).OrderByDescending(static waiter => waiter.WaitedMs)];
     }
 
     /// <inheritdoc/>
@@ -55,7 +52,8 @@ internal sealed class ClusterHistory(ClusterEvents events, ILocalSiloDetails sel
         {
             if (_reports is null || clock.GetElapsedTime(_reportsAskedAt) > Freshness)
             {
-                (_reports, _reportsAskedAt) = (AskAllAsync<SiloReport>(new KeeperQuestion(KeeperSubject.Report)), clock.GetTimestamp());
+                _reports = AskForReportsAsync();
+                _reportsAskedAt = clock.GetTimestamp();
             }
 
             return _reports;
@@ -65,52 +63,31 @@ internal sealed class ClusterHistory(ClusterEvents events, ILocalSiloDetails sel
     /// <inheritdoc/>
     public async Task<IReadOnlyList<QueueLength>> GetLengthsAsync(GroupId group, string queue)
     {
-        var lengths = await AskAllAsync<QueueLength>(new KeeperQuestion(KeeperSubject.QueueLengths, group.Name, Key: queue));
-        return [.. lengths.OrderBy(static length => length.AtMs)];
+        var (answers, _) = await silos.AskAllAsync((IHistoryGrain grain) => grain.ListLengthsAsync(group.Name, queue));
+        return [.. answers.SelectMany(static one => one.Answer).OrderBy(static length => length.AtMs)];
     }
 
     /// <inheritdoc/>
     public async Task<SeenWorkers> GetWorkersAsync(GroupId group, string queue)
     {
-        var question = new KeeperQuestion(KeeperSubject.QueueWorkers, group.Name, Key: queue);
-        string[] silos = [.. ListSilos().Order(StringComparer.Ordinal)];
-        var answers = await Task.WhenAll(silos.Select(silo => AskAsync(silo, question)));
-        var workers = answers.SelectMany(static answer => answer?.Read<SeenWorker>() ?? [])
+        var (answers, silent) = await silos.AskAllAsync((IHistoryGrain grain) => grain.ListWorkersAsync(group.Name, queue));
+        var workers = answers.SelectMany(static one => one.Answer)
             .OrderBy(static worker => worker.SeenAgeMs)
             .GroupBy(static worker => worker.Name, StringComparer.Ordinal)
             .Select(static same => same.First() with { AskedAgeMs = same.Min(static worker => worker.AskedAgeMs) });
-        return new SeenWorkers([.. workers], [.. silos.Where((_, i) => answers[i] is null)]);
+        return new SeenWorkers([.. workers], silent);
     }
 
-    private async Task<IReadOnlyList<T>> AskAllAsync<T>(KeeperQuestion question)
+    private async Task<IReadOnlyList<SiloReport>> AskForReportsAsync()
     {
-        var answers = await Task.WhenAll(ListSilos().Order(StringComparer.Ordinal).Select(silo => AskAsync(silo, question)));
-        return [.. answers.SelectMany(static answer => answer?.Read<T>() ?? [])];
+        var (answers, _) = await silos.AskAllAsync(static (IHistoryGrain grain) => grain.ReportAsync());
+        return [.. answers.Select(static one => one.Answer)];
     }
 
-    private IEnumerable<string> ListSilos() =>
-        membership.CurrentSnapshot.Members.Values.Where(static member => member.Status == SiloStatus.Active).Select(static member => member.Name).Distinct(StringComparer.Ordinal);
-
-    private async Task<CallFigures> AskAsync()
+    private async Task<CallFigures> AskForCallsAsync()
     {
-        var others = ListSilos().Where(silo => !string.Equals(silo, self.Name, StringComparison.Ordinal));
-        var answers = await Task.WhenAll(others.Select(async silo => (Silo: silo, History: (await AskAsync(silo, new KeeperQuestion(KeeperSubject.Calls)))?.Content)));
+        var (answers, silent) = await silos.AskAllAsync(static (IHistoryGrain grain) => grain.PackCallsAsync());
         var nowMs = clock.GetUtcNow().ToUnixTimeMilliseconds();
-        var steps = CallHistory.Merge(answers.Select(static answer => answer.History).OfType<byte[]>().Prepend(CallHistory.OfProcess.Pack()), nowMs);
-        return new CallFigures(CallHistory.StepMs, nowMs, steps, [.. answers.Where(static answer => answer.History is null).Select(static answer => answer.Silo).Order(StringComparer.Ordinal)]);
-    }
-
-    private async Task<KeeperAnswer?> AskAsync(string silo, KeeperQuestion question)
-    {
-        try
-        {
-            var answer = await grains.GetGrain<IKeeperGrain>(ReplicaKey.OfSilo(silo)).AskAsync(question);
-            return answer.Refusal is null ? answer : null;
-        }
-        catch (Exception)
-        {
-            // The silo is not reached, or its release does not know the question.
-            return null;
-        }
+        return new CallFigures(CallHistory.StepMs, nowMs, CallHistory.Merge(answers.Select(static one => one.Answer), nowMs), silent);
     }
 }

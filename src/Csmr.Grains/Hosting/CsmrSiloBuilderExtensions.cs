@@ -100,6 +100,7 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton<IInvoker>(static provider => provider.GetRequiredService<CallRunner>());
         services.TryAddSingleton<IServiceReader>(static provider => provider.GetRequiredService<CallRunner>());
         services.TryAddSingleton<IClusterAdmin, ClusterAdmin>();
+        services.TryAddSingleton<ClusterSilos>();
         services.TryAddSingleton<JobList>();
         AddCopiesOfData(services);
         services.TryAddSingleton<IKeyMoves, KeyMover>();
@@ -110,6 +111,7 @@ public static class CsmrSiloBuilderExtensions
         services.TryAddSingleton<ClusterUpgrade>();
         services.TryAddSingleton<IClusterUpgrade>(static provider => provider.GetRequiredService<ClusterUpgrade>());
         services.TryAddSingleton<ClusterEvents>();
+        services.TryAddSingleton<IHistoryGrain, HistoryGrain>();
         services.TryAddSingleton<IClusterHistory, ClusterHistory>();
         services.TryAddSingleton<ClusterView>();
         services.TryAddSingleton<IClusterView>(static provider => provider.GetRequiredService<ClusterView>());
@@ -202,15 +204,16 @@ public static class CsmrSiloBuilderExtensions
     {
         services.TryAddSingleton<CheckpointService>();
         services.TryAddSingleton<ICheckpoints>(static provider => provider.GetRequiredService<CheckpointService>());
-        services.TryAddSingleton<CheckpointKeeper>();
-        services.TryAddSingleton<ClusterCheckpoints>();
-        services.TryAddSingleton<IClusterCheckpoints>(static provider => provider.GetRequiredService<ClusterCheckpoints>());
+        services.TryAddSingleton<ICheckpointGrain, CheckpointGrain>();
+        services.TryAddSingleton<IClusterCheckpoints, ClusterCheckpoints>();
         services.TryAddSingleton(new BackupOptions());
         services.TryAddSingleton<RestoreGate>();
         services.TryAddSingleton<ClusterIdentity>();
         services.TryAddSingleton<BackupMaker>();
+        services.TryAddSingleton<IBackupGrain, BackupGrain>();
         services.TryAddSingleton<ClusterBackups>();
         services.TryAddSingleton<IClusterBackups>(static provider => provider.GetRequiredService<ClusterBackups>());
+        services.TryAddSingleton<IErasureGrain, ErasureGrain>();
         services.TryAddSingleton<ClusterErasure>();
         services.TryAddSingleton<IClusterErasure>(static provider => provider.GetRequiredService<ClusterErasure>());
         services.AddHostedService<EraseLoop>();

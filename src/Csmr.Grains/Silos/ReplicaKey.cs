@@ -14,7 +14,10 @@ internal static class ReplicaKey
     /// <summary>The grain type of <see cref="ISiloGrain"/>.</summary>
     public const string SiloGrainType = "csmr-silo";
 
-    /// <summary>The grain type of the grain that has a silo's checkpoints and jobs.</summary>
+    /// <summary>The beginning of the grain types of checkpoints, backups, erasure and history.</summary>
+    public const string AdministrationPrefix = "csmr-administration-";
+
+    /// <summary>The grain type at which a server of level 10 asks for these features.</summary>
     public const string KeeperGrainType = "csmr-keeper";
 
     /// <summary>The grain type of the grain that answers the verifier and the balancer.</summary>
@@ -64,6 +67,7 @@ internal static class ReplicaKey
         id.Type.Value.AsSpan().SequenceEqual("csmr-log"u8)
         || id.Type.Value.AsSpan().SequenceEqual("csmr-replica"u8)
         || id.Type.Value.AsSpan().SequenceEqual("csmr-silo"u8)
+        || id.Type.Value.AsSpan().StartsWith("csmr-administration-"u8)
         || id.Type.Value.AsSpan().SequenceEqual("csmr-keeper"u8)
         || id.Type.Value.AsSpan().SequenceEqual("csmr-upkeep"u8)
         || id.Type.Value.AsSpan().SequenceEqual("csmr-relay"u8);

@@ -14,6 +14,7 @@ namespace Csmr.Grains.Administration.Backups;
 /// <param name="Makes">Whether it makes backups.</param>
 /// <param name="Restores">Whether it would restore a new cluster.</param>
 /// <param name="IsBusy">Whether it makes or restores a backup at this moment.</param>
+[Alias("csmr.BackupDuty")]
 internal sealed record BackupDuty(bool Makes, bool Restores, bool IsBusy);
 
 /// <summary>Makes the backups of this silo, one at a time. Thread-safe.</summary>

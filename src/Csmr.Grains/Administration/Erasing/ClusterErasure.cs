@@ -14,7 +14,7 @@ namespace Csmr.Grains.Administration.Erasing;
 /// its replicas take snapshots until the older files are deleted. A group or a server that is down holds no other one back.
 /// </summary>
 internal sealed class ClusterErasure(
-    Plan plan, GroupClient groups, ClusterCheckpoints silos, IClusterView view, JobList jobs, TimeProvider clock)
+    Plan plan, GroupClient groups, ClusterSilos silos, IClusterView view, JobList jobs, TimeProvider clock)
     : IClusterErasure
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
@@ -45,7 +45,7 @@ internal sealed class ClusterErasure(
         problems.AddRange(lost.Select(static group => $"group {group} is lost, and keeps its files until 'csmr reset-group {group}'"));
         problems.AddRange(await AwaitReplicasAsync(slots));
         job.Begin("files");
-        problems.AddRange(await AwaitServersAsync(LocalErasure.Pack(slots), lost));
+        problems.AddRange(await AwaitServersAsync(slots.ToDictionary(static one => one.Key.Name, static one => one.Value.Number), lost));
         job.Settle(slots.Select(static one => (one.Key, one.Value)));
         if (problems.Count > 0)
         {
@@ -98,24 +98,21 @@ internal sealed class ClusterErasure(
         }
     }
 
-    private async Task<IEnumerable<string>> AwaitServersAsync(Dictionary<string, string> slots, GroupId[] lost)
+    private async Task<IEnumerable<string>> AwaitServersAsync(Dictionary<string, long> slots, GroupId[] lost)
     {
-        var question = new KeeperQuestion(KeeperSubject.Erase, Into: slots);
-        var (answers, silent) = await silos.AskAllAsync(question);
-        var left = await Task.WhenAll(
-            answers.Select(one => AwaitServerAsync(one.Silo, question, one.Answer.Read<ErasureState>()[0], lost)));
+        var (answers, silent) = await silos.AskAllAsync((IErasureGrain grain) => grain.EraseAsync(slots, segment: 0));
+        var left = await Task.WhenAll(answers.Select(one => AwaitServerAsync(one.Silo, slots, one.Answer, lost)));
         return silent.Select(static silo => $"server {silo} does not answer").Concat(left.OfType<string>());
     }
 
     /// <summary>Returns null, or what the server still has when it makes no more progress.</summary>
-    private async Task<string?> AwaitServerAsync(string silo, KeeperQuestion question, ErasureState state, GroupId[] lost)
+    private async Task<string?> AwaitServerAsync(string silo, Dictionary<string, long> slots, ErasureState state, GroupId[] lost)
     {
         for (var deadline = Deadline.After(Patience, clock); state.Left is not null && !IsHopeless() && !deadline.IsOver;)
         {
             await Task.Delay(Pause, clock, groups.Stopping);
-            if (await silos.TryAskAsync(silo, question with { Offset = state.Segment }) is (_, { } answer))
+            if (await silos.TryAskAsync(silo, (IErasureGrain grain) => grain.EraseAsync(slots, state.Segment)) is { Answer: var next })
             {
-                var next = answer.Read<ErasureState>()[0];
                 if (next.IsBusy || next.Left != state.Left)
                 {
                     deadline = Deadline.After(Patience, clock);

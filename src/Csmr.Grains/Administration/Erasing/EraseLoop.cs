@@ -1,10 +1,8 @@
 using Csmr.Calls;
-using Csmr.Grains.Administration.Checkpoints;
 using Csmr.Grains.Hosting;
 using Csmr.Grains.Routing;
 using Csmr.Replication.Ports;
 using Microsoft.Extensions.Options;
-using Orleans.Runtime;
 
 namespace Csmr.Grains.Administration.Erasing;
 
@@ -13,8 +11,7 @@ namespace Csmr.Grains.Administration.Erasing;
 /// know when another one has done so, so it begins with a run.
 /// </summary>
 internal sealed class EraseLoop(
-    ClusterErasure erasure, ClusterCheckpoints silos, IClusterView view, ILocalSiloDetails self,
-    IOptions<CheckpointOptions> options, LoopContext context)
+    ClusterErasure erasure, ClusterSilos silos, IClusterView view, IOptions<CheckpointOptions> options, LoopContext context)
     : BackgroundLoop("erase", OnFailure.Retry(TimeSpan.FromSeconds(5), TimeSpan.FromMinutes(2)), context)
 {
     private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(1);
@@ -67,8 +64,7 @@ internal sealed class EraseLoop(
 
     private async Task<bool> HasTurnAsync()
     {
-        var (answers, _) = await silos.AskAllAsync(new KeeperQuestion(KeeperSubject.EraseDuty));
-        return answers.Where(static one => one.Answer.Read<bool>() is [true]).Select(static one => one.Silo)
-            .Min(StringComparer.Ordinal) == self.Name;
+        var (answers, _) = await silos.AskAllAsync(static (IErasureGrain grain) => grain.HasScheduleAsync());
+        return answers.FirstOrDefault(static one => one.Answer)?.Silo == silos.Self;
     }
 }

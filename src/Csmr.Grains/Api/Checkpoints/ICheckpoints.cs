@@ -39,9 +39,11 @@ public interface ICheckpoints
 /// <summary>A job cannot be begun. Nothing is changed.</summary>
 /// <param name="reason">The kind of the reason.</param>
 /// <param name="message">The reason, and what to do.</param>
+[GenerateSerializer, Alias("csmr.JobRefusedException")]
 public sealed class JobRefusedException(JobRefusal reason, string message) : Exception(message)
 {
     /// <summary>The kind of the reason.</summary>
+    [Id(0)]
     public JobRefusal Reason { get; } = reason;
 }
 
@@ -87,6 +89,7 @@ public enum JobState
 }
 
 /// <summary>A job with its progress.</summary>
+[Alias("csmr.JobStatus")]
 public sealed record JobStatus
 {
     /// <summary>Its name.</summary>

@@ -18,6 +18,7 @@ public interface IClusterBackups
 /// <param name="Backups">The backups, the newest first. Those with another identity are from other clusters of the same name.</param>
 /// <param name="NextAt">The next due time; null if there is none.</param>
 /// <param name="Failure">The reason why the last try has failed; null if it has not.</param>
+[Alias("csmr.BackupList")]
 public sealed record BackupList(
     string Place, string? Identity, IReadOnlyList<StoredBackup> Backups, DateTimeOffset? NextAt, string? Failure)
 {

@@ -22,7 +22,7 @@ public interface IClusterHistory
     Task<IReadOnlyList<WaitingClient>> GetWaitersAsync(GroupId group, string key);
 
     /// <summary>Asks all silos for their reports.</summary>
-    /// <returns>The reports, by the silos' names. Silos that do not answer, and those of older releases, are missing.</returns>
+    /// <returns>The reports, by the silos' names. Silos that do not answer are missing.</returns>
     Task<IReadOnlyList<SiloReport>> GetReportsAsync();
 
     /// <summary>Asks all gateways for their measurements of a queue.</summary>
@@ -48,6 +48,7 @@ public sealed record SeenWorkers(IReadOnlyList<SeenWorker> Workers, IReadOnlyLis
 /// <param name="Gateway">The gateway of its latest call.</param>
 /// <param name="AskedAgeMs">The time since it has asked for a job; null if it has only renewed leases.</param>
 /// <param name="SeenAgeMs">The time since it has asked for a job or renewed a lease.</param>
+[Alias("csmr.SeenWorker")]
 public sealed record SeenWorker(string Name, string Gateway, long? AskedAgeMs, long SeenAgeMs);
 
 /// <summary>What a silo tells about itself. It is sent between silos as JSON, so its members keep their names.</summary>
@@ -56,18 +57,19 @@ public sealed record SeenWorker(string Name, string Gateway, long? AskedAgeMs, l
 /// <param name="Disk">The disk of its replicas, with all other files on it; null if it has none.</param>
 /// <param name="Calls">Its latest failed and slow calls.</param>
 /// <param name="Dead">The dead jobs in the groups that it has measured.</param>
+[Alias("csmr.HistoryReport")]
 public sealed record SiloReport(string Silo, Space Memory, Space? Disk, IReadOnlyList<NotableCall> Calls, IReadOnlyList<DeadJobs> Dead)
 {
-    /// <summary>The groups with queues that it leads. Silos of older releases name none.</summary>
+    /// <summary>The groups with queues that it leads.</summary>
     public IReadOnlyList<QueueReport> Queues { get; init; } = [];
 
-    /// <summary>The groups with entities that it leads. Silos of older releases name none.</summary>
+    /// <summary>The groups with entities that it leads.</summary>
     public IReadOnlyList<OutboxReport> Outboxes { get; init; } = [];
 
-    /// <summary>The groups with workflows that it leads. Silos of older releases name none.</summary>
+    /// <summary>The groups with workflows that it leads.</summary>
     public IReadOnlyList<WorkflowReport> Workflows { get; init; } = [];
 
-    /// <summary>The projections that have reported to it. Silos of older releases name none.</summary>
+    /// <summary>The projections that have reported to it.</summary>
     public IReadOnlyList<ProjectionStatus> Projections { get; init; } = [];
 }
 
@@ -115,11 +117,13 @@ public sealed record DeadJobs(string Group, long AtMs, long Count);
 /// <param name="AtMs">Its time, in milliseconds since 1970-01-01 UTC.</param>
 /// <param name="Jobs">The jobs that are not dead.</param>
 /// <param name="Dead">The dead jobs.</param>
+[Alias("csmr.QueueLength")]
 public sealed record QueueLength(long AtMs, long Jobs, long Dead);
 
 /// <summary>A call that waits to take a key.</summary>
 /// <param name="Owner">The owner that the call names; null if it names none.</param>
 /// <param name="WaitedMs">How long it has waited, in milliseconds.</param>
+[Alias("csmr.WaitingClient")]
 public sealed record WaitingClient(string? Owner, long WaitedMs);
 
 /// <summary>The calls of the last hour.</summary>

@@ -1,7 +1,12 @@
-using System.Globalization;
 using Csmr.Composition.Plans;
 using Csmr.Grains.Calls;
+using Csmr.Grains.Hosting;
 using Csmr.Grains.Replicas;
+using Csmr.Grains.Silos;
+using Microsoft.Extensions.Options;
+using Orleans.Concurrency;
+using Orleans.GrainDirectory;
+using Orleans.Runtime;
 
 namespace Csmr.Grains.Administration.Erasing;
 
@@ -9,6 +14,7 @@ namespace Csmr.Grains.Administration.Erasing;
 /// <param name="Segment">The first segment of its journal that may stay.</param>
 /// <param name="Left">What it still has; null for nothing.</param>
 /// <param name="IsBusy">Whether work goes on that brings the erasure forward.</param>
+[Alias("csmr.ErasureState")]
 internal sealed record ErasureState(long Segment, string? Left, bool IsBusy)
 {
     /// <summary>The groups that keep all that is left; empty if that is not known.</summary>
@@ -18,17 +24,33 @@ internal sealed record ErasureState(long Segment, string? Left, bool IsBusy)
 /// <summary>
 /// ER2: one server's part of an erasure. The asking job keeps all its state, so it goes on after a restart of this server.
 /// </summary>
-internal static class LocalErasure
+[Alias("csmr.IErasureGrain"), GrainInterfaceType("csmr.IErasureGrain")]
+internal interface IErasureGrain : IAddressable
 {
-    public static Dictionary<string, string> Pack(IReadOnlyDictionary<GroupId, Slot> slots) =>
-        slots.ToDictionary(static one => one.Key.Name, static one => one.Value.Number.ToString(CultureInfo.InvariantCulture));
+    /// <summary>Tells whether the server erases by schedule.</summary>
+    [Alias("HasSchedule"), ResponseTimeout("00:00:05")]
+    Task<bool> HasScheduleAsync();
 
-    /// <summary>Begins it, or looks at it.</summary>
-    /// <param name="calls">Has the server's copies of streams of changes.</param>
-    /// <param name="local">Null at a server without replicas.</param>
+    /// <summary>Begins the server's part, or looks at it.</summary>
     /// <param name="slots">For each group, the entry that has erased its answers.</param>
     /// <param name="segment">That of the first answer; 0 for the first question.</param>
-    public static async Task<ErasureState> RunAsync(CallRunner calls, LocalReplicas? local, Dictionary<string, string> slots, long segment)
+    [Alias("Erase"), ResponseTimeout("00:00:05")]
+    Task<ErasureState> EraseAsync(Dictionary<string, long> slots, long segment);
+}
+
+/// <summary>See <see cref="IErasureGrain"/>.</summary>
+/// <param name="calls">Has the server's copies of streams of changes.</param>
+/// <param name="local">Null at a server without replicas.</param>
+[GrainType(ReplicaKey.AdministrationPrefix + "erasure"), Pinned, GrainDirectory(PinnedDirectory.Name), Reentrant]
+internal sealed class ErasureGrain(CallRunner calls, IOptions<CheckpointOptions> options, LocalReplicas? local = null)
+    : SiloOnlyGrain, IGrainWithStringKey, IErasureGrain
+{
+    public Task<bool> HasScheduleAsync() => Task.FromResult(options.Value.EraseWithin is not null);
+
+    // It uses files, so it must not be a turn of the grain.
+    public Task<ErasureState> EraseAsync(Dictionary<string, long> slots, long segment) => Task.Run(() => RunAsync(slots, segment));
+
+    private async Task<ErasureState> RunAsync(Dictionary<string, long> slots, long segment)
     {
         if (segment == 0)
         {
@@ -44,7 +66,7 @@ internal static class LocalErasure
         var withSnapshots = new List<GroupPlan>();
         foreach (var group in local.Groups.Where(group => slots.ContainsKey(group.Id.Name)))
         {
-            var slot = new Slot(long.Parse(slots[group.Id.Name], CultureInfo.InvariantCulture));
+            var slot = new Slot(slots[group.Id.Name]);
             local.Snapshots.NoteErased(group.Id, slot);
             if (local.GetStore(group).EraseBefore(slot))
             {
